@@ -14,6 +14,8 @@ export interface ApplyOptions {
   readonly dryRun?: boolean;
   /** If false, the type's `[[schedule]]` tables are not applied. */
   readonly schedules?: boolean;
+  /** Schedules that pass from one type to another, with their history. */
+  readonly moving?: readonly string[];
 }
 
 /** Manages cluster types. A 0.1.0 node has none of these routes. */
@@ -28,8 +30,13 @@ export interface TypeRequests {
 export function typeRequests(http: Http): TypeRequests {
   const api = apiOf(http);
   return {
-    applyTaskType: (name, type, { dryRun, schedules } = {}) =>
-      api("PUT /task_type/:name", { name, dryRun, schedules }, type, timeoutFor(type)),
+    applyTaskType: (name, type, { dryRun, schedules, moving = [] } = {}) =>
+      api(
+        "PUT /task_type/:name",
+        { name, dryRun, schedules, moving: moving.join() || undefined },
+        type,
+        timeoutFor(type),
+      ),
     removeTaskType: (name, { dryRun } = {}) => api("DELETE /task_type/:name", { name, dryRun }),
     exportDefinitions: () => api("GET /export/definitions"),
     exportDefinitionUpload: (sha256) =>

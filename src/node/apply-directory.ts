@@ -7,6 +7,7 @@ import { writeSynced } from "../adapters/identity-libp2p/data-file.ts";
 import { bundleFiles, type BundlePart } from "../archive/bundle.ts";
 import { syncPath } from "../archive/sync-path.ts";
 import { timetable } from "../calendar/calendar.ts";
+import { typeFilesBelow } from "../config/task-type/files-below.ts";
 import type { Placement } from "../config/task-type/match-includes.ts";
 import { stampOf } from "../config/task-type/read-type-file.ts";
 import {
@@ -17,6 +18,7 @@ import {
 } from "../config/task-type/type-source.ts";
 import type { NodeConfig } from "../contract/config/config.ts";
 import { BlanketError, errnoOf } from "../core/errors.ts";
+import { movingSchedules, scheduleSourceOf } from "../core/task-type/applied.ts";
 import { placedProblem } from "../core/task-type/task-type.ts";
 import { createPeriodic } from "../engine/base/lifecycle.ts";
 import { errorMessage } from "../engine/base/session.ts";
@@ -27,7 +29,7 @@ import type { Log } from "../ports/log.ts";
 import { sha256 } from "./sha256.ts";
 
 interface ApplyDeps {
-  readonly control: Pick<Control, "applyType" | "status">;
+  readonly control: Pick<Control, "applyType" | "definitions" | "status">;
   readonly files: Pick<Files, "storeBlob">;
   readonly clock: Clock;
   readonly log: Log;
@@ -67,6 +69,10 @@ export async function startApplying(
   const statePath = join(config.dataDirectory, "applied.json");
   const applied = await readApplied(statePath);
   const state: State = { ...deps, config, statePath, applied, seen: new Map(), logged: new Map() };
+  for (const path of typeFilesBelow(applyDirectory)) {
+    if (readTypeSource(path, timetable).type)
+      deps.log.warn(`not applying ${path}, which is in a subdirectory`);
+  }
   const loop = createPeriodic(deps.clock, checkMs, () =>
     logProblem(state, applyDirectory, async () => {
       // A node that is still joining does not know the cluster's types yet.
@@ -123,12 +129,31 @@ async function applyIfNew(state: State, source: TypeSource, files: Placement): P
   if (applied.get(name) === hash) return;
   for (const part of parts) await storePart(state, part);
   const by = `node ${config.name}`;
-  const { result, schedules, warnings } = await control.applyType({ name, toml, includes }, by);
+  const { result, schedules, warnings } = await control.applyType(
+    { name, toml, includes, moving: movingIn(state, dirname(path)) },
+    by,
+  );
   await writeApplied(state.statePath, new Map(applied).set(name, hash));
   applied.set(name, hash);
   const changes = schedules.map((schedule) => `, schedule ${schedule.name} ${schedule.result}`);
   log.info(`applied ${path}: type ${name} ${result}${changes.join("")}`);
   for (const warning of warnings) log.warn(warning);
+}
+
+/** A schedule may also leave a type that this node has applied, and whose file is gone. */
+function movingIn({ control, applied }: State, directory: string): readonly string[] {
+  const types = typeFilesAt(directory).flatMap(
+    (path) => readTypeSource(path, timetable).type ?? [],
+  );
+  const listed = types.flatMap(({ schedules = [] }) => schedules.map(({ name }) => name));
+  const sources = new Map(
+    control.definitions().schedules.map(({ name, source }) => [name, source]),
+  );
+  const isGoing = (source: string) => [...applied.keys()].map(scheduleSourceOf).includes(source);
+  // One that two files list is a conflict.
+  return movingSchedules(types, sources, isGoing).filter(
+    (name) => listed.indexOf(name) === listed.lastIndexOf(name),
+  );
 }
 
 async function storePart({ files, config }: State, part: BundlePart): Promise<void> {

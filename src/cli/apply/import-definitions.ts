@@ -71,6 +71,11 @@ export async function importDefinitions(
     const save = () => client.setSchedule(name, { ...schedule, paused: true });
     await restore("schedules", name, schedule.task.uploads, save);
   }
+  const paused = schedules.filter(({ name }) => definitions.pausedSchedules?.includes(name));
+  if (present && paused.length > 0) {
+    const names = paused.map(({ name }) => name).join(", ");
+    say(harmless(`these schedules were already paused when they were exported: ${names}`));
+  }
   return { ...counts, ...(limits > 0 && { limits }), ...(refusals[0] && { refusal: refusals[0] }) };
 }
 

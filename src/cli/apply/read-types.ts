@@ -1,10 +1,8 @@
-import { readdirSync, realpathSync } from "node:fs";
-import { join, relative } from "node:path";
+import { realpathSync } from "node:fs";
+import { relative } from "node:path";
 
 import { bundleFiles, type BundlePart } from "../../archive/bundle.ts";
 import { timetable } from "../../calendar/calendar.ts";
-import { typeNameOf } from "../../config/task-type/type-file-name.ts";
-import { whyNotAType } from "../../config/task-type/type-format.ts";
 import {
   includesOf,
   readTypeSource,
@@ -58,19 +56,6 @@ function filesAt(path: string, below: readonly string[]): readonly string[] {
   const read = () => typeFilesAt(path, (notice) => say(harmless(notice)));
   const hasMore = below.some((file) => !relative(path, file).startsWith(".."));
   return hasMore ? (orUndefined(read) ?? []) : read();
-}
-
-/** The type files in the subdirectories of a path. It follows no link, and skips hidden folders. */
-export function typeFilesBelow(path: string, isTop = true): readonly string[] {
-  const entries = orUndefined(() => readdirSync(path, { withFileTypes: true })) ?? [];
-  return entries
-    .toSorted((a, b) => a.name.localeCompare(b.name))
-    .flatMap((entry) => {
-      const inner = join(path, entry.name);
-      if (!entry.isDirectory())
-        return isTop || typeNameOf(entry.name) === undefined || whyNotAType(inner) ? [] : inner;
-      return /^(?:\.|node_modules$)/.test(entry.name) ? [] : typeFilesBelow(inner, false);
-    });
 }
 
 /** Says which types these files have that are not applied. Returns the names of all files. */

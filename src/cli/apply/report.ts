@@ -10,7 +10,10 @@ export function changeLines(change: AppliedType | RemovedType, isDryRun = false)
   return [
     line("type", change),
     ...diff.map((each) => `  ${each}`),
-    ...change.schedules.map((schedule) => line("schedule", schedule)),
+    ...change.schedules.flatMap(({ diff: own = [], ...schedule }) => [
+      line("schedule", schedule),
+      ...(isDryRun ? own : []).map((each) => `  ${each}`),
+    ]),
   ]
     .map(harmless)
     .join("\n");

@@ -2,7 +2,12 @@ import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
 import { isNestingProblem } from "../../core/group/nesting.ts";
-import type { AppliedType, RemovedType } from "../../core/task-type/applied.ts";
+import {
+  type AppliedType,
+  movingSchedules,
+  type RemovedType,
+  scheduleSourceOf,
+} from "../../core/task-type/applied.ts";
 import { asJson } from "../actions/submit.ts";
 import type { LocalType } from "../apply/read-types.ts";
 import { changeLines, sayWarnings } from "../apply/report.ts";
@@ -49,7 +54,8 @@ export class Apply extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Apply);
     const isDryRun = flags["dry-run"];
-    const { leaveOut, readTypes, typeFilesBelow } = await import("../apply/read-types.ts");
+    const { leaveOut, readTypes } = await import("../apply/read-types.ts");
+    const { typeFilesBelow } = await import("../../config/task-type/files-below.ts");
     const below = args.path.flatMap((path) => typeFilesBelow(path));
     const spared = flags.recursive ? [] : leaveOut(below);
     const types = await readTypes(args.path, flags.recursive ? below : []);
@@ -84,7 +90,8 @@ async function stepsFor(
   prunes: boolean,
   spared: readonly string[],
 ): Promise<readonly Step[]> {
-  const stored = prunes ? (await client.exportDefinitions()).types : [];
+  const { types: all, schedules, pausedSchedules = [] } = await client.exportDefinitions();
+  const stored = prunes ? all : [];
   const others = stored.filter(
     ({ name }) => !spared.includes(name) && types.every((type) => type.name !== name),
   );
@@ -95,20 +102,31 @@ async function stepsFor(
   const known = [...types.map(({ name, document }) => ({ ...document, name })), ...kept];
   const { assertNesting } = await import("../apply/read-types.ts");
   assertNesting(types, known);
+  const moving = movingSchedules(
+    types.flatMap(({ type }) => type ?? []),
+    new Map(schedules.map(({ name, source }) => [name, source])),
+    (source) => others.some(({ name }) => scheduleSourceOf(name) === source),
+  );
   const applies = types.map((type): Step => async (dryRun) => {
     const { name, toml, parts } = type;
     await sendMissing(client, parts);
     const uploads = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
-    const applied = await client.applyTaskType(name, { toml, uploads }, { dryRun });
+    const applied = await client.applyTaskType(name, { toml, uploads }, { dryRun, moving });
     // The node does not know which of its types the following files replace.
     const fromNode = applied.warnings.filter((warning) => !isNestingProblem(warning));
     const warnings = [...fromNode, ...typeWarnings(type, known)];
     return { ...applied, warnings };
   });
-  const removals = others.map(
-    ({ name }): Step =>
-      (dryRun) =>
-        client.removeTaskType(name, { dryRun }),
-  );
+  const removals = others.map(({ name }): Step => async (dryRun) => {
+    const removed = await client.removeTaskType(name, { dryRun });
+    const gone = removed.schedules.filter((schedule) => !moving.includes(schedule.name));
+    const isPaused = gone.some((one) => one.name === name && pausedSchedules.includes(name));
+    const advice = `the paused schedule ${name} goes with its type; if the file was renamed, add name = "${name}" to its [[schedule]] to keep the pause and the history`;
+    return {
+      ...removed,
+      schedules: gone,
+      warnings: [...removed.warnings, ...(isPaused ? [advice] : [])],
+    };
+  });
   return [...applies, ...removals];
 }

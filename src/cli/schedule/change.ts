@@ -2,6 +2,7 @@
 
 import { Command } from "@oclif/core/command";
 
+import type { Client } from "../../client/client.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import { counted } from "../../present/count.ts";
@@ -21,15 +22,15 @@ export class SchedulePause extends Command {
   static override summary = "Stop schedules from starting runs.";
   static override description =
     "Queued ticks are dropped. Runs that already exist continue; `blanket cancel all --schedule NAME` stops them.";
-  static override usage = "schedule pause SCHEDULE…";
-  static override examples = ["blanket schedule pause backup"];
+  static override usage = "schedule pause SCHEDULE…|all";
+  static override examples = ["blanket schedule pause backup", "blanket schedule pause all"];
   static override args = { schedule: schedulesArgument };
   static override flags = oclifFlags(changeFlags);
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SchedulePause);
     const client = connect(flags);
-    await changeEach(args.schedule, flags, async (name) => {
+    await changeEach(await orAll(client, args.schedule), flags, async (name) => {
       const { queued } = await client.schedule(name);
       const saved = await client.editSchedule(name, { paused: true });
       const dropped = queued - saved.queued;
@@ -44,7 +45,7 @@ export class ScheduleResume extends Command {
   static override summary = "Resume paused schedules.";
   static override description =
     "The ticks that passed during the pause do not run. To run them, use `blanket schedule backfill`.";
-  static override usage = "schedule resume SCHEDULE…";
+  static override usage = "schedule resume SCHEDULE…|all";
   static override examples = ["blanket schedule resume backup"];
   static override args = { schedule: schedulesArgument };
   static override flags = oclifFlags(changeFlags);
@@ -52,7 +53,7 @@ export class ScheduleResume extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(ScheduleResume);
     const client = connect(flags);
-    await changeEach(args.schedule, flags, async (name) => {
+    await changeEach(await orAll(client, args.schedule), flags, async (name) => {
       const saved = await client.editSchedule(name, { paused: false });
       const verb = saved.result === "unchanged" ? "was not paused" : "was resumed";
       return [saved, `${name} ${verb}${nextNote(saved)}`];
@@ -81,6 +82,13 @@ export class ScheduleRm extends Command {
 
 export function removedSentence(schedule: ScheduleView): string {
   return `${schedule.name} was removed${openRunsNote(schedule)}`;
+}
+
+async function orAll(client: Client, names: readonly string[]): Promise<readonly string[]> {
+  if (!names.includes("all")) return names;
+  const all = (await client.schedules()).map(({ name }) => name);
+  if (all.length === 0) say("there are no schedules");
+  return names.flatMap((name) => (name === "all" ? all : name));
 }
 
 function changeEach(

@@ -2,12 +2,14 @@ import { join } from "node:path";
 
 import { Command } from "@oclif/core/command";
 
+import { shortIdDigits } from "../../core/ids.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
+import { isFinal } from "../../core/task/state.ts";
 import { checkReportFlags, reportFlags, reportSubmitted } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { interruptedExitCode } from "../terminal/terminal.ts";
+import { interruptedExitCode, say } from "../terminal/terminal.ts";
 import { scheduleArgument } from "./arguments.ts";
 
 export class ScheduleRun extends Command {
@@ -23,7 +25,15 @@ export class ScheduleRun extends Command {
     const { args, flags } = await this.parse(ScheduleRun);
     await checkReportFlags(flags);
     const client = connect(flags);
+    const { overlap, recentRuns } = await client.schedule(args.schedule);
     const tasks = await client.runSchedule(args.schedule);
+    const other = overlap === "allow" ? undefined : recentRuns.find(({ state }) => !isFinal(state));
+    if (other !== undefined) {
+      const id = other.id.slice(0, shortIdDigits);
+      say(
+        `blanket: warning: the run ${id} has not ended; --overlap ${overlap} applies only to ticks.`,
+      );
+    }
     for (const task of tasks) {
       const folder = encodeURIComponent(pinnedNode(task.tags) ?? task.id);
       const get =

@@ -105,6 +105,9 @@ const changes = {
     Type.Object({
       name: Type.String(),
       result: Type.Enum(["created", "changed", "unchanged", "removed"]),
+      diff: Type.Optional(
+        Type.Array(Type.String(), { description: "The fields that change, if any." }),
+      ),
     }),
     { description: "The schedules of the type's `[[schedule]]` tables.", examples: [[]] },
   ),
@@ -137,6 +140,12 @@ export const applyTaskType = {
       dryRun,
       schedules: Type.Optional(
         Type.Boolean({ description: "If false, leave all schedules as they are. Default: true." }),
+      ),
+      moving: Type.Optional(
+        Type.String({
+          description:
+            "Schedules that move from one type to another, separated by commas. This type may take them over, and does not remove them.",
+        }),
       ),
     },
     closed,
@@ -191,6 +200,7 @@ export const exportDefinitions = {
       schedules: definitionList(Definition, "/schedule/{name}"),
       pools: Type.Optional(definitionList(PoolLimit, "/pool/{name}/limit")),
       pausedTypes: Type.Optional(Type.Array(Type.String())),
+      pausedSchedules: Type.Optional(Type.Array(Type.String())),
     }),
   },
 } as const satisfies Route;

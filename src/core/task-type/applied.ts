@@ -2,12 +2,15 @@
 
 import type { DefinitionView } from "../schedule/view.ts";
 import type { FileReference } from "../task/file-reference.ts";
+import type { TaskType } from "./task-type.ts";
 
 export type ApplyResult = "created" | "changed" | "unchanged";
 
 export interface ScheduleChange {
   readonly name: string;
   readonly result: ApplyResult | "removed";
+  /** Set if it is changed. As for a type. */
+  readonly diff?: readonly string[];
 }
 
 /** The outcome of storing a type, or of a dry run. */
@@ -40,13 +43,33 @@ export interface Definitions {
   readonly schedules: readonly (DefinitionView & { readonly name: string })[];
   /** The limits that were set in place of those in the types. Absent if there are none. */
   readonly pools?: readonly { readonly name: string; readonly limit: number }[];
-  /** Absent if there are none. */
+  /** Each is absent if there are none. */
   readonly pausedTypes?: readonly string[];
+  readonly pausedSchedules?: readonly string[];
 }
 
 /** The `source` of the schedules in a type's `[[schedule]]` tables. */
 export function scheduleSourceOf(type: string): string {
   return `type:${type}`;
+}
+
+/**
+ * The schedules that these types take from another one of them, or from a type that is to go.
+ * `sources` has the source of each existing schedule.
+ */
+export function movingSchedules(
+  types: readonly Pick<TaskType, "name" | "schedules">[],
+  sources: ReadonlyMap<string, string | null>,
+  isGoing: (source: string) => boolean,
+): readonly string[] {
+  const applied = new Set(types.map(({ name }) => scheduleSourceOf(name)));
+  return types
+    .flatMap(({ schedules = [] }) => schedules)
+    .filter(({ name, definition }) => {
+      const source = sources.get(name);
+      return source && source !== definition.source && (applied.has(source) || isGoing(source));
+    })
+    .map(({ name }) => name);
 }
 
 export function unappliedSchedules(file: string): string {

@@ -7,6 +7,7 @@ import { limits } from "../../core/limits.ts";
 import { namedSpec } from "../../core/named/named.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import type { StoredType } from "../../core/named/values.ts";
+import { featuresOfRule, type NotifyRule } from "../../core/notify/rule.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
 import {
@@ -57,16 +58,17 @@ export function createApplyApi(deps: ApplyApiDeps): ApplyControl {
 
 async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Promise<AppliedType> {
   const { ports, named, namedRecords } = deps;
-  const { name, toml, includes = [], isDryRun = false, withSchedules = true } = update;
+  const { name, toml, includes = [], isDryRun = false, withSchedules = true, moving } = update;
   assertReady(deps);
   assertClusterSupports(deps, { requires: ["type"] }, `the type ${name}`);
   const loaded = ports.types.parse(name, toml);
   const type = checkedType(deps, update, loaded);
-  if (type.hasPipelineKeys)
-    assertClusterSupports(deps, { requires: [pipelinesFeature] }, `the type ${name}`);
+  const rules = rulesOf(type).flatMap(featuresOfRule);
+  const requires = [...(type.hasPipelineKeys ? [pipelinesFeature] : []), ...rules];
+  assertClusterSupports(deps, { requires }, `the type ${name}`);
   const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
   assertSpecSize(namedSpec("type", name, value));
-  const wanted = { type: name, schedules: type.schedules ?? [], by };
+  const wanted = { type: name, schedules: type.schedules ?? [], by, moving };
   const planned = withSchedules ? await syncSchedules(deps, wanted, true) : [];
 
   const isSame = (stored?: StoredType) =>
@@ -163,9 +165,13 @@ function nestingWarnings(
   return [check(name) ?? []].flat();
 }
 
-function unknownChannels(deps: ApplyApiDeps, type: TaskType): readonly string[] {
+function rulesOf(type: TaskType): readonly NotifyRule[] {
   const tasks = (type.schedules ?? []).map(({ definition }) => definition.task);
-  const names = new Set([type, ...tasks].flatMap(({ notify }) => notify?.to ?? []));
+  return [type, ...tasks].flatMap(({ notify }) => notify ?? []);
+}
+
+function unknownChannels(deps: ApplyApiDeps, type: TaskType): readonly string[] {
+  const names = new Set(rulesOf(type).flatMap(({ to }) => to));
   return [...names].filter((name) => channelNodes(deps, name).length === 0);
 }
 
@@ -239,7 +245,11 @@ function definitions(deps: ApplyApiDeps): Definitions {
     .all("pool")
     .flatMap(({ name, value: { limit } }) => (limit === undefined ? [] : { name, limit }));
   const pausedTypes = deps.named.all("pause").map(({ name }) => name);
+  const pausedSchedules = deps.named
+    .all("schedule")
+    .flatMap(({ name, value }) => (value.paused ? name : []));
   return {
+    ...(pausedSchedules.length > 0 && { pausedSchedules }),
     ...(pools.length > 0 && { pools }),
     ...(pausedTypes.length > 0 && { pausedTypes }),
     types: deps.named.all("type").map(({ name, value: { toml, includes } }) => ({

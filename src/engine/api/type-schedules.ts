@@ -3,8 +3,10 @@
 import { BlanketError } from "../../core/errors.ts";
 import { withSettings } from "../../core/schedule/change.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
+import { toDefinitionView } from "../../core/schedule/view.ts";
 import { type ScheduleChange, scheduleSourceOf } from "../../core/task-type/applied.ts";
 import type { TypeSchedule } from "../../core/task-type/task-type.ts";
+import { diffTypes, type TypeContent } from "../../core/task-type/type-diff.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { NamedRecords, Update } from "../named/named-records.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -21,6 +23,7 @@ interface Wanted {
   readonly type: string;
   readonly schedules: readonly TypeSchedule[];
   readonly by: string;
+  readonly moving?: readonly string[] | undefined;
 }
 
 /**
@@ -39,15 +42,21 @@ export async function syncSchedules(
       ? { before: known, after: await update(known) }
       : await deps.namedRecords.update("schedule", name, update);
     const isListed = wanted.schedules.some((schedule) => schedule.name === name);
-    if (isListed || before !== after) changes.push({ name, result: resultOf(before, after) });
+    if (isListed || before !== after) changes.push({ name, ...changeOf(before, after) });
   }
   return changes;
 }
 
-function resultOf(before?: Schedule, after?: Schedule): ScheduleChange["result"] {
-  if (before === after) return "unchanged";
-  if (after === undefined) return "removed";
-  return before === undefined ? "created" : "changed";
+function changeOf(before?: Schedule, after?: Schedule): Omit<ScheduleChange, "name"> {
+  if (before === after) return { result: "unchanged" };
+  if (after === undefined) return { result: "removed" };
+  if (before === undefined) return { result: "created" };
+  return { result: "changed", diff: diffTypes(contentOf(before), contentOf(after)) };
+}
+
+function contentOf({ definition }: Schedule): TypeContent {
+  const { task, ...timing } = toDefinitionView(definition);
+  return { document: { ...timing, ...task }, includes: [] };
 }
 
 /** Removals come first, so that a renamed schedule never exists twice. */
@@ -58,7 +67,7 @@ function updatesFor(
   const source = scheduleSourceOf(wanted.type);
   const updates = new Map<string, Update<"schedule">>();
   for (const { name, value } of deps.named.all("schedule")) {
-    if (value.definition.source !== source) continue;
+    if (value.definition.source !== source || wanted.moving?.includes(name)) continue;
     updates.set(name, (current) => (current?.definition.source === source ? undefined : current));
   }
   for (const schedule of wanted.schedules) {
@@ -70,12 +79,13 @@ function updatesFor(
 
 function nextOf(
   { ports, scheduleClock }: TypeSchedulesDeps,
-  { type, by }: Wanted,
+  { type, by, moving = [] }: Wanted,
   { name, definition }: TypeSchedule,
   current: Schedule | undefined,
 ): Schedule {
-  if (current !== undefined && current.definition.source !== definition.source) {
-    const { source = null } = current.definition;
+  const source = current?.definition.source ?? null;
+  const isMoving = source !== null && moving.includes(name);
+  if (current !== undefined && source !== definition.source && !isMoving) {
     const origin = source === null ? "was added by hand" : `comes from ${source}`;
     throw new BlanketError(
       "SCHEDULE_EXISTS",

@@ -24,6 +24,8 @@ export interface TypeUpdate {
   readonly isDryRun?: boolean | undefined;
   /** If false, no schedule is created, changed or removed. */
   readonly withSchedules?: boolean | undefined;
+  /** Schedules that pass from one type to another: this type may take them, and removes none. */
+  readonly moving?: readonly string[] | undefined;
 }
 
 /** Manages cluster types. A change may throw FEATURE_UNSUPPORTED or TASK_UNDECIDED. */

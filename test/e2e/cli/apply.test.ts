@@ -119,6 +119,33 @@ test("a file in a subdirectory is named and not pruned, and --recursive applies 
   expect(await cli.output("apply", at("jobs"), "--prune")).toContain("type deep removed");
 });
 
+test("a schedule moves to another file in one apply, with its pause and its runs", async () => {
+  const table = (when: string) =>
+    `command = "true"\n[[schedule]]\nname = "nightly"\nwhen = "${when}"`;
+  const nightly = async () => (await nodes[0].request("GET", "/schedule/nightly")).json();
+  const apply = (...flags) => cli.output("apply", at("jobs"), "--prune", ...flags);
+  write("jobs/a.toml", table("@yearly"));
+  await apply();
+  await cli.output("schedule", "pause", "all");
+  await cli.blanket("schedule", "run", "nightly", "--wait");
+  write("jobs/a.toml", 'command = "true"');
+  write("jobs/b.toml", table("@yearly"));
+  await apply();
+  rmSync(at("jobs/b.toml"));
+  write("jobs/c.toml", table("@monthly"));
+  const planned = await apply("--dry-run");
+  expect(planned).toContain(
+    'schedule nightly would be changed\n  - when = "@yearly"\n  + when = "@monthly"',
+  );
+  expect(planned).not.toContain("nightly would be removed");
+  await apply();
+  expect(await nightly()).toMatchObject({ source: "type:c", paused: true, recentRuns: [{}] });
+  await cli.output("schedule", "resume", "all");
+  expect((await nightly()).paused).toBe(false);
+  for (const name of ["a", "c"]) rmSync(at(`jobs/${name}.toml`));
+  await apply();
+});
+
 test("a cycle or deep nesting is refused in whichever order the files come", async () => {
   const runs = (name: string, type: string) =>
     write(`nested/${name}.toml`, `steps.a.type = "${type}"`);

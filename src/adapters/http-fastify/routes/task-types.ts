@@ -43,8 +43,8 @@ export function serveTaskTypes(app: FastifyInstance, { control }: Deps): void {
     }
     const { toml, uploads } = parseTypeBody(textOf(request));
     const includes = uploads === undefined ? undefined : await allUploads(control, { uploads });
-    const { dryRun: isDryRun, schedules: withSchedules } = request.query;
-    const update = { name, toml, includes, isDryRun, withSchedules };
+    const { dryRun: isDryRun, schedules: withSchedules, moving } = request.query;
+    const update = { name, toml, includes, isDryRun, withSchedules, moving: moving?.split(",") };
     const applied = await control.applyType(update, submitterOf(request));
     return reply.code(applied.result === "created" && !isDryRun ? 201 : 200).send(applied);
   });

@@ -74,7 +74,7 @@ test("schedules follow the file, and a pause survives", async () => {
   expect(await at((control) => control.schedules())).toEqual(before);
   expect(planned.schedules).toEqual([
     { name: "c", result: "removed" },
-    { name: "a", result: "changed" },
+    { name: "a", result: "changed", diff: ['- when = "@daily"', '+ when = "@hourly"'] },
     { name: "b", result: "unchanged" },
     { name: "d", result: "created" },
   ]);
@@ -137,3 +137,18 @@ test("a node that is not a voter downloads the included files before it needs th
 async function* chunksOf(text: string) {
   yield Buffer.from(text);
 }
+
+test.each([
+  '[notify]\nto = ["ops"]\nafter_failures = 3',
+  `${table("a")}notify = { to = ["ops"], after_failures = 3 }`,
+  '[notify]\nto = ["ops"]\non = ["output"]',
+])("%j is refused while a node would not know it", async (keys) => {
+  const { cluster, apply } = await start("rabbit", "otter");
+  await apply(plain + keys, { isDryRun: true });
+  const { otter } = cluster.machines;
+  otter.killDaemon();
+  otter.install(otter.features().filter((name) => name !== "alerts"));
+  await cluster.start("otter");
+  await cluster.pass(10_000);
+  await expect(apply(plain + keys)).rejects.toMatchObject({ details: { nodes: ["otter"] } });
+});
