@@ -33,6 +33,8 @@ export interface TaskQuery {
   readonly label?: readonly string[] | undefined;
   readonly search?: string | undefined;
   readonly retried?: boolean | undefined;
+  /** Of each schedule's successful runs, only the newest. */
+  readonly folded?: boolean | undefined;
   readonly limit?: number | undefined;
   readonly offset?: number | undefined;
   /** Resume after this position. Stable even if tasks leave the list. */

@@ -7,9 +7,11 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
+import { launcher } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { shell } from "../support/shell.ts";
+import { startOnTerminal } from "../support/terminal.ts";
 
 let node: TestNode;
 let directory: string;
@@ -199,4 +201,24 @@ test.each([
 ])("schedule add %s is refused", async (words, advice) => {
   const { code, err } = await typed(`blanket schedule add ${words}`);
   expect([code, err]).toEqual([2, expect.stringContaining(advice)]);
+});
+
+test("on a terminal, ps shows a schedule's successes as one row", async () => {
+  await output("blanket schedule add busy @yearly -- true");
+  await output("blanket schedule run busy --wait;".repeat(3));
+  const { out, ended } = startOnTerminal([launcher, "ps"], { BLANKET_URL: node.url });
+  await ended;
+  expect(out().match(/^.*busy.*/gm)).toEqual([expect.stringContaining("and 2 earlier runs")]);
+  expect((await output("blanket ps")).match(/busy$/gm)).toHaveLength(3);
+  const count = (query: string) => get(`/task/?count=true&schedule=busy${query}`);
+  expect([await count(""), await count("&folded=true")]).toEqual([3, 1]);
+});
+
+test("a manual run beside another one has a warning", async () => {
+  await output("blanket schedule add single @yearly -- sleep 60; blanket schedule run single");
+  expect(await typed("blanket schedule run single")).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("has not ended"),
+  });
+  await output("blanket cancel all -y --schedule single");
 });

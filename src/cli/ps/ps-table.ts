@@ -2,7 +2,7 @@ import { limits } from "../../core/limits.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { countText } from "../../present/count.ts";
+import { counted, countText } from "../../present/count.ts";
 import { taskName } from "../../present/task-name.ts";
 import { age, ranFor } from "../../present/times.ts";
 import type { Filter } from "../flags/filter.ts";
@@ -46,7 +46,7 @@ export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): 
     fit(task.node ?? "-", isFitted ? nodeColumnsMax : Infinity),
     age(task.createdAt, now),
     ranFor(task, now),
-    taskDetail(task, now),
+    task.foldedRuns ? `and ${counted(task.foldedRuns, "earlier run")}` : taskDetail(task, now),
     ...(isFitted ? [] : [rowName(task)]),
   ]);
   const middle = ["STATE", "NODE", "AGE", "RAN", ""];
@@ -82,7 +82,9 @@ function sumTasks(tasks: readonly TaskView[], isRecent: boolean, now: number): s
     const since = state === "WAITING" ? ` (oldest ${age(oldest.createdAt, now)})` : "";
     return [`${countText(those.length)} ${word}${since}`];
   });
-  const ended = tasks.filter(({ state }) => isFinal(state)).length;
+  const ended = tasks
+    .filter(({ state }) => isFinal(state))
+    .reduce((sum, { foldedRuns = 0 }) => sum + 1 + foldedRuns, 0);
   const when = isRecent ? " in the last hour" : "";
   if (ended > 0) counts.push(`${countText(ended)} ended${when}`);
   if (counts.length > 0) return counts.join(", ");

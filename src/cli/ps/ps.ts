@@ -25,6 +25,8 @@ export interface PsOptions {
   readonly filter: Filter;
   /** Include tasks that ended more than an hour ago. */
   readonly all: boolean;
+  /** The user looks for certain tasks, so the table leaves out none of them. */
+  readonly isSearch?: boolean;
   readonly form:
     | { readonly kind: "table"; readonly output: "wide" | "plain" | undefined }
     | { readonly kind: "ids" }
@@ -56,7 +58,7 @@ export function readPsOptions(given: GivenFlags<typeof psFlags>, readTime: TimeR
   // Types and tags only narrow the default view. Scripts that pass its ids to `rm` rely on that.
   const { states, name, schedule, label, search, nodes, since, until } = filter;
   const isSearch = [states, name, schedule, label, search, nodes, since, until].some(Boolean);
-  return { filter, all: all || isSearch, form: formOf(given) };
+  return { filter, all: all || isSearch, isSearch, form: formOf(given) };
 }
 
 function formOf(given: GivenFlags<typeof psFlags>): PsOptions["form"] {
@@ -81,7 +83,7 @@ export async function* ps(
     return yield* forScripts(pages, form, isTerminal);
   }
   const [found, nodes] = await Promise.all([
-    tableTasks(source, options, screen.now),
+    tableTasks(source, options, screen.now, isTerminal && form.output === undefined),
     source.nodes(),
   ]);
   const tableScreen = screenFor(screen, form.output);
@@ -130,9 +132,21 @@ export function tableTasks(
   source: PsSource,
   options: PsOptions,
   now: number,
+  mayFold = true,
 ): Promise<readonly TaskView[]> {
   const { limit = limits.listDefault } = options.filter;
-  return newestTasks(listOf(source, options, now), limit + 1);
+  const list = (from: PsSource) => newestTasks(listOf(from, options, now), limit + 1);
+  if (!mayFold || options.isSearch) return list(source);
+  const folding = {
+    ...source,
+    tasks: (query: TaskQuery) => source.tasks({ ...query, folded: true }),
+  };
+  // An older node refuses the parameter.
+  return list(folding).catch((error: unknown) =>
+    error instanceof BlanketError && error.details["field"] === "folded"
+      ? list(source)
+      : Promise.reject(error),
+  );
 }
 
 function listOf(source: PsSource, { filter, all }: PsOptions, now: number): TaskList {

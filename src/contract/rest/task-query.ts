@@ -85,6 +85,7 @@ function parseDetails({
   schedule,
   label,
   retried,
+  folded,
 }: Static<typeof listTasks.query>): TaskFilter {
   if (name === "") throw emptyParameter("name", "a name");
   if (schedule === "") throw emptyParameter("schedule", "a schedule's name");
@@ -94,6 +95,7 @@ function parseDetails({
     ...(schedule === undefined ? {} : { schedule }),
     ...(labels === undefined ? {} : { labels }),
     ...(retried === undefined ? {} : { retried }),
+    ...(folded && { folded }),
   };
 }
 

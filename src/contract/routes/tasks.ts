@@ -62,6 +62,11 @@ export const sharedFilters = {
   retried: Type.Optional(
     Type.Boolean({ description: "Only tasks that have (true) or lack (false) a `retriedBy`." }),
   ),
+  folded: Type.Optional(
+    Type.Boolean({
+      description: "Of each schedule's successful runs, only the newest. It has `foldedRuns`.",
+    }),
+  ),
 };
 
 export const TaskQuery = Type.Object(

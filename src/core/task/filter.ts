@@ -38,6 +38,10 @@ export interface TaskFilter {
   readonly firstRound?: (step: string, index: number) => number;
   /** Set by the engine: the runs that `parent` continues, whose members count as its own. */
   readonly earlierParents?: readonly TaskId[];
+  /** Of each schedule's successful runs that match, only the newest is selected. */
+  readonly folded?: boolean;
+  /** Set by the engine: the runs that `folded` leaves out. */
+  readonly hidden?: ReadonlySet<TaskId>;
   /** The task has all of these labels. */
   readonly labels?: readonly LabelFilter[];
   /** Whether another task is a manual retry of this one. */

@@ -85,6 +85,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView {
   readonly retryOf: string | null;
   /** The newest manual retry of this task that the cluster still has. */
   readonly retriedBy: string | null;
+  /** In a folded list: how many earlier successes of its schedule this run stands for. */
+  readonly foldedRuns?: number;
   /** Counts edits, pauses and resumes. */
   readonly revision: number;
   readonly createdTs: number;

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { firstRoundOf } from "../../core/group/rounds.ts";
 import type { TaskId } from "../../core/ids.ts";
-import type { TaskFilter } from "../../core/task/filter.ts";
+import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { TaskControl } from "../../ports/control/tasks.ts";
@@ -81,11 +81,12 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
   return {
     async list(filter, page) {
       assertLoaded(deps);
-      return presenter.showAll(await listing.page(await resolved(deps, filter), page));
+      return list(deps, filter, page);
     },
     async count(filter) {
       assertLoaded(deps);
-      return listing.count(await resolved(deps, filter));
+      const { folds: _folds, ...selection } = await resolved(deps, filter);
+      return listing.count(selection);
     },
     find: async (idOrPrefix) => presenter.show(await deps.lookup.record(idOrPrefix)),
     async why(idOrPrefix) {
@@ -137,6 +138,19 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
   };
 }
 
+async function list(
+  deps: TaskApiDeps,
+  filter: TaskFilter,
+  page: TaskPage,
+): ReturnType<TaskControl["list"]> {
+  const { folds, ...selection } = await resolved(deps, filter);
+  const tasks = deps.presenter.showAll(await deps.listing.page(selection, page));
+  return tasks.map((task) => {
+    const foldedRuns = folds?.get(task.id);
+    return foldedRuns ? Object.assign(task, { foldedRuns }) : task;
+  });
+}
+
 async function reportProgress(
   deps: TaskApiDeps,
   ...[idOrPrefix, percent, note, attempt]: Parameters<TaskControl["progress"]>
@@ -164,8 +178,25 @@ async function removeWithMembers(
   return record;
 }
 
-async function resolved({ lookup, plans }: TaskApiDeps, filter: TaskFilter): Promise<TaskFilter> {
-  if (filter.parent === undefined) return filter;
+/** `folds` has the number of runs that each run of a folded list stands for. */
+type Resolved = TaskFilter & { readonly folds?: ReadonlyMap<string, number> };
+
+function withFolds({ named, listing }: TaskApiDeps, filter: TaskFilter): Resolved {
+  const series = named.all("schedule").map(({ name }) => listing.successes(name, filter));
+  const hidden = new Set(series.flatMap((runs) => runs.slice(1)));
+  const folds = new Map(series.map((runs) => [runs[0] ?? "", runs.length - 1]));
+  return hidden.size === 0 ? filter : { ...filter, hidden, folds };
+}
+
+async function resolved(deps: TaskApiDeps, { folded, ...filter }: TaskFilter): Promise<Resolved> {
+  const { lookup, plans } = deps;
+  if (folded && (filter.parent ?? filter.ids ?? filter.search) !== undefined)
+    throw new BlanketError(
+      "FIELD_INVALID",
+      "folded cannot be combined with ids, parent or search.",
+      { field: "folded" },
+    );
+  if (filter.parent === undefined) return folded ? withFolds(deps, filter) : filter;
   const { id, decided } = await lookup.record(filter.parent);
   const { progress } = decided.spec;
   if (progress?.since === undefined) return { ...filter, parent: id };

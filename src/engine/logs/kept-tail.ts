@@ -37,15 +37,21 @@ export async function readLogEnd(
   deps: ResultFilesDeps,
   id: TaskId,
   attempt: number,
+  bytesMax: number,
 ): Promise<string> {
-  const files = tailFiles(await takeTail(createLogFiles(deps), id, attempt), 0);
+  const files = tailFiles(await takeTail(createLogFiles(deps), id, attempt, bytesMax), 0);
   return logTail({ files }, { id, streams: logStreams, lines: limits.logTailLinesMax, attempt });
 }
 
-export async function takeTail(files: ResultFiles, id: TaskId, attempt: number): Promise<LogTail> {
+export async function takeTail(
+  files: ResultFiles,
+  id: TaskId,
+  attempt: number,
+  bytesMax: number = limits.logKeptTailBytes,
+): Promise<LogTail> {
   async function tailOf(stream: LogStream): Promise<StreamTail> {
-    const start = Math.max(0, (await files.logSize(id, stream, attempt)) - limits.logKeptTailBytes);
-    const bytes = await files.readLog(id, stream, start, limits.logKeptTailBytes, attempt);
+    const start = Math.max(0, (await files.logSize(id, stream, attempt)) - bytesMax);
+    const bytes = await files.readLog(id, stream, start, bytesMax, attempt);
     return { sizeBytes: start + bytes.length, bytes };
   }
   const [stdout, stderr] = [await tailOf("stdout"), await tailOf("stderr")];

@@ -20,6 +20,8 @@ export interface Listing {
   /** Returns the records in page order. */
   page(filter: TaskFilter, page: TaskPage): Promise<readonly TaskRecord[]>;
   count(filter: TaskFilter): Promise<number>;
+  /** The successful runs of a schedule that match, newest first. It ignores `search`. */
+  successes(schedule: string, filter: TaskFilter): readonly TaskId[];
 }
 
 export interface ListingDeps {
@@ -38,6 +40,15 @@ export function createListing(deps: ListingDeps): Listing {
     async count(filter) {
       return filter.search === undefined ? countRows(deps, filter) : countMatches(deps, filter);
     },
+    successes: (schedule, filter) =>
+      deps.replica.rows
+        .bySchedule(schedule)
+        .filter(
+          (row) =>
+            row.bucket === "SUCCESS" && !row.details?.member && rowMatches(deps, row, filter),
+        )
+        .toSorted((a, b) => comparePositions(b, a))
+        .map(({ id }) => id),
   };
 }
 
@@ -118,8 +129,9 @@ function* matchingRows(deps: ListingDeps, filter: TaskFilter, rows: Iterable<Row
   for (const row of rows) if (rowMatches(deps, row, filter)) yield row;
 }
 
-function countRows(deps: ListingDeps, filter: TaskFilter): number {
-  let count = 0;
+/** Subtracting the hidden rows keeps the count of a whole list from reading every row. */
+function countRows(deps: ListingDeps, { hidden, ...filter }: TaskFilter): number {
+  let count = 0 - (hidden?.size ?? 0);
   for (const { list, isWhole } of sourcesFor(deps.replica.rows, filter)) {
     if (isWhole) count += list.length;
     else for (const row of list) if (rowMatches(deps, row, filter)) count += 1;
@@ -189,7 +201,7 @@ function bucketsFor(rows: TaskIndex, states: TaskFilter["states"]): readonly Buc
 }
 
 function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
-  if (!summaryMatches(row, filter)) return false;
+  if (!summaryMatches(row, filter) || filter.hidden?.has(row.id)) return false;
   if (filter.step !== undefined && filter.step !== row.details?.member?.step) return false;
   if (filter.retried !== undefined && isRetried(deps, row, filter) !== filter.retried) return false;
   if (filter.nodes !== undefined) {

@@ -2,8 +2,9 @@ import { describeCounts } from "../../core/group/counts.ts";
 import { failureReason } from "../../core/stats/failures.ts";
 import { hasFailed } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { counted } from "../../present/count.ts";
 import { taskName } from "../../present/task-name.ts";
-import { link } from "../api/urls.ts";
+import { link, withQuery } from "../api/urls.ts";
 import { Badge, GroupMeter, StateBadge } from "./badge.tsx";
 import { GroupName } from "./group-name.tsx";
 import { Elapsed, RelativeTime } from "./time.tsx";
@@ -97,6 +98,15 @@ export function TaskSummary({ task, tabIndex, hidesGroup }: TaskSummaryProps) {
         <Badge tone="neutral" icon="retry">
           Retried
         </Badge>
+      )}
+      {task.foldedRuns !== undefined && (
+        <a
+          class="muted truncate"
+          href={withQuery(link("tasks"), { schedule: task.schedule ?? "" })}
+          tabIndex={tabIndex}
+        >
+          and {counted(task.foldedRuns, "earlier run")}
+        </a>
       )}
       {task.group && <GroupMeter counts={task.group} />}
       {note && (

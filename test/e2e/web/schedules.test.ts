@@ -29,6 +29,10 @@ test("a schedule is created, run, backfilled, paused and deleted", smoke, async 
   await button("Resume").waitFor();
   await expectAccessible(page);
 
+  const list = await open("tasks");
+  await list.getByRole("link", { name: "and 2 earlier runs" }).click();
+  await list.getByRole("link", { name: "ui-yearly", exact: true }).nth(2).waitFor();
+
   await button("Delete").click();
   await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
   await page.waitForURL("**/ui/schedules");

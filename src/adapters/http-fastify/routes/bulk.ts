@@ -81,6 +81,7 @@ function readFilter(action: BulkAction, given: PartOf<typeof changeTasks, "body"
     reverseSort = false,
     label,
     retried,
+    folded,
     members,
     ...fields
   } = given;
@@ -95,6 +96,7 @@ function readFilter(action: BulkAction, given: PartOf<typeof changeTasks, "body"
     ...texts,
     ...(label === undefined ? {} : { label }),
     ...(retried === undefined ? {} : { retried }),
+    ...(folded === undefined ? {} : { folded }),
     ...(members === undefined ? {} : { members }),
     limit,
     reverseSort,

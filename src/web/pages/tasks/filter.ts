@@ -42,6 +42,11 @@ export function withImpliedMembers(filter: Filter): Filter {
   return isImplied ? changed(filter, { members: "true" }) : filter;
 }
 
+/** Without a filter, a job that runs every minute would bury everything else. */
+export function withFoldedRuns(filter: Filter): Filter {
+  return filter.length === 0 ? [["folded", "true"]] : filter;
+}
+
 /** Replaces parameters. An empty value removes one. */
 export function changed(
   filter: Filter,
@@ -80,7 +85,7 @@ export function fieldsOf(filter: Filter): Body<"POST /task/bulk">["filter"] {
   const fields: Record<string, unknown> = {};
   for (const [name, value] of filter) {
     const values = filter.flatMap((pair) => (pair[0] === name ? pair[1] : []));
-    if (name === "members" || name === "retried") fields[name] = isOn(filter, name);
+    if (["members", "retried", "folded"].includes(name)) fields[name] = isOn(filter, name);
     else if (name === "label") fields[name] = values;
     else fields[name] ??= listNames.has(name) ? values.join() : value;
   }

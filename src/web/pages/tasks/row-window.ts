@@ -71,7 +71,8 @@ export function refreshed(
   const [asked, found] = [new Set(ids), new Map(tasks.map((task) => [task.id, task]))];
   const rows = window.rows.map((row): Listed => {
     if (!asked.has(row.id)) return row;
-    return found.get(row.id) ?? { ...row, isRemoved: true };
+    const [task, { foldedRuns }] = [found.get(row.id), row];
+    return task ? { ...task, ...(foldedRuns && { foldedRuns }) } : { ...row, isRemoved: true };
   });
   return { ...window, rows };
 }

@@ -7,7 +7,7 @@ import { Icon } from "../../ui/icon.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { tasksText } from "./bulk.ts";
 import { FilterBar } from "./filter-bar.tsx";
-import { type Filter, withImpliedMembers } from "./filter.ts";
+import { type Filter, withFoldedRuns, withImpliedMembers } from "./filter.ts";
 import { SelectionBar } from "./selection.tsx";
 import { HeaderRow, MoreRow, PendingRow, TaskRow } from "./task-row.tsx";
 import { usePresetCounts } from "./use-counts.ts";
@@ -15,10 +15,13 @@ import { type List, useList } from "./use-list.ts";
 import { linePx, linesMax } from "./use-virtual-lines.ts";
 
 export function TaskList({ filter: asked }: { readonly filter: Filter }) {
-  const filter = withImpliedMembers(asked);
+  const filter = withFoldedRuns(withImpliedMembers(asked));
   const list = useList(filter, can("submit"));
   const { rows, counts, selection, lines, visible } = list;
-  const presetCounts = usePresetCounts(filter, counts?.matching);
+  const presetCounts = usePresetCounts(
+    withImpliedMembers(asked),
+    asked.length === 0 ? undefined : counts?.matching,
+  );
   const shown = Array.from(
     { length: Math.max(0, Math.min(visible.to + 1, lines) - visible.from) },
     (_, index) => visible.from + index,
@@ -54,7 +57,7 @@ export function TaskList({ filter: asked }: { readonly filter: Filter }) {
         </div>
         {lines === 0 && (
           <div class="tasks-empty">
-            <Loaded query={rows}>{() => <NoTasks isFiltered={filter.length > 0} />}</Loaded>
+            <Loaded query={rows}>{() => <NoTasks isFiltered={asked.length > 0} />}</Loaded>
           </div>
         )}
         {counts !== undefined && counts.newer > 0 && (
