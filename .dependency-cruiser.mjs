@@ -125,7 +125,13 @@ const layerRules = Object.entries(layers).flatMap(([folder, allowed]) => [
     name: `${folder}-imports-only-its-layers`,
     severity: "error",
     from: { path: `^src/${folder}/`, pathNot: "^src/cli/commands/(node|config|web)\\.ts$" },
-    to: { path: "^src/", pathNot: [`^src/(${allowed.src.join("|")})/`, ...(allowed.files ?? []).map((file) => `^src/${file}$`)] },
+    to: {
+      path: "^src/",
+      pathNot: [
+        `^src/(${allowed.src.join("|")})/`,
+        ...(allowed.files ?? []).map((file) => `^src/${file}$`),
+      ],
+    },
   },
   {
     name: `${folder}-imports-only-its-packages`,

@@ -144,7 +144,12 @@ function Uploads({ task }: Props) {
   );
 }
 
-const deliveryTones = { pending: "warning", delivered: "success", failed: "danger" } as const;
+const deliveryTones = {
+  pending: "warning",
+  delivered: "success",
+  failed: "danger",
+  withheld: "neutral",
+} as const;
 
 function Notifications({ task: { notify, notifications } }: Props) {
   return (
