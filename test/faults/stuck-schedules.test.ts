@@ -112,7 +112,7 @@ const ways = {
   hung: [
     "shared",
     "overlap",
-    /has not ended after/,
+    /has run for more than/,
     async ({ call, add }) => {
       await add(sleep);
       return async () => {

@@ -76,7 +76,7 @@ export interface Members {
   /** Whether this node may claim tasks. */
   mayClaim(): boolean;
   /** The live nodes that could run a task with these needs, whether or not they are busy. */
-  eligible(needs: Needs): readonly NodeId[];
+  eligible(needs: Needs, also?: "syncing"): readonly NodeId[];
   /** The eligible nodes that have not fenced off the type, or all of them if each one has. */
   preferred(needs: Needs): readonly NodeId[];
   /**
@@ -175,7 +175,7 @@ export function createMembers(deps: MembersDeps): Members {
       const own = known(state).get(self)?.member;
       return own === undefined || (!own.cordoned && !own.syncing);
     },
-    eligible: (needs) => eligible(state, needs),
+    eligible: (needs, also) => eligible(state, needs, also),
     preferred: (needs) => preferred(state, needs),
     runnerFor: (id, needs, ahead = 0) => runnerFor(state, id, needs, ahead),
     votersFor: (id, required, without) => votersFor(state, id, required, without),
@@ -230,9 +230,9 @@ function nameOf(state: State, id: NodeId): string {
   return known(state).get(id)?.member.name ?? `an unknown node (${shortNodeId(id)})`;
 }
 
-function eligible(state: State, needs: Needs): readonly NodeId[] {
+function eligible(state: State, needs: Needs, also?: "syncing"): readonly NodeId[] {
   return present(state)
-    .filter((seen) => couldRun(seen, needs))
+    .filter((seen) => couldRun(seen, needs, also))
     .map(idOfSeen);
 }
 
@@ -378,10 +378,10 @@ function idOfSeen({ member }: SeenMember): NodeId {
   return member.id;
 }
 
-function couldRun(seen: SeenMember, needs: Needs): boolean {
+function couldRun(seen: SeenMember, needs: Needs, also?: "syncing"): boolean {
   const { member } = seen;
   const { type } = needs;
-  if (!isAlive(seen) || member.cordoned || member.syncing) return false;
+  if (!isAlive(seen) || member.cordoned || (member.syncing && !also)) return false;
   if (member.types[type] === undefined || !supports(needs, member.features)) return false;
   return groupsFor(seen, needs).some(({ room }) => fitOf(needs.resources, room) !== "never");
 }

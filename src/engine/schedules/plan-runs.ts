@@ -159,7 +159,10 @@ function nodesFor(
   tick: number,
 ): readonly string[] | undefined {
   if (nodes === undefined) return undefined;
-  const eligible = members.eligible(runNeeds(spec));
+  const ready = members.eligible(runNeeds(spec));
+  // A node that is starting takes its run in a moment.
+  const isEnough = nodes !== "all" && ready.length >= nodes;
+  const eligible = isEnough ? ready : members.eligible(runNeeds(spec), "syncing");
   const ranked = nodes === "all" ? eligible : rendezvousOrder(ports.hash, String(tick), eligible);
   // A machine that returns with a new identity shares its name until the old one is declared dead.
   const names = [...new Set(ranked.map(members.nameOf))];

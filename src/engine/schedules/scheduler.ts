@@ -115,7 +115,8 @@ function advanceInTurn(state: State, id: TaskId): AgainInMs | Promise<undefined>
   const { session, replica, members } = state.deps;
   const record = replica.live(id)?.published;
   if (record === undefined || valueIn(record, "schedule") === undefined) return undefined;
-  if (!isCaughtUp(session)) return retryMs;
+  // Until it serves, this node does not count itself among those that can take a run.
+  if (!isCaughtUp(session) || session.served === undefined) return retryMs;
   if (members.whyUndecided(votersOf(record)) !== undefined) return void state.held.add(id);
   const voters = votersOf(record).filter(members.isAlive);
   const waitMs = state.turns.inMs(id, voters, (first) => state.lastFiredBy.get(first));

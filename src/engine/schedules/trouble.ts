@@ -115,7 +115,7 @@ function hung(
   const limitMs = hungAfterMs(durations);
   if (deps.scheduleClock.now() - run.createdAt < limitMs) return undefined;
   const limit = formatDuration(Math.round(limitMs / 1_000) * 1_000);
-  const reason = `its run ${run.id.slice(0, shortIdDigits)} has not ended after ${limit}, and keeps later ticks from starting`;
+  const reason = `its run ${run.id.slice(0, shortIdDigits)} has run for more than ${limit}, and keeps later ticks from starting`;
   return { cause: "overlap", tick, reason };
 }
 

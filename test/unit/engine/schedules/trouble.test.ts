@@ -95,7 +95,7 @@ test.each([
   ["no node", 3, "waiting", /badger/],
   ["a pool", 1, "waiting", /pool db/],
   ["a step", 1, "waiting", /gpu/],
-  ["a hung run", 1, "overlap", /has not ended after 45s/],
+  ["a hung run", 1, "overlap", /more than 45s/],
   ["no quorum", 3, "quorum", /2 of its 3 voters/],
   ["a missing node of all", 3, "missed", /did not run on badger/],
   ["a clock far behind", 1, "clock", /clock/],
@@ -293,4 +293,15 @@ test("a schedule keeps its newest failed run and its newest run", async () => {
   );
   await age(30);
   expect((await list({})).map(({ state }) => state)).toEqual(["ERROR", "SUCCESS"]);
+});
+
+test.each(["all", 1])("a tick for %s nodes is caught up by a node that starts", async (nodes) => {
+  const { schedule, stop, start: restart, pass, events, show } = await start();
+  await schedule({ when: "@every 10m", nodes });
+  stop("rabbit");
+  await pass(11 * minute);
+  await restart("rabbit");
+  await pass(10 * second);
+  expect((await show()).recentRuns).toMatchObject([{ state: "SUCCESS" }]);
+  expect(events()).toEqual([]);
 });
