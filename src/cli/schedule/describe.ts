@@ -33,7 +33,7 @@ export function nextTicks(schedule: ScheduleView, now: number): readonly string[
 export function lastRunOf({ recentRuns }: ScheduleView): RunSummary | undefined {
   const [newest] = recentRuns;
   const ofTick = recentRuns.filter(({ scheduledAt }) => scheduledAt === newest?.scheduledAt);
-  return ofTick.find(({ state }) => hasFailed(state)) ?? newest;
+  return ofTick.find(({ state, isRetried }) => hasFailed(state) && !isRetried) ?? newest;
 }
 
 /** Such as `0e4f61d2 ERROR on otter, 3m ago`. */

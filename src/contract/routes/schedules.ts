@@ -142,6 +142,7 @@ const RunSummary = Type.Object({
   node: orNull(Type.String(), "The node that started it."),
   finishedAt: orNull(Rfc3339, "When it ended."),
   duration: orNull(Type.Number(), "In seconds."),
+  isRetried: Type.Boolean({ description: "Whether a manual retry has replaced it." }),
 });
 
 const SkippedTicks = Type.Object({

@@ -36,6 +36,8 @@ export interface RunSummary extends Pick<TaskView, "id" | "state" | "node" | "fi
   readonly scheduledAt: string;
   /** In seconds; null unless the run has started and ended. */
   readonly duration: number | null;
+  /** Whether a manual retry has replaced it. */
+  readonly isRetried: boolean;
 }
 
 export interface SkippedView extends Pick<SkippedTicks, "kind" | "count" | "reason"> {

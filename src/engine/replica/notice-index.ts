@@ -50,6 +50,8 @@ export interface NoticeIndex {
 interface Ending {
   readonly id: TaskId;
   readonly at: number;
+  /** 0 unless it is a schedule's run. */
+  readonly tick: number;
   readonly series: string;
   readonly isFailure: boolean;
   readonly wantsRecovery: boolean;
@@ -92,8 +94,8 @@ export function createNoticeIndex(named: NamedIndex, now: () => number): NoticeI
     failureBefore: (id) => failureBefore(state, id),
     previousFailure(id) {
       const ending = endings.get(id);
-      const before = ending && neighbour(state, ending, -1);
-      return before?.isFailure === true && !before.recoveredBy ? before.id : undefined;
+      const before = ending && standingFailure(state, ending);
+      return before?.recoveredBy ? undefined : before?.id;
     },
     lastError: (channel) => deliveries.get(channel)?.error,
     isNeeded(id) {
@@ -161,6 +163,7 @@ function endingOf(record: TaskRecord): Ending | undefined {
     JSON.stringify({
       id: record.id,
       at,
+      tick: schedule?.at ?? 0,
       series: JSON.stringify(series),
       isFailure: isFailure(state),
       wantsRecovery: notify?.on.includes("recovery") === true,
@@ -191,8 +194,21 @@ function removeEnding({ endings, series }: State, id: TaskId): void {
 
 function failureBefore(state: State, id: TaskId): TaskId | undefined {
   const ending = state.endings.get(id);
-  const before = ending?.isFailure === false ? neighbour(state, ending, -1) : undefined;
-  return before?.isFailure === true && (before.recoveredBy ?? id) === id ? before.id : undefined;
+  if (ending?.isFailure !== false) return undefined;
+  const before = standingFailure(state, ending);
+  const isEnded = before && before.tick <= ending.tick && (before.recoveredBy ?? id) === id;
+  return isEnded ? before.id : undefined;
+}
+
+const lateSuccessesMax = 20;
+
+/** The failure before this ending. The success of an older tick, such as its retry, ends none. */
+function standingFailure({ series }: State, ending: Ending): Ending | undefined {
+  const list = series.get(ending.series) ?? [];
+  const position = positionOf(list, ending);
+  const earlier = list.slice(Math.max(0, position - 1 - lateSuccessesMax), position);
+  const [failure, ...later] = earlier.slice(earlier.findLastIndex((one) => one.isFailure));
+  return failure?.isFailure && later.every(({ tick }) => tick < failure.tick) ? failure : undefined;
 }
 
 /** Whether deleting this failure could lose a recovery or a count, or cause a second recovery. */

@@ -90,7 +90,8 @@ function whyRunsFail(deps: ScheduleStatusDeps, { when, task }: ScheduleDefinitio
   return why === undefined ? null : `its runs cannot start: ${why}`;
 }
 
-function summaryOf({ members, startGate }: ScheduleStatusDeps, record: TaskRecord): RunSummary {
+function summaryOf(deps: ScheduleStatusDeps, record: TaskRecord): RunSummary {
+  const { members, startGate, replica } = deps;
   const { value, spec } = record.decided;
   const started = record.started[value.n];
   const finishedAt = value.phase === "CLOSED" ? (value.outcome?.at ?? record.createdAt) : undefined;
@@ -102,5 +103,6 @@ function summaryOf({ members, startGate }: ScheduleStatusDeps, record: TaskRecor
     node: started === undefined ? null : members.nameOf(started.node),
     finishedAt: finishedAt === undefined ? null : rfc3339(finishedAt),
     duration: isTimed ? Math.max(0, finishedAt - started.at) / 1_000 : null,
+    isRetried: replica.rows.retriedBy(record.id) !== undefined,
   };
 }

@@ -79,7 +79,7 @@ function scheduleFinding(schedule: ScheduleView): Finding | undefined {
       `blanket why ${name}`,
     );
   if (state === "HELD" || (state === "ACTIVE" && reason !== null)) {
-    const text = `the schedule ${name} ${state === "HELD" ? "is held" : "cannot start runs"}: ${reason}`;
+    const text = `the schedule ${name} ${state === "HELD" ? "is held" : "is stuck"}: ${reason}`;
     return finding("bad", "schedules", text, `blanket why ${name}`);
   }
   const count = failedTicks(schedule);
@@ -96,7 +96,9 @@ function scheduleFinding(schedule: ScheduleView): Finding | undefined {
  * them does. A cancelled or skipped run says nothing about whether the schedule works.
  */
 function failedTicks({ recentRuns }: ScheduleView): number {
-  const decisive = recentRuns.filter(({ state }) => state === "SUCCESS" || hasFailed(state));
+  const decisive = recentRuns
+    .filter(({ state, isRetried }) => !isRetried && (state === "SUCCESS" || hasFailed(state)))
+    .toSorted((a, b) => Date.parse(b.scheduledAt) - Date.parse(a.scheduledAt));
   const ticks = [...Map.groupBy(decisive, ({ scheduledAt }) => scheduledAt).values()];
   const success = ticks.findIndex((runs) => runs.every(({ state }) => state === "SUCCESS"));
   return success === -1 ? ticks.length : success;

@@ -157,7 +157,9 @@ it.each<[string, Partial<Facts>]>([
 /** Each argument is a tick, newest first, with the states of its runs. */
 function schedule(state: string, ...ticks: readonly string[]) {
   const recentRuns = ticks.flatMap((runs, index) =>
-    runs.split("+").map((run) => ({ state: run, scheduledAt: String(index) })),
+    runs
+      .split("+")
+      .map((run) => ({ state: run, scheduledAt: new Date(now - index * 60_000).toISOString() })),
   );
   return { name: "backup", state, reason: null, recentRuns };
 }

@@ -1,9 +1,11 @@
-/**
- * Goal: a channel gets the messages that people keep reading, and each recipient gets them once.
- */
 import { describe, expect, test } from "vitest";
 
 import { Refusal } from "../../../../src/ports/courier.ts";
+import { scheduleFindings } from "../../../../src/present/health/cluster.ts";
+/**
+ * Goal: a channel gets the messages that people keep reading, and each recipient gets them once.
+ */
+import { environmentOf } from "../../../sim/host/program.ts";
 import { notify, ops, startNotifying } from "../../../support/notifying-cluster.ts";
 
 const [second, minute, hour] = [1_000, 60_000, 3_600_000];
@@ -164,4 +166,27 @@ test("a channel that a schedule names and no node has is listed with that schedu
     { name: "ops", error: null },
     { name: "opz", error: expect.stringContaining("backup") },
   ]);
+});
+
+test("only the retry of the latest tick is a recovery", async () => {
+  const { cluster, schedule, events, at } = await withChannels(["rabbit"], {
+    ops: { ...ops, remindMs: hour },
+  });
+  const show = () => at((control) => control.schedule("job"));
+  async function retry({ id }) {
+    await at((control) =>
+      control.retry(id, "test", false, undefined, {
+        edit: { environment: environmentOf(10, [0], false) },
+      }),
+    );
+    await cluster.pass(5 * second);
+  }
+  await schedule({ when: "@every 1m" }, 1);
+  await cluster.pass(2 * minute + 5 * second);
+  await retry((await show()).recentRuns.at(-1));
+  await cluster.pass(minute);
+  expect(events()).toEqual(["failure"]);
+  await retry((await show()).recentRuns[0]);
+  expect(events()).toEqual(["failure", "recovery"]);
+  expect(scheduleFindings([await show()])).toMatchObject([{ severity: "ok" }]);
 });
