@@ -2,8 +2,10 @@
 // token must not be able to make a task run anything but its type's command.
 
 import { declaredDriver } from "../driver/choice.ts";
+import { parseDuration } from "../duration.ts";
 import { BlanketError } from "../errors.ts";
 import { isGroupFile } from "../group/plan.ts";
+import { defaultEvents, type NotifyRule } from "../notify/rule.ts";
 import { resultFileName } from "../output/result.ts";
 import { readResources } from "../resources/parse-resources.ts";
 import { amountOf, type Resources } from "../resources/resources.ts";
@@ -22,8 +24,8 @@ export interface InputRules extends StepRules {
   /** Files and directories that may be uploaded. `.` allows any. */
   readonly uploadPaths: readonly string[];
   readonly tags: readonly string[];
-  /** The channels of the type's own `[notify]` table. */
-  readonly channels: readonly string[];
+  /** The type's own `[notify]` table. */
+  readonly notify: RuleKeys["notify"];
   readonly outputs: readonly string[];
   readonly resources: Resources;
   /** The driver that a task gets if it sets none. */
@@ -36,7 +38,11 @@ interface RuleKeys {
   readonly environment?: Readonly<Record<string, InputRules["variables"]>>;
   readonly allow_uploads?: boolean | readonly string[];
   readonly tags?: readonly string[];
-  readonly notify?: { readonly to: readonly string[] };
+  readonly notify?: Pick<NotifyRule, "to"> & {
+    readonly on?: readonly string[];
+    readonly overdue?: string | number;
+    readonly after_failures?: number;
+  };
   readonly steps?: Readonly<Record<string, Pick<RuleKeys, "environment">>>;
   readonly outputs?: readonly string[];
   readonly resources?: Readonly<Record<string, unknown>>;
@@ -59,7 +65,7 @@ export function inputRulesOf(name: string, document: object): InputRules {
     uploadPaths:
       uploads === true ? ["."] : listed.map((path) => path.replace(/^\.\/(?=.)|\/$/g, "")),
     tags,
-    channels: (document as RuleKeys).notify?.to ?? [],
+    notify: (document as RuleKeys).notify,
     outputs: (document as RuleKeys).outputs ?? [],
     resources: readResources((document as RuleKeys).resources ?? {}, "task", () => undefined),
     driver: declaredDriver(document),
@@ -199,7 +205,7 @@ export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free
   image: ofDriver,
   driverOptions: ofDriver,
   stdin: (rules, { stdin }) => assertStdinAllowed(rules, stdin),
-  notify: (rules, { notify }) => assertChannelsKept(rules, notify?.to ?? []),
+  notify: (rules, { notify }) => assertChannelsKept(rules, notify),
   outputs: (rules, { outputs }) => assertOutputsKept(rules, outputs ?? []),
   resources: (rules, { resources }) => assertResourcesKept(rules, resources),
 };
@@ -216,11 +222,23 @@ function assertStdinAllowed(rules: InputRules, stdin: TaskInput["stdin"]): void 
 }
 
 /** A channel can start a task of another type, so only the type chooses the channels. */
-function assertChannelsKept({ name, channels }: InputRules, to: readonly string[]): void {
-  if (isSameSet(to, channels)) return;
+function assertChannelsKept({ name, notify }: InputRules, given: TaskInput["notify"]): void {
+  const isQuieter = notify && given && sendsLess(given, notify);
+  if (!isQuieter && isSameSet(given?.to ?? [], notify?.to ?? [])) return;
   throw exceeded(
-    `this token cannot choose other channels than those of ${name}; leave notify unset, or change [notify] in the type's file.`,
+    `this token cannot choose other channels than those of ${name}, or send them less; leave notify unset, or change [notify] in the type's file.`,
     { field: "notify" },
+  );
+}
+
+function sendsLess(
+  { on, afterFailures = 1, overdueMs = Infinity }: NotifyRule,
+  table: NonNullable<RuleKeys["notify"]>,
+): boolean {
+  return (
+    (table.on ?? defaultEvents).some((event) => !on.includes(event.trim().toLowerCase())) ||
+    afterFailures > (table.after_failures ?? 1) ||
+    overdueMs > (parseDuration(table.overdue ?? "") ?? Infinity)
   );
 }
 

@@ -1,5 +1,7 @@
 import { describe, expect, test } from "vitest";
 
+import { assertInputAllowed, inputRulesOf } from "../../../../src/core/access/restriction.ts";
+import { orUndefined } from "../../../../src/core/errors.ts";
 import { limits } from "../../../../src/core/limits.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { notify, startNotifying as start } from "../../../support/notifying-cluster.ts";
@@ -246,6 +248,18 @@ test("a restricted token cannot choose channels", async () => {
   await expect(
     at((control) => control.restrictedTo(["plain"]).submit(submission, "test")),
   ).rejects.toMatchObject({ code: "SCOPE_EXCEEDED", details: { field: "notify" } });
+});
+
+test.each([
+  [{ on: ["failure", "overdue", "success"], overdueMs: 1_000 }, true],
+  [{ on: ["success", "overdue"], overdueMs: 1_000 }, false],
+  [{ on: ["failure"] }, false],
+  [{ on: ["failure", "overdue"], overdueMs: 7_200_000 }, false],
+  [{ on: ["failure", "overdue"], overdueMs: 1_000, afterFailures: 9 }, false],
+])("a restricted token cannot silence its type's channel with %j", (rule, isAllowed) => {
+  const rules = inputRulesOf("job", { notify: { to: ["ops"], on: ["Failure"], overdue: "1h" } });
+  const check = () => assertInputAllowed(rules, { notify: { to: ["ops"], ...rule } });
+  expect(orUndefined(() => check() ?? true) ?? false).toBe(isAllowed);
 });
 
 describe("a schedule", () => {
