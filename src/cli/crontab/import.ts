@@ -101,6 +101,7 @@ export class ScheduleImport extends Command {
       const format = flags.system ? "system" : "user";
       crontabs.set(file, flags.anacron ? parseAnacrontab(text) : parseCrontab(text, format));
     }
+    if (crontabs.get("-")?.entries.length === 0) refuseFlags(flags, ["prune"], emptyPipe);
     outliveReaders();
     const client = connect(flags);
     const { results, stale } = await importAll(client, crontabs, args.file, flags);
@@ -111,6 +112,9 @@ export class ScheduleImport extends Command {
     report(results);
   }
 }
+
+const emptyPipe =
+  "would remove every job of this source, because stdin has no entry; if that is right, use `blanket schedule rm`";
 
 type Flags = GivenFlags<typeof importFlags>;
 /** By the file's name, as it is shown. */

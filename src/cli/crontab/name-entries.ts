@@ -93,8 +93,10 @@ function ownSchedules(
   return [...Map.groupBy(imported, sourceOf)].flatMap(([other, all]) => {
     if (other === source) return all;
     if (other !== undefined) {
-      const isRenamed = fateOf(other) === "gone" && jobs.some(({ isAlike }) => all.some(isAlike));
-      return isRenamed ? all : [];
+      // Two files may well share a line.
+      const kept = jobs.filter(({ isAlike }) => all.some(isAlike)).length;
+      const isSame = kept > all.length / 2 || (kept > 0 && kept === jobs.length);
+      return isSame && fateOf(other) === "gone" ? all : [];
     }
     const sameName = all.filter(({ task }) => task.labels?.[originLabel] === slug(origin));
     return source === origin || jobs.some(({ hasCommand }) => sameName.some(hasCommand))

@@ -173,6 +173,10 @@ test("a directory is imported file by file, and --prune follows its changes", as
     code: 2,
     err: expect.stringContaining("--source"),
   });
+  expect(await blanket("schedule", "import", "-", "--prune", "--source", "mine")).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("no entry"),
+  });
 });
 
 test("--to writes type files that run the same jobs", async () => {

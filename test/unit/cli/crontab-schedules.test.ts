@@ -98,6 +98,14 @@ test.each([
     2,
     1,
   ],
+  [
+    "a file that shares one line with a deleted one",
+    gone,
+    file(import.meta.filename, "new"),
+    [...shop.slice(0, 2), "0 5 * * * other"],
+    3,
+    0,
+  ],
   ["a renamed file", gone, file(import.meta.filename, "new"), shop.slice(0, 2), 2, 1],
   [
     "the file that 0.2.0 imported, with a new variable",
