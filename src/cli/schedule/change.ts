@@ -30,14 +30,20 @@ export class SchedulePause extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SchedulePause);
     const client = connect(flags);
+    const [paused, kept]: [string[], string[]] = [[], []];
     await changeEach(await orAll(client, args.schedule), flags, async (name) => {
       const { queued } = await client.schedule(name);
       const saved = await client.editSchedule(name, { paused: true });
       const dropped = queued - saved.queued;
       if (dropped > 0) say(`${name}: dropped ${counted(dropped, "queued tick")}`);
+      (saved.result === "unchanged" ? kept : paused).push(name);
       const verb = saved.result === "unchanged" ? "was already paused" : "is paused";
       return [saved, `${name} ${verb}${openRunsNote(saved)}`];
     });
+    if (!args.schedule.includes("all") || kept.length === 0 || paused.length === 0) return;
+    say(
+      `\`resume all\` would also resume ${kept.join(", ")}. To undo only this command: blanket schedule resume ${paused.join(" ")}`,
+    );
   }
 }
 

@@ -93,9 +93,13 @@ function isEmpty(fields: object): boolean {
 function taskChanges({ task }: ScheduleView, flags: Flags, command: string | undefined): object {
   const { files: _removed, notify, ...others } = readChanges(flags);
   // As for a task, the flags replace the whole rule. A merge patch would keep parts of the old one.
+  // Only an import sets `output` unasked, so the user may not know to repeat it.
+  const on = task.notify?.on.includes("output")
+    ? task.notify.on.filter((event) => event !== "overdue")
+    : null;
   const changes = {
     ...others,
-    ...(notify && { notify: { on: null, overdue: null, afterFailures: null, ...notify } }),
+    ...(notify && { notify: { on, overdue: null, afterFailures: null, ...notify } }),
   };
   const { type } = flags;
   const { environment } = changes;

@@ -86,10 +86,11 @@ function nextOf(
   const source = current?.definition.source ?? null;
   const isMoving = source !== null && moving.includes(name);
   if (current !== undefined && source !== definition.source && !isMoving) {
-    const origin = source === null ? "was added by hand" : `comes from ${source}`;
+    const origin = source === null ? "was added or imported" : `comes from ${source}`;
+    const move = source === null ? "" : " If that type's file was renamed, apply with --prune.";
     throw new BlanketError(
       "SCHEDULE_EXISTS",
-      `the schedule ${name} already exists and ${origin}; give the [[schedule]] of ${type} another name, or run \`blanket schedule rm ${name}\`.`,
+      `the schedule ${name} already exists and ${origin}; give the [[schedule]] of ${type} another name, or run \`blanket schedule rm ${name}\`.${move}`,
       { name, source },
     );
   }
