@@ -8,8 +8,14 @@ export interface RunControl {
   readonly subject: string;
   /** Asks the work to end, in place of TERM. If it keeps failing, the grace is cut short. */
   readonly stop: readonly string[];
-  /** Runs after the client is gone. Must be repeatable, and exit with 0 only if nothing is left. */
+  /**
+   * Runs after the client is gone. Must be repeatable, and exit with 0 only if nothing is left. It
+   * is repeated for as long as it exits with `notYetExitCode`.
+   */
   readonly teardown: readonly string[];
   /** The complete environment of both. It is written to disk, so it must hold no secrets. */
   readonly environment: Readonly<Record<string, string>>;
 }
+
+/** EX_TEMPFAIL of sysexits.h. */
+export const notYetExitCode = 75;

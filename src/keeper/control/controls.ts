@@ -1,3 +1,4 @@
+import { notYetExitCode } from "../../core/driver/control.ts";
 import type { Run } from "../run.ts";
 import { setLongTimeout } from "../timer.ts";
 import type { Helpers } from "./helpers.ts";
@@ -13,6 +14,7 @@ export interface Controls {
 /** A command is tried this often, because it may race with the start or the end of the work. */
 const triesMax = 5;
 const retryDelayMs = 200;
+const notYetDelayMs = 2_000;
 /** The time for all tries of a command. Removing a container with many files takes a while. */
 const withinMsDefault = 60_000;
 
@@ -25,7 +27,9 @@ export function createControls(helpers: Helpers, withinMs = withinMsDefault): Co
     const untilMs = performance.now() + withinMs;
     (function attempt(tries: number): void {
       if (!isWanted()) return;
-      helpers.run(command, untilMs - performance.now(), (failure) => {
+      helpers.run(command, untilMs - performance.now(), (failure, exitCode) => {
+        if (exitCode === notYetExitCode)
+          return void setLongTimeout(notYetDelayMs, () => persist(command, isWanted, done));
         const isLast = tries === triesMax || performance.now() + retryDelayMs >= untilMs;
         if (failure === undefined || isLast) done(failure);
         else setLongTimeout(retryDelayMs, () => attempt(tries + 1));

@@ -14,7 +14,7 @@ export interface Helpers {
   childEnded(pid: number, exit: ChildExit): boolean;
 }
 
-type Done = (failure: string | undefined) => void;
+type Done = (failure: string | undefined, exitCode?: number) => void;
 
 /** This much of a helper's output is quoted. */
 const quotedBytesMax = 400;
@@ -33,16 +33,24 @@ export function createHelpers(spawner: Spawner, scratchPath: string): Helpers {
     running.set(pid, ({ exitCode, signal: name }) => {
       cancel();
       if (exitCode === 0) done(undefined);
-      else done(name === undefined ? `exited with code ${exitCode}` : `was killed by ${name}`);
+      else
+        done(
+          name === undefined ? `exited with code ${exitCode}` : `was killed by ${name}`,
+          exitCode,
+        );
     });
   }
 
   return {
     run({ argv, environment }, withinMs, done) {
       const file = openScratch(scratchPath);
-      const finish: Done = (failure) => {
+      const finish: Done = (failure, exitCode) => {
         const output = file === undefined ? "" : takeOutput(file);
-        setImmediate(done, failure && (output === "" ? failure : `${failure}: ${output}`));
+        setImmediate(
+          done,
+          failure && (output === "" ? failure : `${failure}: ${output}`),
+          exitCode,
+        );
       };
       if (file === undefined) return finish("could not start: too many open files");
       const marked = { ...environment, [nonceVariable]: sharedNoncePrefix };
