@@ -19,6 +19,9 @@ export const pipelinesFeature = "pipelines";
 /** The node serves a repeated `hold` request from the transfer that is in progress. */
 export const repeatedHoldFeature = "repeated-hold";
 
+/** The key `shm_size` of a type's `[container]` table. */
+export const shmSizeFeature = "shm-size";
+
 /** The node takes over stranded tasks on request. */
 export const takeoverFeature = "takeover";
 
@@ -54,6 +57,7 @@ export const supportedFeatures: readonly string[] = [
   takeoverFeature,
   "restore",
   alertsFeature,
+  shmSizeFeature,
 ];
 
 /** A spec, or anything else that may require features. */

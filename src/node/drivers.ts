@@ -46,12 +46,16 @@ export async function openDrivers(context: DriverContext): Promise<readonly Driv
 }
 
 /** A node without slots is meant to run nothing. */
-async function openCrontab({ runner, config }: DriverContext): Promise<readonly Driver[]> {
-  const user = config.taskUser ?? orUndefined(() => userInfo().username);
-  return config.slots === 0 ? [] : [createCrontabDriver(runner, user)];
+async function openCrontab(context: DriverContext): Promise<readonly Driver[]> {
+  const { runner, config } = context;
+  return config.slots === 0 ? [] : [createCrontabDriver(runner, userNameOf(context))];
 }
 
-/** Finds the runtimes on PATH, without running any. */
+function userNameOf({ config }: DriverContext): string | undefined {
+  return config.taskUser ?? orUndefined(() => userInfo().username);
+}
+
+/** Finds the runtimes on PATH. */
 async function openContainers(context: DriverContext): Promise<readonly Driver[]> {
   const { config, environment, nodeId, taskUser } = context;
   const { runtime: preferred, mounts } = config.container;
@@ -70,6 +74,7 @@ async function openContainers(context: DriverContext): Promise<readonly Driver[]
     nodeId,
     environment,
     taskUser,
+    userName: userNameOf(context),
     directory: join(config.dataDirectory, "containers"),
     allowedMounts: mounts,
     enforcesLimits: config.enforcement !== "off",

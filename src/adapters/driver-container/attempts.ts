@@ -2,26 +2,27 @@
 
 import { constants } from "node:fs";
 import * as fs from "node:fs/promises";
+import { totalmem } from "node:os";
 import { join } from "node:path";
-import process from "node:process";
 
 import { limitsFieldOf } from "../../contract/keeper/limit-fields.ts";
 import { fieldsOf, textOf } from "../../contract/keeper/line-fields.ts";
+import { isWithin } from "../../core/file-name.ts";
 import type { RunEnd } from "../../core/journal.ts";
 import { logName } from "../../core/log/live.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import type { RunRequest } from "../../ports/runner.ts";
+import { call, messageBytesMax } from "./call.ts";
 import * as lines from "./command-lines.ts";
 import { reportPath } from "./entry-script.ts";
 import { mountsOf } from "./mounts.ts";
 import { readOptions } from "./options.ts";
 import { outcomeOf, parseReport } from "./outcome.ts";
+import { accountOf, imageOf, milliCpusMaxOf, passwdOf } from "./runtime-facts.ts";
 import { containerName, type Host, reportFile, type Runtime } from "./runtime.ts";
 
 /** The entry script writes about 4 KB. */
 const reportBytesMax = 65_536;
-const messageBytesMax = 600;
-const callTimeoutMs = 60_000;
 /** The task user may pass through to its report, but not list or change anything. */
 const passable = 0o711;
 
@@ -30,10 +31,27 @@ export async function prepare(host: Host, runtime: Runtime, request: DriverReque
   const name = containerName(host, request.id, request.attempt);
   const directory = join(host.directory, name);
   const report = { source: reportFile(host, name), target: reportPath, isReadOnly: false };
-  const options = readOptions(request.input?.options ?? {});
-  const mounts = [...(await mountsOf(request, options.mounts, host.allowedMounts)), report];
-  const owner = await ownerOf(host, runtime);
-  const container = { host, runtime, name, options, mounts, owner, clientDirectory: directory };
+  const given = readOptions(request.input?.options ?? {});
+  const asked = await mountsOf(request, given.mounts, host.allowedMounts);
+  const account = await accountOf(host, runtime, given);
+  const options = { ...given, image: await imageOf(host, runtime, given.image) };
+  const passwd = { source: join(directory, "passwd"), target: "/etc/passwd", isReadOnly: true };
+  // Apptainer adds the user by itself.
+  const isKnown =
+    given.user !== undefined || account.user.startsWith("0:") || runtime.name === "apptainer";
+  const needsPasswd = !isKnown && !asked.some(({ target }) => isWithin(passwd.target, target));
+  const container = {
+    host,
+    runtime,
+    name,
+    options,
+    account,
+    mounts: [...asked, report, ...(needsPasswd ? [passwd] : [])],
+    clientDirectory: directory,
+    milliCpusMax: await milliCpusMaxOf(host, runtime, request.limits?.milliCpus),
+    // As on the host.
+    shmBytesDefault: Math.floor(totalmem() / 2),
+  };
   const build = runtime.name === "apptainer" ? lines.apptainerRequest : lines.engineRequest;
   const run: RunRequest = build(request, container);
   const limits = lines.engineLimits(request, container);
@@ -49,6 +67,10 @@ export async function prepare(host: Host, runtime: Runtime, request: DriverReque
     // Appending keeps the report of an attempt that is launched again.
     fs.appendFile(report.source, "").then(() => fs.chmod(report.source, 0o666)),
     options.user === undefined ? undefined : openToAll(request.directory),
+    needsPasswd
+      ? fs.writeFile(passwd.source, passwdOf(account)).then(() => fs.chmod(passwd.source, 0o644))
+      : undefined,
+    runtime.name === "apptainer" ? makeScratch(host, directory) : undefined,
   ]);
   return run;
 }
@@ -59,26 +81,12 @@ async function openToAll(directory: string): Promise<void> {
   await fs.chmod(directory, 0o777);
 }
 
-const rootless = new WeakMap<Runtime, boolean>();
-
-/** A rootless runtime maps the container's root to the user who runs it. */
-async function ownerOf(host: Host, runtime: Runtime): Promise<string> {
-  if (host.taskUser !== undefined) return `${host.taskUser.userId}:${host.taskUser.groupId}`;
-  const own = `${process.geteuid?.() ?? 0}:${process.getegid?.() ?? 0}`;
-  if (own.startsWith("0:") || runtime.name === "apptainer") return own;
-  if (!rootless.has(runtime)) rootless.set(runtime, await isRootless(host, runtime));
-  return rootless.get(runtime) === true ? "0:0" : own;
-}
-
-/**
- * The call has a second purpose. podman's first call starts a process that stays for ever, and it
- * must not inherit the environment of a task's client, with that task's secrets.
- */
-async function isRootless(host: Host, { name, program }: Runtime): Promise<boolean> {
-  const field = name === "podman" ? "rootless={{.Host.Security.Rootless}}" : "{{.SecurityOptions}}";
-  return /rootless=true|name=rootless/.test(
-    await call(host, [program, "info", `--format=${field}`]),
-  );
+async function makeScratch({ taskUser }: Host, directory: string): Promise<void> {
+  const scratch = join(directory, lines.scratchName);
+  for (const path of [scratch, join(scratch, "home")]) {
+    await fs.mkdir(path, { recursive: true, mode: 0o700 });
+    if (taskUser !== undefined) await fs.chown(path, taskUser.userId, taskUser.groupId);
+  }
 }
 
 /** The end of the attempt's command, given that of the runtime's client. */
@@ -150,18 +158,4 @@ function exists(path: string): Promise<boolean> {
     () => true,
     () => false,
   );
-}
-
-async function call(host: Host, [program = "", ...rest]: readonly string[]): Promise<string> {
-  const { execa } = await import("execa");
-  const { failed, stdout, stderr, shortMessage } = await execa(program, rest, {
-    env: lines.variablesOf(host, /^(?!BLANKET_)/),
-    extendEnv: false,
-    cwd: "/",
-    stdin: "ignore",
-    timeout: callTimeoutMs,
-    reject: false,
-  });
-  if (failed) throw new Error(`${shortMessage}: ${stderr.slice(0, messageBytesMax)}`);
-  return stdout;
 }

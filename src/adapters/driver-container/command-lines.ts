@@ -1,12 +1,12 @@
 /** The command lines and environments of the runtimes' clients. */
 
-import type { RunControl } from "../../core/driver/control.ts";
+import { notYetExitCode, type RunControl } from "../../core/driver/control.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import type { RunRequest } from "../../ports/runner.ts";
-import { entryOf, stopScript } from "./entry-script.ts";
+import { entryOf, homePath, stopScript } from "./entry-script.ts";
 import { type ContainerOptions, type Mount, quoted, Refusal } from "./options.ts";
-import { type Host, reportFile, type Runtime } from "./runtime.ts";
+import { type Host, idFile, reportFile, type Runtime, variablesOf } from "./runtime.ts";
 
 export interface Container {
   readonly host: Host;
@@ -15,10 +15,21 @@ export interface Container {
   readonly options: ContainerOptions;
   /** All of them, with resolved sources. */
   readonly mounts: readonly Mount[];
-  /** `UID:GID` in the container whose files belong to the node's user, or to its task user. */
-  readonly owner: string;
+  readonly account: Account;
+  /** The most that the engine lets a container have. */
+  readonly milliCpusMax?: number | undefined;
+  /** For a task that has no limit on its memory. */
+  readonly shmBytesDefault: number;
   /** The client's working directory, into which podman writes a file named `oom`. */
   readonly clientDirectory: string;
+}
+
+/** Who the command is in the container. */
+export interface Account {
+  /** `USER[:GROUP]`. Unless the task has chosen it, its files belong to the node's task user. */
+  readonly user: string;
+  readonly name: string;
+  readonly groups: readonly string[];
 }
 
 export const nodeLabel = "blanket.node";
@@ -35,9 +46,19 @@ const fixedFlags = [
   "--security-opt=label=disable",
 ];
 
+/** Docker's client would set these from its own config, passwords included. */
+const proxyVariables = ["HTTP", "HTTPS", "FTP", "NO", "ALL"]
+  .map((kind) => `${kind}_PROXY`)
+  .flatMap((name) => [name, name.toLowerCase()]);
+
+/** Docker refuses less. */
+const dockerLimitsMin = { memoryBytes: 6 * 2 ** 20, milliCpus: 10 };
+
 /** Image names with which podman would read a path on the host. */
 const transports =
   /^(?:\/|(?:dir|oci|oci-archive|docker-archive|docker-daemon|containers-storage|sif|tarball|ostree):)/;
+
+const forDocker = new RegExp(`^(?!BLANKET_|(?:${proxyVariables.join("|")})$)`);
 
 /** The keeper's request for podman or docker. @throws Refusal */
 export function engineRequest(request: DriverRequest, container: Container): RunRequest {
@@ -51,13 +72,19 @@ export function engineRequest(request: DriverRequest, container: Container): Run
   const gpus = gpusOf(request);
   // A container sees only its own GPUs, and numbers them from 0.
   const visible = gpus.length > 0 && { CUDA_VISIBLE_DEVICES: [...gpus.keys()].join(",") };
-  const entry = entryOf({ ...request, environment: { ...request.environment, ...visible } });
+  const entry = entryOf(
+    { ...request, environment: { ...request.environment, ...visible } },
+    container.account.name,
+  );
   const flags = [
     `--name=${name}`,
     `--label=${nodeLabel}=${host.nodeId}`,
     `--pull=${options.pull}`,
     ...fixedFlags,
-    ...(runtime.name === "podman" ? ["--http-proxy=false", "--pid=private"] : []),
+    ...(runtime.name === "podman"
+      ? ["--http-proxy=false", "--pid=private"]
+      : [`--cidfile=${idFile(host, name)}`, ...proxyVariables.map((each) => `--env=${each}`)]),
+    `--shm-size=${options.shmBytes ?? request.limits?.memoryBytes ?? container.shmBytesDefault}`,
     ...(options.network === undefined ? [] : [`--network=${options.network}`]),
     ...userFlags(container),
     ...limitFlags(engineLimits(request, container)),
@@ -71,15 +98,28 @@ export function engineRequest(request: DriverRequest, container: Container): Run
   return {
     ...rest,
     argv: ["/bin/sh", "-c", 'cd "$0" && exec "$@"', container.clientDirectory, ...client],
-    environment: { ...variablesOf(host, /^(?!BLANKET_)/), ...entry.values },
+    environment: {
+      ...variablesOf(host, runtime.name === "podman" ? /^(?!BLANKET_)/ : forDocker),
+      ...entry.values,
+    },
     masked: entry.masked,
     control: controlOf(host, runtime, name),
   };
 }
 
 /** The limits that go to the runtime. Apptainer's processes are the keeper's, so it gets none. */
-export function engineLimits({ limits = {} }: DriverRequest, { host, runtime }: Container) {
-  return host.enforcesLimits && runtime.name !== "apptainer" ? limits : {};
+export function engineLimits({ limits = {} }: DriverRequest, container: Container): RunLimits {
+  const { host, runtime, milliCpusMax = Infinity } = container;
+  if (!host.enforcesLimits || runtime.name === "apptainer") return {};
+  if (runtime.name === "podman") return limits;
+  const { memoryBytes, milliCpus } = limits;
+  return {
+    ...limits,
+    ...(memoryBytes && { memoryBytes: Math.max(memoryBytes, dockerLimitsMin.memoryBytes) }),
+    ...(milliCpus && {
+      milliCpus: Math.min(Math.max(milliCpus, dockerLimitsMin.milliCpus), milliCpusMax),
+    }),
+  };
 }
 
 /** The variables that locate a runtime and its storage. The keeper writes them to disk. */
@@ -99,26 +139,37 @@ const podmanTeardown = `"$0" rm --force --volumes --ignore "$1" || exit
 done
 exit 0`;
 
+/**
+ * A container can outlive its engine. So while that does not answer, the teardown is over only if
+ * the container was never created, or has reported its end.
+ */
+const dockerTeardown = `timeout 45 "$0" rm --force --volumes "$1" && exit
+timeout 10 "$0" version >/dev/null && exit 1
+[ -s "$3" ] && ! grep -q '^exit ' "$2" || exit 0
+exit ${notYetExitCode}`;
+
 export function controlOf(host: Host, { name, program }: Runtime, container: string): RunControl {
+  const script = name === "podman" ? podmanTeardown : dockerTeardown;
+  const files = [reportFile(host, container), idFile(host, container)];
   return {
     subject: `The container ${container}`,
     stop: [program, "exec", container, "/bin/sh", "-c", stopScript],
-    teardown:
-      name === "podman"
-        ? ["/bin/sh", "-c", podmanTeardown, program, container, reportFile(host, container)]
-        : [program, "rm", "--force", "--volumes", container],
+    teardown: ["/bin/sh", "-c", script, program, container, ...files],
     environment: variablesOf(host, locating),
   };
 }
 
-function userFlags({ host, options, owner }: Container): readonly string[] {
-  if (host.taskUser === undefined) return [`--user=${options.user ?? owner}`];
+function userFlags({ host, options, account }: Container): readonly string[] {
+  const flags = [
+    `--user=${account.user}`,
+    ...account.groups.map((group) => `--group-add=${group}`),
+  ];
+  if (host.taskUser === undefined) return flags;
   if (options.user !== undefined) {
     throw new Refusal("This node runs every task as its task_user; remove the container's user.");
   }
-  const groups = host.taskUser.groupIds.map((group) => `--group-add=${group}`);
   // The task chooses the image, which could bring a setuid program.
-  return [`--user=${owner}`, ...groups, "--security-opt=no-new-privileges", "--cap-drop=all"];
+  return [...flags, "--security-opt=no-new-privileges", "--cap-drop=all"];
 }
 
 function limitFlags({ memoryBytes, milliCpus, pids }: RunLimits): readonly string[] {
@@ -151,6 +202,8 @@ function mountFlag({ source, target, isReadOnly }: Mount): string {
   return `--mount=${fields.join(",")}${isReadOnly ? ",readonly" : ""}`;
 }
 
+export const scratchName = "scratch";
+
 /** Apptainer may run as the task user, who must not see the rest of the node's environment. */
 const forApptainer = /^(?:(?:APPTAINER|SINGULARITY)_|(?:https?|no)_proxy$|SSL_CERT_|PATH$)/i;
 
@@ -164,11 +217,17 @@ export function apptainerRequest(request: DriverRequest, container: Container): 
   if (options.user !== undefined) {
     throw new Refusal("Apptainer cannot change the user; remove the container's user.");
   }
-  const entry = entryOf(request);
+  if (options.shmBytes !== undefined) {
+    throw new Refusal("Apptainer cannot set the size of /dev/shm; remove shm_size.");
+  }
+  const entry = entryOf(request, container.account.name);
   const { network = "host" } = options;
   const flags = [
     "--containall",
     "--no-eval",
+    // Otherwise /tmp and the home directory share 64 MB of memory.
+    `--workdir=${container.clientDirectory}/${scratchName}`,
+    `--home=${container.clientDirectory}/${scratchName}/home:${homePath}`,
     `--pwd=${request.directory}`,
     ...(options.pull === "always" ? ["--disable-cache"] : []),
     ...(network === "host" ? [] : ["--net", `--network=${network}`]),
@@ -208,12 +267,4 @@ function apptainerImage({ image, pull }: ContainerOptions): string {
   }
   if (pull === "never") throw new Refusal('With pull = "never", Apptainer needs a .sif file.');
   return image.includes("://") ? image : `docker://${image}`;
-}
-
-export function variablesOf({ environment }: Host, names: RegExp): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(environment).flatMap(([name, value]) =>
-      value !== undefined && names.test(name) ? [[name, value]] : [],
-    ),
-  );
 }

@@ -6,6 +6,7 @@ import type { Clock } from "../../ports/clock.ts";
 import type { Driver, DriverListener, DriverRequest } from "../../ports/driver.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Runner } from "../../ports/runner.ts";
+import { createEngineHealth, type EngineHealth } from "./engine-health.ts";
 import { containerName, type Host, type Runtime } from "./runtime.ts";
 
 interface ContainerDeps {
@@ -15,6 +16,8 @@ interface ContainerDeps {
 }
 
 interface Attempt {
+  readonly id: TaskId;
+  readonly attempt: number;
   readonly runtime: Runtime;
   isRunning: boolean;
   /** Set until the keeper has the request. Holds the calls that must follow it. */
@@ -26,7 +29,12 @@ interface State extends ContainerDeps {
   /** By container name, until they are acknowledged. */
   readonly attempts: Map<string, Attempt>;
   listener: DriverListener | undefined;
+  /** Set if the node has Docker's client. */
+  engine?: EngineHealth;
 }
+
+/** A node that restarts before a release is stored needs the attempt's files once more. */
+const voidedFilesMs = 60_000;
 
 /** Most nodes that have a runtime never use it. */
 const load = () => import("./attempts.ts");
@@ -47,9 +55,7 @@ export function createContainerDrivers(
     {
       started: (...report) => state.listener?.started(...report),
       ended: (id, attempt, end) =>
-        void conclude(state, id, attempt, end).then((own) =>
-          state.listener?.ended(id, attempt, own),
-        ),
+        void conclude(state, id, attempt, end).then((own) => tell(state, { id, attempt }, own)),
       voided(id, attempt, reason) {
         forget(state, id, attempt);
         state.listener?.voided(id, attempt, reason);
@@ -57,7 +63,13 @@ export function createContainerDrivers(
     },
     (id, attempt) => state.attempts.has(containerName(host, id, attempt)),
   );
-  const recovered = (): void => void (existsSync(host.directory) && sweep(state, runtimes));
+  const docker = runtimes.find(({ name }) => name === "docker");
+  if (docker)
+    state.engine = createEngineHealth(deps.clock, host, docker, () => engineChanged(state));
+  function recovered(): void {
+    void state.engine?.check();
+    if (existsSync(host.directory)) void sweep(state, runtimes);
+  }
   return [
     { ...driverOf(state, first), name: "container", recovered },
     ...runtimes.map((runtime) => driverOf(state, runtime)),
@@ -70,18 +82,29 @@ function driverOf(state: State, runtime: Runtime): Driver {
   return {
     name: runtime.name,
     traits: { isLocal: true, usesDirectory: true, isDurable: true, takesSecrets: true },
+    fingerprint() {
+      const problem = engineOf(state, runtime)?.problem();
+      return problem === undefined ? {} : { problem };
+    },
     listen(listener) {
       state.listener = listener;
     },
     launch: (request) => void launch(state, runtime, request),
     async recover({ id, attempt }) {
-      const own = find(id, attempt) ?? { runtime, isRunning: true, waiting: undefined };
+      const own = find(id, attempt) ?? {
+        id,
+        attempt,
+        runtime,
+        isRunning: true,
+        waiting: undefined,
+      };
       attempts.set(containerName(host, id, attempt), own);
       const facts = await runner.inquire(id, attempt);
       if (facts.kind !== "running") own.isRunning = false;
       if (facts.kind === "voided") forget(state, id, attempt);
       if (facts.kind !== "ended") return facts;
-      return { ...facts, end: await conclude(state, id, attempt, facts.end) };
+      const end = await conclude(state, id, attempt, facts.end);
+      return isEngineFault(own, end) ? { kind: "voided" } : { ...facts, end };
     },
     stop(id, attempt, graceMs) {
       if (find(id, attempt)?.waiting === undefined) return runner.stop(id, attempt, graceMs);
@@ -106,7 +129,13 @@ async function launch(state: State, runtime: Runtime, request: DriverRequest): P
   const { runner, clock, host, attempts } = state;
   const name = containerName(host, request.id, request.attempt);
   if (attempts.has(name)) return;
-  const own: Attempt = { runtime, isRunning: true, waiting: [] };
+  const own: Attempt = {
+    id: request.id,
+    attempt: request.attempt,
+    runtime,
+    isRunning: true,
+    waiting: [],
+  };
   attempts.set(name, own);
   const leftMs = request.leaseMs === undefined ? undefined : countdown(clock, request.leaseMs);
   try {
@@ -132,7 +161,49 @@ function countdown(clock: Clock, leaseMs: number): () => number {
 function endUnstarted(state: State, run: Pick<DriverRequest, "id" | "attempt">, end: RunEnd): void {
   const own = state.attempts.get(containerName(state.host, run.id, run.attempt));
   if (own !== undefined) Object.assign(own, { waiting: undefined, isRunning: false });
-  state.clock.after(0, () => state.listener?.ended(run.id, run.attempt, end));
+  state.clock.after(0, () => void tell(state, run, end));
+}
+
+function engineOf({ engine }: State, { name }: Runtime): EngineHealth | undefined {
+  return name === "docker" ? engine : undefined;
+}
+
+/** A container may outlive its engine, so its task waits for that to return. */
+function engineChanged({ engine, attempts, listener }: State): void {
+  const problem = engine?.problem();
+  const status = problem === undefined ? "" : `its container may still be running, but ${problem}`;
+  for (const { id, attempt, runtime, isRunning } of attempts.values()) {
+    if (isRunning && runtime.name === "docker")
+      listener?.jobChanged(id, attempt, { id: "", status });
+  }
+  listener?.problemChanged?.();
+}
+
+/** The client's words for an engine that is down, or went down during the call. */
+const unreachable = /connect to the docker|error during connect|: (?:unexpected )?EOF\.?(?: |$)/i;
+
+function isEngineFault({ runtime }: Attempt, { cause, reason = "" }: RunEnd): boolean {
+  return (
+    runtime.name === "docker" &&
+    cause === "unstartable" &&
+    unreachable.test(reason) &&
+    !/Error response from daemon/.test(reason)
+  );
+}
+
+/** A command that the engine's absence kept from starting has not failed, and waits again. */
+async function tell(
+  state: State,
+  { id, attempt }: Pick<Attempt, "id" | "attempt">,
+  end: RunEnd,
+): Promise<void> {
+  const own = state.attempts.get(containerName(state.host, id, attempt));
+  const isSuspect = own && (end.cause === "unstartable" || end.cause === "lost");
+  const problem = isSuspect ? await engineOf(state, own.runtime)?.check() : undefined;
+  const isVoid = own && ((problem && end.cause === "unstartable") || isEngineFault(own, end));
+  if (!isVoid) return state.listener?.ended(id, attempt, end);
+  state.listener?.voided(id, attempt, problem ?? end.reason ?? "");
+  state.clock.after(voidedFilesMs, () => forget(state, id, attempt));
 }
 
 /** Never rejects: without the attempt's files, the client's end is all that is known. */

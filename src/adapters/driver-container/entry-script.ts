@@ -4,11 +4,15 @@
  * cgroup is gone by the time the client exits.
  */
 
+import { quoteWord } from "../../core/task-type/template.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import { quoted, Refusal } from "./options.ts";
 
 /** Where the report is mounted. */
 export const reportPath = "/.blanket-report";
+
+/** The home directory of a user for whom the image has none. */
+export const homePath = "/tmp/home";
 
 /** Below /sys/fs/cgroup: the names of v2, then those of v1. */
 const settingFiles = [
@@ -39,7 +43,10 @@ export interface Entry {
 const neutralName = (index: number): string => `BLANKET_VALUE_${index}`;
 
 /** @throws Refusal */
-export function entryOf({ argv, environment, masked = [], input }: DriverRequest): Entry {
+export function entryOf(
+  { argv, environment, masked = [], input }: DriverRequest,
+  user: string,
+): Entry {
   const names = Object.keys(environment).filter((name) => !input?.inherited.includes(name));
   const odd = names.find((name) => !/^[A-Za-z_]\w*$/.test(name));
   if (odd !== undefined) throw new Refusal(`${quoted(odd)} is not a valid variable name.`);
@@ -49,7 +56,13 @@ export function entryOf({ argv, environment, masked = [], input }: DriverRequest
       ? argv.toSpliced(executorAt, 1, "/bin/sh", "-c", bashOrSh, "sh")
       : argv;
   return {
-    shellArguments: ["-c", scriptFor(names), "blanket", command[executorAt] ?? "", ...command],
+    shellArguments: [
+      "-c",
+      scriptFor(names, user),
+      "blanket",
+      command[executorAt] ?? "",
+      ...command,
+    ],
     values: Object.fromEntries(names.map((name, at) => [neutralName(at), environment[name] ?? ""])),
     masked: names.flatMap((name, at) => (masked.includes(name) ? [neutralName(at)] : [])),
   };
@@ -60,7 +73,7 @@ export function entryOf({ argv, environment, masked = [], input }: DriverRequest
  * shell's own stderr is closed, so that it does not add "Killed" to the log. After a stop it waits
  * for the remaining processes, which would die with it.
  */
-function scriptFor(names: readonly string[]): string {
+function scriptFor(names: readonly string[], user: string): string {
   const assignments = names.map((name, index) => `${name}="$${neutralName(index)}"`);
   return `dump() {
   for file; do
@@ -70,6 +83,8 @@ function scriptFor(names: readonly string[]): string {
 trap stopping=1 TERM
 dump ${settingFiles} >>${reportPath}
 exec 3>&2 2>/dev/null
+[ -w "$HOME" ] || { mkdir -p ${homePath} && HOME=${homePath} || HOME=$PWD; }
+export HOME USER=${quoteWord(user)} LOGNAME=${quoteWord(user)}
 (
   exec 2>&3 3>&-
   ${names.length === 0 ? ":" : `export ${assignments.join(" ")}`}

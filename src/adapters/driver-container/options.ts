@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 
 import type { DriverOption, DriverOptions } from "../../core/driver/options.ts";
+import { adviseOnSize, parseSize } from "../../core/input/size.ts";
 
 /** A request that cannot become a container. The message is the task's reason. */
 export class Refusal extends Error {}
@@ -17,9 +18,10 @@ export interface ContainerOptions {
   readonly network: string | undefined;
   readonly user: string | undefined;
   readonly mounts: readonly Mount[];
+  readonly shmBytes: number | undefined;
 }
 
-const keys = ["image", "pull", "network", "mounts", "user", "runtime"];
+const keys = ["image", "pull", "network", "mounts", "user", "shm_size", "runtime"];
 
 /** No value may look like an option, or reach into another container or namespace. */
 const forms = {
@@ -50,7 +52,17 @@ export function readOptions(options: DriverOptions): ContainerOptions {
     network: read("network"),
     user: read("user"),
     mounts: [options["mounts"] ?? []].flat().map(readMount),
+    shmBytes: options["shm_size"] === undefined ? undefined : readShmSize(options["shm_size"]),
   };
+}
+
+function readShmSize(value: DriverOption): number {
+  const text = typeof value === "string" ? value : JSON.stringify(value);
+  const bytes = parseSize(text);
+  if (bytes !== undefined && bytes > 0) return bytes;
+  throw new Refusal(
+    `The container's shm_size ${quoted(value)} is not valid: ${adviseOnSize(text)}.`,
+  );
 }
 
 function readMount(value: DriverOption): Mount {

@@ -66,7 +66,7 @@ function commandEnd(
   const ended = signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`;
   if (own === undefined || own > 255) {
     const reason = `The command's exit status is unknown: ${runtime} ${ended} first.`;
-    return { how: exitCode === 0 ? { cause: "lost" } : client, reason };
+    return { how: { cause: "lost" }, reason };
   }
   const reason = `After the command had ended, ${runtime} ${ended}, so the logs may be incomplete.`;
   return { how: { cause, exitCode: own }, reason };
@@ -94,14 +94,19 @@ function hasOwnCgroup(report: Report): boolean {
   return figures.processesAtStart.some((key) => report.get(key) === 1);
 }
 
+const cacheShareMax = 0.2;
+
 /** The keeper has figures only if the command was its own descendant. */
 function usageOf({ usage }: RunEnd, report: Report): Pick<RunEnd, "usage"> {
   if (usage !== undefined) return { usage };
   const peakBytes = figure(report, "peakBytes");
   const cpuNs = report.get("cpuacct/cpuacct.usage");
   const cpuUs = cpuNs === undefined ? report.get("cpu.stat usage_usec") : cpuNs / 1_000;
-  if (peakBytes === undefined || cpuUs === undefined) return {};
-  const memoryBytesPeak = Math.max(0, peakBytes - (figure(report, "cacheBytes") ?? 0));
+  if (cpuUs === undefined || !hasOwnCgroup(report)) return {};
+  // The kernel's peak includes the page cache, whose size at that moment is unknown. So the peak
+  // means something only if the task has filled little of it. 0 stands for "not measured".
+  const [peak = 0, cache = 0] = [peakBytes, figure(report, "cacheBytes")];
+  const memoryBytesPeak = cache <= peak * cacheShareMax ? peak - cache : 0;
   return { usage: { cpuMs: Math.round(cpuUs / 1_000), memoryBytesPeak } };
 }
 

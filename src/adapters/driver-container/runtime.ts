@@ -19,6 +19,8 @@ export interface Host {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly allowedMounts: readonly string[];
   readonly taskUser: RunUser | undefined;
+  /** The name of the user who runs tasks, if that has one. */
+  readonly userName?: string | undefined;
   readonly enforcesLimits: boolean;
 }
 
@@ -33,4 +35,17 @@ export function containerName({ nodeId }: Host, id: string, attempt: number): st
 /** The host's side of the file that the entry script writes. */
 export function reportFile({ directory }: Host, container: string): string {
   return join(directory, container, "report");
+}
+
+export function variablesOf({ environment }: Host, names: RegExp): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(environment).flatMap(([name, value]) =>
+      value !== undefined && names.test(name) ? [[name, value]] : [],
+    ),
+  );
+}
+
+/** Docker's client writes the container's id there before it starts the container. */
+export function idFile({ directory }: Host, container: string): string {
+  return join(directory, container, "id");
 }

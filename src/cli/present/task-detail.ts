@@ -22,6 +22,9 @@ export function countsText(counts: GroupCounts): string {
     .join(", ");
 }
 
+/** The exit codes of a container runtime or a shell that cannot start a command. */
+const startFailures: ReadonlySet<number | null> = new Set([125, 126, 127, 255]);
+
 type Detail = (task: TaskView, now: number) => string;
 
 /** States not listed here show the task's `reason`. */
@@ -31,10 +34,13 @@ const details: Readonly<Partial<Record<TaskState, Detail>>> = {
   ERROR: failureText,
 };
 
-/** A signal, or the shell's exit code, would hide that a task ran out of memory. */
+/** A signal or an exit code alone would hide that a task ran out of memory, or never started. */
 export function failureText(end: Pick<TaskView, "exitCode" | "signal" | "reason">): string {
   const reason = end.reason ?? "";
-  return reason.includes("out of memory") ? reason : endText(end) || reason;
+  if (reason.includes("out of memory") || endText(end) === "") return reason;
+  return reason !== "" && startFailures.has(end.exitCode)
+    ? `${endText(end)}: ${reason}`
+    : endText(end);
 }
 
 function reasonOf({ reason }: TaskView): string {

@@ -1,7 +1,7 @@
 import { inputRulesOf } from "../../core/access/restriction.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { pipelinesFeature } from "../../core/features.ts";
+import { pipelinesFeature, shmSizeFeature } from "../../core/features.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
 import { limits } from "../../core/limits.ts";
 import { namedSpec } from "../../core/named/named.ts";
@@ -63,9 +63,7 @@ async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Pr
   assertClusterSupports(deps, { requires: ["type"] }, `the type ${name}`);
   const loaded = ports.types.parse(name, toml);
   const type = checkedType(deps, update, loaded);
-  const rules = rulesOf(type).flatMap(featuresOfRule);
-  const requires = [...(type.hasPipelineKeys ? [pipelinesFeature] : []), ...rules];
-  assertClusterSupports(deps, { requires }, `the type ${name}`);
+  assertClusterSupports(deps, { requires: featuresOfKeys(type) }, `the type ${name}`);
   const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
   assertSpecSize(namedSpec("type", name, value));
   const wanted = { type: name, schedules: type.schedules ?? [], by, moving };
@@ -93,6 +91,17 @@ async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Pr
       ...(isSame(before) ? [] : runsOf(deps, name)),
     ],
   };
+}
+
+/** An older node would find the file invalid. */
+function featuresOfKeys(type: TaskType): readonly string[] {
+  const steps = (type.steps ?? []).flatMap(({ work }) => (work.kind === "inline" ? work.type : []));
+  const hasShmSize = [type, ...steps].some((each) => each.driverTables?.container?.["shm_size"]);
+  return [
+    ...(type.hasPipelineKeys ? [pipelinesFeature] : []),
+    ...(hasShmSize ? [shmSizeFeature] : []),
+    ...rulesOf(type).flatMap(featuresOfRule),
+  ];
 }
 
 function checkedType(

@@ -12,6 +12,7 @@ import {
   type TypeDriver,
 } from "../../../core/driver/choice.ts";
 import type { DriverOptions } from "../../../core/driver/options.ts";
+import { adviseOnSize, parseSize } from "../../../core/input/size.ts";
 import { quoted } from "../messages.ts";
 
 const text = (description: string) => Type.Optional(Type.String({ minLength: 1, description }));
@@ -32,6 +33,7 @@ const containerSchema = Type.Object(
       }),
     ),
     user: text("The user in the container. Default: the node's user."),
+    shm_size: text("The size of /dev/shm, such as 8GB. Default: the task's memory."),
     runtime: Type.Optional(
       Type.Enum([...containerRuntimes], { description: "Default: whichever the node has." }),
     ),
@@ -104,6 +106,9 @@ export function checkDriverKeys(
   if (runtime && tableOf(driver) === "container" && driver !== "container" && driver !== runtime) {
     note("driver", `driver is ${driver}, but container.runtime is ${runtime}: remove one.`);
   }
+  const size = container?.shm_size;
+  if (size !== undefined && !parseSize(size))
+    note("container.shm_size", `shm_size ${quoted(size)} is not valid: ${adviseOnSize(size)}.`);
   const used = new Set(drivers.map(tableOf));
   for (const name of driverTableNames) {
     if (keys[name] !== undefined && !used.has(name)) note(name, whyUnused(name, driver));

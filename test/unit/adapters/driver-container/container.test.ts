@@ -34,7 +34,8 @@ function container(name: ContainerRuntime, image = "tiny"): Container {
     name: "c",
     options: readOptions({ image }),
     mounts: [{ source: request.directory, target: "/t", isReadOnly: false }],
-    owner: "0:0",
+    account: { user: "0:0", name: "root", groups: [] },
+    shmBytesDefault: 2 ** 30,
     clientDirectory: "/c",
   };
 }
@@ -99,6 +100,11 @@ describe("the outcome", () => {
     });
     const killed = conclude({ exitCode: 0 }, ...v2, "exit 0", "memory.events oom_kill 1");
     expect(killed).toMatchObject({ signal: "SIGKILL", reason: expect.stringContaining("memory") });
+  });
+
+  it("has the CPU time without memory.peak, as before Linux 5.19", () => {
+    const { usage } = conclude({ exitCode: 0 }, ...v2, "exit 0", "cpu.stat usage_usec 7000");
+    expect(usage).toEqual({ cpuMs: 7, memoryBytesPeak: 0 });
   });
 
   it("is never a success that the container has not confirmed", () => {
