@@ -100,6 +100,8 @@ function memoryFiles(directories: Map<string, Directory>): StateFiles {
     writeStop: async () => {},
     writeLease: (name, lease) => update(name, { lease }),
     output: async () => "",
+    isPrivate: async () => true,
+    logCopies: () => [],
     collectLogs: async () => {},
     remove: async (name) => void directories.delete(name),
     names: async () => [...directories.keys()],

@@ -40,9 +40,17 @@ export async function advance(deps: AdvanceDeps, attempt: Attempt): Promise<bool
     monotonic,
     now: clock.now(),
   });
-  await take(deps, attempt, step);
   if (step.kind === "wait") await writeOrders(deps, attempt, seen);
+  await copyLogs(deps, attempt, step.kind === "conclude");
+  await take(deps, attempt, step);
   return false;
+}
+
+async function copyLogs({ files }: AdvanceDeps, attempt: Attempt, isLast: boolean): Promise<void> {
+  const { name, plan, mayHaveRun } = attempt;
+  if (!mayHaveRun || !plan?.secrets?.length) return;
+  attempt.logCopies ??= files.logCopies(name, plan);
+  for (const copy of attempt.logCopies) await copy(isLast);
 }
 
 function observe(attempt: Attempt, seen: Seen, jobs: Jobs, monotonic: number): void {
@@ -52,6 +60,7 @@ function observe(attempt: Attempt, seen: Seen, jobs: Jobs, monotonic: number): v
   else if (before !== undefined && before.lock !== "missing") attempt.mayHaveRun = true;
   const hasMoved = seen.lock !== before?.lock || seen.outcome?.cause !== before.outcome?.cause;
   if (hasMoved && attempt.mayHaveRun) attempt.changedAt = monotonic;
+  if (seen.beat !== before?.beat) attempt.beatSeenAt = monotonic;
   if (hasMoved || seen.beat !== before.beat || !isGone(jobs)) attempt.aliveAt = monotonic;
 }
 
@@ -115,8 +124,10 @@ async function writeOrders({ files, clock }: AdvanceDeps, attempt: Attempt, seen
     attempt.plan = { ...plan, isLeased: true };
   }
   if (seen.beat === undefined || leaseUntil === written.leaseUntil) return;
-  // The compute host's clock is now at or past its beat, so this deadline is never too late.
-  await files.writeLease(name, seen.beat + Math.max(1, leaseUntil - clock.monotonic()));
+  // The compute host's clock was at or past its beat when that was first seen, so this deadline is
+  // never too late. A suspended job has no new beat, and must still find its lease valid.
+  const since = attempt.beatSeenAt ?? clock.monotonic();
+  await files.writeLease(name, seen.beat + Math.max(1, leaseUntil - since));
   written.leaseUntil = leaseUntil;
 }
 

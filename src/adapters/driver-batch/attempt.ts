@@ -4,6 +4,7 @@ import type { JobStatus } from "../../core/driver/job.ts";
 import { isTaskId, type TaskId } from "../../core/ids.ts";
 import type { JournalStarting } from "../../core/journal.ts";
 import type { Dialect } from "./dialect.ts";
+import type { CopyLog } from "./masked-logs.ts";
 import type { Plan } from "./state-files.ts";
 import type { Memory, Seen } from "./state.ts";
 
@@ -20,6 +21,8 @@ export interface Attempt extends Memory {
   open?: (() => Promise<void>) | undefined;
   plan?: Plan | undefined;
   seen?: Seen;
+  beatSeenAt?: number;
+  logCopies?: readonly CopyLog[];
   /** Granted by the engine to this daemon. */
   leaseUntil?: number;
   /** After a restart, a leased job is withdrawn unless the engine renews its lease by then. */

@@ -17,10 +17,10 @@ export interface Controller {
   submit(job: JobRequest, isWanted: () => boolean): Promise<Submission | undefined>;
   /** The jobs of that name, if the latest listing began after `since`. */
   jobs(name: string, since: number): Jobs;
-  /** Why the controller is not taking submissions, or not answering at all. */
+  /** Why the latest status call failed, if it did. */
   problem(): string | undefined;
-  /** Whether the latest status call succeeded. */
-  isAnswering(): boolean;
+  /** Why the latest submission to this job's queue has to be repeated, if it has. */
+  refusal(job: JobRequest): string | undefined;
   /** Starts the status calls, if they have stopped. */
   wake(): void;
   close(): void;
@@ -33,18 +33,19 @@ interface ControllerDeps {
   readonly dialect: Dialect;
   readonly user: string;
   readonly pollIntervalMs: number;
-  /** Status calls continue while this is true. */
+  /** Status calls continue while this is true, and until one has succeeded. */
   hasJobs(): boolean;
+  problemChanged(): void;
   shouldCancel(job: ListedJob): boolean;
 }
 
 interface State {
   readonly deps: ControllerDeps;
-  readonly queue: (() => Promise<void>)[];
+  readonly queue: { readonly job: JobRequest; run(): Promise<void> }[];
   submitting: number;
-  /** After an unanswered call, submissions wait for an answered listing. */
-  isPaused: boolean;
-  submitProblem?: string | undefined;
+  /** After an unanswered submission, the others to its queue wait for an answered listing. */
+  readonly paused: Set<string | undefined>;
+  readonly refusals: Map<string | undefined, string>;
   listProblem?: string | undefined;
   listing?: { readonly beganAt: number; readonly byName: ReadonlyMap<string, ListedJob[]> };
   nextListAt: number;
@@ -64,22 +65,24 @@ export function createController(deps: ControllerDeps): Controller {
     deps,
     queue: [],
     submitting: 0,
-    isPaused: false,
+    paused: new Set(),
+    refusals: new Map(),
     nextListAt: 0,
     isClosed: false,
   };
   return {
     submit: (job, isWanted) =>
       new Promise((resolve) => {
-        state.queue.push(async () => resolve(isWanted() ? await submit(state, job) : undefined));
+        const run = async () => resolve(isWanted() ? await submit(state, job) : undefined);
+        state.queue.push({ job, run });
         pump(state);
       }),
     jobs(name, since) {
       const { listing } = state;
       return listing && listing.beganAt > since ? (listing.byName.get(name) ?? []) : undefined;
     },
-    problem: () => state.listProblem ?? state.submitProblem,
-    isAnswering: () => state.listProblem === undefined,
+    problem: () => state.listProblem,
+    refusal: ({ queue }) => state.refusals.get(queue),
     wake: () => plan(state, Math.min(firstListDelayMs, deps.pollIntervalMs)),
     close() {
       state.isClosed = true;
@@ -89,11 +92,12 @@ export function createController(deps: ControllerDeps): Controller {
 }
 
 function pump(state: State): void {
-  while (!state.isPaused && !state.isClosed && state.submitting < parallelSubmissionsMax) {
-    const next = state.queue.shift();
+  while (!state.listProblem && !state.isClosed && state.submitting < parallelSubmissionsMax) {
+    const at = state.queue.findIndex(({ job }) => !state.paused.has(job.queue));
+    const [next] = at < 0 ? [] : state.queue.splice(at, 1);
     if (next === undefined) return;
     state.submitting += 1;
-    void next().finally(() => {
+    void next.run().finally(() => {
       state.submitting -= 1;
       pump(state);
     });
@@ -103,8 +107,10 @@ function pump(state: State): void {
 async function submit(state: State, job: JobRequest): Promise<Submission> {
   const { dialect, run } = state.deps;
   const submission = await submitJob(dialect, run, job);
-  state.submitProblem = submission.kind === "unanswered" ? submission.message : undefined;
-  if (submission.kind === "unanswered") state.isPaused = true;
+  if (submission.kind === "unanswered") {
+    state.refusals.set(job.queue, submission.message);
+    state.paused.add(job.queue);
+  } else state.refusals.delete(job.queue);
   return submission;
 }
 
@@ -117,12 +123,14 @@ function plan(state: State, delayMsMin: number): void {
 
 async function pollAndPlan(state: State): Promise<void> {
   const { deps } = state;
-  if (deps.hasJobs()) {
+  const before = state.listProblem;
+  if (deps.hasJobs() || before) {
     await poll(state).catch((error: unknown) => deps.log.error("could not list jobs", { error }));
     state.nextListAt = deps.clock.monotonic() + deps.pollIntervalMs;
   }
   state.cancelTimer = undefined;
-  if (deps.hasJobs()) plan(state, 0);
+  if (state.listProblem !== before) deps.problemChanged();
+  if (deps.hasJobs() || state.listProblem) plan(state, 0);
 }
 
 async function poll(state: State): Promise<void> {
@@ -134,12 +142,11 @@ async function poll(state: State): Promise<void> {
     const fields = { driver: dialect.name, cause: listing.message };
     if (state.listProblem === undefined) log.warn("the batch system does not answer", fields);
     state.listProblem = listing.message;
-    state.isPaused = true;
     return;
   }
   state.listing = { beganAt, byName: Map.groupBy(listing.jobs, ({ name }) => name) };
   state.listProblem = undefined;
-  state.isPaused = false;
+  state.paused.clear();
   pump(state);
   const unwanted = listing.jobs.filter((job) => state.deps.shouldCancel(job));
   if (unwanted.length === 0) return;
@@ -149,13 +156,12 @@ async function poll(state: State): Promise<void> {
 }
 
 async function submitJob(dialect: Dialect, run: RunCommand, job: JobRequest): Promise<Submission> {
-  let variant: Pick<Dialect, "submit"> = dialect;
-  if (dialect.variant !== undefined) {
-    const answer = await run(dialect.variant.ask);
-    if (answer.exitCode === undefined) return { kind: "unanswered", message: messageOf(answer) };
-    variant = dialect.variant.read(answer);
-  }
-  return dialect.readSubmission(await run(variant.submit(job)));
+  const variant = dialect.variantFor?.(job);
+  if (variant === undefined) return dialect.readSubmission(await run(dialect.submit(job)));
+  const answer = await run(variant.ask);
+  if (answer.exitCode === undefined) return { kind: "unanswered", message: messageOf(answer) };
+  const command = variant.read(answer);
+  return "kind" in command ? command : dialect.readSubmission(await run(command));
 }
 
 async function listJobs(dialect: Dialect, run: RunCommand, user: string): Promise<Listing> {

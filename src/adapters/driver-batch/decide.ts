@@ -1,7 +1,14 @@
 import type { RunEnd } from "../../core/journal.ts";
 import { neverStarted } from "../../core/register/commands.ts";
 import type { ListedJob } from "./dialect.ts";
-import type { Jobs, Memory, ScriptOutcome, Seen, Verdict } from "./state.ts";
+import {
+  type Jobs,
+  type Memory,
+  type ScriptOutcome,
+  type Seen,
+  type Verdict,
+  usageOf,
+} from "./state.ts";
 
 /** Everything that decides an attempt's next step. */
 export interface Situation {
@@ -41,7 +48,8 @@ export function nextStep(situation: Situation): Step {
   if (seen.lock === "driver" || !memory.mayHaveRun) return conclude(unstarted(situation));
   const verdict =
     seen.outcome === undefined ? withoutOutcome(situation) : withOutcome(situation, seen.outcome);
-  return verdict === undefined ? wait : conclude(verdict);
+  if (verdict?.kind !== "ended") return verdict === undefined ? wait : conclude(verdict);
+  return conclude(ended({ ...verdict.end, ...(seen.outcome && usageOf(seen.outcome)) }));
 }
 
 function conclude(verdict: Verdict): Step {

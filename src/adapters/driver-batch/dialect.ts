@@ -21,7 +21,7 @@ export interface JobRequest extends JobSettings {
   readonly output: string;
   /** A system ignores the names for which it has no request. */
   readonly resources: Resources;
-  /** Includes the grace period and a margin. Absent if the task has no timeout. */
+  /** May include the grace period and a margin. Absent if the task has no timeout. */
   readonly wallSeconds?: number;
 }
 
@@ -49,6 +49,9 @@ export interface ListedJob extends JobRef {
    * (`OUT_OF_MEMORY`).
    */
   readonly detail: string;
+  /** Set if it is pending for a reason that will not pass by itself: what the user can change. */
+  readonly advice?: string;
+  readonly isSuspended?: boolean;
   /** The system ended the job because its wall time was over. */
   readonly isOverTime?: boolean;
   /** The job ended because its host failed or was taken away, so its task is not at fault. */
@@ -65,6 +68,12 @@ export interface PartialListing {
   readonly kind: "partial";
   readonly next: Argv;
   read(result: CommandResult): Listing;
+}
+
+export interface Variant {
+  readonly ask: Argv;
+  /** The command that submits the job, or why there is none. */
+  read(result: CommandResult): Argv | Exclude<Submission, { kind: "submitted" }>;
 }
 
 /**
@@ -88,8 +97,10 @@ export interface Dialect {
   optionsProblem(options: readonly string[]): string | undefined;
   /** The job must not be rerun, and must not get the submitter's environment. */
   submit(job: JobRequest): Argv;
-  /** If the system has variants with another `submit`: a quick, local call that tells which. */
-  readonly variant?: { readonly ask: Argv; read(result: CommandResult): Pick<Dialect, "submit"> };
+  /** If `submit` depends on the site for this job: the call that tells how. */
+  variantFor?(job: JobRequest): Variant | undefined;
+  /** At the end of the wall time, the system sends TERM, waits, and lists the cause. */
+  readonly endsJobsGently?: true;
   readSubmission(result: CommandResult): Submission;
   /** One call for all jobs of this Unix user, with the ended ones if the system keeps them. */
   list(user: string): Argv;

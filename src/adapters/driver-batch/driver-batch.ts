@@ -15,7 +15,7 @@ import { type Attempt, checkLease, nameOf, newAttempt, orderStop } from "./attem
 import { createController } from "./controller.ts";
 import { shouldCancel } from "./decide.ts";
 import type { Dialect } from "./dialect.ts";
-import { jobRequest } from "./job-request.ts";
+import { jobRequest, scriptTimeoutMs } from "./job-request.ts";
 import { report } from "./report.ts";
 import type { RunCommand } from "./run-command.ts";
 import { commandScript, jobScript, scriptProblem } from "./script.ts";
@@ -75,9 +75,14 @@ export function createBatchDriver(deps: BatchDeps, options: BatchOptions): Batch
 
   return {
     name: options.dialect.name,
-    // The command writes its logs directly, so nothing could mask a secret in them.
-    traits: { isLocal: false, usesDirectory: true, isDurable: true, takesSecrets: false },
+    traits: { isLocal: false, usesDirectory: true, isDurable: true, takesSecrets: true },
     attemptsMax: options.config.jobsMax,
+    fingerprint() {
+      const cause = state.controller.problem();
+      return cause === undefined
+        ? {}
+        : { problem: `${options.dialect.title} does not answer: ${cause}` };
+    },
     listen: (listener) => void (state.listener = listener),
     launch(request, journal) {
       const attempt = track(state, request, journal);
@@ -113,6 +118,7 @@ function createState(deps: BatchDeps, options: BatchOptions): State {
     ...options,
     pollIntervalMs,
     hasJobs: () => attempts.size > 0,
+    problemChanged: () => state.listener?.problemChanged?.(),
     shouldCancel(job) {
       const attempt = attempts.get(job.name);
       return attempt !== undefined && shouldCancel(attempt, job, deps.clock.monotonic());
@@ -160,8 +166,12 @@ async function prepare(state: State, attempt: Attempt, request: DriverRequest): 
   };
   if (typeof job === "string") return refuse(job);
   const isLeased = request.leaseMs !== undefined;
-  const plan = { job, directory: request.directory, isLeased, jobIds: [] };
-  const script = jobScript(dialect, request, stateDirectory, jobName);
+  const secrets = (request.masked ?? []).flatMap((each) => request.environment[each] || []);
+  const plan = { job, directory: request.directory, isLeased, jobIds: [], secrets };
+  if (secrets.length > 0 && !(await files.isPrivate()))
+    return refuse(`the file system of ${files.pathOf("")} lets other users read its secrets`);
+  const timeoutMs = scriptTimeoutMs(dialect, request, job);
+  const script = jobScript(dialect, { ...request, timeoutMs }, stateDirectory, plan);
   const command = commandScript(dialect, request);
   // If this fails, the next try finds no plan in the directory and voids the attempt.
   if (await files.create(name, { script, command, plan })) attempt.plan = plan;

@@ -6,32 +6,53 @@ import type { Dialect, JobRequest } from "./dialect.ts";
 
 /** Lets the script wait for its lease, end the command and write the outcome. */
 const wallMarginSeconds = 60;
+/** The limits of sites are multiples of this, so the margin never crosses one. */
+const wallStepSeconds = 300;
+/** For a job's start, and for writing its outcome. */
+const scriptSeconds = 5;
+
+function wallSecondsOf({ timeoutMs, killGraceMs }: DriverRequest, isExact: boolean): number {
+  const seconds = Math.ceil(timeoutMs / 1_000);
+  const padded = Math.ceil((timeoutMs + killGraceMs) / 1_000) + wallMarginSeconds;
+  return isExact
+    ? seconds
+    : Math.min(padded, Math.ceil(seconds / wallStepSeconds) * wallStepSeconds);
+}
+
+/** If the wall time has no room for the grace period, the timeout gives up to a tenth for it. */
+export function scriptTimeoutMs(
+  dialect: Dialect,
+  { timeoutMs, killGraceMs }: DriverRequest,
+  { wallSeconds }: JobRequest,
+): number {
+  if (wallSeconds === undefined || dialect.endsJobsGently) return timeoutMs;
+  const latestMs = (wallSeconds - scriptSeconds) * 1_000 - killGraceMs;
+  return Math.min(timeoutMs, Math.max(latestMs, 0.9 * timeoutMs));
+}
 
 /** Puts the task's settings on top of the node's. A string is the reason why they are not valid. */
 export function jobRequest(
   dialect: Dialect,
   defaults: JobSettings,
-  { input, timeoutMs, killGraceMs }: DriverRequest,
+  request: DriverRequest,
   { name, stateDirectory }: { readonly name: string; readonly stateDirectory: string },
 ): JobRequest | string {
-  const own = readSettings(dialect.name, input?.options ?? {});
+  const { input, timeoutMs } = request;
+  const { exact_time: exact = "false", ...table } = input?.options ?? {};
+  if (exact !== "true" && exact !== "false") return "exact_time must be true or false";
+  const own = readSettings(dialect.name, table);
   if (typeof own === "string") return own;
   const { queue = defaults.queue, account = defaults.account } = own;
   const options = [...defaults.options, ...own.options];
-  const problem = settingsProblem(dialect, {
-    ...(queue && { queue }),
-    ...(account && { account }),
-    options,
-  });
+  const settings = { ...(queue && { queue }), ...(account && { account }), options };
+  const problem = settingsProblem(dialect, settings);
   if (problem !== undefined) return problem;
-  const wallSeconds = Math.ceil((timeoutMs + killGraceMs) / 1_000) + wallMarginSeconds;
+  const wallSeconds = wallSecondsOf(request, exact === "true");
   return {
     name,
     script: `${stateDirectory}/script`,
     output: `${stateDirectory}/output`,
-    ...(queue && { queue }),
-    ...(account && { account }),
-    options,
+    ...settings,
     resources: input?.resources ?? {},
     ...(timeoutMs > 0 && { wallSeconds }),
   };
@@ -49,7 +70,7 @@ function readSettings(system: BatchSystem, table: DriverOptions): JobSettings | 
   const { [queueKey]: queue = "", account = "", options = [], ...others } = table;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) {
-    const advice = `use ${queueKey}, account or options`;
+    const advice = `use ${queueKey}, account, options or exact_time`;
     return `the driver ${system} has no option ${JSON.stringify(unknown)}; ${advice}`;
   }
   if (typeof queue !== "string" || typeof account !== "string") {

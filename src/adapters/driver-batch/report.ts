@@ -1,8 +1,11 @@
+import { sameData } from "../../core/compare.ts";
 import type { JobStatus } from "../../core/driver/job.ts";
+import { formatDuration } from "../../core/duration.ts";
+import { resourcesText } from "../../core/resources/resources.ts";
 import type { DriverListener } from "../../ports/driver.ts";
 import type { AdvanceDeps } from "./advance.ts";
 import type { Attempt } from "./attempt.ts";
-import type { ListedJob } from "./dialect.ts";
+import type { JobRequest, ListedJob } from "./dialect.ts";
 
 type ReportDeps = Pick<AdvanceDeps, "clock" | "controller" | "dialect">;
 
@@ -14,11 +17,13 @@ export function report(deps: ReportDeps, attempt: Attempt, listener: DriverListe
   const plausible = (at: number, earliest: number): number => Math.min(now, Math.max(earliest, at));
   const status = statusOf(deps, attempt);
   const before = told.status ?? { id: "", status: "" };
-  if (status.id !== before.id || status.status !== before.status) {
+  if (!sameData(status, before)) {
     told.status = status;
     listener.jobChanged(id, number, status);
   }
   if (seen?.started !== undefined && told.startedAt === undefined) {
+    // The engine clears the status at the start.
+    told.status = { id: status.id, status: "" };
     told.startedAt = plausible(seen.started.at, claimedAt);
     // The command is not a process of this machine, so it has no pid here.
     listener.started(id, number, 0, told.startedAt);
@@ -34,22 +39,42 @@ function statusOf(deps: ReportDeps, attempt: Attempt): JobStatus {
   const { seen, jobIds, jobName, changedAt, told } = attempt;
   const live = deps.controller.jobs(jobName, changedAt)?.find(({ phase }) => phase !== "ended");
   const id = seen?.started?.jobId || live?.id || jobIds.at(-1) || told.status?.id || "";
-  return { id, status: attempt.verdict === undefined ? statusText(deps, attempt, id, live) : "" };
+  if (attempt.verdict !== undefined) return { id, status: "" };
+  return { id, status: statusText(deps, attempt, id, live), ...(live && { state: stateOf(live) }) };
+}
+
+function stateOf({ phase, advice, isSuspended }: ListedJob): string {
+  if (phase === "running") return isSuspended ? "suspended" : "running";
+  return advice === undefined ? "queued" : "stalled";
+}
+
+/** What Blanket has asked for, apart from the user's own options. */
+function requestText({ wallSeconds, resources, queue }: JobRequest): string {
+  const parts = [
+    wallSeconds ? formatDuration(Math.ceil(wallSeconds / 60) * 60_000) : "",
+    resourcesText(resources),
+  ];
+  return `${parts.filter(Boolean).join(", ") || "no resources"} in ${queue ?? "the default queue"}`;
 }
 
 function statusText(
   { controller, dialect: { title } }: ReportDeps,
-  { seen, fault }: Attempt,
+  { seen, fault, plan }: Attempt,
   id: string,
   live: ListedJob | undefined,
 ): string {
   if (fault !== undefined) return `cannot use the job's files: ${fault}`;
+  if (live?.isSuspended) return `${title} job ${id} is suspended`;
   if (seen?.started !== undefined) return "";
-  const problem = controller.problem();
-  if (problem !== undefined && (id === "" || !controller.isAnswering())) {
-    return `waiting for ${title}: ${problem}`;
-  }
-  if (id === "") return "";
-  if (live?.phase === "running") return `${title} job ${id} is starting`;
-  return `${title} job ${id} is pending${live?.detail ? `: ${live.detail}` : ""}`;
+  const problem =
+    controller.problem() ?? (id === "" ? plan && controller.refusal(plan.job) : undefined);
+  if (problem !== undefined) return `waiting for ${title}: ${problem}`;
+  return id === "" ? "" : `${title} job ${id} ${queuedText(live, plan?.job)}`;
+}
+
+function queuedText(live: ListedJob | undefined, job: JobRequest | undefined): string {
+  if (live?.phase === "running") return "is starting";
+  const pending = `is pending${live?.detail ? `: ${live.detail}` : ""}`;
+  if (live?.advice === undefined || job === undefined) return pending;
+  return `${pending}. It will not start by itself. Blanket asked for ${requestText(job)}; ${live.advice}`;
 }

@@ -1,21 +1,25 @@
 import { livePath, logName } from "../../core/log/live.ts";
 import { quoteWord } from "../../core/task-type/template.ts";
+import type { LogStream } from "../../core/task/results.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import type { Dialect } from "./dialect.ts";
+import type { Plan } from "./state-files.ts";
 
 /** The files that the job's script and the driver exchange are listed in state-files.ts. */
 export function jobScript(
   { jobIdVariable }: Dialect,
   { directory, timeoutMs, killGraceMs }: DriverRequest,
   state: string,
-  jobName: string,
+  { job, secrets = [] }: Plan,
 ): string {
+  const logOf = (stream: LogStream): string =>
+    secrets.length > 0 ? `${state}/${stream}` : livePath(directory, logName(stream));
   const values = {
     state,
     directory,
-    stdout: livePath(directory, logName("stdout")),
-    stderr: livePath(directory, logName("stderr")),
-    name: jobName,
+    stdout: logOf("stdout"),
+    stderr: logOf("stderr"),
+    name: job.name,
     timeout: String(Math.ceil(timeoutMs)),
     grace: String(Math.ceil(killGraceMs)),
   };
@@ -85,12 +89,16 @@ finish() {
   exit "$2"
 }
 
+marked() {
+  grep -lsF "BLANKET_JOB_NAME=$b_name" /proc/[0-9]*/environ | cut -d/ -f3
+}
+
 # Sends a signal to the command and all that it started. Fails if there is no such process.
 signal_all() {
   b_found=1
   for b_each in $({
     echo $b_pid
-    grep -lsF "BLANKET_JOB_NAME=$b_name" /proc/[0-9]*/environ | cut -d/ -f3
+    marked
     grep -hsE "[)] [^Z] [0-9]+ $$ " /proc/[0-9]*/stat | grep -v ") . $b_relay " | cut -d' ' -f1
   } | sort -u); do
     case " $$ $b_relay " in *" $b_each "*) continue ;; esac
@@ -121,13 +129,29 @@ exchange() {
   read -r b_line <"$b_state/stop" && echo "$b_line" >"$b_local/stop"
 } 2>/dev/null
 
+# The sum of the processes' own memory, or the largest that one of them has ever had.
+sample_memory() {
+  b_kib=$(for b_each in $(marked); do cat "/proc/$b_each/status"; done | awk '
+    /^RssAnon:/ { sum += $2 } /^VmHWM:/ && $2 > most { most = $2 }
+    END { printf "%.0f", (sum > most ? sum : most) }')
+  [ "\${b_kib:-0}" -le "$b_peak" ] || echo $((b_peak = b_kib)) >>"$b_local/peak"
+} 2>/dev/null
+
+# The CPU time of the children that this script has waited for, in ticks.
+count_ticks() {
+  read -r b_line <"/proc/$$/stat"
+  set -- \${b_line##*) }
+  b_ticks=$((\${14} + \${15}))
+}
+
 # The driver removes the directory of an attempt that it has given up.
 relay() {
   trap '' HUP INT TERM USR1 USR2
-  b_misses=0
+  b_misses=0 b_peak=0 b_round=0
   while kill -0 $$ 2>/dev/null; do
     sleep 1
     exchange
+    [ $((b_round += 1)) -gt 30 ] && [ $((b_round % 5)) != 0 ] || sample_memory
     if [ -d "$b_state/lock" ]; then b_misses=0; else b_misses=$((b_misses + 1)); fi
     [ "$b_misses" -lt 30 ] || echo stopped 0 >"$b_local/stop"
   done
@@ -155,6 +179,26 @@ nap() {
   done
   b_ms=$((1000 + b_ms))
   sleep "0.\${b_ms#1}"
+}
+
+# A suspension stops this script too, and shows as a gap in time. That does not count against the
+# timeout. The lease may have been renewed meanwhile, and the command must wait until that is known.
+after_gap() {
+  [ -z "$b_timeout_at" ] || b_timeout_at=$((b_timeout_at + b_now - b_before))
+  has_lapsed || return
+  signal_all STOP
+  exchange
+  read_orders
+  has_lapsed || signal_all CONT
+}
+
+# \`module\` is a shell function, which /bin/sh does not pass on. So the command's bash defines it.
+offer_modules() {
+  for b_each in "\${MODULESHOME-/usr/share/modules}/init/bash" /etc/profile.d/modules.sh /etc/profile.d/lmod.sh; do
+    [ -z "\${BASH_ENV-}" ] && [ -f "$b_each" ] || continue
+    printf 'unset BASH_ENV; . "%s" >/dev/null\\n' "$b_each" >"$b_local/modules"
+    export BASH_ENV="$b_local/modules"
+  done
 }
 
 forward() {
@@ -202,9 +246,11 @@ b_reset="env --default-signal=INT,QUIT"
 $b_reset true 2>/dev/null || b_reset=
 publish started "$b_job" || finish unstartable 1 "cannot write to $b_state"
 
+count_ticks
 (
   cd "$b_directory" || exit 126
   export BLANKET_JOB_NAME="$b_name"
+  offer_modules
   exec $b_reset /bin/sh "$b_state/command" >>"$b_stdout" 2>>"$b_stderr" </dev/null
 ) &
 b_pid=$!
@@ -215,11 +261,18 @@ clock
 b_nap=10 b_timeout_at=
 [ "$b_timeout" = 0 ] || b_timeout_at=$((b_now + b_timeout))
 while :; do
+  b_before=$b_now
   nap "$b_timeout_at" "$b_kill_at" "$b_lease"
   read_orders
+  [ $((b_now - b_before)) -lt 2000 ] || after_gap
+  # The shell may reap the command at any of its waits, so this counts before it looks.
+  b_ticks_before=$b_ticks
+  count_ticks
   if [ -n "$b_pid" ] && ! kill -0 "$b_pid" 2>/dev/null; then
     wait "$b_pid"
     b_status=$? b_pid=
+    count_ticks
+    b_cpu=$((b_ticks - b_ticks_before))
   fi
   # The batch system's TERM may have ended the command before this script saw it.
   [ -z "$b_signalled" ] || end_command signalled "$b_grace"
@@ -240,5 +293,6 @@ for b_try in 1 2 3 4 5 6 7 8 9 10; do
   sleep 0.1
 done
 kill -s KILL "$b_relay"
-finish "\${b_cause:-exited}" "$b_status"
+b_peak=$(tail -n 1 "$b_local/peak" 2>/dev/null)
+finish "\${b_cause:-exited}" "$b_status" "$b_cpu" "\${b_peak:-0}"
 `;

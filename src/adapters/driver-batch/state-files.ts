@@ -5,6 +5,7 @@ import { syncPath } from "../../archive/sync-path.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import { livePath, logName, logStreams } from "../../core/log/live.ts";
 import type { JobRequest } from "./dialect.ts";
+import { type CopyLog, createLogCopy } from "./masked-logs.ts";
 import { parseOutcome, type Seen, type StopOrder } from "./state.ts";
 
 /**
@@ -17,6 +18,7 @@ import { parseOutcome, type Seen, type StopOrder } from "./state.ts";
  * | `lease`, `stop` | driver | A deadline on the compute host's clock; a cause and a grace period |
  * | `lock` | either | A directory if the job has it, a symbolic link if the driver has |
  * | `started`, `beat`, `outcome` | job | Its id; its host's clock; how the command ended |
+ * | `stdout`, `stderr` | job | The output of a command that has secrets, unmasked |
  * | `output` | batch system | The script's own messages |
  */
 export interface StateFiles {
@@ -33,6 +35,10 @@ export interface StateFiles {
   writeLease(name: string, deadline: number): Promise<void>;
   /** The end of the script's own output. */
   output(name: string): Promise<string>;
+  /** Whether a directory can be closed to other users. Some file systems ignore modes. */
+  isPrivate(): Promise<boolean>;
+  /** For an attempt with secrets. */
+  logCopies(name: string, plan: Plan): readonly CopyLog[];
   /** Moves the logs into the task's directory, with all that the compute host has written. */
   collectLogs(directory: string): Promise<void>;
   remove(name: string): Promise<void>;
@@ -45,6 +51,8 @@ export interface Plan {
   readonly directory: string;
   readonly isLeased: boolean;
   readonly jobIds: readonly string[];
+  /** The values to mask. They are kept here because the secrets may change while the job runs. */
+  readonly secrets?: readonly string[];
 }
 
 interface Contents {
@@ -74,6 +82,16 @@ export function createStateFiles(root: string): StateFiles {
       const text = await fs.readFile(at(name, "output"), "utf8").catch(() => "");
       return text.trim().slice(-outputCharactersMax).replaceAll("\n", "; ");
     },
+    async isPrivate() {
+      const probe = await fs.mkdtemp(at(".probe-"));
+      const { mode } = await fs.stat(probe);
+      await fs.rmdir(probe);
+      return (mode & 0o077) === 0;
+    },
+    logCopies: (name, { directory, secrets = [] }) =>
+      logStreams.map((stream) =>
+        createLogCopy(at(name, stream), livePath(directory, logName(stream)), secrets),
+      ),
     collectLogs,
     async remove(name) {
       // A late job that takes the lock during the removal must find no command.

@@ -7,6 +7,7 @@ export interface ScriptOutcome {
   readonly cause: (typeof scriptCauses)[number];
   /** As a shell reports it: 128 + n for signal n. */
   readonly status: number;
+  /** After the command has run: its CPU time in ticks, and its peak memory in KiB. */
   readonly detail: string;
   /** Unix milliseconds, by the file server's clock. */
   readonly at: number;
@@ -27,6 +28,13 @@ export function parseOutcome(line: string, at: number): ScriptOutcome | undefine
   const [, word, status, detail = ""] = /^(\w+) (\d{1,3})(?: (.*))?\n$/s.exec(line) ?? [];
   const cause = scriptCauses.find((each) => each === word);
   return cause && { cause, status: Number(status), detail, at };
+}
+
+/** A script of 0.2.0 reports none. */
+export function usageOf({ detail }: ScriptOutcome): Pick<RunEnd, "usage"> {
+  const [ticks, kibibytes] = /^(\d{1,12}) (\d{1,12})$/.exec(detail)?.slice(1).map(Number) ?? [];
+  if (ticks === undefined || kibibytes === undefined) return {};
+  return { usage: { cpuMs: ticks * 10, memoryBytesPeak: kibibytes * 1_024 } };
 }
 
 /** The contents of an attempt's state directory. */

@@ -165,7 +165,15 @@ export const taskRecord = compiledOnce(
     removed: Type.Boolean(),
     // An operator abandoned the task with `--force`.
     forced: Type.Boolean(),
-    job: Type.Optional(Type.Object({ attempt: count, change: count, id: text, status: text })),
+    job: Type.Optional(
+      Type.Object({
+        attempt: count,
+        change: count,
+        id: text,
+        status: text,
+        state: Type.Optional(text),
+      }),
+    ),
     retryOf: Type.Optional(taskId),
     ready: Type.Optional(Type.Object({ attempt: count, boot: count })),
     imported: Type.Optional(

@@ -24,7 +24,7 @@ const maybeInteger = (description: string) =>
 export const usageProperties = {
   cpuMs: Type.Integer({ description: "User and system time of all processes.", examples: [5_400] }),
   memoryBytesPeak: Type.Integer({
-    description: "The most memory that was in use at once.",
+    description: "The most memory that was in use at once. 0 if that could not be measured.",
     examples: [48_000_000],
   }),
 };
@@ -83,11 +83,26 @@ export const Task = Type.Object(
     progressNote: maybeText("The note from the latest progress report."),
     checkpoint: maybeText("The latest checkpoint saved for later attempts."),
     checkpointBytes: maybeInteger("The packed size of that checkpoint's files, if it has any."),
-    job: Type.Union([Type.Object({ id: Type.String(), status: Type.String() }), Type.Null()], {
-      description:
-        "The driver's id for the current attempt, such as a Slurm job id, and what the job is waiting for. Either may be empty.",
-      examples: [null],
-    }),
+    job: Type.Union(
+      [
+        Type.Object({
+          id: Type.String(),
+          status: Type.String(),
+          state: Type.Optional(
+            Type.String({
+              description:
+                "As the batch system last listed it: `queued`, `stalled` if it will not start by itself, `running` or `suspended`.",
+            }),
+          ),
+        }),
+        Type.Null(),
+      ],
+      {
+        description:
+          "The driver's id for the current attempt, such as a Slurm job id, and what the job is waiting for. Either may be empty.",
+        examples: [null],
+      },
+    ),
     cleanups: Type.Array(
       Type.Object({
         attempt: Type.Integer(),

@@ -1,3 +1,4 @@
+import { sameData } from "../compare.ts";
 import { limits } from "../limits.ts";
 
 /** A driver's name for an attempt, and its own words for what the attempt is waiting for. */
@@ -6,6 +7,8 @@ export interface JobStatus {
   readonly id: string;
   /** A phrase such as `Slurm job 12 is pending: Resources`. Empty if there is nothing to say. */
   readonly status: string;
+  /** As a batch system last listed it: `queued`, `stalled`, `running` or `suspended`. */
+  readonly state?: string;
 }
 
 /**
@@ -29,8 +32,9 @@ export function nextJob(
   const id = (reported.id || known).slice(0, limits.jobIdCharactersMax).toWellFormed();
   const status = reported.status.slice(0, limits.jobStatusCharactersMax).toWellFormed();
   if (before !== undefined && before.attempt > attempt) return undefined;
-  if (before?.attempt === attempt && before.id === id && before.status === status) return undefined;
-  return { attempt, change: (before?.change ?? 0) + 1, id, status };
+  const { state } = reported;
+  const next = { attempt, change: before?.change ?? 0, id, status, ...(state && { state }) };
+  return sameData(before, next) ? undefined : { ...next, change: next.change + 1 };
 }
 
 /** The status of the attempt that is claimed now. After its end, only the outcome is true. */

@@ -172,7 +172,8 @@ function driverFields(record: TaskRecord, started: Started | undefined, context:
 
 function jobOf({ job, decided: { value } }: TaskRecord): TaskView["job"] {
   if (job?.attempt !== value.n) return null;
-  return { id: job.id, status: jobStatusOf(job, value) };
+  const state = value.phase === "CLAIMED" ? job.state : undefined;
+  return { id: job.id, status: jobStatusOf(job, value), ...(state && { state }) };
 }
 
 function timeFields(

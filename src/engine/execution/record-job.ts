@@ -23,7 +23,7 @@ export function recordJob(
   if (task === undefined || !runs.has(id, attempt)) return;
   const { working } = task;
   const status = secrets.mask(working.decided.spec, reported.status);
-  const job = nextJob(working.job, attempt, { id: reported.id, status });
+  const job = nextJob(working.job, attempt, { ...reported, status });
   if (job === undefined) return;
   replica
     .commit(task, { ...working, job })

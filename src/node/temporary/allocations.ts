@@ -10,6 +10,7 @@ import {
   allocationTag,
   jobIdCharacters,
 } from "../../core/allocation/allocation.ts";
+import { isBatchDriver } from "../../core/driver/choice.ts";
 import { toResourcesView } from "../../core/resources/resources.ts";
 import { quoteWord } from "../../core/task-type/template.ts";
 
@@ -20,7 +21,9 @@ export function allocationsOf(
 ): readonly Allocation[] {
   const common = detectedTags.filter((tag) => !tag.startsWith("node:"));
   return Object.entries(config.allocations).map(([name, each]) => {
-    const { driver, driverOptions, resources, nodesMax, wallTimeMs, slots } = each;
+    const { driver, resources, nodesMax, wallTimeMs, slots } = each;
+    const exact = isBatchDriver(driver) && { exact_time: "true" };
+    const driverOptions = { ...exact, ...each.driverOptions };
     const job = {
       type: "bash_task",
       environment: { DEFAULT_COMMAND: commandOf(config, name, each) },

@@ -28,32 +28,26 @@ const allowed = {
   "-W": 1,
 };
 
-/** The variants differ only in how they request resources. PBS Professional counts as OpenPBS. */
-function dialectOf(variant: Variant): Dialect {
-  return {
-    name: "pbs",
-    title: "PBS",
-    jobIdVariable: "PBS_JOBID",
-    optionVariables: /^PBS_(?:DPREFIX|QSTAT_\w+)$/,
-    // TORQUE's manual allows 15 characters, starting with a letter.
-    jobName: (id, _attempt, token) => `b${id.slice(0, 6)}${token}`,
-    optionsProblem,
-    submit: (job) => submit(variant, job),
-    readSubmission,
-    // `qstat -f` alone would print every job of the site.
-    list: (user) => ["qselect", "-u", user],
-    readListing: readSelection,
-    cancel: (jobs) => ["qdel", ...jobs.map(({ id }) => id)],
-  };
-}
-
 export const pbs: Dialect = {
-  ...dialectOf("torque"),
-  variant: {
+  name: "pbs",
+  title: "PBS",
+  jobIdVariable: "PBS_JOBID",
+  optionVariables: /^PBS_(?:DPREFIX|QSTAT_\w+)$/,
+  // TORQUE's manual allows 15 characters, starting with a letter.
+  jobName: (id, _attempt, token) => `b${id.slice(0, 6)}${token}`,
+  optionsProblem,
+  submit: (job) => submit("torque", job),
+  readSubmission,
+  // `qstat -f` alone would print every job of the site.
+  list: (user) => ["qselect", "-u", user],
+  readListing: readSelection,
+  cancel: (jobs) => ["qdel", ...jobs.map(({ id }) => id)],
+  // The variants differ only in how they request resources. PBS Professional counts as OpenPBS.
+  variantFor: (job) => ({
     ask: ["qstat", "--version"],
     read: ({ stdout, stderr }) =>
-      dialectOf(/\bpbs_version\b/.test(stdout + stderr) ? "openpbs" : "torque"),
-  },
+      submit(/\bpbs_version\b/.test(stdout + stderr) ? "openpbs" : "torque", job),
+  }),
 };
 
 function optionsProblem(options: readonly string[]): string | undefined {
@@ -65,8 +59,9 @@ function optionsProblem(options: readonly string[]): string | undefined {
 }
 
 function submit(variant: Variant, job: JobRequest): Argv {
+  const { requests, options } = hardwareOf(variant, job);
   const limits = [
-    ...hardwareOf(variant, job),
+    ...requests,
     ...(job.wallSeconds === undefined ? [] : [`walltime=${clockText(job.wallSeconds)}`]),
   ];
   return [
@@ -75,7 +70,7 @@ function submit(variant: Variant, job: JobRequest): Argv {
     ...optional("-q", job.queue),
     ...optional("-A", job.account),
     ...optional("-l", limits.join(",")),
-    ...job.options,
+    ...options,
     ...optional("-N", job.name),
     ...optional("-r", "n"),
     ...optional("-S", "/bin/sh"),
@@ -85,19 +80,44 @@ function submit(variant: Variant, job: JobRequest): Argv {
   ];
 }
 
-function hardwareOf(variant: Variant, { resources, options }: JobRequest): readonly string[] {
+/** Blanket's own requests, and the user's options with whatever had to go into them. */
+function hardwareOf(
+  variant: Variant,
+  { resources, options }: JobRequest,
+): { readonly requests: readonly string[]; readonly options: readonly string[] } {
   const cpus = Math.ceil(amountOf(resources, "cpus") / millicoresPerCpu);
   const megabytes = Math.ceil(amountOf(resources, "memory") / 2 ** 20);
   const gpus = amountOf(resources, "gpus");
   const memory = megabytes === 0 ? [] : [`mem=${megabytes}mb`];
-  // A job has one layout, so the user's own replaces this one.
-  const hasLayout = valuesOf("-l", options).some((list) => /(?:^|,)(?:select|nodes)=/.test(list));
-  if (variant === "openpbs") {
-    const chunk = [...counted("ncpus", cpus), ...memory, ...counted("ngpus", gpus)];
-    return hasLayout || chunk.length === 0 ? [] : [["select=1", ...chunk].join(":")];
-  }
-  const node = [...counted("ppn", cpus), ...counted("gpus", gpus)];
-  return hasLayout || node.length === 0 ? memory : [["nodes=1", ...node].join(":"), ...memory];
+  const given = valuesOf("-l", options).flatMap((list) => list.split(","));
+  const has = (...keys: string[]): boolean => given.some((each) => keys.includes(keyOf(each)));
+  const [layout, parts, beside] =
+    variant === "openpbs"
+      ? ["select", [...counted("ncpus", cpus), ...memory, ...counted("ngpus", gpus)], []]
+      : ["nodes", [...counted("ppn", cpus), ...counted("gpus", gpus)], memory];
+  if (has("select", "nodes"))
+    return { requests: beside, options: options.map((word) => withParts(word, layout, parts)) };
+  // OpenPBS refuses these beside a select, and `place` without one.
+  if (variant === "openpbs" && has("ncpus", "mem", "ngpus"))
+    return { requests: parts.filter((part) => !has(keyOf(part))), options };
+  const needsLayout = parts.length > 0 || (variant === "openpbs" && has("place"));
+  return {
+    requests: [...(needsLayout ? [[`${layout}=1`, ...parts].join(":")] : []), ...beside],
+    options,
+  };
+}
+
+function keyOf(request: string): string {
+  return request.replace(/=.*/s, "");
+}
+
+/** A job has one layout. If the user's has one kind of chunk, it gets the parts that it lacks. */
+function withParts(list: string, layout: string, parts: readonly string[]): string {
+  const merged = list.split(",").map((request) => {
+    if (keyOf(request) !== layout || request.includes("+")) return request;
+    return [request, ...parts.filter((part) => !request.includes(`${keyOf(part)}=`))].join(":");
+  });
+  return merged.join(",");
 }
 
 function counted(name: string, count: number): readonly string[] {
@@ -127,6 +147,10 @@ const temporary = new RegExp(
     "server (?:is )?(?:busy|shutting down)",
     "maximum number of jobs",
     "would exceed .*limit",
+    "too busy",
+    "no free connections",
+    "connection table full",
+    "queue is not enabled",
   ].join("|"),
   "i",
 );
@@ -202,9 +226,21 @@ function phaseOf(
   const isStuck = /too many failed attempts to run/.test(comment) && state === "H";
   if (isStuck) return { phase: "stuck", detail: comment };
   const waiting = waitingStates.get(state);
-  if (waiting !== undefined) return { phase: "pending", detail: comment || waiting };
+  const advice = /can never run/i.test(comment) && {
+    advice: "change the resources, or choose another queue",
+  };
+  if (waiting !== undefined) return { phase: "pending", detail: comment || waiting, ...advice };
+  if (state === "S" || state === "U") return { phase: "running", detail: "", isSuspended: true };
   // An unknown state counts as running, so that a job is never given up while it may run.
   if (state !== "C" && state !== "F") return { phase: "running", detail: "" };
+  return endOf(state, comment, exitStatus);
+}
+
+function endOf(
+  state: string,
+  comment: string,
+  exitStatus: string | undefined,
+): Omit<ListedJob, "id" | "name"> {
   if (exitStatus === undefined) return { phase: "ended", detail: comment || "completed" };
   const meaning = state === "C" ? exitMeanings.get(exitStatus) : undefined;
   return {

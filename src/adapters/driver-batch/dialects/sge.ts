@@ -9,6 +9,7 @@ import {
   messageOf,
   type PartialListing,
   type Submission,
+  type Variant,
 } from "../dialect.ts";
 import { optional, qsubOptionsProblem } from "./qsub-options.ts";
 
@@ -44,7 +45,11 @@ export const sge: Dialect = {
   jobIdVariable: "JOB_ID",
   jobName: (id, attempt, token) => `blanket-${id.slice(0, 8)}-${attempt}-${token}`,
   optionsProblem: (options) => qsubOptionsProblem(allowed, options),
-  submit,
+  submit: (job) => submit(job, 1),
+  variantFor: (job) =>
+    amountOf(job.resources, "gpus") > 0 && slotsOf(job) > 1
+      ? { ask: ["qconf", "-sc"], read: (result) => submitWithGpus(job, result) }
+      : undefined,
   readSubmission,
   // `-s` overrides a filter in the user's ~/.sge_qstat.
   list: (user) => ["qstat", "-xml", "-s", "prs", "-u", user],
@@ -52,12 +57,37 @@ export const sge: Dialect = {
   cancel: (jobs) => ["qdel", ...jobs.map(({ id }) => id)],
 };
 
-function submit(job: JobRequest): Argv {
-  const slots = Math.max(1, Math.ceil(amountOf(job.resources, "cpus") / millicoresPerCpu));
+/** The user's own `-pe NAME N` replaces Blanket's. A range counts as its lower end. */
+function slotsOf({ resources, options }: JobRequest): number {
+  const at = options.lastIndexOf("-pe");
+  const own = at < 0 ? undefined : /^\d*/.exec(options[at + 2] ?? "")?.[0];
+  return Math.max(1, Number(own ?? Math.ceil(amountOf(resources, "cpus") / millicoresPerCpu)));
+}
+
+/**
+ * A site counts its GPUs for each slot or for each job. `complexes` is the table that says which.
+ */
+function submitWithGpus(job: JobRequest, complexes: CommandResult): ReturnType<Variant["read"]> {
+  if (complexes.exitCode !== 0) {
+    const message = `qconf -sc: ${messageOf(complexes)}`;
+    return { kind: temporary.test(message) ? "unanswered" : "rejected", message };
+  }
+  const rows = complexes.stdout.split("\n").map((line) => line.split(/\s+/));
+  const consumable = rows.find((row) => row.slice(0, 2).includes("gpu"))?.[5];
+  const slots = consumable === "YES" ? slotsOf(job) : 1;
+  const gpus = amountOf(job.resources, "gpus");
+  // The shares must add up exactly, and only binary fractions do.
+  if (Number.isInteger((gpus * 1_024) / slots)) return submit(job, slots);
+  const message = `this site counts GPUs for each slot, and ${gpus} cannot be divided among ${slots} CPUs; ask for a power of two of CPUs, or for a multiple of them in GPUs`;
+  return { kind: "rejected", message };
+}
+
+function submit(job: JobRequest, gpuShares: number): Argv {
+  const slots = slotsOf(job);
   // Not h_vmem: it limits address space, of which Node.js and Java reserve far more than they use.
   // Grid Engine multiplies a consumable by the number of slots.
   const megabytes = Math.ceil(amountOf(job.resources, "memory") / slots / 2 ** 20);
-  const gpus = amountOf(job.resources, "gpus");
+  const gpus = amountOf(job.resources, "gpus") / gpuShares;
   const limits = [
     ...(job.wallSeconds === undefined ? [] : [`h_rt=${Math.ceil(job.wallSeconds)}`]),
     ...(megabytes === 0 ? [] : [`mem_free=${megabytes}M`]),
@@ -124,7 +154,14 @@ function readJob(record: string): ListedJob | undefined {
     (tag) => new RegExp(`<${tag}>([^<]+)</${tag}>`).exec(record)?.[1],
   );
   if (id === undefined || name === undefined || state === undefined) return undefined;
-  if (!/[qw]/.test(state)) return { id, name, phase: "running", detail: "" };
+  if (!/[qw]/.test(state))
+    return {
+      id,
+      name,
+      phase: "running",
+      detail: "",
+      ...(/[sST]/.test(state) && { isSuspended: true }),
+    };
   if (state.includes("E")) return { id, name, phase: "stuck", detail: `error state ${state}` };
   return { id, name, phase: "pending", detail: state.includes("h") ? "held" : "" };
 }
@@ -137,10 +174,20 @@ function withReasons(jobs: readonly ListedJob[], report: string): readonly Liste
   return jobs.map((job) => {
     const page = pages.get(job.id) ?? "";
     const error = /^error reason\s+\d+:\s+(?:.*? \[\d+:\d+\]: )?(?:error: )?(.+)/m.exec(page)?.[1];
-    // The last line is about the job. Those before it are about each queue.
-    const advice = /^scheduling info:([^]*)/m.exec(page)?.[1]?.trim().split("\n").at(-1)?.trim();
-    const reason = job.phase === "stuck" ? error : advice;
+    if (job.phase === "stuck") return error ? { ...job, detail: error } : job;
+    // The last line is about the job. Those before it are about each queue or host.
     // "(Collecting of scheduler job information is turned off)" is not a reason.
-    return reason && !reason.startsWith("(") ? { ...job, detail: reason } : job;
+    const lines = (/^scheduling info:([^]*)/m.exec(page)?.[1] ?? "")
+      .split("\n")
+      .map((line) => line.trim())
+      .filter((line) => line !== "" && !line.startsWith("(Collecting"));
+    if (lines.length === 0) return job;
+    // These name a fixed value of a queue or a host, which no job's end changes.
+    const places = lines.filter((line) => !line.includes(" in PE "));
+    const isLasting =
+      places.length > 0 &&
+      places.every((line) => /offers only [qhg]f:|because of cluster queue/.test(line));
+    const advice = "lower the timeout or the resources, or choose another queue";
+    return { ...job, detail: lines.slice(-2).join("; "), ...(isLasting && { advice }) };
   });
 }

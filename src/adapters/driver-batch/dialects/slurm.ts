@@ -14,6 +14,7 @@ export const slurm: Dialect = {
   name: "slurm",
   title: "Slurm",
   jobIdVariable: "SLURM_JOB_ID",
+  endsJobsGently: true,
   optionVariables: /^(?:SBATCH_|SQUEUE_|SCANCEL_|SLURM_CLUSTERS$)/,
   // Otherwise an `srun` in the command inherits `--export=NONE`, and loses the task's variables.
   jobEnvironment: { SLURM_EXPORT_ENV: "ALL" },
@@ -66,21 +67,49 @@ function optionProblem(option: string): string | undefined {
   return taken && `${named} is not allowed, because Blanket controls --${taken}`;
 }
 
+/** Whether an option, which may be abbreviated, has this name. */
+function isNamed(option: string, name: string): boolean {
+  return `--${name}`.startsWith(option.replace(/=.*/s, ""));
+}
+
+/** sbatch reads only the last `--gres`, so all go into one. A later one replaces its namesake. */
+function gresOf({ resources, options }: JobRequest): string {
+  const gpus = amountOf(resources, "gpus");
+  const hasOwnGpus = options.some((option) => option.startsWith("--gpus"));
+  const given = options.flatMap((option) =>
+    isGres(option) ? option.replace(/^.*?=/, "").split(",") : [],
+  );
+  const all = [...(gpus > 0 && !hasOwnGpus ? [`gpu:${gpus}`] : []), ...given];
+  if (given.includes("none")) return "none";
+  return [
+    ...new Map(all.map((each) => [each.replace(/^gres:/, "").split(":")[0], each])).values(),
+  ].join(",");
+}
+
+function isGres(option: string): boolean {
+  return isNamed(option, "gres") && option.includes("=");
+}
+
 function submit(job: JobRequest): Argv {
   const { resources, wallSeconds } = job;
+  const options = job.options.filter((option) => !isGres(option));
+  // sbatch refuses two ways of asking for one resource.
+  const lacks = (...names: string[]): boolean =>
+    !options.some((option) => names.some((name) => isNamed(option, name)));
   const megabytes = Math.ceil(amountOf(resources, "memory") / 2 ** 20);
   const requests = {
     partition: job.queue,
     account: job.account,
-    "cpus-per-task": Math.ceil(amountOf(resources, "cpus") / millicoresPerCpu),
-    mem: megabytes > 0 && `${megabytes}M`,
-    gres: amountOf(resources, "gpus") > 0 && `gpu:${amountOf(resources, "gpus")}`,
+    "cpus-per-task":
+      lacks("cpus-per-gpu") && Math.ceil(amountOf(resources, "cpus") / millicoresPerCpu),
+    mem: lacks("mem-per-cpu", "mem-per-gpu") && megabytes > 0 && `${megabytes}M`,
+    gres: gresOf(job),
     time: Math.ceil((wallSeconds ?? 0) / 60),
   };
   return [
     "sbatch",
     ...Object.entries(requests).flatMap(([name, value]) => (value ? [`--${name}=${value}`] : [])),
-    ...job.options,
+    ...options,
     // The last use of an option counts. An option without its value swallows only `--parsable`.
     "--parsable",
     `--job-name=${job.name}`,
@@ -93,9 +122,12 @@ function submit(job: JobRequest): Argv {
   ];
 }
 
-/** The controller is down, busy or cannot authenticate now, or the user's queue is full. */
+/**
+ * The controller is down, busy or cannot authenticate now, a queue is full, or the site is in
+ * maintenance.
+ */
 const passing =
-  /Unable to contact|timed out|Zero Bytes|Connection re|temporarily|try again|standby mode|Communication \w+ failure|authentication|MaxSubmit/i;
+  /Unable to contact|timed out|Zero Bytes|Connection re|temporarily|try again|standby mode|Communication \w+ failure|authentication|MaxSubmit|GrpSubmit|submissions disabled|partition not available/i;
 
 function readSubmission(result: CommandResult): Submission {
   const id = /^(?:Submitted batch job )?(\d+)(?:;.*)?$/m.exec(result.stdout)?.[1];
@@ -124,6 +156,21 @@ const ends = new Set([
   "DEADLINE",
 ]);
 
+/** The reasons of squeue(1) that do not pass when other jobs end. */
+const lastingReasons: readonly (readonly [RegExp, string])[] = [
+  [
+    /^PartitionTimeLimit|MaxWallDurationPerJob/,
+    "lower the timeout, or choose a partition or QOS with a longer limit",
+  ],
+  [
+    /^(?:Partition(?:Config|NodeLimit)|BadConstraints|MaxMemPerLimit|QOSMin)|Max\w*Per(?:Job|Node)/,
+    "change the resources, or choose another partition or QOS",
+  ],
+  [/^(?:Invalid(?:Account|QOS)|(?:Account|QOS)NotAllowed)/, "choose another account or QOS"],
+  [/^DependencyNeverSatisfied/, "remove the option --dependency"],
+  [/^JobHeldAdmin|requeued.held/, "ask the site's administrator to release it"],
+];
+
 function readListing(result: CommandResult): Listing {
   const jobs = result.stdout.split("\n").flatMap(readLine);
   // The name of a job that is not Blanket's may contain line breaks, so odd lines are skipped.
@@ -137,7 +184,12 @@ function readLine(line: string): readonly ListedJob[] {
     /^(\d[^|]*)\|([A-Z_]+)\|([^|]*)\|?(.*)$/.exec(line) ?? [];
   if (id === undefined) return [];
   const reason = given === "None" ? "" : (given ?? "");
-  if (waiting.has(state)) return [{ id, name, phase: "pending", detail: reason }];
+  if (waiting.has(state)) {
+    const advice = lastingReasons.find(([pattern]) => pattern.test(reason))?.[1];
+    return [{ id, name, phase: "pending", detail: reason, ...(advice && { advice }) }];
+  }
+  if (state === "SUSPENDED" || state === "STOPPED")
+    return [{ id, name, phase: "running", detail: "", isSuspended: true }];
   // A state that a later Slurm adds is not taken for an end.
   if (!ends.has(state)) return [{ id, name, phase: "running", detail: "" }];
   const detail = reason === "" ? state : `${state} (${reason})`;

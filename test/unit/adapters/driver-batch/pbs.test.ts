@@ -23,7 +23,7 @@ const versions = {
 };
 
 function lineOf(variant: keyof typeof versions, job: Partial<JobRequest>): string {
-  return pbs.variant?.read(versions[variant]).submit(jobOf(job)).join(" ") ?? "";
+  return pbs.variantFor?.(jobOf(job)).read(versions[variant]).join(" ") ?? "";
 }
 
 describe("submitting", () => {
@@ -41,9 +41,11 @@ describe("submitting", () => {
     expect(lineOf(variant, {})).toBe(`qsub -m n ${fixed}`);
   });
 
-  it("lets the user's layout and mail options replace its own", () => {
+  it("adds what the user left out of a layout, and drops its own mail option", () => {
     const options = ["-l", "select=2:ncpus=8", "-m", "e"];
-    expect(lineOf("openpbs", { resources, options })).toBe(`qsub ${options.join(" ")} ${fixed}`);
+    expect(lineOf("openpbs", { resources, options })).toBe(
+      `qsub -l select=2:ncpus=8:mem=1025mb:ngpus=1 -m e ${fixed}`,
+    );
   });
 
   it("makes a name that TORQUE accepts", () => {
@@ -103,7 +105,6 @@ describe("listing", () => {
     ],
     [["job_state = R", "comment = Job run at Mon Mar 02"], "running", ""],
     [["job_state = E", "Exit_status = 0"], "running", ""],
-    [["job_state = S"], "running", ""],
     [["job_state = Z"], "running", ""],
     [["job_state = C"], "ended", "completed"],
     [["job_state = C", "exit_status = -10"], "ended", "exit status -10 (over its memory limit)"],
@@ -112,6 +113,12 @@ describe("listing", () => {
     expect(statusOf(printed(record("7.head", ...lines)))).toEqual({
       kind: "listed",
       jobs: [{ id: "7.head", name: "b1", phase, detail }],
+    });
+  });
+
+  it("knows a suspended job", () => {
+    expect(statusOf(printed(record("7.head", "job_state = S")))).toMatchObject({
+      jobs: [{ phase: "running", isSuspended: true }],
     });
   });
 
