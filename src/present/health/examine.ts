@@ -20,6 +20,7 @@ import {
   typeFindings,
   voteFindings,
 } from "./cluster.ts";
+import { driverFindings, mayHoldTasks } from "./drivers.ts";
 import { findingOn } from "./finding.ts";
 import { nodeFindings, peerFinding } from "./nodes.ts";
 import { type OwnFacts, ownFindings } from "./own-node.ts";
@@ -34,6 +35,8 @@ export interface Facts extends OwnFacts {
   readonly pools?: readonly PoolView[] | undefined;
   /** The oldest unfinished workflow runs. */
   readonly runs?: readonly TaskView[] | undefined;
+  /** The oldest tasks that wait for a node or in a batch system, if a driver may hold some up. */
+  readonly unstarted?: readonly TaskView[] | undefined;
 }
 
 /** Runs all checks, and returns the findings in display order. `now` is in Unix milliseconds. */
@@ -58,6 +61,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...live.map((node) => peerFinding(node, now)),
     ...typeFindings(facts.types, status.node, own?.tags ?? []),
     ...restoreFindings(status.restore),
+    ...[own ?? [], live].flat().flatMap((node) => driverFindings(node, facts.unstarted ?? [])),
     ...approvalFindings(facts.runs ?? []),
     ...pools.flatMap((pool) => poolFindings(pool, isStranded)),
     ...scheduleFindings(schedules),
@@ -114,8 +118,9 @@ interface Source {
   readonly channels: Read<"channels">;
   readonly pools: Read<"pools">;
   readonly tasks: (filter: {
-    types: readonly string[];
+    types?: readonly string[];
     states: readonly TaskState[];
+    members?: boolean;
   }) => Promise<readonly TaskView[]>;
 }
 
@@ -135,8 +140,10 @@ export async function readFacts(source: Source): Promise<Facts> {
   const workflows = types.flatMap((type) => (stepNamesOf(type).length > 0 ? type.name : []));
   const filter = { types: workflows, states: unfinishedStates };
   const runs = workflows.length === 0 ? [] : await ifAvailable(() => source.tasks(filter));
-  const { url } = source;
-  return { url, version, status, config, nodes, types, quorums, schedules, channels, pools, runs };
+  const held = { states: ["WAITING", "CLAIMED"], members: true } as const;
+  const unstarted = nodes.some(mayHoldTasks) ? await ifAvailable(() => source.tasks(held)) : [];
+  const facts = { version, status, config, nodes, types, quorums, schedules, channels, pools };
+  return { url: source.url, ...facts, runs, unstarted };
 }
 
 /** The node may be too old for a request, or still loading its store, which its status says. */

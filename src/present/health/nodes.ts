@@ -5,7 +5,6 @@ import { describeFence, describeLowered } from "../../core/health/status.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { connectionText } from "../connection.ts";
 import { counted } from "../count.ts";
-import { driverProblems, driversText } from "../drivers.ts";
 import { age } from "../times.ts";
 import { findingOn } from "./finding.ts";
 
@@ -45,7 +44,6 @@ export function nodeFindings(node: NodeView, observer: string, now: number): rea
     isDiskLow(disk) && diskFinding(name, disk),
     Math.abs(offsetMs) > clockOffsetMsMax && finding("bad", "clocks", skewed),
     isOutOfSync(node) && finding("bad", "records", lagging),
-    ...driverFindings(node),
     ...capacityFindings(node),
   ].filter((found) => found !== false);
 }
@@ -80,15 +78,6 @@ export function diskFinding(name: string, disk: NodeView["disk"], archiveBytes =
   return disk.freeBytes < diskBytesMin
     ? finding("bad", "disk", `${text}; free up space, or new tasks will be rejected`)
     : finding("warning", "disk", text);
-}
-
-function driverFindings(node: NodeView): readonly Finding[] {
-  if (node.drivers === undefined) return [];
-  const finding = findingOn("node", node.name);
-  const problems = driverProblems(node);
-  if (problems.length === 0)
-    return [finding("ok", "drivers", `${node.name}: ${driversText(node)}`)];
-  return problems.map((problem) => finding("bad", "drivers", `${node.name} ${problem}`));
 }
 
 /** Reports the task types that a node avoids, the slots that it withholds, and its allocations. */
