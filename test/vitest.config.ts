@@ -4,10 +4,17 @@ import { defineConfig } from "vitest/config";
 
 import { SlowFirst } from "./support/slow-first.ts";
 
-/** Setup for suites that run dist/. Test nodes take any free peer port and read no user config. */
+/**
+ * Setup for suites that run dist/. Test nodes take any free peer port, and use neither the user's
+ * config nor the machine's Docker.
+ */
 const realProcesses = {
   globalSetup: ["test/support/fresh-build.ts"],
-  env: { BLANKET_LISTEN: "127.0.0.1:0", BLANKET_CONFIG: "/dev/null" },
+  env: {
+    BLANKET_LISTEN: "127.0.0.1:0",
+    BLANKET_CONFIG: "/dev/null",
+    DOCKER_HOST: "unix:///dev/null",
+  },
 };
 
 const seed = process.env["BLANKET_SEED"] ?? "7";

@@ -1,9 +1,9 @@
 /**
  * Goal: the container drivers keep the promises of all drivers.
- * Method: the shared suite with podman, the docker client against podman's socket, and Apptainer.
+ * Method: the shared suite with podman, the Docker engine and Apptainer.
  */
 
-import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import { describe } from "vitest";
@@ -13,10 +13,10 @@ import type { ContainerRuntime } from "../../src/core/driver/container.ts";
 import { findProgram } from "../../src/node/capabilities.ts";
 import { describeDriver, type DriverHarness } from "../contract/driver.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
-import { eventually } from "../support/eventually.ts";
 import { createTestKeeper } from "../support/keeper.ts";
 import { skipUnless } from "../support/needs.ts";
-import { isInstalled, startServer, stopServer, useSystem } from "../support/systems/box.ts";
+import { isInstalled, useSystem } from "../support/systems/box.ts";
+import { startDocker } from "../support/systems/docker.ts";
 import { canRunPodman, type Podman, startPodman } from "../support/systems/podman.ts";
 
 /** Apptainer needs a capability as root that a test machine may withhold, and none as a user. */
@@ -34,7 +34,7 @@ function harnessFor(name: ContainerRuntime, podman: Podman): DriverHarness {
     taskUser,
     enforcesLimits: true,
   };
-  const runtime = { name, program: findProgram(name, process.env["PATH"]) ?? name };
+  const runtime = { name, program: findProgram(name, host.environment["PATH"]) ?? name };
   chmodSync(keeper.dataDirectory, 0o711);
   return {
     results,
@@ -53,24 +53,17 @@ function harnessFor(name: ContainerRuntime, podman: Podman): DriverHarness {
     },
     async leftovers() {
       const filter = `--filter=label=blanket.node=${host.nodeId}`;
-      const names = await podman.run("podman", "ps", "--all", "--format={{.Names}}", filter);
+      const names = await podman.run(
+        name === "docker" ? name : "podman",
+        "ps",
+        "--all",
+        "--format={{.Names}}",
+        filter,
+      );
       const all = [...names.split("\n"), ...readdirSync(host.directory)];
       return all.filter((each) => each.startsWith("blanket-"));
     },
     dispose: keeper.dispose,
-  };
-}
-
-async function startSocket(): Promise<Podman> {
-  const podman = await startPodman();
-  const path = join(podman.directory, "docker.sock");
-  const argv = ["podman", "system", "service", "--time=0", `unix://${path}`];
-  const server = startServer(argv, join(podman.directory, "service.log"), podman.environment);
-  await eventually("podman listens", () => existsSync(path));
-  return {
-    ...podman,
-    environment: { DOCKER_HOST: `unix://${path}`, DOCKER_CONFIG: join(podman.directory, "docker") },
-    stop: () => stopServer(server, "SIGKILL").then(podman.stop),
   };
 }
 
@@ -84,14 +77,14 @@ async function buildSif(): Promise<Podman> {
 
 const systems = [
   ["podman", startPodman],
-  ["docker", startSocket],
+  ["docker", startDocker],
   ["apptainer", buildSif],
 ] as const;
 
 for (const [name, start] of systems) {
   describe(name, () => {
     skipUnless(canRunPodman(), "needs the box and podman");
-    skipUnless(isInstalled(name), `needs ${name}`);
+    skipUnless(name === "docker" || isInstalled(name), `needs ${name}`);
     const system = useSystem(start);
     describeDriver(name, () => harnessFor(name, system()));
   });

@@ -123,6 +123,7 @@ describe("podman", () => {
     it("quotes the cause if the command cannot start", { tags: ["smoke"] }, async () => {
       const cases = [
         [{ image: "localhost/absent:1", driverOptions: { pull: "never" } }, "image not known"],
+        [{ image: "team/absent:1", driverOptions: { pull: "never" } }, "docker.io/team/absent:1"],
         [{ type: "bashful" }, "bash was not found in the image"],
         [{ driverOptions: { network: "absent" } }, "network not found"],
         [{ driverOptions: { user: "--privileged" } }, '"--privileged"'],
@@ -147,6 +148,10 @@ describe("podman", () => {
       expect(over).toMatchObject({ state: "ERROR", signal: "SIGKILL" });
       expect(over?.reason).toContain("out of memory");
       expect(existsSync(own.pathOf(over?.id ?? "", "oom"))).toBe(false);
+    });
+
+    it("finds a local image by its short name", async () => {
+      expect(await own.run("true", { image: "tiny:1" })).toMatchObject({ state: "SUCCESS" });
     });
 
     it("keeps secrets out of logs, command lines and the keeper's journal", async () => {
@@ -220,7 +225,7 @@ describe("podman", () => {
     useNode(() => asRoot(podman()), 'task_user = "nobody"');
 
     it("runs as that user, and as no other", async () => {
-      const task = await own.run("touch made");
+      const task = await own.run('touch made ~/own; [ "$USER $(whoami)" = "nobody nobody" ]');
       expect(task).toMatchObject({ state: "SUCCESS" });
       expect(statSync(own.pathOf(task.id, "made")).uid).toBe(65_534);
       const asOther = await own.run("true", { driverOptions: { user: "0" } });

@@ -1,5 +1,8 @@
 /** Goal: the driver `sge` keeps its promises on a real Grid Engine, and quotes its causes. */
 
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+
 import { describe, expect, it } from "vitest";
 
 import {
@@ -29,13 +32,47 @@ describe("real Grid Engine", () => {
     const resources = { cpus: 2_000, memory: 64 * 2 ** 20 };
     const attempt = bench.launch('qstat -j "$JOB_ID" >job', {
       ...asking({ resources, options: { queue: "main", account: "lab" } }),
-      timeoutMs: 600_000,
+      timeoutMs: 660_000,
     });
     expect(await resultOf(attempt)).toMatchObject({ exitCode: 0 });
-    for (const request of [/h_rt=661/, /mem_free=32M/, /smp range: 2/, /account: +lab/]) {
+    for (const request of [/h_rt=721/, /mem_free=32M/, /smp range: 2/, /account: +lab/]) {
       expect(fileOf(attempt, "job")).toMatch(request);
     }
     await bench.finish();
+  });
+
+  it.for(["YES", "JOB"])("reserves one GPU if the site's consumable is %s", async (kind) => {
+    const { run, directory } = cell();
+    const complexes = await run("qconf", "-sc");
+    async function setComplexes(text: string) {
+      writeFileSync(join(directory, "complexes"), `${text}\n`);
+      await run("qconf", "-Mc", join(directory, "complexes"));
+    }
+    await setComplexes(`${complexes}\ngpu gpu INT <= YES ${kind} 0 0`);
+    await run("qconf", "-mattr", "queue", "complex_values", "gpu=4", "main");
+    const bench = await open();
+    const attempt = bench.launch(
+      "qstat -f -F gpu >free",
+      asking({ resources: { cpus: 8_000, gpus: 1 } }),
+    );
+    expect(await resultOf(attempt)).toMatchObject({ exitCode: 0 });
+    expect(fileOf(attempt, "free")).toMatch(/gpu=3\b/);
+    await bench.finish();
+    await run("qconf", "-dattr", "queue", "complex_values", "gpu=4", "main");
+    await setComplexes(complexes);
+  });
+
+  it("fits a queue's time limit, and reports a job that exceeds it", async () => {
+    await cell().run("qconf", "-mattr", "queue", "h_rt", "1:00:00", "main");
+    const bench = await open();
+    const [fits, long] = [1, 2].map((hours) =>
+      bench.launch("true", { timeoutMs: hours * 3_600_000 }),
+    );
+    expect(await resultOf(fits)).toMatchObject({ exitCode: 0 });
+    await eventually("it is stalled", () => long.job?.state === "stalled");
+    bench.driver().stop(long.id, 1, 0);
+    await bench.finish();
+    await cell().run("qconf", "-mattr", "queue", "h_rt", "INFINITY", "main");
   });
 
   it("quotes why a job is rejected", async () => {

@@ -4,6 +4,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
 import { boxScript, isInstalled } from "../../../test/support/systems/box.ts";
+import { startDocker } from "../../../test/support/systems/docker.ts";
 import { startPodman } from "../../../test/support/systems/podman.ts";
 import { noopType, withNode } from "../bench-node.ts";
 import type { Figure, Row } from "../figure.ts";
@@ -12,7 +13,7 @@ import { median } from "../statistics.ts";
 
 export const containerOverhead: Figure = {
   id: "container",
-  title: "A container task, from submission to completion, and `podman run --rm`",
+  title: "A container task, from submission to completion, and `run --rm` of podman and Docker",
   lacking: () =>
     process.getuid?.() === 0 && ["podman", "crun", "busybox"].every(isInstalled)
       ? undefined
@@ -24,32 +25,40 @@ export const containerOverhead: Figure = {
 };
 
 /** The two take turns, so that a change in load affects both. */
-async function measureInBox(rounds: number): Promise<readonly Row[]> {
-  const podman = await startPodman();
-  const { image } = podman;
-  Object.assign(process.env, podman.environment);
-  const body = JSON.stringify({ type: noopType, image, driver: "podman" });
+async function measureInBox(driver: string, rounds: number): Promise<readonly Row[]> {
+  const system = await (driver === "podman" ? startPodman() : startDocker());
+  const { image } = system;
+  Object.assign(process.env, system.environment);
+  const body = JSON.stringify({ type: noopType, image, driver });
   const [bare, own]: [number[], number[]] = [[], []];
   try {
     await withNode(1, async (node) => {
       await blanketEach(node, 1, body);
       for (let round = 0; round < rounds; round += 1) {
         const start = performance.now();
-        await podman.run("podman", "run", "--rm", image, "sh", "-c", "true");
+        await system.run(driver, "run", "--rm", image, "sh", "-c", "true");
         bare.push(performance.now() - start);
         own.push(...(await blanketEach(node, 1, body)));
       }
     });
   } finally {
-    await podman.stop();
+    await system.stop();
   }
   return [
-    { what: "podman run, p50", value: median(bare), unit: "ms" },
-    { what: "blanket, p50", value: median(own), unit: "ms" },
-    { what: "difference", value: median(own) - median(bare), unit: "ms", budget: { atMost: 100 } },
+    { what: `${driver} run, p50`, value: median(bare), unit: "ms" },
+    { what: `blanket with ${driver}, p50`, value: median(own), unit: "ms" },
+    {
+      what: `difference with ${driver}`,
+      value: median(own) - median(bare),
+      unit: "ms",
+      budget: { atMost: 100 },
+    },
   ];
 }
 
 if (process.argv[1] === import.meta.filename) {
-  console.log(JSON.stringify(await measureInBox(Number(process.argv[2]))));
+  const rows: Row[] = [];
+  for (const driver of ["podman", "docker"])
+    rows.push(...(await measureInBox(driver, Number(process.argv[2]))));
+  console.log(JSON.stringify(rows));
 }

@@ -17,6 +17,8 @@ mount_cgroups() {
   mount -t tmpfs -o mode=755 box $root
   for name in $controllers; do mount --mkdir -t cgroup -o "$name" box "$root/$name"; done
   mount --mkdir -t cgroup2 box $root/unified
+  # Without it, `docker exec` fails.
+  mount --mkdir -t cgroup -o none,name=systemd box $root/systemd
 }
 
 set_up_host() {
@@ -33,14 +35,14 @@ set_up_host() {
 
 # Prints the box's cgroup in one hierarchy: a child of the caller's.
 group_in() {
-  own=$(awk -F: -v name="${1#unified}" '$2 == name { print $3 }' /proc/self/cgroup)
+  own=$(awk -F: -v name="${1#unified}" '$2 == name || $2 == "name=" name { print $3 }' /proc/self/cgroup)
   echo "$root/$1${own%/}/box-$2"
 }
 
 can_build() {
   [ "$(id -u)" = 0 ] && command -v ip >/dev/null && command -v catatonit >/dev/null &&
     unshare --net --mount true 2>/dev/null || return 1
-  for name in $controllers unified; do
+  for name in $controllers unified systemd; do
     [ ! -L "$root/$name" ] && [ -w "$root/$name/cgroup.procs" ] || return 1
   done
 }
@@ -79,7 +81,7 @@ case $1 in
 esac
 
 groups=
-for name in $controllers unified; do groups="$groups $(group_in "$name" $$)"; done
+for name in $controllers unified systemd; do groups="$groups $(group_in "$name" $$)"; done
 unified=$(group_in unified $$)
 cpuset=$(group_in cpuset $$)
 mkdir $groups

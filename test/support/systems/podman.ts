@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { canRun, clientsOf, type System, systemDirectory } from "./box.ts";
@@ -37,13 +37,8 @@ tmp_dir = "${at("libpod")}"
     `[storage]\ndriver = "overlay"\ngraphroot = "${at("storage")}"\nrunroot = "${at("run")}"\n`,
   );
 
-  for (const name of ["bin", "tmp"]) mkdirSync(at("image", name), { recursive: true });
-  copyFileSync("/bin/busybox", at("image", "bin", "busybox"));
-  for (const applet of (await run("busybox", "--list")).split("\n")) {
-    if (applet !== "busybox") symlinkSync("busybox", at("image", "bin", applet));
-  }
   const image = "localhost/tiny:1";
-  await run("tar", "-C", at("image"), "-cf", at("image.tar"), ".");
+  await packImage(directory);
   await run("podman", "import", "--quiet", "--change=ENV=PATH=/bin", at("image.tar"), image);
 
   return {
@@ -59,4 +54,16 @@ tmp_dir = "${at("libpod")}"
       rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
     },
   };
+}
+
+/** Writes the files of an image with only BusyBox to `image/`, and packs them as `image.tar`. */
+export async function packImage(directory: string): Promise<void> {
+  const [run, at] = [clientsOf({}), (...names: string[]) => join(directory, "image", ...names)];
+  for (const name of ["bin", "tmp"]) mkdirSync(at(name), { recursive: true });
+  chmodSync(at("tmp"), 0o1777);
+  copyFileSync("/bin/busybox", at("bin", "busybox"));
+  for (const applet of (await run("busybox", "--list")).split("\n")) {
+    if (applet !== "busybox") symlinkSync("busybox", at("bin", applet));
+  }
+  await run("tar", "-C", at(), "-cf", `${at()}.tar`, ".");
 }

@@ -1,0 +1,160 @@
+/**
+ * Goal: a task runs on a Slurm that is set up as sites set it up, or says what to change.
+ * Method: a real node, real Slurm with partitions of one hour, and Environment Modules.
+ */
+
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { createCli } from "../support/cli.ts";
+import { eventually } from "../support/eventually.ts";
+import { skipUnless } from "../support/needs.ts";
+import { canRun, useSystem } from "../support/systems/box.ts";
+import { type LoginNode, startLoginNode } from "../support/systems/login-node.ts";
+import { canRunSlurm, startSlurm } from "../support/systems/slurm.ts";
+
+const smoke = { tags: ["smoke"] };
+const settings = {
+  PartitionName:
+    "hour Nodes=n1 Default=YES MaxTime=01:00:00\nPartitionName=maint Nodes=n1 State=DRAIN",
+};
+
+describe("Slurm at a site", { concurrent: true }, () => {
+  skipUnless(canRunSlurm() && canRun("modulecmd"), "needs the box, Slurm and Environment Modules");
+  const slurm = useSystem(async () => {
+    // The box has its own mounts. Slurm gets a copy of them when it starts.
+    const modules = "/usr/share/modules/modulefiles";
+    expect(process.env.BLANKET_BOX).toBe("inside");
+    execFileSync("mount", ["-t", "tmpfs", "-o", "mode=755", "box", modules]);
+    mkdirSync(join(modules, ".bin"));
+    writeFileSync(join(modules, "tool"), `#%Module\nprepend-path PATH ${modules}/.bin\n`);
+    writeFileSync(join(modules, ".bin/tool"), "#!/bin/sh\necho tool ran\n", { mode: 0o755 });
+    return startSlurm(settings);
+  });
+  let own: LoginNode;
+  let cli;
+  beforeAll(async () => {
+    own = await startLoginNode(slurm());
+    cli = createCli(own.node.url);
+  });
+  afterAll(() => own.node.dispose());
+  const limitOf = ({ job }) => slurm().run("squeue", "-htall", `-j${job.id}`, "-o%l");
+
+  it("loads a module, with no further flags", smoke, async () => {
+    const ran = await cli.blanket(
+      "run",
+      "--follow",
+      "--driver",
+      "slurm",
+      "--",
+      "module load tool && tool",
+    );
+    expect(ran).toMatchObject({ code: 0, out: "tool ran\n" });
+    expect(await limitOf(await own.ended(await own.submit("true", { timeout: "59m" })))).toBe(
+      "1:00:00",
+    );
+  });
+
+  it("reports a job that will never start, with what to change", smoke, async () => {
+    const id = await own.submit("true", { timeout: "2h" });
+    await own.until(id, ({ job }) => job?.state === "stalled");
+    const advice = expect.stringMatching(/PartitionTimeLimit.*asked for 2h.*lower the timeout/);
+    expect(await cli.output("why", id)).toEqual(advice);
+    expect(await cli.blanket("doctor")).toMatchObject({ code: 1, out: advice });
+    await cli.output("cancel", id);
+  });
+
+  it("waits for a drained partition, and meanwhile uses the others", async () => {
+    const id = await own.submit("true", { driverOptions: { partition: "maint" } });
+    await own.until(id, ({ reason }) => reason?.includes("partition not available"));
+    expect(await own.ended(await own.submit("true"))).toMatchObject({ state: "SUCCESS" });
+    await slurm().run("scontrol", "update", "partition=maint", "state=UP");
+    expect(await own.ended(id)).toMatchObject({ state: "SUCCESS" });
+  });
+
+  it.for([
+    ["--mem-per-cpu=100M", { memory: "200MB" }, "$SLURM_MEM_PER_CPU", "100"],
+    ["--cpus-per-gpu=2", { cpus: 3, gpus: 1 }, "$SLURM_CPUS_PER_GPU", "2"],
+    ["--gpus=1", { gpus: 2 }, "$SLURM_GPUS_ON_NODE", "1"],
+  ] as const)(
+    "lets %s replace the task's request",
+    async ([options, resources, variable, value]) => {
+      const { id, reason } = await own.ended(
+        await own.submit(`echo ${variable}`, { resources, driverOptions: { options } }),
+      );
+      expect(reason ?? own.read(id)).toBe(`${value}\n`);
+    },
+  );
+
+  it.for(["hold", "rerun"])("does not count a suspension against a %s task", async (onLost) => {
+    const id = await own.submit("for i in 1 2 3 4 5 6 7 8; do sleep 1; done", {
+      timeout: 20,
+      onLost,
+    });
+    const { job } = await own.until(id, ({ state }) => state === "RUNNING");
+    await slurm().run("scontrol", "suspend", job.id);
+    await eventually("it says so", async () => (await cli.output("why", id)).includes("suspended"));
+    await new Promise((resolve) => setTimeout(resolve, 22_000));
+    await slurm().run("scontrol", "resume", job.id);
+    expect(await own.ended(id)).toMatchObject({ state: "SUCCESS", attempt: 1 });
+  });
+
+  it("records a job's usage", smoke, async () => {
+    const command = `awk 'BEGIN { s = "x"; for (i = 0; i < 26; i++) s = s s; for (i = 0; i < 1e7; i++); system("sleep 3") }'`;
+    const { usage } = await own.ended(
+      await own.submit(command, { resources: { memory: "400MB" } }),
+    );
+    expect(usage.cpuMs).toBeGreaterThan(100);
+    expect(usage.memoryBytesPeak / 2 ** 26).toSatisfy((share: number) => share >= 1 && share < 3);
+  });
+
+  it(
+    "passes secrets through private files, and masks them across a restart",
+    { concurrent: false },
+    async () => {
+      const secret = "hunter2-hunter2";
+      await own.node.request("PUT", "/secret/KEY", { value: secret });
+      const command =
+        'printf "a $KEY ${KEY%-*}"; until [ -e release ]; do sleep 0.1; done; echo "-hunter2 b"';
+      await own.node.request("PUT", "/task_type/safe", { command, secrets: ["KEY"] });
+      const id = await own.submit("", { type: "safe", environment: {} });
+      await eventually(
+        "it has written",
+        async () => (await cli.output("logs", id)).startsWith("a ***"),
+        60_000,
+      );
+      const holders = await slurm().run(
+        "grep",
+        "-rlsF",
+        "--devices=skip",
+        secret,
+        slurm().directory,
+      );
+      const isPrivate = (file: string) => (statSync(join(file, "..")).mode & 0o077) === 0;
+      expect(holders.split("\n").filter((file) => !isPrivate(file))).toEqual([]);
+      await own.node.kill("SIGKILL");
+      writeFileSync(own.pathOf(id, "release"), "");
+      await own.restart();
+      expect(await own.ended(id)).toMatchObject({ state: "SUCCESS" });
+      expect(readFileSync(own.pathOf(id, "blanket.stdout.log"), "utf8")).toBe("a *** *** b\n");
+    },
+  );
+
+  it("doctor --driver passes, and names the step that fails", smoke, async () => {
+    const [good, bad] = await Promise.all([
+      cli.blanket("doctor", "--driver", "slurm"),
+      cli.blanket("doctor", "--driver", "slurm", "--driver-option", "partition=nowhere"),
+    ]);
+    expect(good).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/module is available.*lists the job.*got TERM/s),
+    });
+    expect(bad).toMatchObject({
+      code: 1,
+      out: expect.stringMatching(/bad.*start: .*invalid partition/),
+    });
+  });
+});
