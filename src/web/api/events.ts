@@ -1,18 +1,22 @@
-import { signal } from "@preact/signals";
+import { effect, signal } from "@preact/signals";
 
 import { endpoint } from "../../client/api/endpoint.ts";
 import type { EventView } from "../../core/events/event.ts";
 import { backoffMs } from "../../core/retry.ts";
-import { open } from "./request.ts";
+import { api, open } from "./request.ts";
 import { serverEvents } from "./server-events.ts";
+import { updates } from "./updates.ts";
 
-/** Whether the node responds. `lost` lasts until the event stream is open again. */
+/** Whether the node responds. `lost` lasts until a stream opens or a poll succeeds. */
 export const connection = signal<"connecting" | "live" | "lost">("connecting");
 
-const listeners = new Set<(event: EventView) => void>();
+/** A window without the event stream gets `poll` in place of any events. */
+type PageEvent = EventView | { readonly event: "poll" };
+
+const listeners = new Set<(event: PageEvent) => void>();
 
 /** After a `gap`, anything may have changed. Returns a function that unsubscribes. */
-export function onEvent(listener: (event: EventView) => void): () => void {
+export function onEvent(listener: (event: PageEvent) => void): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);
 }
@@ -22,29 +26,33 @@ export function refreshAll(): void {
   emit({ event: "gap", at: new Date().toISOString() });
 }
 
-function emit(event: EventView): void {
+function emit(event: PageEvent): void {
   for (const listener of listeners) listener(event);
 }
 
 const reconnectMs = { first: 250, max: 3_000 };
+const pollMs = 2_000;
 
-/**
- * Follows the node's events until the returned function is called. A hidden tab closes its stream,
- * because browsers allow only six connections to a host.
- */
+/** Follows the node's events until the returned function is called. */
 export function followEvents(): () => void {
-  let stream: AbortController | undefined;
-  const onVisibility = (): void => {
-    stream?.abort();
-    stream = document.hidden ? undefined : new AbortController();
-    if (stream !== undefined) void follow(stream.signal);
-  };
-  document.addEventListener("visibilitychange", onVisibility);
-  onVisibility();
-  return () => {
-    document.removeEventListener("visibilitychange", onVisibility);
-    stream?.abort();
-  };
+  return effect(() => {
+    const stop = new AbortController();
+    if (updates.value === "stream") void follow(stop.signal);
+    else if (updates.value === "poll") void poll(stop.signal);
+    return () => stop.abort();
+  });
+}
+
+async function poll(stop: AbortSignal): Promise<void> {
+  while (!stop.aborted) {
+    const answer = await api("GET /whoami", {}, undefined, { signal: stop }).catch(() => undefined);
+    if (stop.aborted) return;
+    const wasLost = connection.peek() === "lost";
+    connection.value = answer === undefined ? "lost" : "live";
+    if (answer !== undefined && wasLost) refreshAll();
+    else if (answer !== undefined) emit({ event: "poll" });
+    await new Promise((resolve) => setTimeout(resolve, pollMs));
+  }
 }
 
 async function follow(stop: AbortSignal): Promise<void> {

@@ -65,7 +65,8 @@ export function useLoader<T>(
     });
     loop.current = started;
     const unsubscribe = onEvent((event) => {
-      if (event.event === "gap" || latest.current.options.on?.(event) === true) started.wake();
+      const { on } = latest.current.options;
+      if (event.event === "gap" || (on && (event.event === "poll" || on(event)))) started.wake();
     });
     return () => {
       unsubscribe();

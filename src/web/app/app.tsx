@@ -3,6 +3,7 @@ import { useEffect } from "preact/hooks";
 
 import { followEvents } from "../api/events.ts";
 import { needsToken, token } from "../api/token.ts";
+import { shareStreams } from "../api/updates.ts";
 import { uiRoot } from "../api/urls.ts";
 import { useQuery } from "../api/use-query.ts";
 import { Overlays } from "../ui/overlays.tsx";
@@ -23,6 +24,7 @@ export function App() {
 
 function Session() {
   const whoami = useQuery("GET /whoami", {}, { everyMs: 60_000 });
+  useEffect(shareStreams, []);
   useEffect(followEvents, []);
   if (JSON.stringify(whoami.data) !== JSON.stringify(caller.peek())) caller.value = whoami.data;
   return (

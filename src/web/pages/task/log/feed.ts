@@ -37,8 +37,11 @@ export interface LogView extends Status {
 /** Keeps a buffer filled with the part of a log that the user looks at. */
 export interface LogFeed {
   view(): LogView;
-  /** An inactive feed holds no connection, and later continues where it was. */
-  setActive(isActive: boolean): void;
+  /**
+   * An inactive feed holds no connection, and later continues where it was. A polling feed holds
+   * one only while it reads the output that exists.
+   */
+  setActive(isActive: boolean, isPolling?: boolean): void;
   /** While following, old output makes room for new. Otherwise a full buffer pauses the stream. */
   setFollowing(isFollowing: boolean): void;
   showStart(): void;
@@ -61,12 +64,16 @@ const shrunkShare = 0.7;
 const burstShare = 0.25;
 const burstMs = 500;
 
+/** The time until the next read, by the outcome of the last. */
+const pauseMs = { behind: burstMs, polled: 1_000 };
+
 interface State {
   readonly source: LogSource;
   readonly onChange: () => void;
   buffer: ReturnType<typeof createLogBuffer>;
   status: Status;
   isActive: boolean;
+  isPolling: boolean;
   /** If set, the next chunk replaces the buffer. Until then the old output stays on the screen. */
   jumpTo: "start" | "end" | undefined;
   connection: AbortController;
@@ -86,6 +93,7 @@ export function createLogFeed(source: LogSource, onChange: () => void): LogFeed 
       generation: 0,
     },
     isActive: false,
+    isPolling: false,
     jumpTo: "end",
     connection: new AbortController(),
   };
@@ -95,8 +103,8 @@ export function createLogFeed(source: LogSource, onChange: () => void): LogFeed 
       const hasEarlier = !isAt(buffer.start() ?? logStart, logStart);
       return { ...status, lines: buffer.lines(), sizeBytes: buffer.sizeBytes(), hasEarlier };
     },
-    setActive(isActive) {
-      state.isActive = isActive;
+    setActive(isActive, isPolling = false) {
+      Object.assign(state, { isActive, isPolling });
       if (state.status.stream !== "paused" && state.status.stream !== "ended") connect(state);
     },
     setFollowing(isFollowing) {
@@ -156,7 +164,7 @@ async function keepReading(state: State, signal: AbortSignal): Promise<void> {
       if (isFinal) return;
       failures += 1;
     }
-    const delayMs = outcome === "behind" ? burstMs : backoffMs(retryMs, failures);
+    const delayMs = outcome instanceof Error ? backoffMs(retryMs, failures) : pauseMs[outcome];
     await new Promise((resolve) => setTimeout(resolve, delayMs));
   }
 }
@@ -165,13 +173,15 @@ function isPermanent({ code }: BlanketError): boolean {
   return code === "FILES_GONE" || errorKinds[code] === "unknown";
 }
 
-async function read(state: State, signal: AbortSignal): Promise<"ended" | "paused" | "behind"> {
+type Outcome = "ended" | "paused" | "behind" | "polled";
+
+async function read(state: State, signal: AbortSignal): Promise<Outcome> {
   const from = state.jumpTo === "start" ? logStart : (state.buffer.end() ?? logStart);
   const start = state.jumpTo === "end" ? { tailBytes: firstPageBytes } : { from };
   // The first page is no sign of a fast log.
   let freeBytes = start.tailBytes ?? 0;
   let burst = { at: 0, share: 0 };
-  for await (const event of state.source({ ...start, follow: true }, signal)) {
+  for await (const event of state.source({ ...start, follow: !state.isPolling }, signal)) {
     if (signal.aborted) break;
     if (event.kind === "end") return "ended";
     if (event.kind === "open") {
@@ -192,6 +202,12 @@ async function read(state: State, signal: AbortSignal): Promise<"ended" | "pause
       return "behind";
     }
   }
+  return outcomeOfClose(state);
+}
+
+/** Without `follow`, the response for a running task closes with no `end` event. */
+function outcomeOfClose({ isPolling }: State): Outcome {
+  if (isPolling) return "polled";
   throw new Error("The connection was closed.");
 }
 

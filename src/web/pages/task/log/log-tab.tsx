@@ -5,6 +5,7 @@ import { endpoint } from "../../../../client/api/endpoint.ts";
 import { isFinal } from "../../../../core/task/state.ts";
 import type { TaskView } from "../../../../core/task/task-view.ts";
 import { messageOf } from "../../../api/request.ts";
+import { updates } from "../../../api/updates.ts";
 import { Icon } from "../../../ui/icon.tsx";
 import { toast } from "../../../ui/overlays.tsx";
 import { Empty, Loading } from "../../../ui/states.tsx";
@@ -98,12 +99,11 @@ function useFeed(choice: LogChoice): readonly [LogFeed, () => void] {
     });
   }, [choice.id, choice.attempt, choice.stream]);
   useEffect(() => {
-    // Browsers allow only six connections to a host, across all tabs.
-    const onVisibility = (): void => feed.setActive(!document.hidden);
-    document.addEventListener("visibilitychange", onVisibility);
-    onVisibility();
+    const unsubscribe = updates.subscribe((mode) =>
+      feed.setActive(mode !== "off", mode === "poll"),
+    );
     return () => {
-      document.removeEventListener("visibilitychange", onVisibility);
+      unsubscribe();
       feed.setActive(false);
     };
   }, [feed]);
