@@ -39,3 +39,14 @@ test("the overview charts the cluster's tasks and links to a stuck one", async (
   const width = async () => (await page.locator("canvas").first().boundingBox())?.width;
   await expect.poll(width, { timeout: 20_000 }).toBeLessThan(390);
 });
+
+test("the overview is shown in a browser whose locale is not a language tag", async ({ open }) => {
+  const page = await open("types");
+  // WebKit reports the locale `C` like this. Chromium cannot be set to it.
+  await page.addInitScript(() => {
+    Object.defineProperty(Navigator.prototype, "language", { get: () => "C" });
+  });
+  await page.goto(new URL(".", page.url()).href);
+  await page.locator(".u-over").first().waitFor();
+  expect(await page.getByText("could not be shown").count()).toBe(0);
+});
