@@ -34,6 +34,13 @@ const corruptAdvice =
 const unreadableAdvice =
   "some of its data is unreadable, so restart the node to continue without that data";
 
+const locklessAdvice =
+  "locking failed, probably because the file system has no locks, so choose a directory on a local disk with --data, and link only its results/ to a shared file system";
+
+/** Every failure to lock is LEVEL_LOCKED. Only EAGAIN and EACCES mean another owner (fcntl(2)). */
+const lockIsHeld =
+  /(?:already held by process|Resource temporarily unavailable|Permission denied)$/;
+
 const otherAdvice = "fix the cause, or choose another directory with --data";
 
 export function isCorruption(error: unknown): boolean {
@@ -47,9 +54,10 @@ export function isIncomplete(error: unknown): boolean {
 
 export function openFailure(directory: string, error: unknown): BlanketError {
   const { code, message } = rootOf(error);
-  if (code === "LEVEL_LOCKED") return lockedFailure(directory, error);
+  const isOfLock = code === "LEVEL_LOCKED";
+  if (isOfLock && lockIsHeld.test(message)) return lockedFailure(directory, error);
   const errno = errnoOf(error);
-  const advice = adviceOf(errno, error, corruptAdvice);
+  const advice = isOfLock ? locklessAdvice : adviceOf(errno, error, corruptAdvice);
   return new BlanketError(
     "STORE_UNREADABLE",
     `Cannot open the database in ${directory} (${message}); ${advice}.`,

@@ -34,13 +34,27 @@ describe("a database that can't be opened", () => {
     expect(failure.message).toContain(advice);
   });
 
-  it("for another owner says so", () => {
-    const error = thrown("IO error: lock /d/store/LOCK: already held by process", "LEVEL_LOCKED");
-    expect(openFailure("/d/store", error)).toMatchObject({
-      code: "STORE_LOCKED",
-      details: { directory: "/d/store" },
-    });
-  });
+  it.each(["Function not implemented", "No locks available", "Operation not supported"])(
+    "for a lock that fails with %s does not blame another node",
+    (sentence) => {
+      const error = thrown(`IO error: lock /d/store/LOCK: ${sentence}`, "LEVEL_LOCKED");
+      const { code, message } = openFailure("/d/store", error);
+      expect(code).toBe("STORE_UNREADABLE");
+      expect(message).toContain(sentence);
+      expect(message).toContain("results/");
+    },
+  );
+
+  it.each(["already held by process", "Resource temporarily unavailable", "Permission denied"])(
+    "for another owner (%s) says so",
+    (sentence) => {
+      const error = thrown(`IO error: lock /d/store/LOCK: ${sentence}`, "LEVEL_LOCKED");
+      expect(openFailure("/d/store", error)).toMatchObject({
+        code: "STORE_LOCKED",
+        details: { directory: "/d/store" },
+      });
+    },
+  );
 });
 
 describe("a database that fails while it is open", () => {
