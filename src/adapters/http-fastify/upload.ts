@@ -4,7 +4,7 @@ import { parseJson } from "../../contract/rest/json-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { createUploadPaths, type UploadPaths } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
+import { executableType, type FileReference } from "../../core/task/file-reference.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import { decodeBody } from "./body.ts";
 import {
@@ -126,7 +126,8 @@ async function storeFile(
       `the form field ${JSON.stringify(path)} is not a file; use -F ${path}=@FILE for a file, and put the task's fields in data.`,
     );
   }
-  return storeUpload(request, path, part.file, deps);
+  const file = await storeUpload(request, path, part.file, deps);
+  return part.mimetype === executableType ? { ...file, executable: true } : file;
 }
 
 /** @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE */

@@ -19,6 +19,9 @@ export type FileReference = {
   readonly slice?: Slice;
 };
 
+/** The content type that makes a multipart file executable. No tool guesses it from a file. */
+export const executableType = "application/x.blanket-executable";
+
 // A blob that lists uploads, for tasks that have more than a spec can hold: JSON Lines.
 
 export function formatFileList(files: readonly FileReference[]): string {

@@ -155,3 +155,32 @@ test("both commands agree on the other options", smoke, async ({ node, shell }) 
     }),
   );
 });
+
+test(
+  "an uploaded script can be run, also with the curl command",
+  smoke,
+  async ({ open, node, shell }) => {
+    const page = await open("submit");
+    await page.getByLabel("Command", { exact: true }).fill("./go.sh && test ! -x data");
+    await page.locator("input[type=file]").setInputFiles(
+      (["go.sh", "data"] as const).map((name) => ({
+        name,
+        mimeType: "text/plain",
+        buffer: Buffer.from(name === "data" ? files.data : "#!/bin/sh\n"),
+      })),
+    );
+    await page.getByRole("button", { name: "Remove go.sh" }).waitFor();
+    await page.getByRole("button", { name: "Submit" }).click();
+    await node.reaches(await submittedId(page), "SUCCESS");
+
+    const uploads = [
+      { path: "data", sizeBytes: 0, content: new Blob(), executable: true as const },
+    ];
+    const type = { name: "echo_task", variables: [], tags: [], defaults: {} };
+    const submission = submissionOf({ ...emptyDraft, uploads }, type);
+    const task = await shell(
+      curlCommand(submission, { url: `${node.url}/`, needsToken: false }) ?? "",
+    );
+    expect(task.files).toMatchObject([{ path: "data", executable: true }]);
+  },
+);

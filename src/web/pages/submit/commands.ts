@@ -1,3 +1,4 @@
+import { executableType } from "../../../core/task/file-reference.ts";
 import { shellWord } from "../../../present/shell-word.ts";
 import { commandVariable, isCommand } from "../../task-form/form-type.ts";
 import { options } from "../../task-form/options.ts";
@@ -69,14 +70,17 @@ export function curlCommand(
   { url, needsToken }: Target,
 ): string | undefined {
   const json = JSON.stringify(bodyOf(submission));
-  const paths = submission.uploads.flatMap((upload) => ("content" in upload ? upload.path : []));
-  if (paths.some((path) => path.includes("="))) return undefined;
+  const parts = submission.uploads.filter((upload) => "content" in upload);
+  if (parts.some(({ path }) => path.includes("="))) return undefined;
   return joined([
     `curl ${url.includes("[") ? "-g " : ""}${shellWord(`${url}task/`)}`,
     ...(needsToken ? ['-H "Authorization: Bearer $BLANKET_TOKEN"'] : []),
     // Unlike -F, --form-string gives no meaning to a semicolon.
-    paths.length === 0 ? `-d ${shellWord(json)}` : `--form-string ${shellWord(`data=${json}`)}`,
-    ...paths.map((path) => `-F ${shellWord(`${partName(path)}=@${curlFile(path)}`)}`),
+    parts.length === 0 ? `-d ${shellWord(json)}` : `--form-string ${shellWord(`data=${json}`)}`,
+    ...parts.map(({ path, executable }) => {
+      const type = executable ? `;type=${executableType}` : "";
+      return `-F ${shellWord(`${partName(path)}=@${curlFile(path)}${type}`)}`;
+    }),
   ]);
 }
 

@@ -10,7 +10,12 @@ import { textsOf } from "../../task-form/texts.ts";
 /** A file from this device, or one that the cluster has from an earlier task. */
 export type Upload =
   | FileReference
-  | { readonly path: string; readonly sizeBytes: number; readonly content: Blob };
+  | {
+      readonly path: string;
+      readonly sizeBytes: number;
+      readonly content: Blob;
+      readonly executable?: boolean;
+    };
 
 /** What the user has entered. It outlasts a change of the type. */
 export interface Draft {

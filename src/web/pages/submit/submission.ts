@@ -1,5 +1,6 @@
 import { BlanketError } from "../../../core/errors.ts";
 import { isMasked } from "../../../core/task-type/mask.ts";
+import { executableType } from "../../../core/task/file-reference.ts";
 import { type FormType, isCommand } from "../../task-form/form-type.ts";
 import { optionNames, options, type OptionName, type Problems } from "../../task-form/options.ts";
 import { nested, optionAt, readOption } from "../../task-form/texts.ts";
@@ -102,7 +103,11 @@ export function requestBody(submission: Submission): object {
   if (parts.length === 0) return bodyOf(submission);
   const form = new FormData();
   form.append("data", JSON.stringify(bodyOf(submission)));
-  for (const { path, content } of parts) form.append(partName(path), content);
+  for (const { path, content, executable } of parts)
+    form.append(
+      partName(path),
+      executable ? new Blob([content], { type: executableType }) : content,
+    );
   return form;
 }
 

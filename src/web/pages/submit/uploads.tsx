@@ -45,11 +45,11 @@ function Files({ draft: { uploads }, problems, onChange }: PartProps) {
     setProblem(fits ? undefined : tooMany);
     if (fits) onChange({ uploads: all }, "files");
   }
+  const fail = (error: unknown) => setProblem(messageOf(error));
   function onDrag(event: DragEvent): void {
     event.preventDefault();
     setOver(event.type === "dragover");
-    if (event.type !== "drop" || !event.dataTransfer) return;
-    dropped(event.dataTransfer).then(add, (error: unknown) => setProblem(messageOf(error)));
+    if (event.type === "drop" && event.dataTransfer) dropped(event.dataTransfer).then(add, fail);
   }
 
   // A directory is stored as several parts with one path.
@@ -72,7 +72,7 @@ function Files({ draft: { uploads }, problems, onChange }: PartProps) {
           class="visually-hidden"
           multiple
           onChange={({ currentTarget: input }) => {
-            add([...(input.files ?? [])].map((file) => uploadOf(file.name, file)));
+            chosen(input).then(add, fail);
             input.value = "";
           }}
         />
@@ -84,6 +84,7 @@ function Files({ draft: { uploads }, problems, onChange }: PartProps) {
           {parts.some((part) => "sha256" in part) && (
             <span class="tag wide-only">from the original</span>
           )}
+          <Executable upload={parts[0]} uploads={uploads} onChange={onChange} />
           <small class="number">{sizeOf(parts)}</small>
           <button
             type="button"
@@ -102,13 +103,42 @@ function Files({ draft: { uploads }, problems, onChange }: PartProps) {
   );
 }
 
+interface ExecutableProps extends Pick<PartProps, "onChange"> {
+  readonly upload: Upload | undefined;
+  readonly uploads: readonly Upload[];
+}
+
+function Executable({ upload, uploads, onChange }: ExecutableProps) {
+  if (upload === undefined || !("content" in upload)) return null;
+  const toggled = { ...upload, executable: !upload.executable };
+  return (
+    <label class="check">
+      <input
+        type="checkbox"
+        aria-label={`${upload.path} is executable`}
+        checked={upload.executable}
+        onChange={() =>
+          onChange({ uploads: uploads.with(uploads.indexOf(upload), toggled) }, "files")
+        }
+      />
+      <small>executable</small>
+    </label>
+  );
+}
+
 function sizeOf(parts: readonly Upload[]): string {
   // The compact form of a billion is B.
   return bytes.format(parts.reduce((sum, part) => sum + part.sizeBytes, 0)).replace("BB", "GB");
 }
 
-function uploadOf(path: string, content: File): Upload {
-  return { path, sizeBytes: content.size, content };
+/** A browser cannot read a file's mode, so its first bytes tell whether it is a script. */
+async function uploadOf(path: string, content: File): Promise<Upload> {
+  const executable = (await content.slice(0, 2).text()) === "#!";
+  return { path, sizeBytes: content.size, content, executable };
+}
+
+function chosen({ files }: HTMLInputElement): Promise<readonly Upload[]> {
+  return Promise.all([...(files ?? [])].map((file) => uploadOf(file.name, file)));
 }
 
 async function dropped({ items }: DataTransfer): Promise<readonly Upload[]> {
@@ -117,7 +147,7 @@ async function dropped({ items }: DataTransfer): Promise<readonly Upload[]> {
   const uploads: Upload[] = [];
   for (const [entry, file] of roots) {
     if (entry?.isDirectory) await collect(entry, uploads);
-    else if (file) uploads.push(uploadOf(file.name, file));
+    else if (file) uploads.push(await uploadOf(file.name, file));
   }
   return uploads;
 }
@@ -128,7 +158,7 @@ async function collect(entry: FileSystemEntry, uploads: Upload[]): Promise<void>
     const file = await new Promise<File>((resolve, reject) =>
       (entry as FileSystemFileEntry).file(resolve, reject),
     );
-    uploads.push(uploadOf(entry.fullPath.slice(1), file));
+    uploads.push(await uploadOf(entry.fullPath.slice(1), file));
     return;
   }
   const reader = (entry as FileSystemDirectoryEntry).createReader();
