@@ -1,8 +1,10 @@
 import type { Client } from "../../client/client.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
 import { hasFailed, isFinal, taskStates, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { rowName } from "../ps/ps-table.ts";
 import { withMemberNodes } from "../ps/ps.ts";
 import type { Page, Row, Scope } from "./state.ts";
 
@@ -76,7 +78,9 @@ export function createTaskLoader(source: TaskSource, now: () => number): TaskLoa
     const sections = sectionsByScope[page.scope];
     const found = await Promise.all(sections.map((section) => loadSection(page, base, section)));
     // A task that ends between two requests is in two sections, and the later one is right.
-    const listed = found.flatMap(({ tasks }) => tasks);
+    const loaded = found.flatMap(({ tasks }) => tasks);
+    const inScope = { ...base, states: sections.flatMap(({ states }) => states) };
+    const listed = [...loaded, ...(await shownMatches(source, page, inScope, loaded))];
     const kept = await selectedTask(source, page, listed);
     const tasks = await withMemberNodes(source, distinct([...listed, ...kept]));
     const sectionOf = ({ state }: TaskView) =>
@@ -98,6 +102,24 @@ export function taskRow(task: TaskView): Row {
 
 function distinct(tasks: readonly TaskView[]): readonly TaskView[] {
   return [...new Map(tasks.map((task) => [task.id, task])).values()];
+}
+
+/** The node does not search a name as it is shown, such as `B (100)`, so such rows stay listed. */
+async function shownMatches(
+  source: TaskSource,
+  { filter, content }: Page,
+  query: TaskQuery,
+  loaded: readonly TaskView[],
+): Promise<readonly TaskView[]> {
+  if (filter === "") return [];
+  const known = new Set(loaded.map(({ id }) => id));
+  const matches = (task: TaskView) => rowName(task).toLowerCase().includes(filter.toLowerCase());
+  const ids = (content?.rows ?? [])
+    .flatMap((row) =>
+      row.kind === "task" && !known.has(row.key) && matches(row.task) ? row.key : [],
+    )
+    .slice(0, limits.usageTasksMax);
+  return ids.length === 0 ? [] : source.tasks({ ...query, ids, limit: ids.length });
 }
 
 /** The task that the user chose stays in the list for as long as it exists. */

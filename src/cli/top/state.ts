@@ -3,6 +3,7 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { rowName } from "../ps/ps-table.ts";
 import type { Line } from "./styled.ts";
 
 export interface Size {
@@ -160,13 +161,22 @@ export function rowsOf(state: State): readonly Row[] {
   return rows.filter((row) => searchable(row).join("\n").toLowerCase().includes(filter));
 }
 
-/** For a task, the fields that the node searches. */
+/** For a task, its name as it is shown, and the fields that the node searches. */
 function searchable(row: Row): readonly (string | null)[] {
   switch (row.kind) {
     case "task": {
       const { id, name, type, key, tags, labels, defaultEnv } = row.task;
       const pairs = Object.entries(labels ?? {}).map((pair) => pair.join("="));
-      return [id, name, type, key, ...tags, ...pairs, ...Object.values(defaultEnv)];
+      return [
+        rowName(row.task),
+        id,
+        name,
+        type,
+        key,
+        ...tags,
+        ...pairs,
+        ...Object.values(defaultEnv),
+      ];
     }
     case "node":
       return [row.node.name, row.node.state, ...row.node.tags];

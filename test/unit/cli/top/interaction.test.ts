@@ -158,3 +158,11 @@ test.each([
     expect(top.lines().map(textOf).join("")).not.toMatch(/\p{Cc}/u);
   }
 });
+
+test("the filter finds the size of an array, as its row shows it", () => {
+  const group = { kind: "array", total: 100, counts: {} } as TaskView["group"];
+  const top = open([task(1), task(2, { group })]);
+  top.type("/2 (");
+  expect(top.screen()).toContain("job-2 (100)");
+  expect(top.screen()).not.toContain("job-1");
+});

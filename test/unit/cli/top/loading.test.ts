@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 
-import { createTaskLoader, type TaskSource } from "../../../../src/cli/top/load-tasks.ts";
+import { createTaskLoader, taskRow, type TaskSource } from "../../../../src/cli/top/load-tasks.ts";
 import { pauseMs } from "../../../../src/cli/top/refresher.ts";
 import { newPage } from "../../../../src/cli/top/state.ts";
 import type { TaskQuery } from "../../../../src/client/task-query.ts";
@@ -59,4 +59,12 @@ test("refreshes slow down when events flood in or loads are slow", () => {
   expect(pauseMs(5, 1)).toBeLessThan(300);
   expect(pauseMs(5, 800)).toBeGreaterThanOrEqual(1_000);
   expect(pauseMs(300, 1)).toBeGreaterThan(2_000);
+});
+
+test("a search keeps the rows whose shown name matches, which the node does not search", async () => {
+  const named = ["a", "b"].map((id) => shownTask({ id, type: "scan", defaultEnv: { DIR: id } }));
+  const tasks = async ({ ids }: TaskQuery) => named.filter(({ id }) => ids?.includes(id));
+  const load = createTaskLoader({ ...sourceOf(), tasks }, () => 0);
+  const content = { rows: named.map(taskRow) };
+  expect(await load({ ...page, content, filter: "scan dir=B" }, {})).toMatchObject([{ key: "b" }]);
 });
