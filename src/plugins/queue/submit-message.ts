@@ -58,7 +58,7 @@ export async function submitMessage(
     return { kind: "accepted", task: task.id };
   } catch (error) {
     if (!isMessageFault(error)) return later(error);
-    const rejected = { kind: "rejected", code: error.code, reason: error.message } as const;
+    const rejected = { kind: "rejected", code: error.code, reason: reasonOf(error, name) } as const;
     if (error.code === "KEY_REUSED") return rejected;
     // An earlier delivery may have been stored before its type was changed or removed.
     return control.find(`key:${key}`).then(
@@ -66,6 +66,16 @@ export async function submitMessage(
       (cause: unknown) => (isMessageFault(cause) ? rejected : later(cause)),
     );
   }
+}
+
+/** A queue has no token, although the errors of its restriction speak of one. */
+function reasonOf({ code, message, details }: BlanketError, queue: string): string {
+  if (code !== "SCOPE_EXCEEDED") return message;
+  const setting = `plugins.${queue}.types`;
+  const { type, types } = details;
+  return Array.isArray(types) && typeof type === "string"
+    ? `this queue may submit only the task types ${types.join(", ")}; add ${type} to ${setting} in the node's config.`
+    : `${setting} gives this queue the rules of a restricted token: ${message}`;
 }
 
 function later(error: unknown): Verdict {
