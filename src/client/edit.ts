@@ -3,7 +3,7 @@ import { BlanketError } from "../core/errors.ts";
 import type { StepRetryView } from "../core/group/view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
-import { type Body, endpoint } from "./api/endpoint.ts";
+import { type Body, endpoint, precondition } from "./api/endpoint.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
 import { perhapsTaken } from "./failures.ts";
 import type { Http } from "./http.ts";
@@ -37,7 +37,7 @@ export function editTask(
   const text = JSON.stringify(
     changes as WithScalars<TaskChanges> satisfies Body<"PATCH /task/:id">,
   );
-  const match = revision === undefined ? {} : { "if-match": `"${revision}"` };
+  const match = precondition(revision);
   const patch = { method: "PATCH", path, headers: match, ...timeoutFor(changes) } as const;
   if (files.length === 0) return http.json({ ...patch, body: { kind: "text", text } });
   const upload = createMultipart(text, files);

@@ -1,6 +1,6 @@
 import type { AppliedType, Definitions, RemovedType } from "../core/task-type/applied.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
-import { endpoint } from "./api/endpoint.ts";
+import { endpoint, precondition } from "./api/endpoint.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
 import type { Http } from "./http.ts";
 
@@ -16,6 +16,11 @@ export interface ApplyOptions {
   readonly schedules?: boolean;
   /** Schedules that pass from one type to another, with their history. */
   readonly moving?: readonly string[];
+  /**
+   * Apply it only if the type still has this revision, from `exportDefinitions`, or with null only
+   * if it does not exist. A node before 0.3.0 ignores this.
+   */
+  readonly revision?: number | null;
 }
 
 /** Manages cluster types. A 0.1.0 node has none of these routes. */
@@ -30,12 +35,12 @@ export interface TypeRequests {
 export function typeRequests(http: Http): TypeRequests {
   const api = apiOf(http);
   return {
-    applyTaskType: (name, type, { dryRun, schedules, moving = [] } = {}) =>
+    applyTaskType: (name, type, { dryRun, schedules, moving = [], revision } = {}) =>
       api(
         "PUT /task_type/:name",
         { name, dryRun, schedules, moving: moving.join() || undefined },
         type,
-        timeoutFor(type),
+        { ...timeoutFor(type), headers: precondition(revision) },
       ),
     removeTaskType: (name, { dryRun } = {}) => api("DELETE /task_type/:name", { name, dryRun }),
     exportDefinitions: () => api("GET /export/definitions"),

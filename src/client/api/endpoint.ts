@@ -67,6 +67,12 @@ export function endpoint<K extends RouteKey>(key: K, params: Params<K> | undefin
   return { method, path: query === "" ? path : `${path}${path.includes("?") ? "&" : "?"}${query}` };
 }
 
+/** The header that ties a change to a revision. Null means that the resource must not exist. */
+export function precondition(revision: number | null | undefined): Record<string, string> {
+  if (revision === undefined) return {};
+  return revision === null ? { "if-none-match": "*" } : { "if-match": `"${revision}"` };
+}
+
 /** Names of tasks that would be read as another route. */
 const reservedNames = ["archived", "bulk", "export", "import"];
 

@@ -150,12 +150,28 @@ export const applyTaskType = {
     },
     closed,
   ),
+  headers: Type.Object({
+    "If-Match": Type.Optional(
+      Type.String({
+        description:
+          "Store the type only if it still has one of these revisions. `GET /export/definitions` lists them.",
+        examples: ['"0"'],
+      }),
+    ),
+    "If-None-Match": Type.Optional(
+      Type.String({
+        description: "With `*`, store the type only if the cluster does not have it yet.",
+        examples: ["*"],
+      }),
+    ),
+  }),
   body: NewTaskType,
   hasOwnParser: true,
   answers: { 200: AppliedType, 201: AppliedType },
   errors: [
     "TYPE_INVALID",
     "SCHEDULE_EXISTS",
+    "TASK_CHANGED",
     "ENVIRONMENT_INVALID",
     "SPEC_TOO_LARGE",
     "UPLOAD_INVALID",
@@ -197,6 +213,11 @@ export const exportDefinitions = {
   answers: {
     200: Type.Object({
       types: definitionList(TypeDefinition, "/task_type/{name}"),
+      typeRevisions: Type.Optional(
+        Type.Record(Type.String(), Type.Integer(), {
+          description: "Each type's revision, by name. Send it as `If-Match` with a change.",
+        }),
+      ),
       schedules: definitionList(Definition, "/schedule/{name}"),
       pools: Type.Optional(definitionList(PoolLimit, "/pool/{name}/limit")),
       pausedTypes: Type.Optional(Type.Array(Type.String())),

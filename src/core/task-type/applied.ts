@@ -1,5 +1,7 @@
 // Task types that the cluster stores. @see docs/task-types.md#cluster-types
 
+import { BlanketError } from "../errors.ts";
+import type { Revisions } from "../register/revision.ts";
 import type { DefinitionView } from "../schedule/view.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import type { TaskType } from "./task-type.ts";
@@ -40,12 +42,36 @@ export interface Definitions {
     readonly toml: string;
     readonly uploads: readonly Omit<FileReference, "sizeBytes">[];
   }[];
+  /** By name. They are not in `types`, whose items are request bodies. Absent before 0.3.0. */
+  readonly typeRevisions?: Readonly<Record<string, number>>;
   readonly schedules: readonly (DefinitionView & { readonly name: string })[];
   /** The limits that were set in place of those in the types. Absent if there are none. */
   readonly pools?: readonly { readonly name: string; readonly limit: number }[];
   /** Each is absent if there are none. */
   readonly pausedTypes?: readonly string[];
   readonly pausedSchedules?: readonly string[];
+}
+
+/** The state of a cluster type that a change expects. */
+export interface TypeCondition {
+  readonly revisions?: Revisions;
+  readonly mustBeNew?: boolean | undefined;
+}
+
+/** `revision` is undefined if the type does not exist. @throws TASK_CHANGED */
+export function assertTypeRevision(
+  name: string,
+  revision: number | undefined,
+  { revisions, mustBeNew }: TypeCondition,
+): void {
+  const isAccepted = revisions?.some((each) => each === revision) ?? true;
+  if (isAccepted && !(mustBeNew && revision !== undefined)) return;
+  const change = revision === undefined ? "removed" : mustBeNew ? "created" : "changed";
+  throw new BlanketError(
+    "TASK_CHANGED",
+    `the type ${name} was ${change} in the meantime, so this request was not applied; review that change and send it again.`,
+    { type: name, revision: revision ?? null },
+  );
 }
 
 /** The `source` of the schedules in a type's `[[schedule]]` tables. */

@@ -12,6 +12,7 @@ import { describeNoChannel } from "../../core/notify/view.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
 import {
   type AppliedType,
+  assertTypeRevision,
   type Definitions,
   type RemovedType,
   scheduleSourceOf,
@@ -71,9 +72,11 @@ async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Pr
 
   const isSame = (stored?: StoredType) =>
     stored?.toml === toml && sameData(stored.includes, includes);
+  const check = (revision?: number) => assertTypeRevision(name, revision, update);
+  if (isDryRun) check(named.all("type").find((each) => each.name === name)?.revision);
   const { before } = isDryRun
     ? { before: named.get("type", name) }
-    : await namedRecords.update("type", name, (current) => (isSame(current) ? current : value));
+    : await namedRecords.update("type", name, (stored) => (isSame(stored) ? stored : value), check);
   const schedules = isDryRun || !withSchedules ? planned : await syncSchedules(deps, wanted, false);
   const contentOf = (stored?: StoredType) => ({
     document: (stored && ports.types.parse(name, stored.toml).document) ?? {},
@@ -250,6 +253,7 @@ const namedUsesMax = 10;
 
 function definitions(deps: ApplyApiDeps): Definitions {
   assertLoaded(deps);
+  const types = deps.named.all("type");
   const pools = deps.named
     .all("pool")
     .flatMap(({ name, value: { limit } }) => (limit === undefined ? [] : { name, limit }));
@@ -261,11 +265,12 @@ function definitions(deps: ApplyApiDeps): Definitions {
     ...(pausedSchedules.length > 0 && { pausedSchedules }),
     ...(pools.length > 0 && { pools }),
     ...(pausedTypes.length > 0 && { pausedTypes }),
-    types: deps.named.all("type").map(({ name, value: { toml, includes } }) => ({
+    types: types.map(({ name, value: { toml, includes } }) => ({
       name,
       toml,
       uploads: includes.map(({ sizeBytes: _size, ...upload }) => upload),
     })),
+    typeRevisions: Object.fromEntries(types.map(({ name, revision }) => [name, revision])),
     schedules: deps.named
       .all("schedule")
       .map(({ name, value }) => ({ name, ...toDefinitionView(value.definition) })),

@@ -35,6 +35,8 @@ export type Update<K extends NamedKind> = (
   value: NamedValues[K] | undefined,
 ) => NamedValues[K] | undefined | Promise<NamedValues[K] | undefined>;
 
+type RevisionCheck = (revision: number | undefined) => void;
+
 export interface Updated<K extends NamedKind> {
   readonly before: NamedValues[K] | undefined;
   readonly after: NamedValues[K] | undefined;
@@ -45,9 +47,15 @@ export interface NamedRecords {
   /**
    * Creates, changes or deletes a record, and resolves once the reachable nodes have the result.
    * `update` runs again if another change is decided first, and may throw to refuse the change.
+   * So may `check`, which gets the revision that would be replaced, if the record exists.
    * @throws TASK_UNDECIDED, FEATURE_UNSUPPORTED, SPEC_TOO_LARGE
    */
-  update<K extends NamedKind>(kind: K, name: string, update: Update<K>): Promise<Updated<K>>;
+  update<K extends NamedKind>(
+    kind: K,
+    name: string,
+    update: Update<K>,
+    check?: RevisionCheck,
+  ): Promise<Updated<K>>;
   /**
    * Proposes one change, which applies only if `base` is still the latest revision. The clocks of a
    * quorum must have reached `notBefore`. The value must not refer to new uploads.
@@ -72,9 +80,9 @@ const triesMax = 16;
 export function createNamedRecords(deps: NamedRecordsDeps): NamedRecords {
   const locks = createKeyedQueue<TaskId>();
   return {
-    update(kind, name, update) {
+    update(kind, name, update, check) {
       const id = namedId(deps.ports.hash, kind, name);
-      return locks.run(id, () => updateRecord(deps, { id, kind, name }, update));
+      return locks.run(id, () => updateRecord(deps, { id, kind, name }, update, check));
     },
     propose: (base, kind, value, notBefore) =>
       propose(deps, base, namedSpec(kind, base.decided.spec.named?.name ?? "", value), notBefore),
@@ -85,6 +93,7 @@ async function updateRecord<K extends NamedKind>(
   deps: NamedRecordsDeps,
   target: Target<K>,
   update: Update<K>,
+  check?: RevisionCheck,
 ): Promise<Updated<K>> {
   const { id, kind, name } = target;
   assertReady(deps);
@@ -93,6 +102,7 @@ async function updateRecord<K extends NamedKind>(
   for (let tries = 0; tries < triesMax; tries += 1) {
     const base = deps.replica.live(id)?.working;
     const before = valueIn(base, kind);
+    check?.(before === undefined ? undefined : base?.decided.value.rev);
     const after = await update(before);
     if (sameData(before, after)) return { before, after: before };
     const spec = namedSpec(kind, name, after);

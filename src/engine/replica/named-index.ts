@@ -8,6 +8,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 export interface NamedEntry<K extends NamedKind> {
   readonly id: TaskId;
   readonly name: string;
+  readonly revision: number;
   readonly value: NamedValues[K];
 }
 
@@ -34,7 +35,8 @@ export function createNamedIndex(): NamedIndex {
       [...(kinds.get(kind) ?? [])]
         .flatMap(([name, record]) => {
           const value = valueIn(record, kind);
-          return value === undefined ? [] : [{ id: record.id, name, value }];
+          const revision = record.decided.value.rev;
+          return value === undefined ? [] : [{ id: record.id, name, revision, value }];
         })
         .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
     records: () => [...kinds.values()].flatMap((records) => [...records.values()]),

@@ -1,4 +1,9 @@
-import type { AppliedType, Definitions, RemovedType } from "../../core/task-type/applied.ts";
+import type {
+  AppliedType,
+  Definitions,
+  RemovedType,
+  TypeCondition,
+} from "../../core/task-type/applied.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import type { ResultFile } from "../files.ts";
@@ -16,7 +21,7 @@ export interface TypeControl {
   type(name: string): Promise<ClusterType>;
 }
 
-export interface TypeUpdate {
+export interface TypeUpdate extends TypeCondition {
   readonly name: string;
   readonly toml: string;
   /** The included files, which this node must have. Absent if the caller did not list any. */
@@ -32,7 +37,7 @@ export interface TypeUpdate {
 export interface ApplyControl {
   /**
    * Stores a type and its schedules, after checking all of them. Repeating an interrupted call
-   * finishes it. @throws TYPE_INVALID, SCHEDULE_EXISTS, SPEC_TOO_LARGE
+   * finishes it. @throws TYPE_INVALID, SCHEDULE_EXISTS, SPEC_TOO_LARGE, TASK_CHANGED
    */
   applyType(update: TypeUpdate, by: string): Promise<AppliedType>;
   /** Also removes the schedules of its `[[schedule]]` tables. @throws TYPE_NOT_FOUND */

@@ -151,6 +151,7 @@ async function askInSomeState(
     });
     await ask("PUT", "/schedule/backup", { body });
   }
+  if (asked.headers?.["If-None-Match"] !== undefined) await ask("DELETE", path);
   if (path.startsWith("/restore/")) {
     const [header] = beginRestore.body.properties.header.examples;
     await ask("POST", "/restore", { body: JSON.stringify({ header, requires: [] }) });

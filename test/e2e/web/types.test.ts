@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 
 import { expect } from "vitest";
 
+import { createClient } from "../../../src/client/index.ts";
 import type { Definitions } from "../../../src/core/task-type/applied.ts";
 import { expectAccessible, test } from "../../support/browser.ts";
 
@@ -66,3 +67,43 @@ test(
     await node.request("DELETE", "/task_type/ui-kept");
   },
 );
+
+test("the editor overwrites no unseen change", smoke, async ({ open, nodes }) => {
+  const [node, other] = nodes;
+  const toml = 'command = "echo v1"\n';
+  const theirs = `${toml}[[schedule]]\nname = "ui-nightly"\nwhen = "0 3 * * *"\n`;
+  const schedule = async () => (await node.request("GET", "/schedule/ui-nightly")).status;
+  await node.request("PUT", "/task_type/ui-raced", { toml });
+  const page = await open("types/ui-raced/edit");
+  const apply = page.getByRole("button", { name: "Apply to the cluster" });
+  await page.getByRole("textbox", { name: "TOML" }).press("Control+Home");
+  await page.keyboard.insertText("priority = 5\n");
+  await page.getByText("+ priority = 5").waitFor();
+
+  await page.route(
+    "**/task_type/ui-raced",
+    async (route) => {
+      await other.request("PUT", "/task_type/ui-raced", { toml: theirs });
+      await route.continue();
+    },
+    { times: 1 },
+  );
+  const response = page.waitForResponse("**/task_type/ui-raced");
+  await apply.click();
+  expect((await response).status()).toBe(412);
+  expect(await schedule()).toBe(200);
+
+  await page.getByText("- schedule ui-nightly is removed").waitFor();
+  await page.getByRole("button", { name: "Keep my draft" }).click();
+  await apply.click();
+  await page.getByText("Applied ui-raced").waitFor();
+  expect(await schedule()).toBe(404);
+
+  const client = createClient({ url: node.url });
+  const put = (revision: number | null) => client.applyTaskType("ui-raced", { toml }, { revision });
+  for (const revision of [null, 1])
+    await expect(put(revision)).rejects.toMatchObject({ code: "TASK_CHANGED" });
+  expect(await put(2)).toMatchObject({ result: "changed" });
+  client.close();
+  await node.request("DELETE", "/task_type/ui-raced");
+});

@@ -20,6 +20,7 @@ import type { ApplyControl, ClusterType, TypeControl } from "../../../ports/cont
 import { decodeBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
 import { sendFile } from "../file-answer.ts";
+import { revisionsOf } from "../incoming/preconditions.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { allUploads } from "./blobs.ts";
@@ -45,7 +46,9 @@ export function serveTaskTypes(app: FastifyInstance, { control }: Deps): void {
     const includes = uploads === undefined ? undefined : await allUploads(control, { uploads });
     const { dryRun: isDryRun, schedules: withSchedules, moving } = request.query;
     const update = { name, toml, includes, isDryRun, withSchedules, moving: moving?.split(",") };
-    const applied = await control.applyType(update, submitterOf(request));
+    const mustBeNew = request.headers["if-none-match"]?.trim() === "*";
+    const condition = { revisions: revisionsOf(request), mustBeNew };
+    const applied = await control.applyType({ ...update, ...condition }, submitterOf(request));
     return reply.code(applied.result === "created" && !isDryRun ? 201 : 200).send(applied);
   });
   serve(app, removeTaskType, ({ params, query }) => control.removeType(params.name, query.dryRun));

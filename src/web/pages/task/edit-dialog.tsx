@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 
 import type { Body } from "../../../client/api/endpoint.ts";
+import { precondition } from "../../../client/api/endpoint.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { refreshAll } from "../../api/events.ts";
@@ -19,7 +20,7 @@ export function patchTask(
   { id, revision }: TaskView,
   body: Body<"PATCH /task/:id">,
 ): Promise<TaskView> {
-  return api("PATCH /task/:id", { id }, body, { headers: { "if-match": `"${revision}"` } });
+  return api("PATCH /task/:id", { id }, body, { headers: precondition(revision) });
 }
 
 const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: "nearest" });

@@ -21,19 +21,23 @@ export interface Origin {
   readonly text: string;
   /** The cluster type, unmasked and with its included files. */
   readonly stored?: Definitions["types"][number];
+  /** Null if there is no cluster type. */
+  readonly revision: number | null;
   /** The path of the node's file, if there is no cluster type yet. */
   readonly file?: string;
 }
 
 /** @throws TYPE_NOT_FOUND */
 export async function loadOrigin(name: string, signal: AbortSignal): Promise<Origin> {
-  const { types } = await api("GET /export/definitions", {}, undefined, { signal });
+  const { types, typeRevisions } = await api("GET /export/definitions", {}, undefined, { signal });
   const stored = types.find((type) => type.name === name);
-  if (stored !== undefined) return { text: stored.toml, stored };
+  if (stored !== undefined)
+    return { text: stored.toml, stored, revision: typeRevisions?.[name] ?? null };
   const type = await api("GET /task_type/:name", { name }, undefined, { signal });
-  if (type.source !== "cluster") return { text: tomlOf(documentOf(type)), file: type.configFile };
+  if (type.source !== "cluster")
+    return { text: tomlOf(documentOf(type)), file: type.configFile, revision: null };
   // Editing its masked keys would drop its comments and included files.
   throw new BlanketError("TASK_UNDECIDED", `This node has not received ${name} yet.`);
 }
 
-export const newOrigin: Origin = { text: template };
+export const newOrigin: Origin = { text: template, revision: null };

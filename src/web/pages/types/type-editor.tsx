@@ -1,6 +1,7 @@
 import { useLocation } from "preact-iso";
 import { useRef, useState } from "preact/hooks";
 
+import { precondition } from "../../../client/api/endpoint.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { AppliedType } from "../../../core/task-type/applied.ts";
 import type { TypeProblem } from "../../../core/task-type/task-type.ts";
@@ -51,13 +52,17 @@ export function TypeEditorPage({ name }: { readonly name: string | undefined }) 
 interface TypeDraft {
   readonly name: string;
   readonly text: string;
-  /** The text that the draft started from. */
-  readonly base: string;
+  /** The revision of the cluster type that the draft may replace. Null if there was none. */
+  readonly revision: number | null;
   readonly keepsFiles: boolean;
 }
 
 /** Checks a draft with a dry run, and applies it. */
-function useApply({ name, text, keepsFiles }: TypeDraft, { stored }: Origin, isNew: boolean) {
+function useApply(
+  { name, text, revision, keepsFiles }: TypeDraft,
+  { stored }: Origin,
+  isNew: boolean,
+) {
   const uploads = keepsFiles ? (stored?.uploads ?? []) : [];
   // Without `uploads`, the node rejects `files_to_include` instead of storing it with no files.
   const body = { toml: text, ...(uploads.length > 0 && { uploads }) };
@@ -74,7 +79,8 @@ function useApply({ name, text, keepsFiles }: TypeDraft, { stored }: Origin, isN
     check.data.result !== "created";
   const problems = [...problemsOf(check.error), ...maskedPlaces(text, stored?.toml)];
   const isReady = hasName && !isTaken && check.isCurrent && problems.length === 0;
-  const apply = () => api("PUT /task_type/:name", { name }, body);
+  const apply = () =>
+    api("PUT /task_type/:name", { name }, body, { headers: precondition(revision) });
   return { check, problems, isTaken, apply: isReady ? apply : undefined };
 }
 
@@ -95,16 +101,23 @@ function Editor({
   const draft = saved.value ?? {
     name: fixedName ?? "",
     text: origin.text,
-    base: origin.text,
+    revision: origin.revision,
     keepsFiles: true,
   };
   const change = (fields: Partial<TypeDraft>): void => saved.set({ ...draft, ...fields });
   const editor = useRef<CodeEditor>(undefined);
   const { check, problems, isTaken, apply } = useApply(draft, origin, fixedName === undefined);
+  // The origin of a removed type stays as it was, so only the dry run shows the removal.
+  const latest = check.data?.result === "created" ? null : origin.revision;
+  const isOutdated = draft.revision !== latest;
 
   return (
     <>
-      <Notices origin={origin} isOutdated={draft.base !== origin.text} />
+      <Notices
+        origin={origin}
+        isOutdated={isOutdated}
+        onKeep={() => change({ revision: latest })}
+      />
       <div class="types-split types-editor">
         <div class="stack">
           {fixedName === undefined && (
@@ -135,7 +148,7 @@ function Editor({
             isKept={draft.keepsFiles}
             onKept={(keepsFiles) => change({ keepsFiles })}
           />
-          <Buttons apply={apply} saved={saved} />
+          <Buttons apply={isOutdated ? undefined : apply} saved={saved} />
         </div>
       </div>
     </>
@@ -183,9 +196,11 @@ function Buttons({ apply, saved }: ButtonsProps) {
 function Notices({
   origin,
   isOutdated,
+  onKeep,
 }: {
   readonly origin: Origin;
   readonly isOutdated: boolean;
+  readonly onKeep: () => void;
 }) {
   return (
     <>
@@ -197,9 +212,14 @@ function Notices({
         </p>
       )}
       {isOutdated && (
-        <p class="notice" data-tone="warning" role="alert">
-          The type has changed since you started this draft. Applying the draft overwrites that
-          change.
+        <p class="notice row" data-tone="warning" role="alert">
+          <span class="grow">
+            The type was changed or removed since you started this draft. Applying the draft would
+            undo that, so review the listed changes first.
+          </span>
+          <button type="button" class="button" onClick={onKeep}>
+            Keep my draft
+          </button>
         </p>
       )}
     </>

@@ -152,3 +152,38 @@ test.each([
   await cluster.pass(10_000);
   await expect(apply(plain + keys)).rejects.toMatchObject({ details: { nodes: ["otter"] } });
 });
+
+test("of two changes to one revision, one is refused and leaves the schedules alone", async () => {
+  const { cluster, at, apply, schedules } = await start("rabbit", "otter", "badger");
+  const race = async (condition: object) => {
+    const put = (name: string) =>
+      cluster.machines[name]
+        .ask((control) =>
+          control.applyType(
+            { name: "job", toml: plain + table(name + tries), ...condition },
+            "test",
+          ),
+        )
+        .then(
+          () => name + tries,
+          ({ code }) => code,
+        );
+    const tries = (await schedules()).length;
+    const results = await at(() => Promise.all(["rabbit", "otter"].map(put)));
+    expect(results).toContain("TASK_CHANGED");
+    expect(await schedules()).toEqual(results.filter((result) => result !== "TASK_CHANGED"));
+    expect(await schedules()).toHaveLength(1);
+  };
+  const revision = async () =>
+    (await at(async (control) => control.definitions())).typeRevisions.job;
+  await race({ mustBeNew: true });
+  await race({ revisions: [await revision()] });
+
+  const revisions = [await revision()];
+  await at((control) => control.removeType("job"));
+  for (const isDryRun of [true, false])
+    await expect(apply(plain, { revisions, isDryRun })).rejects.toMatchObject({
+      code: "TASK_CHANGED",
+    });
+  expect(await apply(plain, { mustBeNew: true })).toMatchObject({ result: "created" });
+});
