@@ -33,6 +33,8 @@ export interface TaskQuery {
   readonly label?: readonly string[] | undefined;
   readonly search?: string | undefined;
   readonly retried?: boolean | undefined;
+  /** Whether Blanket made the task by itself, as it does a cleanup. */
+  readonly automatic?: boolean | undefined;
   /** Of each schedule's successful runs, only the newest. */
   readonly folded?: boolean | undefined;
   readonly limit?: number | undefined;

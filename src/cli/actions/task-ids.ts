@@ -4,6 +4,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { isTaskIdPrefix } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { startedLast } from "../../core/task/bulk-action.ts";
+import { isNodeSubmitter } from "../../core/task/kind.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
@@ -104,12 +105,20 @@ function looksLikeId(word: string): boolean {
   return isTaskIdPrefix(word.toLowerCase());
 }
 
+/** A schedule's tick counts only if no user has submitted a task, or if the node is older. */
 async function lastId(client: Client): Promise<string> {
-  const [newest] = await client.tasks({ limit: 1, reverseSort: true });
-  if (newest !== undefined) return newest.id;
+  const [submitted] = await client
+    .tasks({ automatic: false, limit: 1, reverseSort: true })
+    .catch((error: unknown) => {
+      if (error instanceof BlanketError && error.details["field"] === "automatic") return [];
+      throw error;
+    });
+  if (submitted !== undefined) return submitted.id;
+  for await (const { id, cleanupOf, submittedBy } of newestFirst(client, {}))
+    if (!cleanupOf && !isNodeSubmitter(submittedBy)) return id;
   throw new BlanketError(
     "TASK_UNKNOWN",
-    "`last` matches nothing because there are no tasks; submit one with `blanket submit TYPE`.",
+    "`last` matches nothing because no task has been submitted; submit one with `blanket submit TYPE`.",
   );
 }
 

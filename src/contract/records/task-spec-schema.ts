@@ -60,6 +60,7 @@ export const taskSpec = Type.Object({
   submittedBy: text,
   changedBy: Type.Optional(texts),
   schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),
+  isManualRun: Type.Optional(Type.Literal(true)),
   startBy: Type.Optional(milliseconds),
   hours: Type.Optional(Type.Object({ from: count, to: count, timezone: text })),
   cleanup: Type.Optional(Type.Object({ fromCheckpoint: Type.Boolean() })),

@@ -85,6 +85,7 @@ function parseDetails({
   schedule,
   label,
   retried,
+  automatic,
   folded,
 }: Static<typeof listTasks.query>): TaskFilter {
   if (name === "") throw emptyParameter("name", "a name");
@@ -95,6 +96,7 @@ function parseDetails({
     ...(schedule === undefined ? {} : { schedule }),
     ...(labels === undefined ? {} : { labels }),
     ...(retried === undefined ? {} : { retried }),
+    ...(automatic === undefined ? {} : { automatic }),
     ...(folded && { folded }),
   };
 }

@@ -62,6 +62,12 @@ export const sharedFilters = {
   retried: Type.Optional(
     Type.Boolean({ description: "Only tasks that have (true) or lack (false) a `retriedBy`." }),
   ),
+  automatic: Type.Optional(
+    Type.Boolean({
+      description:
+        "Only tasks that Blanket made by itself (true), or only the others (false). It makes cleanups, the runs for a schedule's ticks, and the tasks of channels and allocations.",
+    }),
+  ),
   folded: Type.Optional(
     Type.Boolean({
       description: "Of each schedule's successful runs, only the newest. It has `foldedRuns`.",

@@ -46,6 +46,8 @@ export interface TaskFilter {
   readonly labels?: readonly LabelFilter[];
   /** Whether another task is a manual retry of this one. */
   readonly retried?: boolean;
+  /** Whether Blanket made the task by itself. */
+  readonly automatic?: boolean;
   /** A substring of the id, name, labels, type, key, tags or environment values, in any case. */
   readonly search?: string;
 }
@@ -97,7 +99,7 @@ export interface TaskSummary {
   readonly details: Pick<TaskRecord["decided"]["spec"], "name" | "labels" | "schedule"> | undefined;
 }
 
-/** Applies every field except `ids`, `states`, `nodes`, `retried` and `search`. */
+/** Applies every field except `ids`, `states`, `nodes`, `retried`, `automatic` and `search`. */
 export function summaryMatches(task: TaskSummary, filter: TaskFilter): boolean {
   if (filter.types !== undefined && !filter.types.includes(task.type)) return false;
   return detailsMatch(task, filter) && timesMatch(task, filter) && tagsMatch(task.tags, filter);

@@ -57,3 +57,14 @@ export function recordKindOf({ decided, seq }: Identity): RecordKind {
 export function traitsOf(record: Identity): KindTraits {
   return traits[recordKindOf(record)];
 }
+
+/** Whether a channel or an allocation submitted the task. No token's name has a space. */
+export function isNodeSubmitter(submittedBy: string): boolean {
+  return /^(?:channel|allocation) /.test(submittedBy);
+}
+
+/** Whether Blanket made the task by itself. A cleanup stays so when a user repeats it. */
+export function isAutomatic({ decided: { spec }, retryOf }: TaskRecord): boolean {
+  const isTick = spec.schedule !== undefined && !spec.isManualRun && retryOf === undefined;
+  return isTick || spec.cleanupOf !== undefined || isNodeSubmitter(spec.submittedBy);
+}

@@ -92,6 +92,8 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly changedBy?: readonly string[];
   /** Set in a schedule's run: the schedule, and the time of the tick in Unix milliseconds. */
   readonly schedule?: { readonly name: string; readonly at: number };
+  /** A user started this run of a schedule, outside its ticks. */
+  readonly isManualRun?: true;
   /** A schedule's run expires at this time if it has never started. Older nodes start it late. */
   readonly startBy?: number;
   /** An anacron job starts only in these hours of the day. `to` is exclusive. */

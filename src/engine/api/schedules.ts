@@ -257,7 +257,7 @@ async function runNow(
   }
   const runs = nodes?.map((node) => ({ scheduledAt, node })) ?? [{ scheduledAt }];
   const accepted = await Promise.all(
-    runs.map((run) => submitter.submitSpec(runSpec(spec, name, run))),
+    runs.map((run) => submitter.submitSpec({ ...runSpec(spec, name, run), isManualRun: true })),
   );
   return presenter.showAll(accepted.map(({ record }) => record));
 }

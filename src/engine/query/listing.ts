@@ -202,6 +202,7 @@ function bucketsFor(rows: TaskIndex, states: TaskFilter["states"]): readonly Buc
 
 function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
   if (!summaryMatches(row, filter) || filter.hidden?.has(row.id)) return false;
+  if (filter.automatic === !row.details?.isAutomatic) return false;
   if (filter.step !== undefined && filter.step !== row.details?.member?.step) return false;
   if (filter.retried !== undefined && isRetried(deps, row, filter) !== filter.retried) return false;
   if (filter.nodes !== undefined) {

@@ -81,6 +81,7 @@ function readFilter(action: BulkAction, given: PartOf<typeof changeTasks, "body"
     reverseSort = false,
     label,
     retried,
+    automatic,
     folded,
     members,
     ...fields
@@ -96,6 +97,7 @@ function readFilter(action: BulkAction, given: PartOf<typeof changeTasks, "body"
     ...texts,
     ...(label === undefined ? {} : { label }),
     ...(retried === undefined ? {} : { retried }),
+    ...(automatic === undefined ? {} : { automatic }),
     ...(folded === undefined ? {} : { folded }),
     ...(members === undefined ? {} : { members }),
     limit,

@@ -6,6 +6,7 @@ import type { NodeId, TaskId } from "../../../core/ids.ts";
 import { referencedFiles } from "../../../core/output/referenced-files.ts";
 import type { Value } from "../../../core/register/value.ts";
 import { hasHoldings } from "../../../core/task/holder.ts";
+import { isAutomatic } from "../../../core/task/kind.ts";
 import { finishedAt, leavesAt } from "../../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../../core/task/record.ts";
 import type { TaskSpec } from "../../../core/task/spec.ts";
@@ -45,6 +46,7 @@ interface RowDetails {
   /** The dependencies that an unfinished task still waits for. */
   readonly awaits?: readonly TaskId[];
   readonly cleanupOf?: CleanupOf;
+  readonly isAutomatic?: true;
   readonly hasKey?: true;
   /** Its files have been copied, or its retention asks for that. */
   readonly hasCopies?: true;
@@ -104,6 +106,7 @@ export function parseShape(text: string): Shape {
   };
 }
 
+const automatic: RowDetails = { isAutomatic: true };
 const onlyKey: RowDetails = { hasKey: true };
 const onlyCopies: RowDetails = { hasCopies: true };
 const keyAndCopies: RowDetails = { ...onlyKey, ...onlyCopies };
@@ -118,7 +121,7 @@ function flagsOf(record: TaskRecord): RowDetails | undefined {
 function detailsOf(record: TaskRecord): RowDetails | undefined {
   const { retryOf } = record;
   const { name, labels, schedule, cleanupOf } = record.decided.spec;
-  const flags = flagsOf(record);
+  const flags = isAutomatic(record) ? { ...flagsOf(record), ...automatic } : flagsOf(record);
   const { member, awaits } = linksOf(record);
   if ((name ?? labels ?? retryOf ?? schedule ?? member ?? awaits ?? cleanupOf) === undefined)
     return flags;

@@ -85,7 +85,8 @@ export function fieldsOf(filter: Filter): Body<"POST /task/bulk">["filter"] {
   const fields: Record<string, unknown> = {};
   for (const [name, value] of filter) {
     const values = filter.flatMap((pair) => (pair[0] === name ? pair[1] : []));
-    if (["members", "retried", "folded"].includes(name)) fields[name] = isOn(filter, name);
+    if (["members", "retried", "automatic", "folded"].includes(name))
+      fields[name] = isOn(filter, name);
     else if (name === "label") fields[name] = values;
     else fields[name] ??= listNames.has(name) ? values.join() : value;
   }
