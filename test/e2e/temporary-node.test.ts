@@ -17,10 +17,14 @@ test("it hands over everything on TERM, and removes its data", { tags: ["smoke"]
   const scratch = mkdtempSync(join(tmpdir(), "blanket-scratch-"));
   const get = async (path: string) => (await login.request("GET", path)).text();
   const { token } = JSON.parse(await (await login.request("POST", "/cluster/join-token")).text());
-  const child = spawn(launcher, ["node", "--temporary", "--wall-time=2h", "--slots=2"], {
-    env: { ...process.env, TMPDIR: scratch, BLANKET_JOIN: token },
-    stdio: ["ignore", "ignore", "pipe"],
-  });
+  const child = spawn(
+    launcher,
+    ["node", "--temporary", "--wall-time=2h", "--slots=2", "--grace=1m"],
+    {
+      env: { ...process.env, TMPDIR: scratch, BLANKET_JOIN: token },
+      stdio: ["ignore", "ignore", "pipe"],
+    },
+  );
   const said = text(child.stderr);
   onTestFinished(async () => {
     child.kill("SIGKILL");
@@ -30,9 +34,13 @@ test("it hands over everything on TERM, and removes its data", { tags: ["smoke"]
   const run = (DEFAULT_COMMAND: string) =>
     login.submit({ type: "bash_task", environment: { DEFAULT_COMMAND } });
   const done = await run("echo result >out; blanket run -t nowhere -- true");
-  const cut = await run("echo begun; sleep 600");
+  const cut = await run(
+    `trap 'blanket checkpoint 7 --file model; exit 0' TERM; touch model; echo begun; sleep 600 & wait`,
+  );
   expect((await login.reaches(done.id, "SUCCESS", "ERROR")).state).toBe("SUCCESS");
   await login.reaches(cut.id, "RUNNING");
+  const log = () => get(`/results/${cut.id}/blanket.stdout.log`);
+  await eventually("its trap is set", async () => (await log()) === "begun\n");
   expect(readdirSync(scratch)).toHaveLength(1);
   // A kill would leave these files behind.
   const { secret } = JSON.parse(readFileSync(join(login.dataDirectory, "cluster.json"), "utf8"));
@@ -43,8 +51,13 @@ test("it hands over everything on TERM, and removes its data", { tags: ["smoke"]
   expect((await once(child, "exit"))[0], await said).toBe(0);
   expect(readdirSync(scratch)).toEqual([]);
   await eventually("it is removed", async () => JSON.parse(await get("/node/")).length === 1);
-  expect((await login.task(cut.id)).state).toBe("LOST");
+  expect(await login.task(cut.id)).toMatchObject({
+    state: "LOST",
+    reason: expect.stringContaining("it was asked to stop"),
+    checkpoint: "7",
+    checkpointBytes: expect.any(Number),
+  });
   expect(await get(`/results/${done.id}/out`)).toBe("result\n");
-  expect(await get(`/results/${cut.id}/blanket.stdout.log`)).toBe("begun\n");
+  expect(await log()).toBe("begun\n");
   expect(JSON.parse(await get("/task/?states=WAITING"))).toHaveLength(1);
 });

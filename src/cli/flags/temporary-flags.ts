@@ -1,6 +1,7 @@
 import { adviseOnDuration, formatDuration, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import {
+  graceMsDefault,
   idleTimeoutMsDefault,
   idleTimeoutMsMin,
   type TemporarySettings,
@@ -26,6 +27,13 @@ export const temporaryFlags = {
     summary: "With --temporary: leave after this long without a task.",
     fallback: formatDuration(idleTimeoutMsDefault),
   },
+  grace: {
+    kind: "text",
+    value: "DURATION",
+    summary:
+      "With --temporary: when told to stop, give tasks this long between SIGTERM and SIGKILL.",
+    fallback: formatDuration(graceMsDefault),
+  },
 } as const satisfies FlagTable;
 
 /** @throws COMMAND_INVALID */
@@ -33,7 +41,7 @@ export function readTemporaryFlags(
   flags: GivenFlags<typeof temporaryFlags>,
 ): TemporarySettings | undefined {
   if (flags.temporary !== true) {
-    refuseFlags(flags, ["wall-time", "idle-timeout"], "needs --temporary");
+    refuseFlags(flags, ["wall-time", "idle-timeout", "grace"], "needs --temporary");
     return undefined;
   }
   const wallTimeMs = readDuration("wall-time", flags["wall-time"], wallTimeMsMin);
@@ -42,6 +50,7 @@ export function readTemporaryFlags(
     // The wall time counts from the start of the process.
     ...(wallTimeMs !== undefined && { wallTimeMs: wallTimeMs - Math.ceil(performance.now()) }),
     idleTimeoutMs: idleTimeoutMs ?? idleTimeoutMsDefault,
+    graceMs: readDuration("grace", flags.grace, 0) ?? graceMsDefault,
   };
 }
 

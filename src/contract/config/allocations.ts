@@ -34,6 +34,7 @@ const schema = Type.Object(
     resources: table,
     wall_time: duration,
     idle_timeout: duration,
+    grace: duration,
     slots: Type.Optional(Type.Integer({ minimum: 1, maximum: limits.slotsMax })),
     tags: Type.Optional(Type.Array(Type.String())),
     max_nodes: Type.Optional(Type.Integer({ minimum: 1, maximum: limits.borrowedNodesMax })),
@@ -87,13 +88,17 @@ function readAllocation(
   if (!isDriverName(driver)) refuse("driver", `driver is not valid; ${driverNameAdvice}.`);
   const asked = readRequest(given.resources ?? {}, refuse);
   const cpus = asked["cpus"] ?? (given.slots ?? 1) * millicoresPerCpu;
-  const readDuration = (key: "wall_time" | "idle_timeout", minMs: number): number | undefined => {
+  const readDuration = (
+    key: "wall_time" | "idle_timeout" | "grace",
+    minMs: number,
+  ): number | undefined => {
     const value = given[key];
     if (value === undefined) return undefined;
     const ms = parseDuration(value);
     if (ms === undefined) refuse(key, `${key} is not a duration: ${adviseOnDuration(value)}.`);
     return ms >= minMs ? ms : refuse(key, `${key} must be at least ${formatDuration(minMs)}.`);
   };
+  const graceMs = readDuration("grace", 0);
   return {
     driver,
     driverOptions: readOptions(given.driver_options ?? {}, refuse),
@@ -102,6 +107,7 @@ function readAllocation(
     idleTimeoutMs: readDuration("idle_timeout", idleTimeoutMsMin) ?? idleTimeoutMsDefault,
     slots: given.slots ?? Math.min(Math.ceil(cpus / millicoresPerCpu), limits.slotsMax),
     nodesMax,
+    ...(graceMs !== undefined && { graceMs }),
     ...(command && { command }),
   };
 }

@@ -7,6 +7,7 @@ export interface AllocationConfig extends Omit<Offer, "name" | "capacity"> {
   /** Of each job. */
   readonly resources: Resources;
   readonly idleTimeoutMs: number;
+  readonly graceMs?: number;
   /** Starts Blanket on a compute host. */
   readonly command?: readonly string[];
 }

@@ -1,4 +1,5 @@
 import { formatDuration } from "../duration.ts";
+import type { Outcome } from "../register/value.ts";
 import type { Member, Temporary } from "./member.ts";
 import type { SeenMember } from "./view.ts";
 
@@ -11,11 +12,24 @@ export interface TemporarySettings {
   /** How long the node may run. Absent if there is no limit. */
   readonly wallTimeMs?: number;
   readonly idleTimeoutMs: number;
+  /** The time between TERM and KILL for its tasks, once the node is asked to stop. */
+  readonly graceMs?: number;
 }
 
 export const idleTimeoutMsDefault = 120_000;
 export const idleTimeoutMsMin = 1_000;
 export const wallTimeMsMin = 10_000;
+/** A batch system sends KILL soon after TERM: Slurm after 30 s, and a cancelled task after 10 s. */
+export const graceMsDefault = 4_000;
+
+/**
+ * How an attempt ends once its node is stopping its tasks, for the reason `why`. A failure counts
+ * too, because a batch system also sends its TERM straight to the tasks.
+ */
+export function interrupted(outcome: Outcome, why: string): Outcome {
+  if (outcome.kind === "success" || outcome.kind === "timedout") return outcome;
+  return { ...outcome, kind: "lost", reason: `Its temporary node left, because ${why}.` };
+}
 
 /** The end of the wall time is kept for handing over the last results. */
 const handoverMsMax = 60_000;

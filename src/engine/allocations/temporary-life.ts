@@ -1,5 +1,9 @@
 import { formatDuration } from "../../core/duration.ts";
-import { type TemporarySettings, temporaryFeature } from "../../core/membership/temporary.ts";
+import {
+  graceMsDefault,
+  type TemporarySettings,
+  temporaryFeature,
+} from "../../core/membership/temporary.ts";
 import { sleep } from "../../core/sleep.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
@@ -7,6 +11,7 @@ import { errorMessage } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
+import type { Run } from "../execution/runs.ts";
 import type { StartHooks } from "../execution/start-hooks.ts";
 import type { Workers } from "../execution/workers.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
@@ -38,14 +43,12 @@ interface Departure {
 export interface TemporaryLife extends Loop {
   /** Resolves when the node should stop. */
   readonly departed: Promise<Departure>;
-  /** Ends the node soon. Tasks that are still running after a few seconds are killed as lost. */
+  /** Ends the node soon. Its tasks get TERM now and KILL after the grace, and end as lost. */
   terminate(): void;
 }
 
 const checkEveryMs = 250;
 const joinMsMax = 60_000;
-/** A batch system sends KILL soon after TERM: Slurm after 30 s, and a cancelled task after 10 s. */
-const terminateGraceMs = 4_000;
 /** How long the node waits for an unreachable cluster after its last task. */
 const handoverMsMax = 10 * 60_000;
 const terminatedHandoverMsMax = 20_000;
@@ -55,6 +58,9 @@ const exitMs = 500;
 interface State {
   readonly deps: TemporaryLifeDeps;
   readonly idleTimeoutMs: number;
+  readonly graceMs: number;
+  /** The attempts that have been sent TERM. */
+  readonly told: WeakSet<Run>;
   /** Monotonic, like the next two. */
   readonly startedAt: number;
   activeAt: number;
@@ -64,7 +70,7 @@ interface State {
 
 export function createTemporaryLife(
   deps: TemporaryLifeDeps,
-  { idleTimeoutMs }: TemporarySettings,
+  { idleTimeoutMs, graceMs = graceMsDefault }: TemporarySettings,
 ): TemporaryLife {
   const { ports, session } = deps;
   const { clock } = ports;
@@ -72,6 +78,8 @@ export function createTemporaryLife(
   const state: State = {
     deps,
     idleTimeoutMs,
+    graceMs,
+    told: new WeakSet(),
     startedAt,
     activeAt: startedAt,
     terminatedAt: Infinity,
@@ -139,14 +147,16 @@ function causeToEnd(state: State): Departure | undefined {
     const reason = `it reached no member at ${seeds} in ${formatDuration(joinMsMax)}; check the address, the firewall and the join token`;
     return { reason, refusal: "NODE_AWAY" };
   }
-  if (state.terminatedAt <= now) return { reason: "it was asked to stop" };
-  if (isClosed(state)) return { reason: "its wall time is nearly over" };
+  const interruption = whyInterrupts(state);
+  if (interruption !== undefined) return { reason: interruption };
   if (now - state.activeAt < idleTimeoutMs) return undefined;
   return { reason: `it was idle for ${formatDuration(idleTimeoutMs)}` };
 }
 
-function isClosed({ deps: { session, ports } }: State): boolean {
-  return ports.clock.now() >= (session.temporary?.closesAt ?? Infinity);
+function whyInterrupts({ deps: { session, ports }, terminatedAt }: State): string | undefined {
+  if (terminatedAt !== Infinity) return "it was asked to stop";
+  const isClosed = ports.clock.now() >= (session.temporary?.closesAt ?? Infinity);
+  return isClosed ? "its wall time is nearly over" : undefined;
 }
 
 /** Resolves with a description of what is left if time runs out. */
@@ -159,13 +169,26 @@ async function evacuate(state: State): Promise<string | undefined> {
     // Set each time, because an operator can uncordon the node.
     session.isCordoned = true;
     deps.announce();
-    if (clock.monotonic() >= state.terminatedAt + terminateGraceMs || isNearEnd(state)) {
-      killRuns(deps);
-    }
+    interruptRuns(state);
     left = await workLeft(deps);
     if (left === undefined) break;
   }
   return left;
+}
+
+function interruptRuns(state: State): void {
+  const { deps, told } = state;
+  const why = whyInterrupts(state);
+  if (why === undefined) return;
+  deps.session.interruption ??= why;
+  const leftMs = Math.ceil(graceLeftMs(state));
+  if (leftMs <= 0) return killRuns(deps);
+  for (const run of deps.runs.all()) {
+    if (told.has(run)) continue;
+    // An attempt that is still being prepared is told again once it has been launched.
+    if (run.launched) told.add(run);
+    deps.runs.stop(run.id, run.attempt, leftMs);
+  }
 }
 
 /** A revoked lease ends an attempt as lost, so its task follows `on_lost`. */
@@ -173,17 +196,22 @@ function killRuns({ runs, drivers }: TemporaryLifeDeps): void {
   for (const { id, attempt } of runs.all()) drivers.extend(id, attempt, 0);
 }
 
-/** Halfway between the last timeout and the end of the wall time. */
-function isNearEnd({ deps: { session, ports } }: State): boolean {
+/** The grace ends no later than halfway between the last timeout and the end of the wall time. */
+function graceLeftMs({ deps: { session, ports }, terminatedAt, graceMs }: State): number {
+  const { clock } = ports;
   const { closesAt = Infinity, endsAt = Infinity } = session.temporary ?? {};
-  return ports.clock.now() >= (closesAt + endsAt) / 2;
+  return Math.min(
+    terminatedAt + graceMs - clock.monotonic(),
+    (closesAt + endsAt) / 2 - clock.now(),
+  );
 }
 
-function isOverdue({ deps: { session, ports }, activeAt, idleTimeoutMs, terminatedAt }: State) {
+function isOverdue({ deps, activeAt, idleTimeoutMs, terminatedAt, graceMs }: State) {
+  const { session, ports } = deps;
   const { clock } = ports;
   const deadline = Math.min(
     activeAt + idleTimeoutMs + handoverMsMax,
-    terminatedAt + terminateGraceMs + terminatedHandoverMsMax,
+    terminatedAt + graceMs + terminatedHandoverMsMax,
   );
   const isOver = clock.now() >= (session.temporary?.endsAt ?? Infinity) - exitMs;
   return isOver || clock.monotonic() >= deadline || session.phase === "stopping";

@@ -37,6 +37,8 @@ export interface Session {
   fences?: readonly Fence[];
   autoSlots?: AutoSlots;
   temporary?: Temporary;
+  /** Why this temporary node is stopping its tasks, such as `it was asked to stop`. */
+  interruption?: string;
   allocations?: readonly AllocationStatus[];
 }
 

@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import { attemptKey, type RunEnd } from "../../core/journal.ts";
+import { interrupted } from "../../core/membership/temporary.ts";
 import { neverStarted, type Command } from "../../core/register/commands.ts";
 import { isClaimedBy, isStopping, type Outcome } from "../../core/register/value.ts";
 import { backoffMs, commandAfter, growsMemory, outcomeOf } from "../../core/retry.ts";
@@ -106,10 +107,12 @@ function ended(
   collected: Collected,
   id: TaskId,
   attempt: number,
-  outcome: Outcome,
+  exit: Outcome,
 ): void {
   if (!canSettle(deps.session)) return;
   const task = claimedHere(deps, id, attempt);
+  const why = isStopping(task?.working.decided.value) ? undefined : deps.session.interruption;
+  const outcome = why === undefined ? exit : interrupted(exit, why);
   if (task === undefined) {
     return reportLateOutcome(deps, id, attempt, collectLate(deps, id, attempt, outcome));
   }

@@ -51,6 +51,7 @@ function commandOf(config: NodeConfig, name: string, each: AllocationConfig): st
     "--temporary",
     `--wall-time=${each.wallTimeMs / 1_000}`,
     `--idle-timeout=${each.idleTimeoutMs / 1_000}`,
+    ...(each.graceMs === undefined ? [] : [`--grace=${each.graceMs / 1_000}`]),
     `--config=${fileOf(config, `${name}.toml`)}`,
   ];
   const nodeName = `"${name}-\${BLANKET_TASK_ID:0:${jobIdCharacters}}"`;

@@ -74,6 +74,7 @@ test.each([
   ["driver", { driver: "a b" }],
   ["wall_time", { wall_time: "1s" }],
   ["idle_timeout", { idle_timeout: "soon" }],
+  ["grace", { grace: "soon" }],
   ["max_nodes", { max_nodes: 0 }],
   ["resources", { resources: { license: 1 } }],
   ["driver_options", { driver_options: { a: [] } }],

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 
 import { supportedFeatures } from "../../../../src/core/features.ts";
+import { environmentOf } from "../../../sim/host/program.ts";
 import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const minute = 60_000;
@@ -93,6 +94,56 @@ test("on TERM its running tasks follow on_lost, and their logs are handed over",
   expect(await departs()).toEqual({ reason: "it was asked to stop" });
   await cluster.reaches("rabbit", held.id, "LOST");
   await cluster.reaches("rabbit", rerun.id, "WAITING");
+});
+
+test("on TERM its tasks get TERM at once, and can save a checkpoint until KILL", async () => {
+  const cluster = await startVirtualCluster({
+    rabbit: login,
+    spot: temporary({ graceMs: minute }),
+  });
+  const departs = await join(cluster, "spot");
+  const polite = await cluster.submit("rabbit", 10 * minute);
+  const environment = environmentOf(10 * minute, [0], true);
+  const slow = await cluster.submit("rabbit", 0, { environment });
+  for (const { id } of [polite, slow]) await cluster.reaches("rabbit", id, "RUNNING");
+  const find = ({ id }) => cluster.ask("rabbit", (control) => control.find(id));
+  const lost = { state: "LOST", reason: expect.stringContaining("it was asked to stop") };
+  await cluster.ask("spot", async () => cluster.machines.spot.temporary().terminate());
+  await cluster.pass(2_000);
+  expect(await find(polite)).toMatchObject({ ...lost, signal: "SIGTERM" });
+  await cluster.pass(55_000);
+  await cluster.ask("spot", (control) => control.checkpoint(slow.id, "saved"));
+  expect(await departs()).toEqual({ reason: "it was asked to stop" });
+  expect(await find(slow)).toMatchObject({ ...lost, signal: "SIGKILL", checkpoint: "saved" });
+});
+
+test("a task that fails while the node stops is lost, and a cancelled one is not", async () => {
+  const cluster = await startVirtualCluster({
+    rabbit: login,
+    spot: temporary({ graceMs: minute }),
+  });
+  await join(cluster, "spot");
+  const submit = (runMs: number) =>
+    cluster.submit("rabbit", 0, { environment: environmentOf(runMs, [1], true) });
+  const [failing, cancelled] = [await submit(20_000), await submit(10 * minute)];
+  for (const { id } of [failing, cancelled]) await cluster.reaches("rabbit", id, "RUNNING");
+  await cluster.ask("spot", async () => cluster.machines.spot.temporary().terminate());
+  await cluster.ask("rabbit", (control) => control.cancel(cancelled.id));
+  expect((await cluster.reaches("rabbit", cancelled.id, "STOPPED")).reason).toBeNull();
+  expect((await cluster.reaches("rabbit", failing.id, "LOST")).reason).toContain("asked to stop");
+});
+
+test("a task that still runs at the end of the wall time is told so", async () => {
+  const spot = temporary({ wallTimeMs: 10 * minute });
+  const cluster = await startVirtualCluster({ rabbit: login, spot });
+  await join(cluster, "spot");
+  const { id } = await cluster.submit("rabbit", 10 * minute, { timeoutMs: 8 * minute });
+  await cluster.reaches("rabbit", id, "RUNNING");
+  for (const { clock } of Object.values(cluster.machines)) clock.set(9 * minute);
+  expect(await cluster.reaches("rabbit", id, "LOST")).toMatchObject({
+    signal: "SIGTERM",
+    reason: expect.stringContaining("wall time"),
+  });
 });
 
 test("one that is killed is removed, and its task is lost", async () => {
