@@ -49,6 +49,8 @@ export interface RetryChanges extends TaskChanges {
   /** Steps that run again even if they succeeded, with all steps after them. */
   readonly from?: readonly string[];
   readonly dryRun?: boolean;
+  /** Starts over instead of resuming from checkpoints. */
+  readonly fresh?: boolean;
   /** Also retries a HELD task, which may then run twice. */
   readonly force?: boolean;
 }
@@ -76,7 +78,8 @@ export async function retryWith(
 
   async function onOldNode(error: unknown): Promise<Retried> {
     if (!(error instanceof BlanketError) || error.code !== "ROUTE_UNKNOWN") throw error;
-    const { force, ...options } = changes;
+    // An older node always starts over.
+    const { force, fresh: _fresh, ...options } = changes;
     if (Object.keys(options).length + files.length > 0) throw tooOld("a retry with options");
     const params = { id, force: force || undefined };
     const task = await apiOf(http)("PUT /task/:id/retry", params, undefined, noTimeout);

@@ -10,6 +10,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { createCli, launcher } from "../support/cli.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
+import { startTestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 
 const type = `
@@ -65,3 +66,32 @@ test(
     expect(await cli.output("logs", id)).toBe("epoch 1 weights\n");
   },
 );
+
+test("retry resumes and says so, unless it is fresh", { tags: ["smoke"] }, async () => {
+  const node = await startTestNode();
+  onTestFinished(() => node.dispose());
+  const cli = createCli(node.url);
+  const save = `echo weights >model; "${launcher}" checkpoint 90 --file model`;
+  const DEFAULT_COMMAND = `echo "from: $BLANKET_CHECKPOINT" $(cat model 2>&-); ${save}; exit 1`;
+  const { id } = await node.submit({ type: "bash_task", environment: { DEFAULT_COMMAND } });
+  await node.reaches(id, "ERROR");
+  expect(await cli.blanket("retry", "last", "--follow")).toMatchObject({
+    out: "from: 90 weights\n",
+    err: expect.stringContaining('resumes from the checkpoint "90"'),
+  });
+  expect(await cli.blanket("retry", "last", "--follow", "--fresh")).toMatchObject({
+    out: "from: \n",
+    err: expect.not.stringContaining("resumes"),
+  });
+
+  const filter = { ids: id, retried: true };
+  for (const [method, path, body] of [
+    ["PUT", `/task/${id}/retry?fresh=true`, undefined],
+    ["POST", "/task/bulk", { action: "retry", filter, fresh: true }],
+  ] as const) {
+    const headers = { "content-type": "application/json" };
+    const init = body && { headers, body: JSON.stringify(body) };
+    expect((await fetch(node.url + path, { method, ...init })).ok).toBe(true);
+    expect(await cli.output("logs", "-f", "last")).toBe("from: \n");
+  }
+});

@@ -12,7 +12,7 @@ import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
-import { planLines, type Retried, retrySentence } from "../groups/retry-plan.ts";
+import { planLines, type Retried, resumeLine, retrySentence } from "../groups/retry-plan.ts";
 import { shortId } from "../present/short-id.ts";
 import { interruptedExitCode, say } from "../terminal/terminal.ts";
 import { editFlags, readChanges } from "./edit.ts";
@@ -25,6 +25,7 @@ const retryFlags = {
     value: "STEP",
     summary: "Also repeat this step of a workflow run, and the steps after it; repeatable.",
   },
+  fresh: { kind: "switch", summary: "Start over instead of resuming from checkpoints." },
   "dry-run": { kind: "switch", summary: "Print what would run, and change nothing." },
   wait: {
     kind: "switch",
@@ -45,6 +46,7 @@ export class Retry extends Command {
   static override description = [
     "Submits a copy of each task and prints the new id. `all` selects every ERROR, TIMEDOUT, STOPPED or LOST task that has not been retried yet; with --force, it selects every HELD task instead.",
     "A group keeps its id. An array reruns only the members that did not succeed. A workflow run is planned again from its current file, keeps the successful steps that have not changed, and prints its plan on stderr.",
+    "A task or member that did not succeed resumes from its checkpoint, if it saved one.",
     "The flags of `edit`, such as --memory, -e and -f, change the retry. --name and --label are filters here.",
     heldAdvice,
   ].join("\n\n");
@@ -67,11 +69,13 @@ export class Retry extends Command {
       ...(from && { from }),
       ...(dryRun && { dryRun }),
       ...(force && { force }),
+      ...(flags.fresh && { fresh: true }),
     };
     const client = connect(flags);
     const tasks = await withUploads(client, flags, (fields, files) =>
       retryAll(args.id, flags, { ...changes, ...fields }, files),
     );
+    if (!flags.fresh && !quiet && !json) await sayResumed(client, tasks, dryRun);
     await checkUploads(client, tasks[0], flags);
     if (flags.follow) {
       for (const task of tasks) {
@@ -115,6 +119,13 @@ async function retryAll(
   });
   if (!isDryRun && !flags.quiet && !flags.json) sayPlans(tasks, flags);
   return tasks;
+}
+
+async function sayResumed(client: Client, tasks: readonly Retried[], isDryRun: boolean) {
+  for (const task of tasks) {
+    const line = await resumeLine(client, task, isDryRun);
+    if (line !== undefined) say(line);
+  }
 }
 
 function sayPlans(

@@ -1,4 +1,7 @@
+import type { Client } from "../../client/client.ts";
 import type { StepRetryView } from "../../core/group/view.ts";
+import { limits } from "../../core/limits.ts";
+import { actionStates } from "../../core/task/bulk-action.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted, countText } from "../../present/count.ts";
@@ -18,6 +21,38 @@ export function retrySentence(task: Retried, isDryRun: boolean): string {
   return task.group
     ? `${id} reruns ${share(task)} (blanket wait ${id})`
     : taskSentence(task, Date.now());
+}
+
+/** Says that the retry does not start over. In a dry run, `task` is the original. */
+export async function resumeLine(
+  source: Pick<Client, "tasks">,
+  task: Retried,
+  isDryRun: boolean,
+): Promise<string | undefined> {
+  const { id, group, checkpoint, state } = task;
+  const start = `${shortId(id)} ${isDryRun ? "would resume" : "resumes"} from`;
+  const advice = "to start over, retry with --fresh";
+  if (group) {
+    const isResumed = await hasMemberToResume(source, task);
+    return isResumed ? `${start} the checkpoints of its members; ${advice}` : undefined;
+  }
+  if (typeof checkpoint !== "string" || (isDryRun && state === "SUCCESS")) return undefined;
+  const text = checkpoint === "" ? "" : ` ${JSON.stringify(harmless(checkpoint.slice(0, 60)))}`;
+  return `${start} the checkpoint${text}; ${advice}`;
+}
+
+/** Looks only at the newest members, and not into nested groups. */
+async function hasMemberToResume(source: Pick<Client, "tasks">, { id, group, steps }: Retried) {
+  const names = steps.flatMap(({ name, why }) => (why === "unfinished" ? name : []));
+  if (names.length === 0) return false;
+  const states = group?.gang ? undefined : actionStates.retry;
+  const query = { parent: id, states, reverseSort: true, limit: limits.listDefault };
+  // The retry has been accepted, so a failure here must not fail the command.
+  const members = await source.tasks(query).catch(() => []);
+  const newest = new Map(members.toReversed().map((one) => [`${one.step}/${one.index}`, one]));
+  return [...newest.values()].some(
+    (one) => one.checkpoint !== null && names.includes(one.step ?? ""),
+  );
 }
 
 /** `steps` is empty if the group starts from nothing, or if the node is too old to tell. */

@@ -178,5 +178,6 @@ export const groupFields = {
   optionalOutputs: Type.Optional(texts),
   checksFor: Type.Optional(needs),
   progress: Type.Optional(progress),
+  freshIn: Type.Optional(count),
   cancelledIn: Type.Optional(count),
 };

@@ -44,7 +44,9 @@ const checkpoint = Type.Object({
   attempt: count,
   number: count,
   text,
-  tree: Type.Optional(Type.Object({ sha256: text, sizeBytes: count })),
+  tree: Type.Optional(
+    Type.Object({ sha256: text, sizeBytes: count, isKept: Type.Optional(Type.Literal(true)) }),
+  ),
 });
 
 const cleanupOrder = compiledOnce(

@@ -53,6 +53,11 @@ const BulkBody = Type.Object(
         description: "`{}` matches every task that the action applies to.",
       },
     ),
+    fresh: Type.Optional(
+      Type.Boolean({
+        description: "For `retry`: start over instead of resuming from checkpoints.",
+      }),
+    ),
     dryRun: Type.Optional(
       Type.Boolean({ description: "Count the matching tasks without changing them." }),
     ),

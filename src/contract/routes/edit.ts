@@ -14,7 +14,6 @@ import {
   taskFaults,
 } from "./shared.ts";
 import { Task } from "./task.ts";
-import { retryTask } from "./tasks.ts";
 
 const Scalar = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null()]);
 
@@ -89,6 +88,42 @@ export const editTask = {
   takesFiles: true,
 } as const satisfies Route;
 
+export const retryTask = {
+  method: "PUT",
+  path: "/task/:id/retry",
+  scope: "submit",
+  isForRestricted: true,
+  summary: "Retry an ended task as a new task, or rerun the failed members of a group.",
+  params: IdParams,
+  query: Type.Object(
+    {
+      force: Type.Optional(
+        Type.Boolean({
+          description: "Retry the task even if it is HELD. The command may then run twice.",
+        }),
+      ),
+      fresh: Type.Optional(
+        Type.Boolean({
+          description:
+            "Start over. By default, work that did not succeed resumes from its checkpoint.",
+        }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
+  headers: IfMatchHeader,
+  answers: { 201: Task },
+  answerHeaders: { Location: "The new task's path. A group keeps its id." },
+  errors: [
+    "TRANSITION_ILLEGAL",
+    "TASK_UNDECIDED",
+    "QUEUE_FULL",
+    "FILES_GONE",
+    "NODE_AWAY",
+    "FEATURE_UNSUPPORTED",
+  ],
+} as const satisfies Route;
+
 /** The fields that a retry takes in addition to those of an edit. */
 export const RetryFields = Type.Object({
   from: Type.Optional(
@@ -98,7 +133,7 @@ export const RetryFields = Type.Object({
     }),
   ),
   dryRun: Type.Optional(Type.Boolean({ description: "Only return what the retry would do." })),
-  force: retryTask.query.properties.force,
+  ...retryTask.query.properties,
 });
 
 const Retried = Type.Object(

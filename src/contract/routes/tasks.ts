@@ -267,27 +267,6 @@ export const cancelTask = {
 export const pauseTask = changesTask("pause", "Pause a waiting task so that it does not start.");
 export const resumeTask = changesTask("resume", "Resume a paused task.");
 
-export const retryTask = {
-  method: "PUT",
-  path: "/task/:id/retry",
-  scope: "submit",
-  isForRestricted: true,
-  summary: "Retry an ended task as a new task, or rerun the failed members of a group.",
-  params: IdParams,
-  query: force("Retry the task even if it is HELD. The command may then run twice."),
-  headers: IfMatchHeader,
-  answers: { 201: Task },
-  answerHeaders: { Location: "The new task's path. A group keeps its id." },
-  errors: [
-    "TRANSITION_ILLEGAL",
-    "TASK_UNDECIDED",
-    "QUEUE_FULL",
-    "FILES_GONE",
-    "NODE_AWAY",
-    "FEATURE_UNSUPPORTED",
-  ],
-} as const satisfies Route;
-
 const answersStep = <Answer extends string>(answer: Answer, summary: string) =>
   ({
     method: "PUT",

@@ -82,8 +82,17 @@ function memberSpec(
   return withRequirements(member, [...requires, "groups", ...featuresOfFiles(files)]);
 }
 
-function nestedRun({ inherits }: TaskSpec, { resumes, notify }: Launch): Partial<TaskSpec> {
-  return { ...(resumes && { resumes }), ...(notify && { notify }), ...(inherits && { inherits }) };
+function nestedRun(
+  { inherits, freshIn, progress }: TaskSpec,
+  { resumes, notify }: Launch,
+): Partial<TaskSpec> {
+  // In a later round, the run that it continues may have counted its own rounds from 0.
+  const fresh = freshIn && freshIn === progress?.round && { freshIn };
+  return {
+    ...(resumes && { resumes, ...fresh }),
+    ...(notify && { notify }),
+    ...(inherits && { inherits }),
+  };
 }
 
 /** The variables that a step's keys can read. `results` are those of the steps above it. */

@@ -67,6 +67,8 @@ export interface RetryOptions {
   readonly edit?: TaskEdit;
   /** Steps that run again even if they succeeded, with all steps after them. */
   readonly from?: readonly string[];
+  /** Checkpoints are not passed on. */
+  readonly isFresh?: boolean | undefined;
   /** Nothing is changed. */
   readonly isDryRun?: boolean;
   /** As in a spec. Set for a restricted token. */

@@ -11,7 +11,17 @@ export interface Checkpoint {
   readonly number: number;
   readonly text: string;
   /** The blob with the saved files, as an uncompressed tar file. */
-  readonly tree?: { readonly sha256: string; readonly sizeBytes: number };
+  readonly tree?: {
+    readonly sha256: string;
+    readonly sizeBytes: number;
+    /** Absent if release 0.2.0 saved it, which deletes the blob when the task ends. */
+    readonly isKept?: true;
+  };
+}
+
+/** For a new task, whose attempts count from 1 again and must supersede this checkpoint. */
+export function passedOn(checkpoint: Checkpoint): Checkpoint {
+  return { ...checkpoint, attempt: 0 };
 }
 
 /** A checkpoint's files as an upload. It must come last, so that it overrides the others. */

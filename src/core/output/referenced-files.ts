@@ -11,8 +11,8 @@ export function outputsOf(record: TaskRecord): Outcome["outputs"] {
 
 /**
  * The blobs that must be kept as long as the record is: its uploads, its outputs, the checkpoint
- * that an attempt or a cleanup may need, and the inputs of the members that a group is about to
- * create. Lists are not expanded.
+ * that an attempt, a cleanup or a retry may need, and the inputs of the members that a group is
+ * about to create. Lists are not expanded.
  */
 export function referencedFiles(record: TaskRecord): readonly FileReference[] {
   const { progress } = record.decided.spec;
@@ -28,7 +28,8 @@ export function referencedFiles(record: TaskRecord): readonly FileReference[] {
 }
 
 function withCheckpoint(record: TaskRecord): readonly FileReference[] {
-  const { value, spec } = record.decided;
-  if (value.phase !== "CLOSED") return startingFiles(record);
-  return value.cleanup ? [...spec.files, ...checkpointFiles(value.cleanup.checkpoint)] : spec.files;
+  const { value } = record.decided;
+  const files = startingFiles(record);
+  const cleanup = value.phase === "CLOSED" ? value.cleanup : undefined;
+  return cleanup ? [...files, ...checkpointFiles(cleanup.checkpoint)] : files;
 }

@@ -87,6 +87,7 @@ interface NewTask extends Pick<TaskRecord, "id" | "origin" | "boot" | "seq" | "c
   readonly voters: readonly NodeId[];
   readonly fast?: NodeId | undefined;
   readonly retryOf?: TaskId | undefined;
+  readonly checkpoint?: Checkpoint | undefined;
   readonly isPaused?: boolean;
   /** For a group: its first round, if that is not 0. */
   readonly round?: number;
@@ -111,6 +112,7 @@ export function firstRecord(hash: Hash, task: NewTask): TaskRecord {
     removed: false,
     forced: false,
     ...(retryOf === undefined ? {} : { retryOf }),
+    ...(task.checkpoint && { checkpoint: task.checkpoint }),
   };
 }
 

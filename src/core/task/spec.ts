@@ -133,6 +133,8 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly resumes?: true;
   /** Set once a group has started. */
   readonly progress?: Progress;
+  /** The last round that a retry began without the checkpoints of earlier members. */
+  readonly freshIn?: number;
   /** The round in which a user cancelled the group. */
   readonly cancelledIn?: number;
   /** Set only in a named record, which is not a task. */

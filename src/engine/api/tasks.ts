@@ -215,7 +215,7 @@ async function retry(
   ...[idOrPrefix, submittedBy, isForced, revisions, options = {}]: Parameters<TaskControl["retry"]>
 ): ReturnType<TaskControl["retry"]> {
   const { presenter, taskActions, submitter } = deps;
-  const { edit = {}, from = [], inherits } = options;
+  const { edit = {}, from = [], inherits, isFresh } = options;
   assertReady(deps);
   const found = await deps.lookup.record(idOrPrefix);
   const { spec, value } = found.decided;
@@ -238,7 +238,7 @@ async function retry(
   const { spec: copy, steps } = await withKeptWork(deps, found, revised, from);
   if (options.isDryRun) return { ...presenter.show(found), steps };
   async function resubmit(original: TaskRecord) {
-    return { ...presenter.show((await submitter.retry(original, copy)).record), steps };
+    return { ...presenter.show((await submitter.retry(original, copy, isFresh)).record), steps };
   }
   return isFinished ? resubmit(found) : taskActions.replace(found.id, resubmit, revisions);
 }

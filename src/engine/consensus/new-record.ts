@@ -1,5 +1,6 @@
 import { assert } from "../../core/errors.ts";
 import type { Hash, NodeId, TaskId } from "../../core/ids.ts";
+import type { Checkpoint } from "../../core/output/checkpoint.ts";
 import type { RegisterState } from "../../core/register/acceptor-state.ts";
 import { answer, type AcceptorContext } from "../../core/register/acceptor.ts";
 import { apply } from "../../core/register/commands.ts";
@@ -19,6 +20,7 @@ export interface NewTask {
   /** The node that may claim the task with the fast ballot, if any. */
   readonly fast: NodeId | undefined;
   readonly retryOf?: TaskId;
+  readonly checkpoint?: Checkpoint | undefined;
   readonly isPaused?: boolean;
   /** For a group that continues another: its first round. */
   readonly round?: number;

@@ -18,10 +18,11 @@ import { problemOf } from "./availability.ts";
 import { beginRound } from "./begin-round.ts";
 import type { Cascade } from "./cascade.ts";
 import { type GangChangeDeps, nextGangChange } from "./gang-change.ts";
+import type { InputsDeps } from "./inputs.ts";
 import { type LauncherDeps, planLaunches, type Planned, type PreparedSteps } from "./launcher.ts";
-import type { PlansDeps } from "./plans.ts";
 import { type Proposal, propose } from "./propose.ts";
 import { readItems } from "./read-items.ts";
+import { withCheckpoint } from "./retry/member-checkpoints.ts";
 
 interface AdvancerDeps extends LauncherDeps, GangChangeDeps, StoreOnQuorumDeps {
   readonly memberStates: MemberStates;
@@ -181,7 +182,7 @@ async function deliver(
 
 /** The first records of the members in the group's outbox. */
 export async function outboxRecords(
-  deps: PlansDeps,
+  deps: InputsDeps,
   group: TaskRecord,
   plan: Plan,
   prepared?: PreparedSteps,
@@ -194,5 +195,6 @@ export async function outboxRecords(
       (step && (await readItems(deps, { group, number, step }, plan)));
     if (found !== undefined) items.set(number, found);
   }
-  return memberRecords(deps.ports.hash, group, plan, items);
+  const records = memberRecords(deps.ports.hash, group, plan, items);
+  return Promise.all(records.map((member) => withCheckpoint(deps, group, member)));
 }

@@ -121,7 +121,9 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   const { edit = {}, from = [], inherits } = options;
   if (edit.expires) throw refused(group, "has started, so it cannot expire; leave out expires");
   const timeless = withoutTimes(group.decided.spec);
-  const spec = await revisedSpec(deps, group, { ...timeless, ...(inherits && { inherits }) }, edit);
+  const fresh = options.isFresh && { freshIn: group.decided.value.n + 1 };
+  const asked = { ...timeless, ...(inherits && { inherits }), ...fresh };
+  const spec = await revisedSpec(deps, group, asked, edit);
   const { progress: last, ...definition } = spec;
   if (last === undefined) throw refused(group, "has not started");
   assertSteps(await deps.plans.of(spec), from);

@@ -1,6 +1,7 @@
 import { assert, BlanketError } from "../../core/errors.ts";
 import { taskIdOf, type NodeId, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { checkpointFiles } from "../../core/output/checkpoint.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -49,6 +50,8 @@ interface CreatorDeps {
   readonly typeVersions: TypeVersions;
 }
 
+export type RetryFacts = Pick<NewTask, "retryOf" | "checkpoint">;
+
 /** Creates tasks that have no idempotency key. */
 export interface Creator {
   /**
@@ -58,7 +61,7 @@ export interface Creator {
    * node becomes the only voter. See "Creating a task" in docs/protocol.md.
    * @throws STORE_UNAVAILABLE, TASK_UNDECIDED, NODE_STOPPING
    */
-  create(spec: TaskSpec, retryOf?: TaskId): Promise<TaskRecord>;
+  create(spec: TaskSpec, retry?: RetryFacts): Promise<TaskRecord>;
   /**
    * The origin of a task is always one of its first voters, so a leaving node moves that vote
    * before it acknowledges the task. True from the start of the create until the move has ended.
@@ -91,24 +94,25 @@ export function createCreator(deps: CreatorDeps): Creator {
     creating: 0,
   };
   return {
-    create: (spec, retryOf) => create(state, spec, retryOf),
+    create: (spec, retry) => create(state, spec, retry),
     isHandingOver: (id) => state.handingOver.has(id),
   };
 }
 
-async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<TaskRecord> {
+async function create(state: State, spec: TaskSpec, retry?: RetryFacts): Promise<TaskRecord> {
   const { ports, options, session, members, replica } = state.deps;
   const unresponsive = new Set<NodeId>();
+  const files = [...spec.files, ...checkpointFiles(retry?.checkpoint)];
   for (;;) {
     session.seq += 1;
     const { seq } = session;
     const source = { kind: "origin", origin: options.nodeId, boot: session.boot, seq } as const;
     const id = taskIdOf(ports.hash, source);
     const voters =
-      spec.files.length === 0
+      files.length === 0
         ? members.votersFor(id, spec, unresponsive)
-        : await votersWithFiles(state.deps, id, spec, unresponsive);
-    const tentative = begin(state, { id, seq, spec, voters, ...(retryOf && { retryOf }) });
+        : await votersWithFiles(state.deps, id, { ...spec, files }, unresponsive);
+    const tentative = begin(state, { id, seq, spec, voters, ...retry });
     state.creating += 1;
     const persisted = (session.isLeaving ? persistAndHandOver : persist)(state, tentative);
     const result = await persisted.finally(() => (state.creating -= 1));

@@ -5,9 +5,11 @@ import { isGang } from "../../core/gang/gang.ts";
 import { describeTooFew } from "../../core/gang/lineup.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import type { Dependency } from "../../core/group/dependency.ts";
-import { taskIdOf, type TaskId } from "../../core/ids.ts";
+import { isGroup } from "../../core/group/plan.ts";
+import { taskIdOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
+import { type Checkpoint, passedOn } from "../../core/output/checkpoint.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { voterWarnings } from "../../core/placement/voter-warning.ts";
 import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
@@ -15,12 +17,14 @@ import { assertPoolKnown, perWarnings } from "../../core/pool/membership.ts";
 import { describePausedType } from "../../core/pool/view.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
+import { ownState } from "../../core/task/state.ts";
 import type { QueuedSubmission } from "../../core/task/submission.ts";
 import { withoutTimes } from "../../core/task/user-fields.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
+import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { fetchUploads } from "../files/open-upload.ts";
 import { channelNodes } from "../membership/channel-nodes.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
@@ -28,7 +32,8 @@ import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Creator } from "./create.ts";
+import { storeOnVoters } from "../replication/seed-voters.ts";
+import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
 import { requiredBy } from "./submission-spec.ts";
@@ -58,8 +63,11 @@ export interface Submitter {
   submit(submission: QueuedSubmission, submittedBy: string): Promise<Accepted>;
   /** The spec for a copy of a finished task. */
   copyOf(original: TaskRecord, submittedBy: string): Promise<TaskSpec>;
-  /** Creates that copy. @throws NODE_AWAY if no reachable node has its files */
-  retry(original: TaskRecord, copy: TaskSpec): Promise<Accepted>;
+  /**
+   * Creates that copy, by default with the checkpoint. @throws NODE_AWAY if no reachable node has
+   * its files
+   */
+  retry(original: TaskRecord, copy: TaskSpec, isFresh?: boolean): Promise<Accepted>;
   /** Creates a task from a spec that has been checked, and has no key. */
   submitSpec(spec: TaskSpec): Promise<Accepted>;
   /** Reasons why a task with this spec may not start soon, or may not be reported. */
@@ -70,11 +78,14 @@ export function createSubmitter(deps: SubmitterDeps): Submitter {
   return {
     submit: async (submission, submittedBy) => submit(deps, submission, submittedBy),
     copyOf: async (original, submittedBy) => copyOf(deps, original, submittedBy),
-    async retry(original, copy) {
+    async retry(original, copy, isFresh) {
       assertQueueNotFull(deps);
       assertClusterSupports(deps, copy);
       await fetchUploads(deps, original, copy.files);
-      return accept(deps, afterCleanup(deps, original, copy), original.id);
+      const checkpoint = isFresh ? undefined : await checkpointToResume(deps, original);
+      const fresh = isFresh && isGroup(copy) && { freshIn: copy.progress?.plannedRound ?? 0 };
+      const spec = afterCleanup(deps, original, { ...copy, ...fresh });
+      return accept(deps, spec, { retryOf: original.id, checkpoint });
     },
     async submitSpec(spec) {
       assertQueueNotFull(deps);
@@ -113,11 +124,29 @@ async function submit(
   return accept(deps, spec);
 }
 
-async function accept(deps: SubmitterDeps, spec: TaskSpec, retryOf?: TaskId): Promise<Accepted> {
+async function accept(deps: SubmitterDeps, spec: TaskSpec, retry?: RetryFacts): Promise<Accepted> {
   const { creator } = deps;
-  const record = await creator.create(spec, retryOf);
+  const record = await creator.create(spec, retry);
+  // The Create request has only the spec.
+  if (retry?.checkpoint) await storeOnVoters(deps, record, votersOf(record));
   deps.ports.metrics.count("tasks_submitted_total");
   return { record, created: true, warnings: warningsOnNew(deps, spec, record) };
+}
+
+/** Undefined if the task succeeded, or if no node has the checkpoint's files. @throws NODE_AWAY */
+async function checkpointToResume(
+  deps: SubmitterDeps,
+  original: TaskRecord,
+): Promise<Checkpoint | undefined> {
+  const { id, checkpoint } = original;
+  if (checkpoint === undefined || ownState(original) === "SUCCESS") return undefined;
+  const { tree } = checkpoint;
+  const away = tree ? await fetchBlobs(deps, [tree], votersOf(original)) : [];
+  if (!tree || (await deps.ports.files.hasBlob(tree.sha256))) return passedOn(checkpoint);
+  if (away.length === 0) return undefined;
+  const nodes = away.map(deps.members.nameOf);
+  const message = `no reachable node has the checkpoint files of ${id}; try again when ${nodes.join(" or ")} is back, or start over with --fresh.`;
+  throw new BlanketError("NODE_AWAY", message, { id, nodes });
 }
 
 async function copyOf(
@@ -134,6 +163,7 @@ async function copyOf(
     resumes: _resumes,
     startBy: _startBy,
     hours: _hours,
+    freshIn: _freshIn,
     ...rest
   } = own;
   const after =

@@ -107,6 +107,7 @@ async function follow(
   const { files } = deps.ports;
   const [old, tree] = [before?.checkpoint?.tree, record.checkpoint?.tree];
   const isClosed = record.decided.value.phase === "CLOSED";
+  // The blob of a closed task stays while its record refers to it.
   if (old && (isClosed || old.sha256 !== tree?.sha256)) await files.releaseBlob(old.sha256);
   // A move copies the files that its proposer knew, and the attempt may have saved others since.
   const isMoved = before !== undefined && record.chain.length > before.chain.length;

@@ -115,7 +115,7 @@ function nextCheckpoint(
   { attempt, text, files }: CheckpointRequest,
   saved: Checkpoint["tree"],
 ): Checkpoint {
-  const tree = files === undefined ? before?.tree : saved;
+  const tree = files === undefined ? before?.tree : saved && { ...saved, isKept: true as const };
   const number = (before?.number ?? 0) + 1;
   return { attempt, number, text: text ?? before?.text ?? "", ...(tree && { tree }) };
 }

@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskId, taskIdOf, type TaskId } from "../../core/ids.ts";
+import { passedOn } from "../../core/output/checkpoint.ts";
 import { importObstacle } from "../../core/task/exported-task.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { type TaskRecord, startingFiles } from "../../core/task/record.ts";
@@ -42,8 +43,7 @@ export async function importUnfinished(
   assertClusterSupports(deps, spec);
   assertSpecSize(spec);
   await storeUploads(deps, startingFiles(record), uploads);
-  // Attempts are numbered from 1 again, and a checkpoint from any of them must supersede this one.
-  const checkpoint = record.checkpoint && { ...record.checkpoint, attempt: 0 };
+  const checkpoint = record.checkpoint && passedOn(record.checkpoint);
   const result = await deps.keyedSubmitter.submitPaused(id, spec, checkpoint);
   return { record: requireSame(id, spec, result.record), created: result.created };
 }

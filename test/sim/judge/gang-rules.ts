@@ -45,7 +45,19 @@ export function newGangMemberFault(gang: Stored, member: Stored): string | undef
   );
   if (twin !== undefined) return `${twin.record.id} has the same rank and try (I23)`;
   const open = gang.members.find((each) => !same.includes(each) && each.ends.size === 0);
-  return open && `${open.record.id} of another try has not ended (I29)`;
+  return open ? `${open.record.id} of another try has not ended (I29)` : resumeFault(gang, member);
+}
+
+/** The gang counts a member's end, so the next try cannot miss what was saved before that (I35). */
+function resumeFault(gang: Stored, { record }: Stored): string | undefined {
+  const last = gang.members.find((each) => each.record.id === record.retryOf);
+  if (last === undefined) return undefined;
+  if (record.checkpoint === undefined)
+    return last.alwaysEndedSaved ? "it lacks the checkpoint of its rank (I35)" : undefined;
+  const isOwn = placeOf(last).index === record.decided.spec.member.index;
+  return isOwn && last.checkpoints.has(record.checkpoint.text)
+    ? undefined
+    : "it has a checkpoint that its rank did not save (I35)";
 }
 
 /** What is wrong with the outcome of a gang that has just ended (I25). */

@@ -16,6 +16,10 @@ export interface Stored {
   readonly tries: Map<number, GangTry>;
   /** Of a gang's member: the attempts that have reached the barrier. */
   readonly readyAttempts: Set<number>;
+  /** The texts of its checkpoints. */
+  readonly checkpoints: Set<string>;
+  /** Whether every copy that shows its end has a checkpoint. Unset until it has ended. */
+  alwaysEndedSaved?: boolean;
 }
 
 /** Follows tasks to the disks, and links members to their groups. */
@@ -34,13 +38,14 @@ export function createGroupBook(): GroupBook {
     store(record) {
       const known = tasks.get(record.id);
       const group = tasks.get(record.decided.spec.member?.group ?? "");
-      const task = known ?? {
+      const task: Stored = known ?? {
         record,
         ends: new Set(),
         members: [],
         group,
         tries: new Map(),
         readyAttempts: new Set(),
+        checkpoints: new Set(),
       };
       if (known === undefined) group?.members.push(task);
       tasks.set(record.id, task);
@@ -50,8 +55,12 @@ export function createGroupBook(): GroupBook {
       const gang = task.record.decided.spec.progress?.gang;
       if (gang !== undefined) task.tries.set(gang.number, gang);
       if (record.ready !== undefined) task.readyAttempts.add(record.ready.attempt);
+      if (record.checkpoint !== undefined) task.checkpoints.add(record.checkpoint.text);
       const state = ownState(record);
-      if (isFinal(state)) task.ends.add(state);
+      if (isFinal(state)) {
+        task.ends.add(state);
+        task.alwaysEndedSaved = (task.alwaysEndedSaved ?? true) && record.checkpoint !== undefined;
+      }
       return { task, isNew: known === undefined, isNewer };
     },
   };

@@ -41,6 +41,17 @@ export const gangBugs: Bugs = {
       },
     ],
   },
+  "checkpoint-dropped": {
+    what: "the next try of a gang starts without the checkpoints of the last (F68)",
+    story: "resumed-gang",
+    changes: [
+      {
+        file: "src/engine/groups/retry/member-checkpoints.ts",
+        text: "return { ...member, checkpoint: passedOn(checkpoint) };",
+        fault: "return member;",
+      },
+    ],
+  },
   "hopeless-gang": {
     what: "a gang reserves nodes although there are too few (F57)",
     story: "competing-gangs",

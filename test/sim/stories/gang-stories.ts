@@ -18,4 +18,26 @@ const competingGangs: Story = {
   },
 };
 
-export const gangStories = { "competing-gangs": competingGangs };
+/** The ranks of a gang save checkpoints, and then one of their nodes loses power. */
+const resumedGang: Story = {
+  machines: 4,
+  async tell(scene) {
+    const machines = await begin(scene);
+    const [first] = machines as [Machine];
+    const submission = orderOf("again", "gang", { gang: 2, runMs: 20_000 });
+    const { task } = await scene.ask(first, (control) => control.submit(submission, "user"));
+    await scene.pass(3_000);
+    const page = { limit: 2, offset: 0, newestFirst: false };
+    const ranks = await scene.ask(first, (control) => control.list({ parent: task.id }, page));
+    for (const { id, index } of ranks)
+      await scene.ask(first, (control) => control.checkpoint(id, `rank ${index}`));
+    const lost = machines.find(({ name }) => name === ranks[0].node) as Machine;
+    lost.cutPower();
+    await scene.pass(90_000);
+    lost.restorePower();
+    lost.startDaemon();
+    await scene.rest();
+  },
+};
+
+export const gangStories = { "competing-gangs": competingGangs, "resumed-gang": resumedGang };

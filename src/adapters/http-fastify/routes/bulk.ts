@@ -28,7 +28,7 @@ type Failure = AnswerOf<typeof changeTasks>["failures"][number];
 export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): void {
   serve(app, changeTasks, async (request) => {
     const control = controlFor(request, deps.control);
-    const { action, filter: given, dryRun = false } = request.body;
+    const { action, filter: given, dryRun = false, fresh } = request.body;
     const { filter: asked, page } = readFilter(action, given);
     const skipsRetried = action === "retry" && asked.retried === undefined;
     const filter = skipsRetried ? { ...asked, retried: false } : asked;
@@ -40,7 +40,7 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
     // Concurrent, so that a task whose processes are slow to exit does not delay the rest.
     await mapConcurrent(startedLast(tasks).flat(), limits.bulkAtOnceMax, async ({ id }) => {
       try {
-        await changes[action](control, id, submitterOf(request));
+        await changes[action](control, id, submitterOf(request), fresh);
       } catch (error) {
         const wasOpen = action === "cancel" && !filter.states.includes("SKIPPED");
         if (wasOpen && isSkippedError(error)) return;
@@ -64,12 +64,17 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
   });
 }
 
-type Change = (control: TaskControl, id: string, submittedBy: string) => Promise<unknown>;
+type Change = (
+  control: TaskControl,
+  id: string,
+  submittedBy: string,
+  isFresh?: boolean,
+) => Promise<unknown>;
 
 const changes: Readonly<Record<BulkAction, Change>> = {
   cancel: (control, id) => control.cancel(id),
   remove: (control, id) => control.remove(id),
-  retry: (control, id, submittedBy) => control.retry(id, submittedBy),
+  retry: (control, id, by, isFresh) => control.retry(id, by, false, undefined, { isFresh }),
   pause: (control, id) => control.pause(id),
   resume: (control, id) => control.resume(id),
 };

@@ -2,6 +2,7 @@ import type { FastifyInstance } from "fastify";
 
 import { formatTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
+import { retryTask } from "../../../contract/routes/edit.ts";
 import { listMembers, listSteps } from "../../../contract/routes/group.ts";
 import {
   approveStep,
@@ -13,7 +14,6 @@ import {
   rejectStep,
   removeTask,
   resumeTask,
-  retryTask,
   saveCheckpoint,
   tellProgress,
 } from "../../../contract/routes/tasks.ts";
@@ -71,6 +71,7 @@ export function serveTasks(
       submitterOf(request),
       query.force ?? false,
       revisionsOf(request),
+      { isFresh: query.fresh },
     );
     return reply.header("location", `/task/${task.id}`).code(201).send(task);
   });

@@ -58,7 +58,8 @@ function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
   const retry = (params: Params<"PUT /task/:id/retry">) => async () => {
     const retried = await api("PUT /task/:id/retry", params);
     if (retried.id !== task.id) go(link("tasks", retried.id));
-    return retried.group ? "Retrying what did not succeed." : "Submitted a retry.";
+    if (retried.group) return "Retrying what did not succeed.";
+    return `Submitted a retry${retried.checkpoint === null ? "" : " that resumes from the checkpoint"}.`;
   };
   const cancel = (force?: true) => async () => {
     const { state } = await api("PUT /task/:id/cancel", { id, force });
@@ -78,6 +79,11 @@ function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
     resume: { label: "Resume", icon: "play", run: () => put("resume").then(() => "Resumed.") },
     cancel: { label: "Cancel", icon: "stop", confirm: asks.cancel, run: cancel() },
     retry: { label: "Retry", icon: "retry", run: retry({ id }) },
+    retryFresh: {
+      label: `Retry without ${task.group ? "checkpoints" : "the checkpoint"}`,
+      icon: "retry",
+      run: retry({ id, fresh: true }),
+    },
     retryGroup: {
       label: "Retry its group",
       icon: "retry",

@@ -7,6 +7,7 @@ export type ActionName =
   | "resume"
   | "cancel"
   | "retry"
+  | "retryFresh"
   | "retryGroup"
   | "runAgain"
   | "remove"
@@ -25,12 +26,22 @@ export function allowedActions(task: TaskView, parent?: TaskView): readonly Acti
   ];
 }
 
-const notForMembers = new Set<ActionName>(["retry", "remove", "forceRetry", "forceRemove"]);
+const notForMembers = new Set<ActionName>([
+  "retry",
+  "retryFresh",
+  "remove",
+  "forceRetry",
+  "forceRemove",
+]);
 
-function actionsOfState({ state, group }: TaskView): readonly ActionName[] {
+function actionsOfState({ state, group, checkpoint }: TaskView): readonly ActionName[] {
   if (isFinal(state)) {
     // A group's retry reruns only what did not succeed.
-    return group && state === "SUCCESS" ? ["runAgain", "remove"] : ["retry", "runAgain", "remove"];
+    if (state === "SUCCESS")
+      return group ? ["runAgain", "remove"] : ["retry", "runAgain", "remove"];
+    // A group does not tell whether its members have checkpoints.
+    const fresh = group || checkpoint !== null ? (["retryFresh"] as const) : [];
+    return ["retry", ...fresh, "runAgain", "remove"];
   }
   if (state === "HELD") return ["cancel", "forceRetry", "forceCancel", "forceRemove"];
   if (state === "PAUSED") return ["resume", "edit", "cancel", "remove"];

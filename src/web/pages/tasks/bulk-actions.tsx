@@ -19,7 +19,8 @@ import type { Filter } from "./filter.ts";
 
 const consequences = {
   cancel: "Running commands are stopped, and waiting tasks will not start.",
-  retry: "Each task runs again as a new task. A group reruns the members that did not succeed.",
+  retry:
+    "Each task runs again as a new task, from its checkpoint if it has one. A group reruns the members that did not succeed.",
   remove:
     "Their logs and results are deleted, and unfinished tasks are cancelled. This cannot be undone.",
 } as const;

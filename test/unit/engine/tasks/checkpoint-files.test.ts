@@ -1,6 +1,6 @@
 /**
- * Goal: the files of a checkpoint reach the next attempt on any node, and are kept only that long.
- * Method: whole engines in virtual time; the task runs on rabbit, and is safe to run again.
+ * Goal: the files of a checkpoint reach the next attempt on any node, and are kept as long as the
+ * task. Method: whole engines in virtual time; the task runs on rabbit, and is safe to run again.
  */
 import { expect, it } from "vitest";
 
@@ -106,7 +106,7 @@ it("waits for files that only an unreachable node has", async () => {
   expect(await (await secondAttempt("otter")).read("a")).toBe("1");
 });
 
-it("copies the files to a new voter, and frees them when superseded or no longer needed", async () => {
+it("copies the files to a new voter, and frees them when superseded or removed", async () => {
   const { cluster, id, files, voters, save } = await startTask();
   for (const content of ["1", "2"]) {
     files("rabbit").write(id, "a", content);
@@ -118,6 +118,9 @@ it("copies the files to a new voter, and frees them when superseded or no longer
   await cluster.pass(250_000);
   expect(left.map((name) => files(name).blobs().length)).toEqual([1, 1, 1]);
   await cluster.ask("rabbit", (control) => control.cancel(id));
+  await cluster.pass(250_000);
+  expect(left.map((name) => files(name).blobs().length)).toEqual([1, 1, 1]);
+  await cluster.ask("rabbit", (control) => control.remove(id));
   await cluster.pass(250_000);
   expect(left.flatMap((name) => files(name).blobs())).toEqual([]);
 });

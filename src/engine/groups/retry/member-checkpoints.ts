@@ -1,0 +1,60 @@
+// Passes a checkpoint on to the member that replaces its own. @see
+// docs/protocol.md#checkpoint-files
+
+import { undefinedIf } from "../../../core/errors.ts";
+import { firstRoundOf } from "../../../core/group/rounds.ts";
+import type { TaskId } from "../../../core/ids.ts";
+import { passedOn } from "../../../core/output/checkpoint.ts";
+import type { TaskRecord } from "../../../core/task/record.ts";
+import { ownState } from "../../../core/task/state.ts";
+import type { InputsDeps } from "../inputs.ts";
+
+type Deps = Pick<InputsDeps, "replica" | "plans">;
+
+/** The first record of a member of `group`, with the checkpoint that it resumes from. */
+export async function withCheckpoint(
+  deps: Deps,
+  group: TaskRecord,
+  member: TaskRecord,
+): Promise<TaskRecord> {
+  const checkpoint = (await predecessorOf(deps, member, group))?.checkpoint;
+  if (checkpoint === undefined || (checkpoint.tree && !checkpoint.tree.isKept)) return member;
+  return { ...member, checkpoint: passedOn(checkpoint) };
+}
+
+/** The task whose work `record` continues. `group` is undefined unless it is a member. */
+async function predecessorOf(
+  deps: Deps,
+  record: TaskRecord,
+  group: TaskRecord | undefined,
+): Promise<TaskRecord | undefined> {
+  const { member, freshIn } = record.decided.spec;
+  if (group && member?.gang && record.retryOf === undefined)
+    return read(deps, (await replacedRanks(deps, group))?.[member.index ?? 0]);
+  const last = await read(deps, record.retryOf);
+  if (last === undefined) return undefined;
+  const isContinued = group
+    ? await stillCounts(deps, group, last)
+    : freshIn === undefined && ownState(last) !== "SUCCESS";
+  return isContinued ? last : undefined;
+}
+
+/** False if the step has had other inputs, or a fresh retry, since the member was created. */
+async function stillCounts({ plans }: Deps, group: TaskRecord, last: TaskRecord): Promise<boolean> {
+  const { spec } = group.decided;
+  const { round = 0, step = "", index = 0 } = last.decided.spec.member ?? {};
+  const number = (await plans.of(spec)).findIndex(({ name }) => name === step);
+  return round >= Math.max(firstRoundOf(spec.progress, number, index), spec.freshIn ?? 0);
+}
+
+/** The last members of the gang that this one replaces, as a step or in a forced retry. */
+async function replacedRanks(deps: Deps, gang: TaskRecord): Promise<readonly TaskId[] | undefined> {
+  if (gang.retryOf === undefined) return undefined;
+  const last = await predecessorOf(deps, gang, await read(deps, gang.decided.spec.member?.group));
+  return last && (last.decided.spec.progress?.gang?.members ?? replacedRanks(deps, last));
+}
+
+async function read({ replica }: Deps, id: TaskId | undefined): Promise<TaskRecord | undefined> {
+  const record = id && (await replica.fetch(id).catch(undefinedIf("RECORD_DAMAGED")));
+  return record?.removed ? undefined : record;
+}
