@@ -18,6 +18,7 @@ import { fit } from "../present/width.ts";
 import { resolveRun } from "../schedule/find.ts";
 import { approvalNotices } from "./approvals.ts";
 import { failureLines, memberLabel, retryAdvice } from "./failures.ts";
+import { tryLines } from "./gang.ts";
 import { renderMermaid, renderStepTree, stepNodes } from "./steps.ts";
 
 // The parts of `show` and `why` that need other tasks than the one that was asked for.
@@ -32,7 +33,8 @@ export async function describeGroup(
 ): Promise<string> {
   const isWorkflow = task.group?.kind === "workflow";
   const tree = isWorkflow ? renderStepTree(await client.steps(task.id), screen) : "";
-  const parts = [tree, await approvalText(client, task), await failureText(client, task)];
+  const tries = (await tryLines(client, task)).map((line) => `${line}\n`).join("");
+  const parts = [tree, tries, await approvalText(client, task), await failureText(client, task)];
   return parts.map((part) => (part === "" ? "" : `\n${part}`)).join("");
 }
 

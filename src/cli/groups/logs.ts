@@ -11,7 +11,8 @@ import { reportFailure } from "../terminal/report-failure.ts";
 import { say } from "../terminal/terminal.ts";
 import { createUnstarted, isAboutMember } from "./absences.ts";
 import { memberLabel } from "./failures.ts";
-import { leavesOf, untilEnded, type Leaf } from "./members.ts";
+import { followRanks, withPrefix } from "./gang.ts";
+import { leavesOf, placeOf, untilEnded, type Leaf } from "./members.ts";
 
 export interface GroupLogOptions extends Pick<LogOptions, "stream" | "tail"> {
   /** If set, follows until the group ends or the signal aborts. */
@@ -27,37 +28,29 @@ const newline = 0x0a;
 
 /**
  * Prints the output of each member in turn, in item order. Headers go to stderr, so that stdout is
- * only the output. A log that cannot be read is reported, and does not stop the others.
+ * only the output. A log that cannot be read is reported, and does not stop the others. The ranks
+ * of a gang wait for each other, so they are followed all at once.
  */
 export async function printGroupLogs(
   client: Client,
   group: TaskView,
   options: GroupLogOptions,
 ): Promise<void> {
-  const { following, json = false } = options;
+  const { following } = options;
   const unstarted = createUnstarted();
   let isEmpty = true;
+  async function print(leaf: Leaf): Promise<void> {
+    const { startedAt, state } = leaf.task;
+    if (startedAt === null && (following === undefined || isFinal(state))) unstarted.add(leaf);
+    else await printLeaf(client, leaf, options);
+  }
   for await (const leaf of selectedLeaves(client, group, options)) {
     isEmpty = false;
-    const { startedAt, state } = leaf.task;
-    if (startedAt === null && (following === undefined || isFinal(state))) {
-      unstarted.add(leaf);
-      continue;
-    }
-    try {
-      if (!json) say(header(leaf));
-      const read = () => (json ? printAsJson : printMember)(client, leaf, options);
-      await read().catch(async (error: unknown) => {
-        const isAway = isAboutMember(error) && error.code === "NODE_AWAY";
-        if (!isAway || following === undefined || isFinal(state)) throw error;
-        // Its node is unreachable. It ends when that node returns, or after a rerun elsewhere.
-        say(`waiting for ${shortId(leaf.task.id)}, whose node is unreachable`);
-        await untilEnded(client, leaf.task.id, following);
-        await read();
-      });
-    } catch (error) {
-      if (following?.aborted === true || !isAboutMember(error)) throw error;
-      process.exitCode = reportFailure(error);
+    if (following === undefined || !leaf.task.group) await print(leaf);
+    else {
+      await followRanks(client, leaf.task, following, (task) =>
+        print({ task, path: [...leaf.path, ...placeOf(task)], isRank: true }),
+      );
     }
   }
   if (!isFiltered(options)) {
@@ -65,6 +58,25 @@ export async function printGroupLogs(
     unstarted.report("output", following ? await untilEnded(client, group.id, following) : group);
   } else if (isEmpty) say(harmless(await whyEmpty(client, group, options)));
   else unstarted.report("output");
+}
+
+async function printLeaf(client: Client, leaf: Leaf, options: GroupLogOptions): Promise<void> {
+  const { following, json = false } = options;
+  try {
+    if (!json) say(header(leaf));
+    const read = () => (json ? printAsJson : printMember)(client, leaf, options);
+    await read().catch(async (error: unknown) => {
+      const isAway = isAboutMember(error) && error.code === "NODE_AWAY";
+      if (!isAway || following === undefined || isFinal(leaf.task.state)) throw error;
+      // Its node is unreachable. It ends when that node returns, or after a rerun elsewhere.
+      say(`waiting for ${shortId(leaf.task.id)}, whose node is unreachable`);
+      await untilEnded(client, leaf.task.id, following);
+      await read();
+    });
+  } catch (error) {
+    if (following?.aborted === true || !isAboutMember(error)) throw error;
+    process.exitCode = reportFailure(error);
+  }
 }
 
 function isFiltered({ step, failed }: GroupLogOptions): boolean {
@@ -77,7 +89,8 @@ async function* selectedLeaves(
   { following, step, failed }: GroupLogOptions,
 ): AsyncGenerator<Leaf> {
   if (step !== undefined) await checkStep(client, group, step);
-  for await (const leaf of leavesOf(client, group, { following, filter: { step } })) {
+  const keepsGangs = following !== undefined && failed !== true;
+  for await (const leaf of leavesOf(client, group, { following, filter: { step }, keepsGangs })) {
     if (failed !== true) {
       yield leaf;
       continue;
@@ -118,7 +131,8 @@ async function printMember(client: Client, leaf: Leaf, options: GroupLogOptions)
   const { task } = leaf;
   const follow = options.following !== undefined;
   let isLineOpen = false;
-  for await (const item of client.readOutput(task.id, { ...logOptions(task, options), follow })) {
+  const items = client.readOutput(task.id, { ...logOptions(task, options), follow });
+  for await (const item of leaf.isRank ? withPrefix(items, `[${task.index}] `) : items) {
     await printOutput(item, options.stream);
     if (item.kind === "bytes" && item.bytes.length > 0) isLineOpen = item.bytes.at(-1) !== newline;
   }

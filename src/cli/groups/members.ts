@@ -16,15 +16,19 @@ export interface Walk {
   /** If set, waits for members that have yet to be launched, until the group ends or it aborts. */
   readonly following?: AbortSignal | undefined;
   readonly pageSize?: number;
+  /** A gang is a leaf. */
+  readonly keepsGangs?: boolean;
 }
 
 /** A member that is not a group, and its place: step names and indexes, outermost first. */
 export interface Leaf {
   readonly task: TaskView;
   readonly path: readonly string[];
+  /** It is followed together with the other ranks of its gang. */
+  readonly isRank?: true;
 }
 
-const pollMs = 200;
+export const pollMs = 200;
 
 /** Like {@link membersOf}, but each member that is a group is replaced by its own members. */
 export async function* leavesOf(
@@ -33,6 +37,7 @@ export async function* leavesOf(
   walk: Walk = {},
   above: readonly string[] = [],
 ): AsyncGenerator<Leaf> {
+  if (walk.keepsGangs && group.group?.gang) return yield { task: group, path: above };
   for await (const task of membersOf(source, group, walk)) {
     const path = [...above, ...placeOf(task)];
     if (task.group)
