@@ -18,9 +18,10 @@ import { createKeeperServer } from "./server.ts";
 import { setLongTimeout } from "./timer.ts";
 
 /**
- * The keeper's entry point: `main.ts [--connected] [--fork] [--directory NAME] DATA-DIRECTORY`.
- * With `--connected`, file descriptor 3 is a socket to the daemon that started it. `--fork`
- * disables koffi. `--directory` names the keeper's directory in the data directory (`keeper`).
+ * The keeper's entry point: `main.ts [--connected] [--fork] [--temporary] [--directory NAME]
+ * DATA-DIRECTORY`. With `--connected`, file descriptor 3 is a socket to the daemon that started it.
+ * `--fork` disables koffi. `--directory` names the keeper's directory in the data directory
+ * (`keeper`).
  */
 
 /** Exit code when another keeper is running for this data directory. */
@@ -32,10 +33,13 @@ const { values: flags, positionals } = parseArgs({
   options: {
     connected: { type: "boolean" },
     fork: { type: "boolean" },
+    temporary: { type: "boolean" },
     directory: { type: "string", default: "keeper" },
   },
   allowPositionals: true,
 });
+// A batch system sends TERM to every process of a temporary node, whose tasks need their grace.
+if (flags.temporary === true) process.on("SIGTERM", () => undefined);
 await main(join(resolve(positionals[0] ?? "."), flags.directory));
 
 async function main(directory: string): Promise<void> {

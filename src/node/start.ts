@@ -212,7 +212,7 @@ async function openPorts(
   const user = await admitTaskUser(log, dataDirectory, taskUser);
   const home = { ...config, isTemporary: temporary !== undefined };
   const { cluster, nodeId, privateKey } = await claimMembership({ clock, log, store }, home);
-  const runner = createRunner({ clock, log }, config, environment["LD_LIBRARY_PATH"], user);
+  const runner = createRunner({ clock, log }, home, environment["LD_LIBRARY_PATH"], user);
   await runner.start();
   stops.push(() => runner.disconnect());
   const onStop = (stop: Stops[number]): void => void stops.push(stop);
@@ -272,12 +272,18 @@ async function claimMembership(
 
 function createRunner(
   deps: Pick<EnginePorts, "clock" | "log">,
-  { dataDirectory, enforcement, cgroupDelegated }: NodeConfig,
+  {
+    dataDirectory,
+    enforcement,
+    cgroupDelegated,
+    isTemporary,
+  }: NodeConfig & { readonly isTemporary: boolean },
   libraryPath: string | undefined,
   user: RunUser | undefined,
 ): EnginePorts["runner"] {
   if (enforcement === "auto") enterLeaf(deps.log, cgroupDelegated);
-  return createKeeperRunner(deps, { dataDirectory, keeperEntry, libraryPath, user, enforcement });
+  const keeper = { keeperEntry, keeperFlags: isTemporary ? ["--temporary"] : [] };
+  return createKeeperRunner(deps, { ...keeper, dataDirectory, libraryPath, user, enforcement });
 }
 
 /** Names of the types that load, and of those that do not. */
