@@ -2,7 +2,7 @@
 // its private state directory, and the daemon copies from there to the logs.
 
 import { constants } from "node:fs";
-import { open } from "node:fs/promises";
+import { type FileHandle, open } from "node:fs/promises";
 
 import { undefinedIf } from "../../core/errors.ts";
 import { createMasker, formsToMask } from "../../core/log/masker.ts";
@@ -21,28 +21,37 @@ export function createLogCopy(from: string, to: string, secrets: readonly string
   /** Survives a failed write, because the masker cannot go back. */
   let pending: Uint8Array = new Uint8Array(0);
 
-  async function flush(): Promise<void> {
-    await using log = await open(to, constants.O_WRONLY | constants.O_CREAT);
+  async function flush(log: FileHandle): Promise<void> {
     while (pending.length > 0) {
       const { bytesWritten } = await log.write(pending, 0, pending.length, written);
       [pending, written] = [pending.subarray(bytesWritten), written + bytesWritten];
     }
   }
 
-  return async (isLast) => {
-    await using source = await open(from).catch(undefinedIf("ENOENT"));
-    if (source === undefined) return;
-    if (pending.length > 0) await flush();
+  async function copy(source: FileHandle, log: FileHandle, isLast: boolean): Promise<void> {
+    await flush(log);
     for (let left = isLast ? Infinity : chunksPerCallMax; left > 0; left -= 1) {
       const size = Math.min(chunkBytes, (await source.stat()).size - read);
       if (size <= 0) break;
       const { buffer, bytesRead } = await source.read(Buffer.alloc(size), 0, size, read);
       if (bytesRead === 0) break;
       [pending, read] = [masker.push(buffer.subarray(0, bytesRead)), read + bytesRead];
-      await flush();
+      await flush(log);
     }
     if (!isLast) return;
     pending = masker.end();
-    await flush();
+    await flush(log);
+  }
+
+  return async (isLast) => {
+    const source = await open(from).catch(undefinedIf("ENOENT"));
+    if (source === undefined) return;
+    let log: FileHandle | undefined;
+    try {
+      log = await open(to, constants.O_WRONLY | constants.O_CREAT);
+      await copy(source, log, isLast);
+    } finally {
+      await Promise.all([source.close(), log?.close()]);
+    }
   };
 }
