@@ -6,11 +6,12 @@
 import { chmodSync, chownSync, mkdirSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 
-import { describe } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 
 import { createContainerDrivers } from "../../src/adapters/driver-container/driver-container.ts";
 import type { ContainerRuntime } from "../../src/core/driver/container.ts";
 import { findProgram } from "../../src/node/capabilities.ts";
+import { openBench, resultOf } from "../contract/driver-bench.ts";
 import { describeDriver, type DriverHarness } from "../contract/driver.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
 import { createTestKeeper } from "../support/keeper.ts";
@@ -87,5 +88,13 @@ for (const [name, start] of systems) {
     skipUnless(name === "docker" || isInstalled(name), `needs ${name}`);
     const system = useSystem(start);
     describeDriver(name, () => harnessFor(name, system()));
+
+    it("has room for 100 MB in /tmp, and a home", async () => {
+      const bench = await openBench(harnessFor(name, system()));
+      onTestFinished(() => bench.crash());
+      const attempt = bench.launch('dd if=/dev/zero of=/tmp/big bs=1M count=100 && : >"$HOME/a"');
+      expect(await resultOf(attempt)).toMatchObject({ exitCode: 0 });
+      await bench.finish();
+    });
   });
 }

@@ -142,12 +142,13 @@ test.each([
   '[notify]\nto = ["ops"]\nafter_failures = 3',
   `${table("a")}notify = { to = ["ops"], after_failures = 3 }`,
   '[notify]\nto = ["ops"]\non = ["output"]',
+  '[container]\nimage = "a"\nshm_size = "1GB"',
 ])("%j is refused while a node would not know it", async (keys) => {
   const { cluster, apply } = await start("rabbit", "otter");
   await apply(plain + keys, { isDryRun: true });
   const { otter } = cluster.machines;
   otter.killDaemon();
-  otter.install(otter.features().filter((name) => name !== "alerts"));
+  otter.install(otter.features().filter((name) => !["alerts", "shm-size"].includes(name)));
   await cluster.start("otter");
   await cluster.pass(10_000);
   await expect(apply(plain + keys)).rejects.toMatchObject({ details: { nodes: ["otter"] } });
