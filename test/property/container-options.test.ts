@@ -32,8 +32,8 @@ it("makes whole numbers of any report", () => {
   const check = (rest: string): void => {
     const report = parseReport(`pids.current 1\nstarted 1\n${rest}`);
     const evidence = { runtime: "podman", report, limits: {}, message: "", hasOomFile: false };
-    const { exitCode, usage } = outcomeOf({ cause: "exited", at: 1, exitCode: 1 }, evidence);
-    expect(exitCode).toBeLessThan(256);
+    const { cause, exitCode, usage } = outcomeOf({ cause: "exited", at: 1, exitCode: 1 }, evidence);
+    expect(cause === "lost" ? exitCode === undefined : exitCode < 256).toBe(true);
     for (const figure of Object.values(usage ?? {})) {
       expect(Number.isSafeInteger(figure) && figure >= 0).toBe(true);
     }

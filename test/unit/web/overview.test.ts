@@ -30,7 +30,10 @@ function problems(changes: object) {
 }
 
 function schedule(state: string, ...runs: readonly string[]) {
-  const recentRuns = runs.map((run, index) => ({ state: run, scheduledAt: String(index) }));
+  const recentRuns = runs.map((run, index) => ({
+    state: run,
+    scheduledAt: new Date(-index).toISOString(),
+  }));
   return { name: "backup", state, reason: null, recentRuns };
 }
 
