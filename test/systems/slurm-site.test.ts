@@ -102,6 +102,15 @@ describe("Slurm at a site", { concurrent: true }, () => {
     expect(await own.ended(id)).toMatchObject({ state: "SUCCESS", attempt: 1 });
   });
 
+  it.for(["--full", "--batch"])("passes on the TERM of scancel %s exactly once", async (flag) => {
+    const id = await own.submit("trap 'echo term' TERM; echo up; sleep 600 & wait; sleep 1");
+    await eventually("it runs", async () => (await cli.blanket("logs", id)).out === "up\n");
+    const { job } = await own.until(id, ({ state }) => state === "RUNNING");
+    await slurm().run("scancel", "--signal=TERM", flag, job.id);
+    await own.ended(id);
+    expect((await cli.blanket("logs", id)).out).toBe("up\nterm\n");
+  });
+
   it("records a job's usage", smoke, async () => {
     const command = `awk 'BEGIN { s = "x"; for (i = 0; i < 26; i++) s = s s; for (i = 0; i < 1e7; i++); system("sleep 3") }'`;
     const { usage } = await own.ended(

@@ -107,12 +107,18 @@ signal_all() {
   return "$b_found"
 }
 
+# A batch system signals either this script or all of its processes. The witness dies in the second
+# case. Many programs take a second TERM as the order to quit without saving.
+has_had_term() {
+  [ "$1" = signalled ] && sleep 0.1 && ! kill -0 "$b_witness" 2>/dev/null
+}
+
 # The first cause counts, but a later one may shorten the grace period.
 end_command() {
   b_until=$((b_now + $2))
   if [ -z "$b_cause" ]; then
     b_cause=$1 b_kill_at=$b_until
-    [ "$2" = 0 ] || signal_all TERM
+    [ "$2" = 0 ] || has_had_term "$1" || signal_all TERM
   elif [ "$b_until" -lt "$b_kill_at" ]; then
     b_kill_at=$b_until
   fi
@@ -256,6 +262,11 @@ count_ticks
 b_pid=$!
 relay &
 b_relay=$!
+(
+  trap '' HUP INT USR1 USR2
+  while kill -0 $$; do sleep 5; done
+) >/dev/null 2>&1 &
+b_witness=$!
 
 clock
 b_nap=10 b_timeout_at=
