@@ -1,4 +1,5 @@
 import { bytesText } from "../../core/bytes.ts";
+import { tableOf } from "../../core/driver/choice.ts";
 import { keeperDriverName } from "../../core/driver/names.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { describeFence, describeLowered } from "../../core/health/status.ts";
@@ -220,8 +221,10 @@ export function nodeNotes(nodes: readonly NodeView[]): readonly string[] {
   return nodes.flatMap((node) => {
     const { name, state, fences = [], autoSlots } = node;
     if (state !== "alive") return [];
+    // Many machines have Docker's client and no engine. `doctor` says if a task needs it.
+    const drivers = node.drivers?.filter((driver) => tableOf(driver.name) !== "container") ?? [];
     const phrases = [
-      ...driverProblems(node).map(harmless),
+      ...driverProblems({ ...node, drivers }).map(harmless),
       ...fences.map(describeFence),
       describeLowered(autoSlots),
     ];
