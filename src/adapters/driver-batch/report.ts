@@ -48,13 +48,13 @@ function stateOf({ phase, advice, isSuspended }: ListedJob): string {
   return advice === undefined ? "queued" : "stalled";
 }
 
-/** What Blanket has asked for, apart from the user's own options. */
-function requestText({ wallSeconds, resources, queue }: JobRequest): string {
+function requestText({ wallSeconds, resources, queue, options }: JobRequest): string {
   const parts = [
     wallSeconds ? formatDuration(Math.ceil(wallSeconds / 60) * 60_000) : "",
     resourcesText(resources),
   ];
-  return `${parts.filter(Boolean).join(", ") || "no resources"} in ${queue ?? "the default queue"}`;
+  const own = options.length > 0 ? `, with your options ${options.join(" ")}` : "";
+  return `${parts.filter(Boolean).join(", ") || "no resources"} in ${queue ?? "the default queue"}${own}`;
 }
 
 function statusText(
@@ -76,5 +76,5 @@ function queuedText(live: ListedJob | undefined, job: JobRequest | undefined): s
   if (live?.phase === "running") return "is starting";
   const pending = `is pending${live?.detail ? `: ${live.detail}` : ""}`;
   if (live?.advice === undefined || job === undefined) return pending;
-  return `${pending}. It will not start by itself. Blanket asked for ${requestText(job)}; ${live.advice}`;
+  return `${pending}. It will not start by itself. Blanket asked for ${requestText(job)}; ${live.advice}. To change the task, cancel it and pass the flags to \`blanket retry\`.`;
 }

@@ -260,7 +260,8 @@ function attemptRows(attempts: readonly AttemptView[]): readonly Row[] {
   if (attempts.length < 2) return [];
   return attempts.map((attempt) => {
     const { node, startedAt, finishedAt, usage } = attempt;
-    const end = failureText(attempt) || (finishedAt === null ? "running" : "ended");
+    const how = failureText(attempt) || (finishedAt === null ? "running" : "ended");
+    const end = attempt.reason && !how.includes(attempt.reason) ? `${how}: ${attempt.reason}` : how;
     const used = usage ? ` (${usageText(usage)})` : "";
     return ["attempts", `${attempt.attempt} on ${node}, ${startedAt}: ${harmless(end)}${used}`];
   });

@@ -47,7 +47,7 @@ export function assertDriverFits(
   if (table === "container" && optionsFor(type, task)["image"] === undefined) {
     refuse(
       "image",
-      `the driver ${driver} needs an image; set one for the task, or in the [container] table of ${type.name}.`,
+      `the driver ${driver} needs an image; pass --image, or set one in the [container] table of ${type.name}.`,
     );
   }
 }

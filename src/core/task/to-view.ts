@@ -248,8 +248,19 @@ function attemptsOf(
       startedAt: rfc3339(started.at),
       finishedAt: timeText(outcome?.at),
       ...endFields(outcome),
-      // Only its owner reports an attempt's end, so an attempt that was rerun elsewhere has none.
-      reason: reason ?? (outcome === undefined && isSuperseded ? "lost with its node" : null),
+      reason: reason ?? impliedReason(record, outcome, isSuperseded),
     };
   });
+}
+
+/** Only its owner reports an attempt's end, so an attempt that was rerun elsewhere has none. */
+function impliedReason(
+  { decided: { spec } }: TaskRecord,
+  outcome: Outcome | undefined,
+  isSuperseded: boolean,
+): string | null {
+  if (!isSuperseded) return null;
+  if (outcome !== undefined) return outcome.kind === "timedout" ? "timed out" : null;
+  const hasEngine = spec.driver === "docker" || spec.driver === "container";
+  return `lost with its node${hasEngine ? ", or not started because Docker was down" : ""}`;
 }
