@@ -1,0 +1,74 @@
+/** The contents of an archive. They do not depend on the time, the umask or the checkout's path. */
+import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+
+import type { Outlines } from "../../src/cli/outline/outline.ts";
+import type * as Version from "../../src/core/version.ts";
+import { code } from "./code.ts";
+import { type Files, pathsIn } from "./files.ts";
+import { thirdPartyLicenses } from "./licenses.ts";
+import { manPage } from "./man-page.ts";
+import { binaries } from "./packages.ts";
+
+export async function writeTree(directory: string, arch: string): Promise<void> {
+  if (existsSync(directory)) throw new Error(`${directory} exists; name a new directory.`);
+  const { version, commit } = (await import(resolve("dist/core/version.js"))) as typeof Version;
+  const outlines = JSON.parse(readFileSync("dist/cli/outline/outlines.json", "utf8")) as Outlines;
+  const day = new Date(commitTimeS() * 1000).toISOString().slice(0, 10);
+  const files: Files = [
+    ...packagedFiles(),
+    ...(await code()),
+    ...binaries(arch),
+    ["THIRD-PARTY-LICENSES.md", thirdPartyLicenses(arch)],
+    ["share/man/man1/blanket.1", manPage(outlines, version, day)],
+  ];
+  const release = `${JSON.stringify({ version, commit, arch, build: hashOf(files) })}\n`;
+  // Last, so that a tree with this file is complete.
+  for (const [path, contents] of [...files, ["release.json", release] as const]) {
+    const target = join(directory, path);
+    mkdirSync(dirname(target), { recursive: true });
+    writeFileSync(target, contents);
+    chmodSync(target, isExecutable(path) ? 0o755 : 0o644);
+    for (let parent = dirname(target); parent.startsWith(directory); parent = dirname(parent)) {
+      chmodSync(parent, 0o755);
+    }
+  }
+}
+
+/** In seconds since 1970, or 0 outside a git repository. */
+export function commitTimeS(): number {
+  const { stdout } = spawnSync("git", ["--git-dir=.git", "log", "-1", "--format=%ct"]);
+  return Number(stdout?.toString() ?? 0);
+}
+
+/** The files of the npm package, except its code and the script that downloads Node.js. */
+function packagedFiles(): Files {
+  const { files, name, version, description, license, type, bin, main } = JSON.parse(
+    readFileSync("package.json", "utf8"),
+  ) as Readonly<Record<string, unknown>> & { readonly files: readonly string[] };
+  const manifest = { name, version, description, license, type, bin, main };
+  const paths = files
+    .filter((path) => !/^(?:!|dist\b|runtime\b)/.test(path))
+    .flatMap((path) => (statSync(path).isDirectory() ? pathsIn(path) : [path]))
+    .filter((path) => path !== "bin/dev.js" && !path.includes("__pycache__/"));
+  return [
+    ["package.json", `${JSON.stringify(manifest, null, 2)}\n`],
+    ...paths.map((path) => [path, readFileSync(path)] as const),
+  ];
+}
+
+function isExecutable(path: string): boolean {
+  if (path.startsWith("node_modules/")) return path.endsWith("/bin/node");
+  return existsSync(path) && (statSync(path).mode & 0o100) !== 0;
+}
+
+function hashOf(files: Files): string {
+  const hash = createHash("sha256");
+  for (const [path, contents] of files.toSorted(([a], [b]) => (a < b ? -1 : 1))) {
+    hash.update(`${path}\0${isExecutable(path)}\0${Buffer.byteLength(contents)}\0`);
+    hash.update(contents);
+  }
+  return hash.digest("hex").slice(0, 12);
+}
