@@ -5,6 +5,7 @@ import { containerOverhead } from "./drivers/container.ts";
 import { pluginRate } from "./drivers/plugin-rate.ts";
 import { slurmPolling } from "./drivers/slurm-polling.ts";
 import { followLatency } from "./follow-latency.ts";
+import { footprint } from "./footprint.ts";
 import { dependents } from "./groups/dependents.ts";
 import { gangStart } from "./groups/gang-start.ts";
 import { largeArray } from "./groups/large-array.ts";
@@ -40,6 +41,7 @@ await runBench([
   output,
   psStart,
   memory,
+  footprint,
   growth,
   backup,
   sizedPicks,

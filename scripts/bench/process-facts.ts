@@ -11,10 +11,15 @@ export function cpuMs(pid: number): number {
   return ((Number(fields[11]) + Number(fields[12])) * 1000) / ticksPerSecond;
 }
 
-/** Resident and private memory of a process, in MB of 2^20 bytes. */
-export function memoryMb(pid: number): { readonly rss: number; readonly private: number } {
+/** The memory of a process, in MB of 2^20 bytes. */
+export function memoryMb(pid: number) {
   const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
   const of = (name: string) =>
     Number(new RegExp(`^${name}:\\s+(\\d+) kB$`, "m").exec(rollup)?.[1] ?? Number.NaN) / 1024;
-  return { rss: of("Rss"), private: of("Private_Clean") + of("Private_Dirty") };
+  return {
+    rss: of("Rss"),
+    private: of("Private_Clean") + of("Private_Dirty"),
+    pss: of("Pss"),
+    anonymous: of("Anonymous"),
+  };
 }
