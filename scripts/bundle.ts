@@ -62,10 +62,16 @@ await bundle(node, {
     errors,
     resolve(libp2p),
     resolve("dist/node/config/default-layer.js"),
-    "execa",
     "level",
     "msgpackr-extract",
   ],
+  plugins: [lazyBuiltins()],
+});
+
+/** As separate modules, the keeper takes more memory and starts more slowly. */
+await bundle("dist/keeper/main.js", {
+  minify: false,
+  external: ["koffi"],
   plugins: [lazyBuiltins()],
 });
 
