@@ -1,5 +1,4 @@
 import Type from "typebox";
-import { Compile } from "typebox/compile";
 
 import type { BackupEntry } from "../../core/backup/backup.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -7,9 +6,10 @@ import { unfinishedFormat } from "../../core/task/exported-task.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { named } from "../records/named-schemas.ts";
 import { accessToken } from "../records/token-schema.ts";
+import { lazyValidator } from "../schema/compiled-once.ts";
 import { parseImportedTaskBody } from "./exported-task.ts";
 
-const shape = Compile(
+const shape = lazyValidator(
   Type.Union([
     Type.Object({ kind: Type.Literal("task"), record: Type.Unknown() }),
     Type.Object({ kind: Type.Literal("token"), token: accessToken }),
@@ -19,7 +19,7 @@ const shape = Compile(
 
 /** Parses one of the `entries` of `POST /restore/entries`. @throws FIELD_INVALID */
 export function parseBackupEntry(entry: unknown): BackupEntry {
-  if (!shape.Check(entry) || (entry.kind === "named" && !isRestorable(entry.named))) {
+  if (!shape().Check(entry) || (entry.kind === "named" && !isRestorable(entry.named))) {
     const message =
       "an entry is not a line of a backup that this version can read; send the lines unmodified.";
     throw new BlanketError("FIELD_INVALID", message, { field: "entries" });

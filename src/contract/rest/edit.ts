@@ -1,9 +1,8 @@
-import { Compile } from "typebox/compile";
-
 import { BlanketError } from "../../core/errors.ts";
 import { environmentError, readEnvironment } from "../../core/task-type/environment.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
 import { EditBody } from "../routes/edit.ts";
+import { lazyValidator } from "../schema/compiled-once.ts";
 import { relaxChoices } from "../schema/relax.ts";
 import { invalid, parseTags } from "../schema/text-checks.ts";
 import { groupFieldNames } from "./group-fields.ts";
@@ -13,7 +12,7 @@ import { describeValidationError } from "./validation-error.ts";
 /** The parsed body of `PATCH /task/:id`. New files are passed separately. */
 export type ParsedEdit = Omit<TaskEdit, "files">;
 
-const shape = Compile(EditBody);
+const shape = lazyValidator(EditBody);
 
 /**
  * Validates a decoded request body.
@@ -25,7 +24,7 @@ const shape = Compile(EditBody);
 export function parseEdit(given: unknown): ParsedEdit {
   const body = relaxChoices(EditBody, given);
   const environment = environmentOf(body);
-  if (!shape.Check(body)) throw shapeError(body);
+  if (!shape().Check(body)) throw shapeError(body);
   const { tags, files } = body;
   return {
     ...(environment === undefined ? {} : { environment }),
@@ -52,7 +51,12 @@ function environmentOf(body: unknown): TaskEdit["environment"] {
 }
 
 function shapeError(body: unknown): BlanketError {
-  const { sentence, field } = describeValidationError(EditBody, shape.Errors(body), body, "field");
+  const { sentence, field } = describeValidationError(
+    EditBody,
+    shape().Errors(body),
+    body,
+    "field",
+  );
   if (field === undefined) return new BlanketError("BODY_MALFORMED", sentence);
   if (field === "type") {
     return invalid(

@@ -1,5 +1,3 @@
-import { Compile } from "typebox/compile";
-
 import { BlanketError } from "../../core/errors.ts";
 import { hasNul } from "../../core/file-name.ts";
 import { isTaskId } from "../../core/ids.ts";
@@ -17,16 +15,17 @@ import { startingFiles } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { taskRecord } from "../records/task-schemas.ts";
 import { ImportBody } from "../routes/export-import.ts";
+import { lazyValidator } from "../schema/compiled-once.ts";
 import { parseDriver, parseDriverOption, parseImage } from "./driver-fields.ts";
 
-const shape = Compile(ImportBody);
-const recordShape = Compile(taskRecord);
+const shape = lazyValidator(ImportBody);
+const recordShape = lazyValidator(taskRecord);
 
 /**
  * Parses the body of `POST /task/import`. `isAll` admits an unfinished task. @throws FIELD_INVALID
  */
 export function parseImportedTaskBody(body: unknown, isAll = false): ImportedTaskBody {
-  if (shape.Check(body) && recordShape.Check(body.record)) {
+  if (shape().Check(body) && recordShape().Check(body.record)) {
     const { record, nodes, format = 1 } = body;
     const { value, spec } = record.decided;
     const isValid = !record.removed && isTaskId(record.id) && spec.type !== "";

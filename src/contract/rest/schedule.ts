@@ -1,5 +1,4 @@
 import type { Static } from "typebox";
-import { Compile } from "typebox/compile";
 
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -20,6 +19,7 @@ import {
   ScheduleFields,
   type upcomingTicks,
 } from "../routes/schedules.ts";
+import { lazyValidator } from "../schema/compiled-once.ts";
 import { relaxChoices } from "../schema/relax.ts";
 import { invalid } from "../schema/text-checks.ts";
 import { parseSubmission, withoutNulls } from "./submission.ts";
@@ -34,7 +34,7 @@ export interface ParsedSchedule {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const shape = Compile(ScheduleFields);
+const shape = lazyValidator(ScheduleFields);
 const example = '{"when": "30 2 * * *", "task": {"type": "backup"}}';
 
 /** A run is named after its schedule, and `last` and `all` select tasks. @throws FIELD_INVALID */
@@ -55,10 +55,10 @@ export function parseSchedule(body: unknown): ParsedSchedule {
   const { task, ...others } = withoutNulls(withNotifyInTask(body));
   assertNoCommand(others);
   const given = relaxChoices(ScheduleFields, others);
-  if (!shape.Check(given)) {
+  if (!shape().Check(given)) {
     const { sentence, field } = describeValidationError(
       ScheduleFields,
-      shape.Errors(given),
+      shape().Errors(given),
       given,
       "field",
     );

@@ -1,5 +1,11 @@
 import Type, { type Static, type TSchema } from "typebox";
-import { Compile } from "typebox/compile";
+import { Compile, type Validator } from "typebox/compile";
+
+/** Compiles on first use. A validator keeps its source text, and a node never uses most of them. */
+export function lazyValidator<const T extends TSchema>(schema: T): () => Validator<{}, T> {
+  let validator: Validator<{}, T> | undefined;
+  return () => (validator ??= Compile(schema));
+}
 
 /**
  * Wraps a subschema so that it is compiled once, on first use. Otherwise its code is inlined at
@@ -7,9 +13,6 @@ import { Compile } from "typebox/compile";
  * compile.
  */
 export function compiledOnce<T extends TSchema>(schema: T) {
-  let validator: { Check(value: unknown): boolean } | undefined;
-  return Type.Refine(Type.Unsafe<Static<T>>({}), (value) => {
-    validator ??= Compile(schema);
-    return validator.Check(value);
-  });
+  const validator = lazyValidator<TSchema>(schema);
+  return Type.Refine(Type.Unsafe<Static<T>>({}), (value) => validator().Check(value));
 }
