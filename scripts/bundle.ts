@@ -33,6 +33,9 @@ const errors = resolve("dist/core/errors.js");
 const libp2p = "dist/adapters/network-libp2p/libp2p-node.js";
 const cli = "dist/cli/main.js";
 const node = "dist/node/start.js";
+/** Fastify's default schema compilers, Ajv's formats, and the library behind `app.inject`. */
+const unusedByFastify =
+  /^(@fastify\/(ajv|fast-json-stringify)-compiler|ajv-formats|light-my-request)$/;
 
 /**
  * All other commands. Unbundled, each loads about 270 files and takes up to twice the CPU time. A
@@ -65,7 +68,7 @@ await bundle(node, {
     "level",
     "msgpackr-extract",
   ],
-  plugins: [lazyBuiltins()],
+  plugins: [lazyBuiltins(), leaveOut(unusedByFastify)],
 });
 
 /** As separate modules, the keeper takes more memory and starts more slowly. */
@@ -74,6 +77,18 @@ await bundle("dist/keeper/main.js", {
   external: ["koffi"],
   plugins: [lazyBuiltins()],
 });
+
+/** Replaces packages with empty ones, because even code that never runs stays in memory. */
+function leaveOut(filter: RegExp): Plugin {
+  const namespace = "left-out";
+  return {
+    name: namespace,
+    setup({ onResolve, onLoad }) {
+      onResolve({ filter }, ({ path }) => ({ path, namespace }));
+      onLoad({ filter: /./, namespace }, () => ({ contents: "module.exports = {};" }));
+    },
+  };
+}
 
 /**
  * Loads each of Node's own modules when the code that needs it runs. An `import` would move to the

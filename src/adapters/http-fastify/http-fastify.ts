@@ -45,7 +45,7 @@ import { collectRoutes, type HttpDeps } from "./serve.ts";
 import { openTls, type Tls, type TlsFiles } from "./tls.ts";
 import { answerUnknownRoutes, collectPaths } from "./unknown-route.ts";
 import { acceptUploads } from "./upload.ts";
-import { validateQueries } from "./validation.ts";
+import { validateQueries, withoutDefaultCompilers } from "./validation.ts";
 import { isBrowserAtRoot, serveWeb, type WebDirectories } from "./web/serve-web.ts";
 
 export interface HttpOptions extends BindOptions, CallerOptions {
@@ -150,6 +150,7 @@ async function build(
     rewriteUrl: (request) => (isBrowserAtRoot(request) ? "/ui" : withRawBytes(request.url ?? "/")),
     clientErrorHandler: answerClientError,
     frameworkErrors: handleError,
+    schemaController: withoutDefaultCompilers,
   });
   app.server.maxConnections = limits.connectionsMax;
   app.setErrorHandler(handleError);
@@ -168,8 +169,7 @@ async function build(
   discardUnusedBodies(app);
   const sendLongList = boundUnreadResponses(app, deps.clock);
   compressAnswers(app);
-  const paths = collectPaths(app);
-  const routes = collectRoutes(app);
+  const [paths, routes] = [collectPaths(app), collectRoutes(app)];
   answerUnknownRoutes(app, paths);
   acceptUploads(app, meter);
   const holds = createHolds(stopping);
