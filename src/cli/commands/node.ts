@@ -1,3 +1,5 @@
+import { flushCompileCache } from "node:module";
+
 import { Command } from "@oclif/core/command";
 
 import type { RunningNode, TemporaryNode } from "../../contract/config/config.ts";
@@ -33,6 +35,7 @@ export class Node extends Command {
   async run(): Promise<void> {
     const { flags } = await this.parse(Node);
     assertLinux();
+    forgetMallocSetting();
     const given = await readNodeFlags(flags);
     const temporary = readTemporaryFlags(flags);
     const { startNode } = await import("../../node/start.ts");
@@ -42,6 +45,8 @@ export class Node extends Command {
     else superviseTemporary(node.temporary);
     const { HOME } = process.env;
     process.stdout.write(renderGreeting(node.greeting, readScreen(process.env), HOME));
+    // Otherwise Node.js holds the cache in memory until the process exits.
+    flushCompileCache();
   }
 }
 
@@ -53,6 +58,12 @@ function assertLinux(): void {
     "COMMAND_INVALID",
     `a node runs only on Linux, and this is ${system}; start it in a Linux VM or container, and use the other commands from here with --url.`,
   );
+}
+
+/** bin/blanket sets this value for the node only, so tasks and plug-ins must not inherit it. */
+function forgetMallocSetting(): void {
+  const { env } = process;
+  if (env["MALLOC_MMAP_THRESHOLD_"] === "131072") delete env["MALLOC_MMAP_THRESHOLD_"];
 }
 
 function supervise(node: RunningNode): void {
