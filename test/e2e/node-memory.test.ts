@@ -1,0 +1,52 @@
+/**
+ * Goal: an idle node does not pay memory for code that it never uses.
+ * Method: the built bundles, and V8's record of the scripts and functions that a real node ran.
+ *
+ * @module-tag smoke
+ */
+import { isAscii } from "node:buffer";
+import { readdirSync, readFileSync } from "node:fs";
+import type { Profiler } from "node:inspector";
+import { join } from "node:path";
+
+import { expect, it, onTestFinished } from "vitest";
+
+import { checkout } from "../support/fault-tree.ts";
+import { startTestNode } from "../support/node.ts";
+import { bashTask } from "../support/tasks.ts";
+import { tempDirectory } from "../support/temp-directory.ts";
+
+it.each(["cli/main", "node/start", "keeper/main", "adapters/network-libp2p/libp2p-node"])(
+  "dist/%s.js is ASCII, which V8 stores with one byte per character",
+  (name) => {
+    expect(isAscii(readFileSync(join(checkout, `dist/${name}.js`)))).toBe(true);
+  },
+);
+
+it("an idle node has not loaded unused libraries or compiled most schemas", async () => {
+  const directory = await tempDirectory();
+  const node = await startTestNode({
+    environment: { NODE_V8_COVERAGE: directory },
+    readyWithinMs: 60_000,
+  });
+  onTestFinished(() => node.dispose());
+  await node.kill("SIGTERM");
+  const file = readdirSync(directory).find((name) => name.includes(`-${node.process.pid}-`));
+  const { result } = JSON.parse(readFileSync(join(directory, `${file}`), "utf8")) as {
+    result: Profiler.ScriptCoverage[];
+  };
+  const ran = result.flatMap(({ functions }) => functions).filter(({ ranges }) => ranges[0]?.count);
+  // In a bundle, the function that loads a module is named after the module's path.
+  const loaded = ran.map(({ functionName }) => functionName).join("\n");
+  expect(loaded).toContain("node_modules/fastify/");
+  expect(loaded.match(/node_modules\/(ajv|fast-json-stringify|nodemailer)\/.*/g)).toBeNull();
+  const compile = ran.find(({ functionName }) => functionName === "Compile");
+  expect(compile?.ranges[0]?.count).toBeLessThanOrEqual(25);
+});
+
+it("tasks do not inherit the node's malloc setting", async () => {
+  const node = await startTestNode({ environment: { BLANKET_PASS_ENVIRONMENT: "MALLOC_*" } });
+  onTestFinished(() => node.dispose());
+  const { id } = await node.submit(bashTask('[ -z "$MALLOC_MMAP_THRESHOLD_" ]'));
+  expect(await node.reaches(id, "SUCCESS", "ERROR")).toMatchObject({ state: "SUCCESS" });
+});
