@@ -1,7 +1,7 @@
 /**
- * Goal: a node works as the first process of a container, as in docs/install.md: it exits on
+ * Goal: a node works as the first process of a container that has no init process: it exits on
  * SIGTERM and leaves no zombie processes.
- * Method: the Dockerfile's command and variables, in a process namespace.
+ * Method: the Containerfile's command and variables, in a process namespace.
  *
  * @module-tag smoke
  */
