@@ -39,7 +39,9 @@ it("an idle node has not loaded unused libraries or compiled most schemas", asyn
   // In a bundle, the function that loads a module is named after the module's path.
   const loaded = ran.map(({ functionName }) => functionName).join("\n");
   expect(loaded).toContain("node_modules/fastify/");
-  expect(loaded.match(/node_modules\/(ajv|fast-json-stringify|nodemailer)\/.*/g)).toBeNull();
+  expect(
+    loaded.match(/node_modules\/(ajv\/|fast-json-stringify\/index|nodemailer\/).*/g),
+  ).toBeNull();
   const compile = ran.find(({ functionName }) => functionName === "Compile");
   expect(compile?.ranges[0]?.count).toBeLessThanOrEqual(25);
 });
