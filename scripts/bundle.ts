@@ -137,14 +137,18 @@ function removeStale(output: string, source: string): void {
 
 /** Does nothing if git is missing, or if the sources are inside another project's repository. */
 function writeCommit(path: string): void {
-  const { stdout } = spawnSync("git", ["describe", "--always", "--dirty", "--exclude=*"], {
-    encoding: "utf8",
-    env: {
-      ...process.env,
-      GIT_CEILING_DIRECTORIES: dirname(resolve(".")),
-      GIT_OPTIONAL_LOCKS: "0",
+  const { stdout } = spawnSync(
+    "git",
+    ["describe", "--always", "--abbrev=8", "--dirty", "--exclude=*"],
+    {
+      encoding: "utf8",
+      env: {
+        ...process.env,
+        GIT_CEILING_DIRECTORIES: dirname(resolve(".")),
+        GIT_OPTIONAL_LOCKS: "0",
+      },
     },
-  });
+  );
   const commit = (stdout ?? "").trim();
   if (commit === "") return;
   const code = readFileSync(path, "utf8");
