@@ -44,6 +44,9 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
   },
   "Manage the cluster": {
     node: async () => (await import("./commands/node.ts")).Node,
+    add: async () => (await import("./commands/add.ts")).Add,
+    upgrade: async () => (await import("./commands/upgrade.ts")).Upgrade,
+    uninstall: async () => (await import("./commands/uninstall.ts")).Uninstall,
     service: async () => (await import("./commands/service.ts")).Service,
     web: async () => (await import("./commands/web.ts")).Web,
     dev: async () => (await import("./commands/dev.ts")).Dev,

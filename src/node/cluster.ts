@@ -1,10 +1,14 @@
 import { getRandomValues } from "node:crypto";
 
-import { clusterOf, keyringIn, withKeyring, type KeptCluster } from "../contract/config/cluster.ts";
+import {
+  clusterOf,
+  keyringIn,
+  withJoinToken,
+  type KeptCluster,
+} from "../contract/config/cluster.ts";
 import type { NodeConfig } from "../contract/config/config.ts";
 import { formatJoinToken } from "../contract/config/join-token.ts";
 import { reachableAddresses } from "../contract/config/peer-address.ts";
-import { keyringOf, withJoinSecret } from "../core/access/keyring.ts";
 import { sameData } from "../core/compare.ts";
 import { BlanketError } from "../core/errors.ts";
 import { hexOf } from "../core/ids.ts";
@@ -49,7 +53,6 @@ export async function claimCluster(
   return claimed;
 }
 
-/** Returns the saved cluster, with its seeds, if the given secret is or was one of its secrets. */
 function chooseCluster(
   log: Log,
   config: Pick<NodeConfig, "join" | "secret">,
@@ -59,19 +62,11 @@ function chooseCluster(
   const secret = config.join.secret ?? config.secret;
   if (secret === undefined)
     return kept ?? { ...clusterOf(sha256, newSecret(addresses)), seeds: [] };
-  const id = rotated?.cluster ?? clusterOf(sha256, secret).id;
-  const given = { generation: rotated?.generation ?? 0, secret: hexOf(secret) };
-  const isKnown = (cluster: KeptCluster): boolean =>
-    [cluster.id, cluster.joinedAs].includes(id) ||
-    keyringIn(cluster).secrets.some((each) => each.secret === given.secret);
-  if (kept === undefined || !isKnown(kept)) {
-    return withKeyring({ id, secret, seeds: [] }, keyringOf(id, given));
-  }
-  const keyring = withJoinSecret(keyringIn(kept), given);
-  if (keyring.active.secret !== given.secret) {
+  const chosen = withJoinToken(sha256, kept, { secret, rotated });
+  if (hexOf(chosen.secret) !== hexOf(secret)) {
     log.info("the configured join token or secret was rotated; using the one in cluster.json");
   }
-  return withKeyring(kept, keyring);
+  return chosen;
 }
 
 async function enterCluster(

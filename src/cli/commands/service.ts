@@ -51,6 +51,8 @@ export class Service extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Service);
+    // What `add`, `upgrade` and `uninstall` run on a host.
+    if (args.install === "setup") return (await import("../install/on-host/setup.ts")).setUp();
     if (args.install !== "install") throw invalidFlag("the action", args.install, "use install");
     const { data, config, "run-as": runAs } = flags;
     const isUser = flags.user;

@@ -1,4 +1,4 @@
-import { existsSync, statSync } from "node:fs";
+import { existsSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -7,6 +7,7 @@ import { findAccount, type Account } from "../../config/accounts.ts";
 import { findConfigFile } from "../../config/find-config-file.ts";
 import { defaultDataDirectory, userConfigDirectory, type Places } from "../../config/places.ts";
 import { readPath } from "../../config/read-setting.ts";
+import { orUndefined } from "../../core/errors.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { findDenied, permissions } from "./permissions.ts";
 import { stateDirectory, type Service } from "./unit-file.ts";
@@ -37,6 +38,7 @@ const handledVariables = /^BLANKET_(?:DATA|CONFIG|URL|TOKEN|CA|DEBUG)$/;
 export async function planService(
   options: ServiceOptions,
   environment: Environment,
+  directory = stableRoot(),
 ): Promise<ServicePlan> {
   const places: Places = {
     homeDirectory: homedir(),
@@ -45,7 +47,7 @@ export async function planService(
     userId: process.getuid?.(),
   };
   const { hasTaskUser, ...settings } = {
-    launcher: join(root, "bin/blanket"),
+    launcher: join(directory, "bin/blanket"),
     searchPath: searchPath(environment),
     ...findFiles(options, environment, places),
   };
@@ -64,6 +66,12 @@ export async function planService(
     isAccountMissing: account === undefined,
     warnings: [...warnings, ...deniedPaths(service, account)],
   };
+}
+
+/** An installation by `blanket add` has a link that outlasts its versions. */
+function stableRoot(): string {
+  const current = join(root, "../current");
+  return orUndefined(() => `${realpathSync(current)}/`) === root ? current : root;
 }
 
 function findFiles(options: ServiceOptions, environment: Environment, places: Places) {

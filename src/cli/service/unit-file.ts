@@ -30,17 +30,21 @@ const releaseControllers = [
   "done",
 ].join("; ");
 
+export function variablesOf(service: Service): Readonly<Record<string, string>> {
+  const { searchPath, dataDirectory, configFile, localAccess } = service;
+  return {
+    PATH: searchPath.join(":"),
+    ...(dataDirectory && { BLANKET_DATA: dataDirectory }),
+    ...(configFile && { BLANKET_CONFIG: configFile }),
+    ...(localAccess && { BLANKET_LOCAL_ACCESS: localAccess }),
+    BLANKET_CGROUP_DELEGATED: "true",
+  };
+}
+
 /** @throws COMMAND_INVALID if a path contains a control character */
 export function renderUnit(service: Service): string {
   const { account } = service;
   const isSystem = account !== undefined;
-  const variables = {
-    PATH: service.searchPath.join(":"),
-    BLANKET_DATA: service.dataDirectory,
-    BLANKET_CONFIG: service.configFile,
-    BLANKET_LOCAL_ACCESS: service.localAccess,
-    BLANKET_CGROUP_DELEGATED: "true",
-  };
   return [
     "# Written by `blanket service install`.",
     "[Unit]",
@@ -60,9 +64,7 @@ export function renderUnit(service: Service): string {
           `WorkingDirectory=${stateDirectory}`,
         ]
       : []),
-    ...Object.entries(variables).flatMap(([name, value]) =>
-      value === undefined ? [] : [`Environment=${quote(`${name}=${value}`)}`],
-    ),
+    ...Object.entries(variablesOf(service)).map((pair) => `Environment=${quote(pair.join("="))}`),
     "# Keep tasks running when the node stops.",
     "KillMode=process",
     "# Keep the node running when a task runs out of memory.",

@@ -1,11 +1,17 @@
 import { Type } from "typebox";
 import { Compile } from "typebox/compile";
 
-import { keyringOf, newestGeneration, type Keyring } from "../../core/access/keyring.ts";
+import {
+  keyringOf,
+  newestGeneration,
+  withJoinSecret,
+  type Keyring,
+} from "../../core/access/keyring.ts";
 import { orUndefined } from "../../core/errors.ts";
 import { hexOf, type Hash } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { keyring as keyringSchema } from "../records/keyring-schema.ts";
+import type { JoinToken } from "./join-token.ts";
 
 /** The cluster that a node belongs to. */
 export interface Cluster {
@@ -40,6 +46,24 @@ export function withKeyring(cluster: KeptCluster, keyring: Keyring): KeptCluster
   const joinedAs = keyring.cluster === cluster.id ? {} : { joinedAs: cluster.id };
   const secret = bytesOf(keyring.active.secret);
   return { ...cluster, ...joinedAs, id: keyring.cluster, secret, keyring };
+}
+
+/**
+ * Returns the saved cluster, with its seeds, if the token's secret is or was one of its secrets.
+ */
+export function withJoinToken(
+  hash: Hash,
+  kept: KeptCluster | undefined,
+  { secret, rotated }: { readonly secret: Uint8Array; readonly rotated?: JoinToken["rotated"] },
+): KeptCluster {
+  const id = rotated?.cluster ?? clusterOf(hash, secret).id;
+  const given = { generation: rotated?.generation ?? 0, secret: hexOf(secret) };
+  const isKnown = (cluster: KeptCluster): boolean =>
+    [cluster.id, cluster.joinedAs].includes(id) ||
+    keyringIn(cluster).secrets.some((each) => each.secret === given.secret);
+  return kept !== undefined && isKnown(kept)
+    ? withKeyring(kept, withJoinSecret(keyringIn(kept), given))
+    : withKeyring({ id, secret, seeds: [] }, keyringOf(id, given));
 }
 
 /** Parses 64 hexadecimal digits; undefined for anything else. */

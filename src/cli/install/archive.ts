@@ -1,0 +1,109 @@
+// The release archive that goes to a host: one that the user names, or this installation, packed.
+
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  createWriteStream,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, dirname, join, resolve } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { createGzip } from "node:zlib";
+
+import { invalidFlag } from "../flags/read-flag.ts";
+import { failure } from "./request.ts";
+
+export interface Archive {
+  readonly path: string;
+  readonly sizeBytes: number;
+  readonly arch: string;
+  /** The name of its directory on a host, such as `0.3.0-3fa94c01b2d7`. */
+  readonly version: string;
+}
+
+export interface Archives {
+  /** @throws INSTALL_FAILED if there is none for this architecture */
+  find(arch: string | undefined): () => Promise<Archive>;
+}
+
+const root = resolve(fileURLToPath(new URL("../../..", import.meta.url)));
+const releaseScript = join(root, "scripts/release/main.ts");
+const run = promisify(execFile);
+
+/** @throws COMMAND_INVALID */
+export async function openArchives(paths: readonly string[] = []): Promise<Archives> {
+  const given = await Promise.all(paths.map(readGiven));
+  let own: Promise<Archive> | undefined;
+  return {
+    find(arch) {
+      const found = given.find((each) => each.arch === arch);
+      if (found !== undefined) return async () => found;
+      const isNative = process.platform === "linux" && process.arch === arch;
+      const canPack = [releaseScript, join(root, "release.json")].some((path) => existsSync(path));
+      // Mixing this version with a given one would leave the hosts with different versions.
+      if (isNative && canPack && given.length === 0) return () => (own ??= packOwn());
+      throw failure(
+        `it needs an archive for ${arch}; pass --archive blanket-VERSION-linux-${arch}.tar.gz, which \`npm run release\` builds in a checkout.`,
+      );
+    },
+  };
+}
+
+function readGiven(path: string): Promise<Archive> {
+  return readArchive(resolve(path)).catch(() => {
+    const problem = existsSync(path)
+      ? "it is damaged, or is no release of Blanket"
+      : "there is no such file";
+    throw invalidFlag("--archive", path, `${problem}; \`npm run release\` builds one`);
+  });
+}
+
+async function readArchive(path: string): Promise<Archive> {
+  // The tar of macOS and BSD always matches patterns, and has no flag for that.
+  const patterns =
+    process.platform === "linux" ? ["--wildcards", "--no-wildcards-match-slash"] : [];
+  const { stdout } = await run("tar", ["-xzOf", path, ...patterns, "*/release.json"]);
+  return archiveOf(path, stdout);
+}
+
+function archiveOf(path: string, release: string): Archive {
+  const { version, build, arch } = JSON.parse(release) as Record<
+    "version" | "build" | "arch",
+    string
+  >;
+  const name = `${version}-${build}`;
+  if (!/^\d[\w.+-]*$/.test(name)) throw new Error(`${name} is not a version`);
+  return { path, sizeBytes: statSync(path).size, arch, version: name };
+}
+
+async function packOwn(): Promise<Archive> {
+  const directory = mkdtempSync(join(tmpdir(), "blanket-archive-"));
+  process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
+  const isCheckout = existsSync(releaseScript);
+  const [tree, path] = [
+    isCheckout ? join(directory, "blanket") : root,
+    join(directory, "own.tar.gz"),
+  ];
+  try {
+    if (isCheckout) await run(process.execPath, [releaseScript, "--tree", tree], { cwd: root });
+    const tar = spawn("tar", ["-cf", "-", "-C", dirname(tree), basename(tree)], {
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    const packed = pipeline(tar.stdout, createGzip({ level: 1 }), createWriteStream(path));
+    const [[code]] = await Promise.all([once(tar, "close"), packed]);
+    if (code !== 0) throw new Error("tar failed");
+    return archiveOf(path, readFileSync(join(tree, "release.json"), "utf8"));
+  } catch (error) {
+    throw failure(
+      `cannot pack this installation in ${tmpdir()}: ${(error as Error).message}`,
+      error,
+    );
+  }
+}

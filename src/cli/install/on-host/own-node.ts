@@ -1,0 +1,73 @@
+// The installed node, through its REST API.
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { defaultUrl } from "../../../client/base-url.ts";
+import { type Client, createClient } from "../../../client/client.ts";
+import type { NodeView } from "../../../core/membership/node-view.ts";
+import { configuredUrl } from "../../connect/configured-url.ts";
+import { failure } from "../request.ts";
+import type { Installation } from "./installation.ts";
+import { daemonOf } from "./processes.ts";
+import type { Supervisor } from "./supervisor.ts";
+
+const pollMs = 250;
+/** A node with a million tasks needs about a minute for its first sync. */
+const readyMsMax = 180_000;
+
+export function clientOf({ variables, config }: Installation): Client {
+  const url = configuredUrl(variables) ?? defaultUrl;
+  // The certificate names the host, and this calls loopback. Nothing else is called from here.
+  if (url.startsWith("https:")) process.env["NODE_TLS_REJECT_UNAUTHORIZED"] = "0";
+  const path = join(config.dataDirectory, "local.token");
+  const token = config.localAccess === "token" ? readFileSync(path, "utf8").trim() : undefined;
+  return createClient({ url, token });
+}
+
+/** The other permanent nodes. */
+export async function peersOf(site: Installation): Promise<readonly NodeView[]> {
+  const nodes = await clientOf(site).nodes();
+  return nodes.filter(({ evidence, temporary }) => evidence !== "self" && !temporary);
+}
+
+/**
+ * Starts the node, and waits until it is ready and in sync with these peers. @throws INSTALL_FAILED
+ */
+export async function startNode(
+  site: Installation,
+  supervisor: Supervisor,
+  peers: readonly NodeView[] = [],
+): Promise<void> {
+  await untilReady(site, peers, await supervisor.start());
+}
+
+export async function untilReady(
+  site: Installation,
+  peers: readonly NodeView[],
+  whyExited?: () => Promise<string | undefined>,
+): Promise<void> {
+  for (const since = performance.now(); ; await sleep(pollMs)) {
+    const cause = await whyExited?.();
+    if (cause !== undefined) throw failure(`the node did not start: ${cause}`);
+    const problem = await whyNotReady(site, peers).catch(({ message }: Error) => message);
+    if (problem === undefined) return;
+    if (performance.now() - since > readyMsMax) throw failure(`the node is not ready: ${problem}`);
+  }
+}
+
+async function whyNotReady(
+  site: Installation,
+  wanted: readonly NodeView[],
+): Promise<string | undefined> {
+  if (daemonOf(site) === undefined) return "it has not opened its database";
+  const { pid, ready, problems } = await clientOf(site).status();
+  if (pid !== daemonOf(site)?.pid) return "another node answers at its port";
+  if (!ready) return problems.join("; ");
+  const peers = await peersOf(site);
+  const isInSync = ({ id }: NodeView): boolean =>
+    peers.some((peer) => peer.id === id && peer.state === "alive" && peer.equalAt !== null);
+  const behind = wanted.filter((peer) => !isInSync(peer)).map(({ name }) => name);
+  return behind.length === 0 ? undefined : `it is not in sync with ${behind.join(", ")}`;
+}

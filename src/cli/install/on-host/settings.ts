@@ -1,0 +1,23 @@
+import { formatToml, parseToml } from "../../../config/parse-toml.ts";
+import { sameData } from "../../../core/compare.ts";
+import type { Settings } from "../request.ts";
+
+/** Sets keys of a config file, and keeps its comments. Undefined if its layout is too unusual. */
+export function withSettings(text: string, settings: Settings): string | undefined {
+  let result = text;
+  for (const [key, value] of Object.entries(settings)) {
+    if (sameData(documentOf(result)?.[key], value)) continue;
+    const line = formatToml({ [key]: value }).trim();
+    const old = new RegExp(String.raw`^${key}\s*=\s*(?:\[[^\]]*\]|"[^"\n]*"|'[^'\n]*'|\d+)`, "m");
+    const isSet = documentOf(result)?.[key] !== undefined;
+    result = isSet
+      ? result.replace(old, () => line)
+      : result.replace(/^\uFEFF?/, () => `${line}\n`);
+  }
+  return sameData(documentOf(result), { ...documentOf(text), ...settings }) ? result : undefined;
+}
+
+function documentOf(text: string): Readonly<Record<string, unknown>> | undefined {
+  const reading = parseToml(Buffer.from(text));
+  return reading.kind === "document" ? reading.document : undefined;
+}

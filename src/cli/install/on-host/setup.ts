@@ -1,0 +1,47 @@
+// `blanket service setup`: reads one request on stdin, and carries out all of it or nothing.
+
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+
+import { outliveReaders, readStdin } from "../../terminal/terminal.ts";
+import { marker, type Outcome, type Place, type Request } from "../request.ts";
+import { add } from "./add.ts";
+import { type Changes, createChanges } from "./changes.ts";
+import { configFileOf, readInstallation } from "./installation.ts";
+import { uninstall } from "./uninstall.ts";
+import { upgrade } from "./upgrade.ts";
+
+export async function setUp(): Promise<void> {
+  const request = JSON.parse(await readStdin()) as Request & Place;
+  // If the connection breaks, the work still ends one way or the other.
+  outliveReaders();
+  for (const signal of ["SIGHUP", "SIGINT"] as const) process.on(signal, () => undefined);
+  // The service does not have the variables of this login.
+  for (const name of Object.keys(process.env).filter((each) => each.startsWith("BLANKET_")))
+    Reflect.deleteProperty(process.env, name);
+  process.chdir(request.isSystem ? "/" : homedir());
+  const changes = createChanges();
+  try {
+    tell("done", JSON.stringify(await carryOut(request, changes)));
+  } catch (error) {
+    const left = (await changes.undo()).map((problem) => ` Going back failed too: ${problem}`);
+    tell("failed", `${(error as Error).message}${left.join("")}`);
+    process.exitCode = 1;
+  }
+}
+
+async function carryOut(request: Request & Place, changes: Changes): Promise<Outcome> {
+  if (request.action === "add") return add(request, changes, note);
+  const path = configFileOf(request);
+  const site = await readInstallation(request, existsSync(path) ? path : "/dev/null");
+  if (request.action === "upgrade") return upgrade(site, request, changes, note);
+  return uninstall(site, request.isPurged);
+}
+
+function note(text: string): void {
+  tell("note", text);
+}
+
+function tell(kind: string, text: string): void {
+  process.stdout.write(`${marker} ${kind} ${text.replaceAll(/\s*\n\s*/g, " ")}\n`);
+}

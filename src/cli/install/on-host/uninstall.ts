@@ -1,0 +1,61 @@
+// Removes the service and the links. The host's script then deletes the versions.
+
+import { readlinkSync, rmdirSync, rmSync } from "node:fs";
+import { dirname } from "node:path";
+
+import { orUndefined } from "../../../core/errors.ts";
+import { counted } from "../../../present/count.ts";
+import { stateDirectory } from "../../service/unit-file.ts";
+import { failure, type Outcome } from "../request.ts";
+import type { Installation } from "./installation.ts";
+import { clientOf } from "./own-node.ts";
+import { daemonOf, keepersEnded } from "./processes.ts";
+import { installedSupervisor, systemctl } from "./supervisor.ts";
+
+export async function uninstall(site: Installation, isPurged: boolean): Promise<Outcome> {
+  const { config, service, unitPath, command } = site;
+  const { name: node, dataDirectory } = config;
+  // A directory that the user chose may hold other things.
+  if (isPurged && service.dataDirectory === undefined)
+    throw failure(
+      `${service.configFile} chooses ${dataDirectory}; omit --purge, and delete it yourself.`,
+    );
+  const status =
+    daemonOf(site) &&
+    (await clientOf(site)
+      .status()
+      .catch(() => undefined));
+  const running = status?.queues.running ?? 0;
+  if (running > 0)
+    throw failure(
+      `${node} is running ${counted(running, "task")}; run \`blanket drain ${node}\` first.`,
+    );
+  const supervisor = await installedSupervisor(site);
+  await supervisor.stop();
+  if (!(await keepersEnded(site)))
+    throw failure(
+      `${node} is stopped, but still has running tasks; try again when they have ended.`,
+    );
+  if (supervisor.whyDetached === undefined) {
+    await systemctl(site, "disable", "blanket");
+    rmSync(unitPath);
+    await systemctl(site, "daemon-reload");
+  }
+  if (orUndefined(() => readlinkSync(command)) === service.launcher) rmSync(command);
+  rmSync(site.cache, { recursive: true, force: true });
+  if (isPurged) purge(site);
+  rmSync(site.current);
+  const data = isPurged ? "with its data" : `and its data is in ${dataDirectory}`;
+  const text = `${node} is uninstalled, ${data}. If it will not return, run \`blanket rm node ${node}\`.`;
+  return { result: "removed", node, text };
+}
+
+function purge({ config, cache, service: { configFile }, isSystem }: Installation): void {
+  rmSync(config.dataDirectory, { recursive: true, force: true });
+  for (const path of isSystem ? [dirname(cache), stateDirectory] : [])
+    orUndefined(() => rmdirSync(path));
+  // A user's node may read the machine's file.
+  if (!configFile?.endsWith(".toml") || configFile.startsWith("/etc/") !== isSystem) return;
+  rmSync(configFile);
+  if (dirname(configFile).endsWith("/blanket")) orUndefined(() => rmdirSync(dirname(configFile)));
+}
