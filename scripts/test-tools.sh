@@ -1,5 +1,5 @@
 #!/bin/sh
-# Usage: test-tools.sh cron|docker|nginx|pbs|promtool|python|rocksdb|typescript...
+# Usage: test-tools.sh cron|docker|nginx|pbs|promtool|python|rocksdb|sshd|typescript...
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
@@ -20,6 +20,12 @@ debian() {
   rm ./*.deb
 }
 
+# unpack PACKAGE...: takes all their files.
+unpack() {
+  apt-get download -qq "$@" || { apt-get update -qq && apt-get download -qq "$@"; }
+  for package in ./*.deb; do dpkg-deb --extract "$package" . && rm "$package"; done
+}
+
 download() {
   for package; do apt-get download -qq "$package" && return; done
 }
@@ -31,12 +37,8 @@ for name; do
   cd "$tools/$name"
   case $name in
   cron) debian usr/sbin/cron cron ;;
-  docker)
-    # The engine, its client and a registry.
-    set -- docker.io containerd runc tini docker-registry
-    apt-get download -qq "$@" || { apt-get update -qq && apt-get download -qq "$@"; }
-    for package in ./*.deb; do dpkg-deb --extract "$package" . && rm "$package"; done
-    ;;
+  docker) unpack docker.io containerd runc tini docker-registry ;;
+  sshd) unpack openssh-server libwrap0 ;;
   nginx) debian usr/sbin/nginx nginx ;;
   pbs)
     # Slurm's qsub wrappers. Installed, they would conflict with Grid Engine's commands.

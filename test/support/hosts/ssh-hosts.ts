@@ -1,0 +1,82 @@
+import { execFile, execFileSync, spawn } from "node:child_process";
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { type Ended, launcher } from "../cli.ts";
+import { eventually } from "../eventually.ts";
+import { testTool } from "../test-tools.ts";
+import { startHostNetwork } from "./network.ts";
+
+/** Gives a host its own processes, accounts and files, with no Node.js, and starts sshd there. */
+const bareMachine = `
+tools=$1; mkdir -m 755 home opt lib upper work
+mount -t overlay -o lowerdir=/etc,upperdir=upper,workdir=work none /etc
+mount --bind home /home; mount --bind opt /opt; mount --bind lib /var/lib
+for each in /run /usr/local/bin /var/log /root; do mount -t tmpfs -o mode=755 none $each; done
+[ ! -e /usr/bin/node ] || mount --bind /dev/null /usr/bin/node
+mkdir /run/sshd; id sshd || useradd --system sshd
+useradd --create-home --password '*' --shell /bin/bash ada; usermod --password '*' root
+cp ../key.pub /etc/keys
+LD_LIBRARY_PATH=$(echo "$tools"/usr/lib/*-gnu) "$tools/usr/sbin/sshd" -D -e -f /dev/null -h "$PWD/../key" \\
+  -o AuthorizedKeysFile=/etc/keys -o StrictModes=no &
+wait`;
+
+/**
+ * The machine `rabbit` runs this checkout's node. It can log in to the others as `ada` and `root`.
+ */
+export async function startSshHosts(directory: string, names: readonly string[]) {
+  const [network, tools] = [await startHostNetwork(["rabbit", ...names]), await testTool("sshd")];
+  const [rabbit, ...others] = network.hosts;
+  const key = join(directory, "key");
+  execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", key]);
+  for (const { name, enter } of others) {
+    const cwd = join(directory, name);
+    mkdirSync(cwd);
+    const own = ["unshare", "--mount", "--pid", "--fork", "--mount-proc"];
+    spawn("nsenter", [...enter, ...own, "sh", "-ec", bareMachine, "sh", tools], {
+      cwd,
+      stdio: "ignore",
+    });
+  }
+  const aliases = others.map(({ name, address }) => `Host ${name}\nHostName ${address}\n`);
+  const options = `User ada\nIdentityFile ${key}\nStrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel error`;
+  writeFileSync(join(directory, "ssh"), `${aliases.join("")}Host *\n${options}\n`);
+  const ssh = ["ssh", "-F", join(directory, "ssh")];
+  const env = { ...process.env, BLANKET_DATA: join(directory, "data"), BLANKET_LISTEN: "" };
+  spawn("nsenter", [...rabbit.enter, launcher, "node"], { env, cwd: directory, stdio: "ignore" });
+
+  const onRabbit = (...words: readonly string[]): Promise<Ended> =>
+    new Promise((resolve) => {
+      const child = execFile("nsenter", [...rabbit.enter, ...words], { env }, (_error, out, err) =>
+        resolve({ code: child.exitCode, out, err }),
+      );
+      child.stdin?.end();
+    });
+  const blanket = (...words: readonly string[]) => onRabbit(launcher, ...words);
+  /** Returns the output of a command that must succeed. */
+  async function on(host: string, command: string): Promise<string> {
+    const { code, out, err } = await onRabbit(...ssh, host, command);
+    if (code !== 0) throw new Error(`${command} failed on ${host}: ${err}`);
+    return out.trim();
+  }
+  await eventually("rabbit serves", async () => (await blanket("token")).code === 0);
+  for (const name of names) await eventually(`${name} has sshd`, () => on(name, "echo up"));
+  return {
+    network,
+    on,
+    blanket,
+    /** For `add`, `upgrade` and `uninstall`. */
+    overSsh: (...words: readonly string[]) => blanket(...words, "--ssh", ssh.join(" ")),
+  };
+}
+
+/** The archive of another build, whose node runs `code` as it loads. Its tree stays beside it. */
+export function archiveWith(directory: string, build: string, code: string): string {
+  const [tree, path] = [join(directory, build), join(directory, `${build}.tar.gz`)];
+  execFileSync(process.execPath, ["scripts/release/main.ts", "--tree", tree]);
+  const release = JSON.parse(readFileSync(join(tree, "release.json"), "utf8"));
+  writeFileSync(join(tree, "release.json"), JSON.stringify({ ...release, build }));
+  appendFileSync(join(tree, "dist/node/start.js"), code);
+  execFileSync("tar", ["-I", "gzip -1", "-cf", path, "-C", directory, build]);
+  return path;
+}
