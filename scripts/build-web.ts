@@ -1,6 +1,9 @@
 /** Builds the web UI into dist/web/. With `--watch`, it builds again after each change. */
 import { build } from "vite";
 
+// Any other value makes a development build, which contains the path of the checkout.
+process.env["NODE_ENV"] = "production";
+
 await build({
   configFile: false,
   root: "src/web",
