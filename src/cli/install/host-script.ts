@@ -60,7 +60,8 @@ trap tidy EXIT
 trap 'exit 1' HUP INT TERM PIPE
 
 if [ "$size" != 0 ]; then
-  said=$({ mkdir ".new.$$" && head -c "$size" | tar -xzf - -C ".new.$$" --strip-components=1 --no-same-owner; } 2>&1) ||
+  said=$(exec 2>&1; mkdir ".new.$$" && cd ".new.$$" &&
+    head -c "$size" | tar -xzf - --strip-components=1 --no-same-owner) ||
     fail "cannot unpack into $prefix: $(echo "$said" | grep . | head -n 1)"
   if ! diff -r ".new.$$" "$version" >/dev/null 2>&1; then
     said=$(".new.$$/bin/blanket" version 2>&1 </dev/null) ||
