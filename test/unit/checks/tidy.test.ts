@@ -77,7 +77,7 @@ test("no folder of the source has more than 25 files, except for the commands", 
 });
 
 test("names are kebab-case", () => {
-  const usual = /^(?:README\.md|LICENSE|package\.json|tsconfig\.json)$/;
+  const usual = /^(?:README\.md|LICENSE|Containerfile|package\.json|tsconfig\.json)$/;
   const kebab = /^\.?[a-z0-9]+(?:-[a-z0-9]+)*(?:\.[a-z0-9]+(?:-[a-z0-9]+)*)*$/;
   const part = (name: string) => usual.test(name) || kebab.test(name);
   // A task type is named after its file, and the shipped types keep the original Blanket's names.
