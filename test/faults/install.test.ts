@@ -2,7 +2,7 @@
  * Goal: `add`, `upgrade` and `uninstall` do all of their work on a host or none, and say why.
  * Method: Debian's sshd on machines of namespaces that have neither Node.js nor systemd.
  */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -214,6 +214,27 @@ describe("machines over ssh", () => {
       code: 1,
     });
     expect(await filesOf("mole")).toBe(before);
+  });
+
+  test("a host can add others, also after it was removed, and an interrupted add is finished by the next", async () => {
+    await site.on(
+      "otter",
+      `cat >key <<'END'\n${readFileSync(join(directory, "key"))}END\nchmod 600 key`,
+    );
+    const own = `ssh -i key -o StrictHostKeyChecking=no -o LogLevel=error`;
+    const add = `.local/bin/blanket add 10.77.0.4 --ssh '${own}'`;
+    await site.on("otter", `timeout -s INT 4 ${add}; :`);
+    await eventually(
+      "the first has ended",
+      () => site.on("mole", "! pgrep -f 'service setu[p]|scrip[t]='"),
+      60_000,
+    );
+    expect(await site.on("otter", add)).toMatch(/has joined|already in/);
+    expect(await site.overSsh("uninstall", "mole")).toMatchObject({ code: 0 });
+    expect(await site.blanket("rm", "node", "mole", "-y")).toMatchObject({ code: 0 });
+    expect(await site.on("otter", add)).toMatch(/has joined/);
+    expect(await hostOf("mole")).toMatchObject({ code: 0, out: "mole\n" });
+    expect(await site.overSsh("uninstall", "mole", "--purge", "-y")).toMatchObject({ code: 0 });
   });
 
   test("--system runs the node as its own user, also behind a firewall, and --purge removes all", async () => {

@@ -1,5 +1,8 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
 import { Command } from "@oclif/core/command";
 
+import type { Client } from "../../client/client.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { nodeFlags } from "../flags/node-flags.ts";
@@ -15,6 +18,8 @@ import type { Settings } from "../install/request.ts";
 const withoutVariable = <T extends { environment: string }>({ environment: _name, ...flag }: T) =>
   flag;
 
+const countedTriesMax = 20;
+
 const addFlags = {
   name: withoutVariable(nodeFlags.name),
   tags: withoutVariable(nodeFlags.tags),
@@ -25,7 +30,7 @@ const addFlags = {
 } as const satisfies FlagTable;
 
 export class Add extends Command {
-  static override summary = "Install Blanket on machines over SSH, and join them to the cluster.";
+  static override summary = "Install Blanket on machines over SSH, and join them.";
   static override description = [
     "Copies this installation to each host with your own ssh, starts it as a service, joins it to the cluster of the node that you call, and runs a test task on it. A host needs Linux with glibc 2.28, and no Node.js, root or internet access.",
     "A host that fails is left as it was, and does not stop the others; the exit code is then 1. Running the command again repairs a host or does nothing. See docs/install.md#over-ssh.",
@@ -62,6 +67,7 @@ export class Add extends Command {
       if (keepsVersion)
         note(`it keeps ${current}; \`blanket upgrade\` installs ${archive.version}.`);
       const outcome = await session.run(request, facts, keepsVersion ? undefined : archive);
+      await untilCounted(client, outcome.node);
       const blocked = outcome.addresses && (await unreachable(outcome.addresses));
       if (blocked)
         note(
@@ -69,6 +75,16 @@ export class Add extends Command {
         );
       return outcome;
     });
+  }
+}
+
+/** The node that we call lets a new one vote only when it has heard that it is in sync. */
+async function untilCounted(client: Client, name: string | undefined): Promise<void> {
+  for (let left = countedTriesMax; left > 0; left -= 1) {
+    const nodes = await client.nodes().catch(() => []);
+    const node = nodes.find((each) => each.name === name && each.state === "alive");
+    if (node && !node.syncing && (node.clockOffsetMs !== null || node.evidence === "self")) return;
+    await sleep(250);
   }
 }
 

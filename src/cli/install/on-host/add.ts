@@ -194,7 +194,11 @@ async function restart(
     await supervisor.stop();
     if (!wasRunning) await keepersEnded(site);
   });
-  await startNode(site, supervisor);
+  // A node that the cluster has removed exits once, and then starts with a new identity.
+  await startNode(site, supervisor, "any").catch((error: Error) => {
+    if (!error.message.includes("new identity")) throw error;
+    return startNode(site, supervisor, "any");
+  });
 }
 
 function linkCommand({ command, service }: Installation, changes: Changes, note: Note): void {

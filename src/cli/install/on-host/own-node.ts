@@ -13,6 +13,8 @@ import type { Installation } from "./installation.ts";
 import { daemonOf } from "./processes.ts";
 import type { Supervisor } from "./supervisor.ts";
 
+type Peers = readonly NodeView[] | "any";
+
 const pollMs = 250;
 /** A node with a million tasks needs about a minute for its first sync. */
 const readyMsMax = 180_000;
@@ -38,14 +40,14 @@ export async function peersOf(site: Installation): Promise<readonly NodeView[]> 
 export async function startNode(
   site: Installation,
   supervisor: Supervisor,
-  peers: readonly NodeView[] = [],
+  peers: Peers = [],
 ): Promise<void> {
   await untilReady(site, peers, await supervisor.start());
 }
 
 export async function untilReady(
   site: Installation,
-  peers: readonly NodeView[],
+  peers: Peers,
   whyExited?: () => Promise<string | undefined>,
 ): Promise<void> {
   for (const since = performance.now(); ; await sleep(pollMs)) {
@@ -57,10 +59,7 @@ export async function untilReady(
   }
 }
 
-async function whyNotReady(
-  site: Installation,
-  wanted: readonly NodeView[],
-): Promise<string | undefined> {
+async function whyNotReady(site: Installation, wanted: Peers): Promise<string | undefined> {
   if (daemonOf(site) === undefined) return "it has not opened its database";
   const { pid, ready, problems } = await clientOf(site).status();
   if (pid !== daemonOf(site)?.pid) return "another node answers at its port";
@@ -68,6 +67,11 @@ async function whyNotReady(
   const peers = await peersOf(site);
   const isInSync = ({ id }: NodeView): boolean =>
     peers.some((peer) => peer.id === id && peer.state === "alive" && peer.equalAt !== null);
+  // Only a peer can tell a node that it was removed, after which it exits.
+  if (wanted === "any")
+    return peers.length === 0 || peers.some(isInSync)
+      ? undefined
+      : "it is in sync with no other node";
   const behind = wanted.filter((peer) => !isInSync(peer)).map(({ name }) => name);
   return behind.length === 0 ? undefined : `it is not in sync with ${behind.join(", ")}`;
 }
