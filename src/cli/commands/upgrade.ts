@@ -7,6 +7,9 @@ import { whyUnfit } from "../install/host-facts.ts";
 import { archiveFlags, forEachHost, hostFlags, refuse } from "../install/hosts.ts";
 import { say } from "../terminal/terminal.ts";
 
+const aboutLeases =
+  'Tasks keep running. One with on_lost = "rerun" restarts if its lease runs out, after its node has been away for 15 s.';
+
 export class Upgrade extends Command {
   static override summary = "Bring machines to this version over SSH, one at a time.";
   static override description = [
@@ -31,13 +34,13 @@ export class Upgrade extends Command {
     const { args, flags } = await this.parse(Upgrade);
     const archives = await openArchives(flags.archive);
     const isDryRun = flags["dry-run"];
-    say(
-      'Tasks keep running. One with on_lost = "rerun" restarts if its lease runs out, after its node has been away for 15 s.',
-    );
+    let isTold = false;
     await forEachHost(args.host, flags, "inTurn", async (session, facts) => {
       const absent = "`blanket add` has not installed Blanket for this user; run that instead.";
       refuse(facts.current === "" && absent, whyUnfit(facts));
       const load = archives.find(facts.arch);
+      if (!isTold) say(aboutLeases);
+      isTold = true;
       const request = { action: "upgrade", isForced: flags.force, isDryRun } as const;
       return session.run(request, facts, isDryRun ? undefined : await load());
     });

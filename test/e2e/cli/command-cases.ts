@@ -1,5 +1,6 @@
 import { approvalCases } from "./approval-cases.ts";
 import { backupCases } from "./backup-cases.ts";
+import { installCases } from "./install-cases.ts";
 import { poolCases } from "./pool-cases.ts";
 import { removalCases } from "./removal-cases.ts";
 import { webCases } from "./web-cases.ts";
@@ -391,6 +392,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: [`blanket why ${unknown}`, 4],
     boundary: ["blanket why $SUCCESS", 0],
   },
+  ...installCases,
   ...webCases,
   ...approvalCases,
   ...workerCases,
