@@ -1,6 +1,7 @@
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 
 import { type Ended, launcher } from "../cli.ts";
 import { eventually } from "../eventually.ts";
@@ -77,6 +78,8 @@ export function archiveWith(directory: string, build: string, code: string): str
   const release = JSON.parse(readFileSync(join(tree, "release.json"), "utf8"));
   writeFileSync(join(tree, "release.json"), JSON.stringify({ ...release, build }));
   appendFileSync(join(tree, "dist/node/start.js"), code);
-  execFileSync("tar", ["-I", "gzip -1", "-cf", path, "-C", directory, build]);
+  // Without compression, which is slow here and much slower in QEMU.
+  const tar = execFileSync("tar", ["-cf", "-", "-C", directory, build], { maxBuffer: Infinity });
+  writeFileSync(path, gzipSync(tar, { level: 0 }));
   return path;
 }

@@ -32,7 +32,7 @@ export async function boot(directory: string, machine: Machine, withinMs: number
   const { stdout } = await promisify(execFile)(
     qemu,
     [
-      ..."-accel tcg -cpu max -m 2048 -nic none -display none -monitor none".split(" "),
+      ..."-accel tcg -cpu max -m 3072 -nic none -display none -monitor none".split(" "),
       ..."-serial stdio -no-reboot -initrd initrd".split(" "),
       "-kernel",
       fetchKernel(directory),
