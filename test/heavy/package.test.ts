@@ -74,7 +74,7 @@ async function expectGlobalInstall(kind, source) {
   const node = await site.expectToRunTask(program);
   await site.run(site.home, program, "web", "install", "--data", node.dataDirectory);
   expect((await node.request("GET", "/ui/")).status).toBe(200);
-  const commit = await site.run(site.repository, "git", "rev-parse", "--short", "HEAD");
+  const commit = await site.run(site.repository, "git", "rev-parse", "--short=8", "HEAD");
   const printed = await site.run(site.home, program, "version", "--json");
   expect(JSON.parse(printed)).toMatchObject({ version, commit });
 }
