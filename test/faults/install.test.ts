@@ -219,7 +219,7 @@ describe("machines over ssh", () => {
   test("a host can add others, also after it was removed, and an interrupted add is finished by the next", async () => {
     await site.on(
       "otter",
-      `cat >key <<'END'\n${readFileSync(join(directory, "key"))}END\nchmod 600 key`,
+      `cat >key <<'END'\n${readFileSync(join(directory, "key"), "utf8")}END\nchmod 600 key`,
     );
     const own = `ssh -i key -o StrictHostKeyChecking=no -o LogLevel=error`;
     const add = `.local/bin/blanket add 10.77.0.4 --ssh '${own}'`;
