@@ -5,9 +5,11 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { dirname, join, relative, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 
 import { build, type BuildOptions, type Plugin } from "esbuild";
+
+import { originalUrls } from "./original-urls.ts";
 
 removeStale("dist", "src");
 writeCommit("dist/core/version.js");
@@ -105,21 +107,6 @@ function lazyBuiltins(): Plugin {
       onLoad({ filter: /./, namespace }, ({ path }) => ({
         contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});`,
       }));
-    },
-  };
-}
-
-/** Keeps each module's own `import.meta.url`, by which some locate the package's files. */
-function originalUrls(entry: string): Plugin {
-  return {
-    name: "original-urls",
-    setup({ onLoad }) {
-      onLoad({ filter: /\.js$/ }, ({ path }) => {
-        if (!path.startsWith(`${resolve("dist")}/`)) return undefined;
-        const fromEntry = JSON.stringify(relative(dirname(entry), path));
-        const url = `new URL(${fromEntry}, import.meta.url).href`;
-        return { contents: readFileSync(path, "utf8").replaceAll("import.meta.url", url) };
-      });
     },
   };
 }

@@ -4,10 +4,11 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { dirname, join, relative, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 
-import { build, type Plugin } from "esbuild";
+import { build } from "esbuild";
 
+import { originalUrls } from "../original-urls.ts";
 import { type Files, pathsIn } from "./files.ts";
 import { nativePackages } from "./packages.ts";
 
@@ -98,20 +99,4 @@ async function bundle(entry: string, separate: readonly string[], native: readon
     plugins: [originalUrls(entry)],
   });
   return [entry, outputFiles[0]?.contents ?? ""] as const;
-}
-
-/** Keeps each module's own `import.meta.url`, by which some locate the package's files. */
-function originalUrls(entry: string): Plugin {
-  return {
-    name: "original-urls",
-    setup({ onLoad }) {
-      onLoad({ filter: /\.js$/ }, ({ path }) => {
-        if (!path.startsWith(`${resolve("dist")}/`)) return undefined;
-        const url = `new URL(${JSON.stringify(relative(dirname(entry), path))}, import.meta.url)`;
-        return {
-          contents: readFileSync(path, "utf8").replaceAll("import.meta.url", `${url}.href`),
-        };
-      });
-    },
-  };
 }

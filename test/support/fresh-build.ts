@@ -13,7 +13,7 @@ const builds = [
     sources: [
       "src/*.json",
       "src/!(web)/**/*.{ts,tsx,json}",
-      "scripts/{bundle,outline}.ts",
+      "scripts/{bundle,original-urls,outline}.ts",
       "package.json",
       "tsconfig.json",
     ],
