@@ -4,6 +4,7 @@ import {
   clusterOf,
   keyringIn,
   withJoinToken,
+  withSeeds,
   type KeptCluster,
 } from "../contract/config/cluster.ts";
 import type { NodeConfig } from "../contract/config/config.ts";
@@ -12,7 +13,6 @@ import { reachableAddresses } from "../contract/config/peer-address.ts";
 import { sameData } from "../core/compare.ts";
 import { BlanketError } from "../core/errors.ts";
 import { hexOf } from "../core/ids.ts";
-import { limits } from "../core/limits.ts";
 import type { TableName } from "../core/stored-tables.ts";
 import type { Log } from "../ports/log.ts";
 import type { Store, StoreOperation } from "../ports/store.ts";
@@ -118,11 +118,6 @@ async function formerCluster(store: Store): Promise<readonly StoreOperation[]> {
     for await (const { key } of store.scan(table)) deletions.push({ kind: "delete", table, key });
   }
   return deletions;
-}
-
-function withSeeds(cluster: KeptCluster, addresses: readonly string[]): KeptCluster {
-  const seeds = [...new Set([...addresses, ...cluster.seeds])].slice(0, limits.seedsMax);
-  return { ...cluster, seeds };
 }
 
 /** `addresses` are multiaddrs of members. */

@@ -1,6 +1,7 @@
 // Whether a host can run a node, as far as its shell can tell.
 
 import { formatDuration } from "../../core/duration.ts";
+import { clockOffsetMsMax } from "../../present/health/nodes.ts";
 import type { Place } from "./request.ts";
 
 export interface HostFacts extends Place {
@@ -25,7 +26,6 @@ const architectures: Readonly<Record<string, string>> = {
 const glibcMinorMin = 28;
 /** The program, and the 256 MiB below which `doctor` calls a disk full. */
 const freeMegabytesMin = 450;
-const clockOffsetMsMax = 2_000;
 
 /** The host has read its clock between `askedAt` and `answeredAt`. */
 export function readHostFacts(

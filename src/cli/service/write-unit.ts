@@ -1,7 +1,8 @@
-import { lstatSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { lstatSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 
 import { BlanketError } from "../../core/errors.ts";
+import { replaceFile } from "./replace-file.ts";
 
 export type UnitChange = "created" | "replaced" | "unchanged";
 
@@ -11,7 +12,8 @@ export function writeUnit(path: string, unit: string, isForced: boolean): UnitCh
     const existing = lstatSync(path, { throwIfNoEntry: false });
     if (existing?.isFile() === true && readFileSync(path, "utf8") === unit) return "unchanged";
     if (existing === undefined || isForced) {
-      replace(path, unit);
+      mkdirSync(dirname(path), { recursive: true });
+      replaceFile(path, (at) => writeFileSync(at, unit, { mode: 0o644, flush: true }));
       return existing === undefined ? "created" : "replaced";
     }
   } catch (error) {
@@ -26,16 +28,4 @@ export function writeUnit(path: string, unit: string, isForced: boolean): UnitCh
     `${path} already exists with different contents; see the new unit with --print, or replace the file with --force.`,
     { path },
   );
-}
-
-/** Renaming is atomic, and does not write through a link, such as a masked unit's to /dev/null. */
-function replace(path: string, unit: string): void {
-  mkdirSync(dirname(path), { recursive: true });
-  const temporary = `${path}.${process.pid}.tmp`;
-  try {
-    writeFileSync(temporary, unit, { mode: 0o644, flush: true });
-    renameSync(temporary, path);
-  } finally {
-    rmSync(temporary, { force: true });
-  }
 }

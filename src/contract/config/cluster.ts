@@ -66,6 +66,12 @@ export function withJoinToken(
     : withKeyring({ id, secret, seeds: [] }, keyringOf(id, given));
 }
 
+/** Puts these addresses before the saved ones. */
+export function withSeeds(cluster: KeptCluster, addresses: readonly string[]): KeptCluster {
+  const seeds = [...new Set([...addresses, ...cluster.seeds])].slice(0, limits.seedsMax);
+  return { ...cluster, seeds };
+}
+
 /** Parses 64 hexadecimal digits; undefined for anything else. */
 export function parseSecret(text: string): Uint8Array | undefined {
   const digits = text.trim();

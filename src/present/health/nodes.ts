@@ -9,7 +9,7 @@ import { age } from "../times.ts";
 import { findingOn } from "./finding.ts";
 
 /** A node with a larger offset is not chosen as a voter for new tasks. */
-const clockOffsetMsMax = 2_000;
+export const clockOffsetMsMax = 2_000;
 /** Broadcasts in flight cause brief lag, which is normal. */
 const lagSecondsMax = 30;
 /** Free space below `diskBytesMin` is bad. Below `diskShareMin` of the disk, it is a warning. */

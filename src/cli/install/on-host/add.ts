@@ -11,12 +11,12 @@ import {
   formatClusterFile,
   parseClusterFile,
   withJoinToken,
+  withSeeds,
 } from "../../../contract/config/cluster.ts";
 import { parseJoinToken } from "../../../contract/config/join-token.ts";
 import { isLoopback, peerAddressOf } from "../../../contract/config/peer-address.ts";
 import { errnoOf, orUndefined } from "../../../core/errors.ts";
 import type { Hash } from "../../../core/ids.ts";
-import { limits } from "../../../core/limits.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import { failureText } from "../../present/task-detail.ts";
 import { renderUnit, stateDirectory } from "../../service/unit-file.ts";
@@ -141,8 +141,7 @@ async function joinCluster(site: Installation, word: string, changes: Changes): 
       : "open that port in the firewall, or start your node with --advertise";
     throw failure(`it cannot connect to the cluster's peer port at ${blocked}; ${advice}.`);
   }
-  const seeds = [...new Set([...token.addresses, ...joined.seeds])].slice(0, limits.seedsMax);
-  changes.file(path, formatClusterFile({ ...joined, seeds }), 0o600, site.account);
+  changes.file(path, formatClusterFile(withSeeds(joined, token.addresses)), 0o600, site.account);
   return isRunning;
 }
 

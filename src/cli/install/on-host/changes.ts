@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import { dirname } from "node:path";
 
 import { orUndefined } from "../../../core/errors.ts";
+import { replaceFile } from "../../service/replace-file.ts";
 
 export interface Owner {
   readonly userId: number;
@@ -52,8 +53,9 @@ export function createChanges(): Changes {
   function change(path: string, before: string | undefined, after: string, put: Put): void {
     if (before === after) return;
     parentOf(path);
-    replace(path, after, put);
-    undos.push(() => (before === undefined ? fs.rmSync(path) : replace(path, before, put)));
+    const replace = (content: string): void => replaceFile(path, (at) => put(content, at));
+    replace(after);
+    undos.push(() => (before === undefined ? fs.rmSync(path) : replace(before)));
   }
 
   return {
@@ -92,13 +94,3 @@ export function createChanges(): Changes {
 }
 
 type Put = (content: string, path: string) => void;
-
-function replace(path: string, content: string, put: Put): void {
-  const temporary = `${path}.${process.pid}.tmp`;
-  try {
-    put(content, temporary);
-    fs.renameSync(temporary, path);
-  } finally {
-    fs.rmSync(temporary, { force: true });
-  }
-}

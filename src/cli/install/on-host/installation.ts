@@ -1,4 +1,4 @@
-// Where the parts of an installation are on a host, and the settings that its node would have.
+// The paths of an installation on a host, and the settings that its node would have.
 
 import { execFile } from "node:child_process";
 import { homedir } from "node:os";
@@ -30,7 +30,7 @@ export interface Installation extends Place, ServicePlan {
   readonly variables: Readonly<Record<string, string>>;
   readonly config: Pick<
     NodeConfig,
-    "name" | "dataDirectory" | "http" | "listen" | "slots" | "stopTasks" | "localAccess"
+    "name" | "dataDirectory" | "http" | "listen" | "stopTasks" | "localAccess"
   >;
 }
 

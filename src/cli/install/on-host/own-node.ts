@@ -16,7 +16,7 @@ import type { Supervisor } from "./supervisor.ts";
 type Peers = readonly NodeView[] | "any";
 
 const pollMs = 250;
-/** A node with a million tasks needs about a minute for its first sync. */
+/** A first sync can take long. */
 const readyMsMax = 180_000;
 
 export function clientOf({ variables, config }: Installation): Client {
@@ -60,9 +60,10 @@ export async function untilReady(
 }
 
 async function whyNotReady(site: Installation, wanted: Peers): Promise<string | undefined> {
-  if (daemonOf(site) === undefined) return "it has not opened its database";
+  const daemon = daemonOf(site);
+  if (daemon === undefined) return "it has not opened its database";
   const { pid, ready, problems } = await clientOf(site).status();
-  if (pid !== daemonOf(site)?.pid) return "another node answers at its port";
+  if (pid !== daemon.pid) return "another node answers at its port";
   if (!ready) return problems.join("; ");
   const peers = await peersOf(site);
   const isInSync = ({ id }: NodeView): boolean =>
