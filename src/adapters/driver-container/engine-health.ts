@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 
+import { backoffMs } from "../../core/retry.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { type Host, type Runtime, variablesOf } from "./runtime.ts";
 
@@ -14,8 +15,7 @@ export interface EngineHealth {
 const answerMsMax = 20_000;
 const checkEveryMs = 60_000;
 /** An engine that has only just failed is probably restarting. */
-const firstRecheckMs = 1_000;
-const lastRecheckMs = 15_000;
+const recheckMs = { first: 1_000, max: 15_000 };
 
 export function createEngineHealth(
   clock: Clock,
@@ -23,7 +23,8 @@ export function createEngineHealth(
   runtime: Runtime,
   changed: () => void,
 ): EngineHealth {
-  let [problem, recheckMs]: [string | undefined, number] = [undefined, firstRecheckMs];
+  let problem: string | undefined;
+  let rechecks = 0;
   let cancel: (() => void) | undefined;
   let checking: Promise<string | undefined> | undefined;
 
@@ -32,8 +33,9 @@ export function createEngineHealth(
     const before = problem;
     problem = await ask(host, runtime);
     checking = undefined;
-    recheckMs = before === undefined ? firstRecheckMs : Math.min(2 * recheckMs, lastRecheckMs);
-    cancel = clock.after(problem === undefined ? checkEveryMs : recheckMs, () => void check());
+    rechecks = before === undefined ? 0 : rechecks + 1;
+    const waitMs = problem === undefined ? checkEveryMs : backoffMs(recheckMs, rechecks);
+    cancel = clock.after(waitMs, () => void check());
     if (problem !== before) changed();
     return problem;
   }
