@@ -35,7 +35,7 @@ export interface TaskQuery {
   readonly retried?: boolean | undefined;
   /** Whether Blanket made the task by itself, as it does a cleanup. */
   readonly automatic?: boolean | undefined;
-  /** Of each schedule's successful runs, only the newest. */
+  /** Lists only the newest successful run of each schedule. */
   readonly folded?: boolean | undefined;
   readonly limit?: number | undefined;
   readonly offset?: number | undefined;

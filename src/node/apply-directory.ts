@@ -150,7 +150,7 @@ function movingIn({ control, applied }: State, directory: string): readonly stri
     control.definitions().schedules.map(({ name, source }) => [name, source]),
   );
   const isGoing = (source: string) => [...applied.keys()].map(scheduleSourceOf).includes(source);
-  // One that two files list is a conflict.
+  // A schedule in two files is a conflict.
   return movingSchedules(types, sources, isGoing).filter(
     (name) => listed.indexOf(name) === listed.lastIndexOf(name),
   );

@@ -97,6 +97,7 @@ describe("Slurm at a site", { concurrent: true }, () => {
     const { job } = await own.until(id, ({ state }) => state === "RUNNING");
     await slurm().run("scontrol", "suspend", job.id);
     await eventually("it says so", async () => (await cli.output("why", id)).includes("suspended"));
+    // The suspension must outlast the timeout, and no event marks that.
     await new Promise((resolve) => setTimeout(resolve, 22_000));
     await slurm().run("scontrol", "resume", job.id);
     expect(await own.ended(id)).toMatchObject({ state: "SUCCESS", attempt: 1 });

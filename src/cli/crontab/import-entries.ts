@@ -34,7 +34,7 @@ export type SaveEntry = (
   named: NamedEntry,
 ) => Promise<Partial<Pick<SavedSchedule, "result" | "warnings">>>;
 
-/** Saves each entry. One that fails becomes an error and does not stop the rest. */
+/** Saves each entry. A failed entry becomes an error and does not stop the rest. */
 export async function importEntries(
   crontab: Crontab,
   target: Target,

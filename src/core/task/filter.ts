@@ -38,7 +38,7 @@ export interface TaskFilter {
   readonly firstRound?: (step: string, index: number) => number;
   /** Set by the engine: the runs that `parent` continues, whose members count as its own. */
   readonly earlierParents?: readonly TaskId[];
-  /** Of each schedule's successful runs that match, only the newest is selected. */
+  /** Selects only the newest matching successful run of each schedule. */
   readonly folded?: boolean;
   /** Set by the engine: the runs that `folded` leaves out. */
   readonly hidden?: ReadonlySet<TaskId>;
