@@ -75,6 +75,10 @@ describe("machines over ssh", () => {
     for (const name of ["otter", "badger"]) tasks.push(await submit(name, script));
     for (const id of tasks)
       await eventually("it runs", async () => (await json("show", id)).state === "RUNNING");
+    const unused = ".local/lib/blanket/0.0.1-old";
+    await site.on("otter", `mkdir ${unused}; echo '{"build": "old"}' >${unused}/release.json`);
+    expect(await site.overSsh("upgrade", "otter", "--dry-run")).toMatchObject({ code: 0 });
+    expect(await site.on("otter", `ls ${unused}`)).toBe("release.json");
     const upgraded = await site.overSsh("upgrade", "otter", "badger", ...nextArchive());
     expect(upgraded).toMatchObject({
       code: 0,

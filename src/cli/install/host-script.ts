@@ -33,7 +33,7 @@ say fact scope "$scope"
 say fact prefix "$prefix"
 say fact current "$current"
 say facts
-read -r version size || exit
+read -r version size is_dry_run || exit
 
 # The nodes of two machines must not share a data directory.
 mkdir -p "$prefix" && cd "$prefix" || fail "cannot create $prefix."
@@ -56,7 +56,7 @@ tidy() {
     rmdir "$prefix" 2>/dev/null
   done
 }
-trap tidy EXIT
+[ -n "$is_dry_run" ] || trap tidy EXIT
 trap 'exit 1' HUP INT TERM PIPE
 
 if [ "$size" != 0 ]; then

@@ -65,7 +65,8 @@ export function openSession({ host, ssh, isSystem }: Connection, note: Note): Se
       return readHostFacts(told, askedAt, Date.now());
     },
     async run(request, { current, prefix, isSystem: asSystem }, archive) {
-      child.stdin.write(`${archive?.version ?? current} ${archive?.sizeBytes ?? 0}\n`);
+      const dry = request.action === "upgrade" && request.isDryRun ? "yes" : "";
+      child.stdin.write(`${archive?.version ?? current} ${archive?.sizeBytes ?? 0} ${dry}\n`);
       if (archive) createReadStream(archive.path).pipe(child.stdin, { end: false });
       await until("unpacked");
       child.stdin.end(JSON.stringify({ ...request, prefix, isSystem: asSystem }));
