@@ -15,6 +15,7 @@ import {
   type WithBytes,
 } from "../core/backup/backup.ts";
 import { BlanketError } from "../core/errors.ts";
+import { alwaysFeature } from "../core/features.ts";
 import { limits } from "../core/limits.ts";
 import { watchOmissions } from "./watch-omissions.ts";
 
@@ -89,6 +90,7 @@ function countEntry(tally: Tally, entry: BackupEntry): void {
   if (entry.kind === "token" && entry.token.revoked) return;
   count(tally, entry.kind === "named" ? entry.named.kind : entry.kind);
   if (entry.kind === "named") tally.requires.add(entry.named.kind);
+  if (entry.kind === "named" && "always" in entry.named) tally.requires.add(alwaysFeature);
   if (entry.kind !== "task" || entry.record.decided.value.phase === "CLOSED") return;
   count(tally, "unfinished");
   for (const feature of entry.record.decided.spec.requires ?? []) tally.requires.add(feature);

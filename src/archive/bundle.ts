@@ -5,7 +5,7 @@ import { stat } from "node:fs/promises";
 import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
 import type { FileReference } from "../core/task/file-reference.ts";
-import type { ArchiveEntry } from "./entry.ts";
+import { accessOf, type ArchiveEntry } from "./entry.ts";
 import { tarOf } from "./pack.ts";
 
 /** An upload and its content. The receiver must check the hash, because the files may change. */
@@ -26,8 +26,13 @@ export async function bundleFiles(
     return [await measured({ path: ".", unpack: true, read: () => tarOf(entries) })];
   }
   return Promise.all(
-    entries.map(({ path, isExecutable, read }) =>
-      measured({ path, read, ...(isExecutable && { executable: true }) }),
+    entries.map(({ path, isExecutable, closedBits, read }) =>
+      measured({
+        path,
+        read,
+        ...(isExecutable && { executable: true }),
+        ...(closedBits ? { private: true } : {}),
+      }),
     ),
   );
 }
@@ -51,7 +56,7 @@ async function entryOf(path: string, source: string): Promise<ArchiveEntry & { k
     const message = `${source} changed while it was read; try again when nothing writes to it.`;
     throw new BlanketError("UPLOAD_INVALID", message, { path: source });
   }
-  return { kind: "file", path, isExecutable: (mode & 0o100) !== 0, sizeBytes: size, read };
+  return { kind: "file", path, ...accessOf(mode), sizeBytes: size, read };
 }
 
 function unreadable(path: string, error: unknown): BlanketError {

@@ -10,11 +10,19 @@ export type ArchiveEntry =
       readonly isExecutable: boolean;
       readonly closedBits?: number;
       readonly sizeBytes: number;
-      /** Yields exactly `sizeBytes` bytes, or throws. */
-      read(): AsyncIterable<Uint8Array>;
+      /** Yields exactly the bytes up to `sizeBytes`, or throws. Only uploads pass `start`. */
+      read(start?: number): AsyncIterable<Uint8Array>;
     }
   /** A symbolic link; `target` is relative to the directory that it is in. */
-  | { readonly kind: "link"; readonly path: string; readonly target: string };
+  | { readonly kind: "link"; readonly path: string; readonly target: string }
+  /** A file without its content, which the reader has. `target` names the upload that it is in. */
+  | {
+      readonly kind: "upload";
+      readonly path: string;
+      readonly target: string;
+      readonly isExecutable: boolean;
+      readonly closedBits: number;
+    };
 
 /**
  * All permission bits of the group and of others, for each of the two that `mode` does not let
@@ -22,4 +30,12 @@ export type ArchiveEntry =
  */
 export function closedBitsOf(mode: number): number {
   return (mode & 0o040 ? 0 : 0o070) | (mode & 0o004 ? 0 : 0o007);
+}
+
+/** The parts of a file's mode that an archive keeps. */
+export function accessOf(mode: number): {
+  readonly isExecutable: boolean;
+  readonly closedBits: number;
+} {
+  return { isExecutable: (mode & 0o100) !== 0, closedBits: closedBitsOf(mode) };
 }

@@ -1,7 +1,8 @@
-import { pipeline, Readable } from "node:stream";
-import { createGzip } from "node:zlib";
+import { Readable } from "node:stream";
 
+import { skipBytes } from "../core/bytes.ts";
 import type { ArchiveEntry } from "./entry.ts";
+import { gzipped } from "./gzip.ts";
 import { omissionsFile, type Omissions } from "./omissions.ts";
 import { blockBytes, padding, tarHeader } from "./tar-header.ts";
 
@@ -11,15 +12,38 @@ import { blockBytes, padding, tarHeader } from "./tar-header.ts";
  * only a few chunks in memory, and stops when the reader does. `omissions` is called after the last
  * entry, and its result is appended after the end-of-archive marker.
  */
-export async function* packArchive(
+export function packArchive(
   entries: AsyncIterable<ArchiveEntry>,
   omissions?: () => Omissions | undefined,
 ): AsyncGenerator<Uint8Array> {
-  const zipped = createGzip();
-  const tar = Readable.from(tarOf(entries, omissions), { objectMode: false });
-  // Errors reach the reader through `zipped`.
-  pipeline(tar, zipped, () => undefined);
-  yield* zipped as AsyncIterable<Uint8Array>;
+  return gzipped(tarOf(entries, omissions));
+}
+
+/** An uncompressed archive from byte `start`. It does not read the files before that. */
+export async function* tarFrom(
+  entries: readonly ArchiveEntry[],
+  start = 0,
+): AsyncGenerator<Uint8Array> {
+  let [skipped, left] = [0, start];
+  for (const entry of start === 0 ? [] : entries) {
+    if (left < tarBytesOf(entry)) break;
+    left -= tarBytesOf(entry);
+    skipped += 1;
+  }
+  const rest = entries.slice(skipped);
+  const [first] = rest;
+  if (first?.kind === "file") {
+    const inside = Math.max(0, Math.min(first.sizeBytes, left - tarHeader(first).length));
+    rest[0] = { ...first, read: () => first.read(inside) };
+    left -= inside;
+  }
+  yield* skipBytes(tarOf(rest), left);
+}
+
+/** The size of an entry in an archive. */
+export function tarBytesOf(entry: ArchiveEntry): number {
+  const content = entry.kind === "file" ? entry.sizeBytes : 0;
+  return tarHeader(entry).length + content + padding(content).length;
 }
 
 /** The same archive without compression. */

@@ -4,7 +4,7 @@ import { createGunzip } from "node:zlib";
 import { BlanketError, errnoOf } from "../core/errors.ts";
 import { shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
-import { closedBitsOf } from "./entry.ts";
+import { accessOf, closedBitsOf } from "./entry.ts";
 import { omissionsFile, parseOmissions, type Omissions } from "./omissions.ts";
 import { oldGnuLayout, paxLayout, type Layout } from "./sparse-map.ts";
 import { createTaker, type Taker } from "./taker.ts";
@@ -25,6 +25,11 @@ export type TarEntry =
   | { readonly kind: "link" | "hard-link"; readonly name: string; readonly target: string }
   /** `what` is a noun phrase, such as "a named pipe". */
   | { readonly kind: "special" | "unknown"; readonly name: string; readonly what: string }
+  /** A file whose content the reader said it has. To any other reader, it is unknown. */
+  | ({ readonly kind: "unknown"; readonly what: string; readonly upload: string } & Pick<
+      TarFile,
+      "name" | "isExecutable" | "closedBits"
+    >)
   /** The packer's own list of what it left out. */
   | { readonly kind: "omissions"; readonly omissions: Omissions };
 
@@ -77,7 +82,7 @@ export async function* readTar(
 }
 
 export async function* unzipped(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const gunzip = createGunzip();
+  const gunzip = createGunzip({ chunkSize: 256 * 1024 });
   // Errors reach the reader through `gunzip`.
   pipeline(Readable.from(archive, { objectMode: false }), gunzip, () => undefined);
   try {
@@ -157,8 +162,7 @@ async function* readEntry(
     yield { kind: "unknown", name, what: "a sparse or multi-volume file in an unsupported format" };
   } else if (name.endsWith("/") && storedBytes === 0) yield { kind: "directory", name };
   else {
-    const mode = numberIn(header, 100, 8);
-    const access = { isExecutable: (mode & 0o100) !== 0, closedBits: closedBitsOf(mode) };
+    const access = accessOf(numberIn(header, 100, 8));
     yield { kind: "file", name, ...access, sizeBytes: layout.sizeBytes, pieces: content.pieces };
   }
   await content.skip();
@@ -215,6 +219,14 @@ function otherEntry(typeFlag: string, name: string, target: string, header: Buff
     case "5":
     case "D":
       return { kind: "directory", name, closedBits: closedBitsOf(numberIn(header, 100, 8)) };
+    case "U":
+      return {
+        kind: "unknown",
+        name,
+        what: "a file without its content",
+        upload: target,
+        ...accessOf(numberIn(header, 100, 8)),
+      };
     default:
       return { kind: "unknown", name, what: `an entry of type ${JSON.stringify(typeFlag)}` };
   }

@@ -13,7 +13,8 @@ const sizeBytesMax = 0o77777777777;
 /** Fixed, so that equal files make equal archives. Some tools treat 0 as missing, so it is 1980. */
 const modifiedAtSeconds = 315_532_800;
 
-const typeFlags = { file: "0", link: "2", directory: "5" } as const;
+/** POSIX leaves the capital letters to implementations. */
+const typeFlags = { file: "0", link: "2", directory: "5", upload: "U" } as const;
 
 interface Fields {
   readonly name: Uint8Array;
@@ -29,9 +30,9 @@ interface Fields {
  */
 export function tarHeader(entry: ArchiveEntry): Uint8Array {
   const name = bytesOf(entry.kind === "directory" ? `${entry.path}/` : entry.path);
-  const linkName = bytesOf(entry.kind === "link" ? entry.target : "");
+  const linkName = bytesOf("target" in entry ? entry.target : "");
   const sizeBytes = entry.kind === "file" ? entry.sizeBytes : 0;
-  const isPlainFile = entry.kind === "file" && !entry.isExecutable;
+  const isPlainFile = "isExecutable" in entry && !entry.isExecutable;
   const fields = { name, linkName, sizeBytes, typeFlag: typeFlags[entry.kind] };
   const closedBits = entry.kind === "link" ? 0 : (entry.closedBits ?? 0);
   const header = block({ ...fields, mode: (isPlainFile ? 0o644 : 0o755) & ~closedBits });

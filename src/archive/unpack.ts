@@ -1,4 +1,4 @@
-import { link, lstat, mkdir, open, symlink, type FileHandle } from "node:fs/promises";
+import { chmod, link, lstat, mkdir, open, symlink, type FileHandle } from "node:fs/promises";
 import { join, posix, resolve } from "node:path";
 
 import { BlanketError, errnoOf } from "../core/errors.ts";
@@ -23,6 +23,8 @@ interface State {
   readonly directory: string;
   /** Links and their targets. They are created last, so that nothing is written through one. */
   readonly links: Map<string, string>;
+  /** The directory that was made last. Most files follow one in the same directory. */
+  made: string;
   files: number;
   bytes: number;
 }
@@ -51,7 +53,13 @@ export async function unpackEntries(
   directory: string,
   { isStrict = false }: { readonly isStrict?: boolean } = {},
 ): Promise<Unpacked> {
-  const state: State = { directory: resolve(directory), links: new Map(), files: 0, bytes: 0 };
+  const state: State = {
+    directory: resolve(directory),
+    links: new Map(),
+    made: ".",
+    files: 0,
+    bytes: 0,
+  };
   const omitted = createOmissionList();
 
   async function attempt(path: string, placed: Promise<Problem>): Promise<void> {
@@ -108,7 +116,7 @@ async function place(
   }
   switch (entry.kind) {
     case "directory":
-      await mkdir(placeOf(state, path), { recursive: true, mode: modeOf(0o777, entry) });
+      await makeDirectory(state, path, entry);
       return undefined;
     case "file":
       return writeFile(state, path, entry);
@@ -136,8 +144,22 @@ function placeOf({ directory }: State, path: string): Buffer {
 
 /** Creates the directories above `path`, and returns its place on disk. */
 async function prepare(state: State, path: string): Promise<Buffer> {
-  await mkdir(placeOf(state, posix.dirname(path)), { recursive: true });
+  const parent = posix.dirname(path);
+  if (parent !== state.made) await mkdir(placeOf(state, parent), { recursive: true });
+  state.made = parent;
   return placeOf(state, path);
+}
+
+/** The directory may exist already, because a file in it came first. */
+async function makeDirectory(
+  state: State,
+  path: string,
+  entry: Pick<TarFile, "closedBits">,
+): Promise<void> {
+  const target = await prepare(state, path);
+  const isNew = await mkdir(target, { recursive: true, mode: modeOf(0o777, entry) });
+  if (isNew === undefined && entry.closedBits && path !== "")
+    await chmod(target, modeOf((await lstat(target)).mode, entry));
 }
 
 function modeOf(widest: number, { closedBits = 0 }: Pick<TarFile, "closedBits">): number {
@@ -148,11 +170,14 @@ async function writeFile(state: State, path: string, file: TarFile): Promise<Pro
   const mode = modeOf(file.isExecutable ? 0o777 : 0o666, file);
   const handle = await open(await prepare(state, path), "wx", mode);
   try {
+    let end = 0;
     for await (const { offset, bytes } of file.pieces) {
       // Skip all-zero chunks, so that sparse files stay sparse.
-      if (!isZero(bytes)) await writeAt(handle, bytes, offset);
+      if (isZero(bytes)) continue;
+      await writeAt(handle, bytes, offset);
+      end = offset + bytes.length;
     }
-    await handle.truncate(file.sizeBytes);
+    if (end !== file.sizeBytes) await handle.truncate(file.sizeBytes);
   } finally {
     await handle.close();
   }
@@ -161,7 +186,7 @@ async function writeFile(state: State, path: string, file: TarFile): Promise<Pro
   return undefined;
 }
 
-const zeros = Buffer.alloc(64 * 1024);
+const zeros = Buffer.alloc(256 * 1024);
 
 function isZero(chunk: Uint8Array): boolean {
   return chunk.length <= zeros.length && zeros.subarray(0, chunk.length).equals(chunk);

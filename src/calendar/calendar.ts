@@ -18,6 +18,12 @@ const macros = new Map([
   ["@minutely", "* * * * *"],
 ]);
 
+/** The expressions that have no times, in words. */
+const tickless = new Map([
+  ["@reboot", "once per boot"],
+  ["@always", "always running, and restarted when it ends"],
+]);
+
 /** RFC 3339 has four digits for the year. */
 const lastInstant = Date.UTC(9999, 11, 31, 23, 59, 59, 999);
 const firstInstant = Date.UTC(1000, 0, 1);
@@ -57,16 +63,18 @@ function ticksOf({ when: given, seed, anchor }: Timing, zone: Zone): Ticks {
   if (word === "@every") return everyTicks(when, rest, anchor);
   if (word === "@at") return atTicks(when, rest, zone);
   const expression = macros.get(word);
-  if (expression === undefined && word !== "@reboot") throw invalidWhen(when, adviseOnMacro(word));
+  const words = tickless.get(word);
+  if (expression === undefined && words === undefined) throw invalidWhen(when, adviseOnMacro(word));
   if (rest !== "") {
     throw invalidWhen(when, `${word} takes no value; for a time of day, write "30 2 * * *"`);
   }
   if (expression !== undefined) return cronTicks({ when: expression, seed }, zone);
-  return { zone: utc, next: () => undefined, describe: () => "once per boot" };
+  return { zone: utc, next: () => undefined, describe: () => words ?? word };
 }
 
 function adviseOnMacro(word: string): string {
-  const meant = didYouMean(word, [...macros.keys(), "@reboot", "@every", "@at"]);
-  const all = '@hourly, @daily, @weekly, @monthly, @yearly, @reboot, "@every 90s" or "@at TIME"';
+  const meant = didYouMean(word, [...macros.keys(), ...tickless.keys(), "@every", "@at"]);
+  const all =
+    '@hourly, @daily, @weekly, @monthly, @yearly, @reboot, @always, "@every 90s" or "@at TIME"';
   return `there is no such macro; ${meant === undefined ? `use ${all}` : `try ${meant}`}`;
 }

@@ -30,6 +30,13 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     inputs: async () => (await import("./commands/inputs.ts")).Inputs,
     checkpoint: async () => (await import("./commands/checkpoint.ts")).Checkpoint,
   },
+  "Work inside a task": {
+    attach: async () => (await import("./commands/attach.ts")).Attach,
+    shell: async () => (await import("./commands/shell.ts")).Shell,
+    exec: async () => (await import("./commands/exec.ts")).Exec,
+    signal: async () => (await import("./commands/signal.ts")).Signal,
+    forward: async () => (await import("./commands/forward.ts")).Forward,
+  },
   Inspect: {
     ps: async () => (await import("./commands/ps.ts")).Ps,
     top: async () => (await import("./commands/top.ts")).Top,

@@ -68,8 +68,18 @@ async function runCommand(id: string, argv: readonly string[]): Promise<void> {
   await command.run([...argv], { root, pjson, ...noPlugins });
 }
 
+/** What other tools call these commands. */
+const synonyms: ReadonlyMap<string, readonly string[]> = new Map([
+  ["stop", ["cancel"]],
+  ["kill", ["cancel", "signal"]],
+  ["status", ["show", "ps"]],
+]);
+
 function unknownCommand(id: string): BlanketError {
-  const close = didYouMean(id, ["help", ...Object.keys(commands), ...Object.keys(aliases)]);
+  const meant = synonyms.get(id)?.filter((name) => Object.hasOwn(commands, name));
+  const close =
+    meant?.join(" or ") ??
+    didYouMean(id, ["help", ...Object.keys(commands), ...Object.keys(aliases)]);
   const advice =
     close === undefined ? "run `blanket help` to list the commands." : `did you mean ${close}?`;
   return new BlanketError("COMMAND_INVALID", `unknown command ${id}; ${advice}`, {

@@ -53,7 +53,9 @@ function unknownFlag(
 
 function mayBelongToCommand(flag: string, command: string): boolean {
   return (
-    command === "blanket run" || (command === "blanket schedule add" && !flag.startsWith("--"))
+    command === "blanket run" ||
+    command === "blanket exec" ||
+    (command === "blanket schedule add" && !flag.startsWith("--"))
   );
 }
 

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 
 import { apiOf, noTimeout } from "./api/call.ts";
-import { endpoint } from "./api/endpoint.ts";
+import { type Answer, type Body, endpoint } from "./api/endpoint.ts";
 import type { Http } from "./http.ts";
 
 /** A file or a tree part whose content the node already has (`Uploads` in the contract). */
@@ -10,27 +10,41 @@ export interface Upload {
   readonly sha256: string;
   readonly unpack?: boolean;
   readonly executable?: boolean;
+  readonly private?: boolean;
 }
 
 export interface MissingBlobs {
   readonly missing: readonly string[];
   /** The node's size limit for one blob. */
   readonly bytesMax: number;
+  /** The bytes that the node has of broken uploads. Absent if it is too old to continue them. */
+  readonly received?: Readonly<Record<string, number>>;
 }
+
+/** The blobs of a task that is about to be submitted, and what decides where it can run. */
+export type CopyPlan = Body<"POST /blob/copy">;
 
 export interface NewBlob {
   readonly sha256: string;
   readonly sizeBytes: number;
-  read(): AsyncIterable<Uint8Array>;
+  /** `start` is 0 unless `putBlob` is given an offset. */
+  read(start?: number): AsyncIterable<Uint8Array>;
 }
 
-/** Both requests are safe to repeat. A 0.1.0 node rejects them with ROUTE_UNKNOWN. */
+/** These requests are safe to repeat. A 0.1.0 node rejects them with ROUTE_UNKNOWN. */
 export interface BlobRequests {
   /** Returns the hashes whose content the cluster lacks. The node keeps the others for an hour. */
   missingBlobs(hashes: readonly string[]): Promise<MissingBlobs>;
-  /** @throws UPLOAD_INVALID if the content does not have this hash */
-  putBlob(blob: NewBlob): Promise<void>;
+  /**
+   * With an `offset` from `received`, or 0, it fails if the connection stalls, so that the caller
+   * can continue it. @throws UPLOAD_INVALID if the content does not have this hash
+   */
+  putBlob(blob: NewBlob, offset?: number): Promise<void>;
+  /** Copies large blobs to a second node while they are sent. @throws UPLOAD_TOO_LARGE */
+  copyBlobs(plan: CopyPlan): Promise<Answer<"POST /blob/copy">>;
 }
+
+const stalledMs = 60_000;
 
 export function blobRequests(http: Http): BlobRequests {
   const api = apiOf(http);
@@ -38,13 +52,20 @@ export function blobRequests(http: Http): BlobRequests {
     // The node is silent while it fetches blobs from its peers.
     missingBlobs: (blobs) =>
       api("POST /blob/missing", {}, { blobs }, blobs.length === 0 ? {} : noTimeout),
-    async putBlob(blob) {
+    copyBlobs: (plan) => api("POST /blob/copy", {}, plan),
+    async putBlob(blob, offset) {
       await http.json({
-        ...endpoint("PUT /blob/:sha256", { sha256: blob.sha256 }),
-        headers: { "content-type": "application/octet-stream", "content-length": blob.sizeBytes },
-        body: { kind: "stream", open: () => Readable.from(blob.read(), { objectMode: false }) },
+        ...endpoint("PUT /blob/:sha256", { sha256: blob.sha256, offset: offset || undefined }),
+        headers: {
+          "content-type": "application/octet-stream",
+          "content-length": blob.sizeBytes - (offset ?? 0),
+        },
+        body: {
+          kind: "stream",
+          open: () => Readable.from(blob.read(offset), { objectMode: false }),
+        },
         // The node is silent while it syncs a large blob to a slow disk.
-        timeoutMs: 0,
+        timeoutMs: offset === undefined ? 0 : stalledMs,
       });
     },
   };

@@ -1,6 +1,5 @@
 import type { BlanketError } from "../core/errors.ts";
 import type { EventView } from "../core/events/event.ts";
-import { encodedName } from "../core/file-name.ts";
 import type { MembersQuery, MembersView, StepView } from "../core/group/view.ts";
 import type { LogOrder } from "../core/log/order.ts";
 import type { Why } from "../core/placement/explanation.ts";
@@ -30,6 +29,7 @@ import {
   type ImportedTask,
 } from "./export-import.ts";
 import { perhapsTaken } from "./failures.ts";
+import { resultRequests, type ResultRequests } from "./files/results.ts";
 import { createHttp, type Http } from "./http.ts";
 import {
   followLog,
@@ -46,6 +46,7 @@ import { poolRequests, type PoolRequests } from "./named/pools.ts";
 import { secretRequests, type SecretRequests } from "./named/secrets.ts";
 import { nodeRequests, type NodeRequests } from "./nodes.ts";
 import { scheduleRequests, type ScheduleRequests } from "./schedules.ts";
+import { type StreamRequests, streamRequests } from "./streams/streams.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import { submitTask, type NewTask, type SubmittedTask } from "./submit.ts";
 import {
@@ -88,13 +89,7 @@ interface CheckpointReport {
   readonly attempt?: number;
 }
 
-/** All files of a task as a tar.gz. */
-export interface FetchedArchive {
-  /** Iteration throws if the node cannot read the files. */
-  readonly bytes: AsyncIterable<Uint8Array>;
-  /** Approximate uncompressed size, if the node reports it. */
-  readonly tarBytes: number | undefined;
-}
+export type { FetchedArchive } from "./files/results.ts";
 
 /**
  * REST client for one node. A unique prefix, name or key works in place of a task id. Every method
@@ -104,6 +99,8 @@ export interface Client
   extends
     ReturnType<typeof backupRequests>,
     BlobRequests,
+    ResultRequests,
+    StreamRequests,
     NodeRequests,
     AccessRequests,
     SecretRequests,
@@ -172,13 +169,6 @@ export interface Client
     attempt?: number,
     onTailOnly?: () => void,
   ): Promise<AsyncIterable<Uint8Array>>;
-  archive(id: string, attempt?: number): Promise<FetchedArchive>;
-  /** Streams one file from a task's directory. Returns undefined if `path` is a directory. */
-  resultFile(
-    id: string,
-    path: string,
-    attempt?: number,
-  ): Promise<AsyncIterable<Uint8Array> | undefined>;
   /** Streams tasks as JSON lines, with secrets unmasked. */
   exportTasks(options: ExportOptions): Promise<AsyncIterable<Uint8Array>>;
   /** Imports one line of an export with its tarballs. @throws TASK_GONE */
@@ -224,6 +214,8 @@ export function createClient(options: ClientOptions): Client {
     ...groupRequests(http),
     ...logRequests(http),
     ...blobRequests(http),
+    ...resultRequests(http),
+    ...streamRequests(http),
     ...backupRequests(http),
     ...exportImportRequests(http),
     events: (types, signal) => followEvents(http, types, signal),
@@ -314,17 +306,5 @@ function logRequests(http: Http) {
       watchingTailOnly(http, onTailOnly).open(
         endpoint("GET /task/:id/log/raw", { id, stream, attempt }),
       ),
-    async resultFile(id, path, attempt) {
-      const encoded = path.split("/").map(encodedName).join("/");
-      const answer = await http.open(endpoint("GET /results/:id/*", { id, "*": encoded, attempt }));
-      // A listing is JSON, but so are some files. Only files have this header.
-      if (answer.headers["content-disposition"] !== undefined) return answer;
-      answer.destroy();
-      return undefined;
-    },
-    async archive(id, attempt) {
-      const bytes = await http.open(endpoint("GET /task/:id/archive.tar.gz", { id, attempt }));
-      return { bytes, tarBytes: Number(bytes.headers["x-blanket-tar-bytes"]) || undefined };
-    },
   } satisfies Partial<Client>;
 }

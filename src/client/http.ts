@@ -1,4 +1,4 @@
-import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import type { Agent, ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { AgentOptions } from "node:https";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -24,6 +24,8 @@ export type HttpBody =
 /** Requests to one node. Every method throws the node's error, or NODE_UNREACHABLE. */
 export interface Http {
   readonly url: string;
+  /** What a WebSocket needs to reach the node in the same way. */
+  readonly connection: { readonly agent: Agent; readonly headers: Record<string, string> };
   /** Returns the response with its body unread. */
   open(request: HttpRequest): Promise<IncomingMessage>;
   text(request: HttpRequest): Promise<{ readonly status: number; readonly text: string }>;
@@ -53,7 +55,7 @@ const socketsMax = 64;
  * the `fetch` implementation and doubles the command's startup time.
  */
 export function createHttp(options: HttpOptions): Http {
-  const { url } = options;
+  const { url, authorization } = options;
   const library = process.getBuiltinModule(url.startsWith("http:") ? "node:http" : "node:https");
   const agent = new library.Agent(agentOptions(options));
   let isClosed = false;
@@ -108,6 +110,7 @@ export function createHttp(options: HttpOptions): Http {
 
   return {
     url,
+    connection: { agent, headers: authorization === undefined ? {} : { authorization } },
     open,
     text,
     async json<T>(request: HttpRequest) {

@@ -24,3 +24,14 @@ export function joined(before: Uint8Array, after: Uint8Array): Uint8Array {
   if (before.length === 0) return after;
   return after.length === 0 ? before : joinChunks([before, after]);
 }
+
+export async function* skipBytes(
+  chunks: AsyncIterable<Uint8Array>,
+  start = 0,
+): AsyncGenerator<Uint8Array> {
+  let remaining = start;
+  for await (const chunk of chunks) {
+    if (remaining < chunk.length) yield chunk.subarray(remaining);
+    remaining = Math.max(0, remaining - chunk.length);
+  }
+}

@@ -49,6 +49,7 @@ export const errorKinds = {
   TOKEN_EXISTS: "conflict",
   SCHEDULE_EXISTS: "conflict",
   FEATURE_UNSUPPORTED: "conflict",
+  STREAM_REFUSED: "conflict",
   FILES_GONE: "gone",
   TOKEN_REQUIRED: "unauthenticated",
   TOKEN_INVALID: "unauthenticated",

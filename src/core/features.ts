@@ -2,8 +2,14 @@
 // but would run the task without them. So a spec lists the features that it requires, and nodes
 // announce the features that they support.
 
+/** The register command `amend`, which edits a running task. */
+export const amendFeature = "amend";
+
 /** The event `output`, and `after_failures`. */
 export const alertsFeature = "alerts";
+
+/** Schedules with the expression `@always`, and their runs. */
+export const alwaysFeature = "always";
 
 /** A task requires it from its first checkpoint with files. */
 export const checkpointFilesFeature = "checkpoint-files";
@@ -16,14 +22,23 @@ export const compactProbesFeature = "compact-probes";
  */
 export const pipelinesFeature = "pipelines";
 
+/** The node gives a `private` upload to its owner alone. */
+export const privateFilesFeature = "private-files";
+
 /** The node serves a repeated `hold` request from the transfer that is in progress. */
 export const repeatedHoldFeature = "repeated-hold";
 
 /** The key `shm_size` of a type's `[container]` table. */
 export const shmSizeFeature = "shm-size";
 
+/** Streams into tasks, and the options `tty`, `interactive`, `here` and `ports`. */
+export const streamsFeature = "streams";
+
 /** The node takes over stranded tasks on request. */
 export const takeoverFeature = "takeover";
+
+/** The node answers `holding` requests, and sends the parts of an archive that are asked for. */
+export const transfersFeature = "transfers";
 
 /** Append only: a name that was released must keep its meaning. */
 export const supportedFeatures: readonly string[] = [
@@ -58,6 +73,11 @@ export const supportedFeatures: readonly string[] = [
   "restore",
   alertsFeature,
   shmSizeFeature,
+  alwaysFeature,
+  privateFilesFeature,
+  transfersFeature,
+  streamsFeature,
+  amendFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -13,6 +13,7 @@ import { createBroadcast } from "./replication/broadcast.ts";
 import { createDraftResolver } from "./replication/drafts.ts";
 import { deleteFilesFirst } from "./retention/free-space.ts";
 import { createUsageMeter } from "./stats/usage-meter.ts";
+import { createStreamServer } from "./streams/serve.ts";
 import { createKeySpaceRepair } from "./submission/key-space-repair.ts";
 import type { TaskServices } from "./task-services.ts";
 
@@ -49,13 +50,15 @@ export function createClusterServices(tasks: TaskServices) {
     broadcast.onPublished(change);
     const { id, decided, removed } = change.record;
     if (decided.value.phase !== "CLAIMED" || removed) runs.progress.forget(id);
+    else runs.retime(change.record);
     // The code that makes a local change also acts on it.
     if (change.source !== "local") react(change.record);
   });
 
   const keySpaceRepair = createKeySpaceRepair({ ...tasks, antiEntropy });
   const usageMeter = createUsageMeter(tasks);
-  const base = { ...tasks, localStatus, antiEntropy, broadcast, plans: createPlans(tasks) };
+  const own = { localStatus, antiEntropy, broadcast, serveStream: createStreamServer(tasks) };
+  const base = { ...tasks, ...own, plans: createPlans(tasks) };
   const services = { ...base, keySpaceRepair, usageMeter, taskTakeover: createTaskTakeover(base) };
   const failover = createFailover({ ...services, draftResolver: createDraftResolver(tasks) });
   const handleNodeRequest = createNodeRequestHandler(services);
@@ -64,7 +67,7 @@ export function createClusterServices(tasks: TaskServices) {
     failover,
     voteMover: createVoteMover(services),
     handleRequest: createRequestHandler({ ...tasks, handleNodeRequest }),
-    handleBulkRequest: createBulkHandler(tasks),
+    handleBulkRequest: createBulkHandler(base),
   });
   return { ...services, cluster };
 }

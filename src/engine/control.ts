@@ -23,6 +23,7 @@ import { createExternalPoll } from "./dispatch/external-poll.ts";
 import { createListing } from "./query/listing.ts";
 import type { StoreGuard } from "./recovery/store-guard.ts";
 import type { ScheduleServices } from "./schedule-services.ts";
+import { createStreamApi } from "./streams/open.ts";
 
 /** Builds the API that REST calls, one part for each resource. */
 export function createControl(services: ScheduleServices, storeGuard: StoreGuard): Control {
@@ -42,6 +43,7 @@ export function createControl(services: ScheduleServices, storeGuard: StoreGuard
     ...createSubmitApi(services),
     ...createTaskApi({ ...services, listing, nodeApi, storeGuard }),
     ...createLogApi(streaming),
+    ...createStreamApi(services),
     ...createExportApi(services),
     ...createBackupApi(services),
     ...createEventApi(streaming),

@@ -1,3 +1,5 @@
+import type { Socket } from "node:net";
+
 import type { DaemonLine, KeeperLine, StartLine } from "../contract/keeper/protocol.ts";
 import { createControls } from "./control/controls.ts";
 import type { Helpers } from "./control/helpers.ts";
@@ -18,9 +20,10 @@ import { createIntroductions, createSender, drainAndFinish, introduce } from "./
 import { handleRequest } from "./requests.ts";
 import { restoreRuns } from "./restore.ts";
 import { createRunTable, type RunTable } from "./run-table.ts";
-import { isSparing, linesOf, type Run } from "./run.ts";
+import { isExec, isSparing, linesOf, type Run } from "./run.ts";
 import { createStartQueue } from "./start-queue.ts";
 import { start } from "./start.ts";
+import { serveStream } from "./streams/serve-stream.ts";
 import { createTerminator } from "./terminator.ts";
 import { createTombstones, type Tombstones } from "./tombstones.ts";
 import { addReaped } from "./usage/meter.ts";
@@ -29,6 +32,7 @@ import { addReaped } from "./usage/meter.ts";
 export interface Keeper {
   /** Handles a daemon message. Any response is sent by the next `turn`. */
   take(line: DaemonLine): void;
+  serveStream(socket: Socket): void;
   /** Starts what may start, flushes the journal and sends reports. Call it after each batch. */
   turn(): void;
   /** Call it when the daemon has gone, so that nothing new starts without one. */
@@ -65,7 +69,7 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
   const journal = deps.openJournal(() => allLines(options, tombstones, table));
 
   const queue = createStartQueue<StartLine>(
-    () => [...table.liveByNonce.values()].filter((run) => !isSparing(run)).length,
+    () => [...table.liveByNonce.values()].filter((run) => !isSparing(run) && !isExec(run)).length,
     (line) => start(state, line),
   );
   const send = createSender(deps.send, queue.size);
@@ -129,6 +133,7 @@ function keeperOf(state: KeeperState): Keeper {
   const { turn, queue, table } = state;
   return {
     take: (line) => handleRequest(state, line),
+    serveStream: (socket) => serveStream(state, socket),
     turn,
     dropQueued: queue.removeAll,
     isBusy: () => table.liveByNonce.size > 0,

@@ -3,6 +3,7 @@ import { accessSync, constants, existsSync, mkdirSync, statSync } from "node:fs"
 import { asUser, shielded, type RunUser } from "../contract/keeper/as-user.ts";
 import { codeOf, errorCode } from "./error-code.ts";
 import { entering, startError } from "./limits/enter.ts";
+import type { Output } from "./output/output.ts";
 import { nonceVariable } from "./process/processes.ts";
 import type { Command, Spawner, SpawnResult } from "./process/spawner.ts";
 
@@ -31,7 +32,7 @@ interface Launch extends Command {
 export function launch(
   spawner: Spawner,
   command: Launch,
-  openOutput: () => readonly number[],
+  openOutput: () => Pick<Output, "ends" | "tap">,
   done: (result: LaunchResult) => void,
 ): void {
   const { argv, environment, directory } = command;
@@ -45,7 +46,7 @@ export function launch(
     const code = codeOf(() => mkdirSync(directory, { recursive: true }));
     if (code !== undefined) return done(explain(command, code));
   }
-  let output: readonly number[];
+  let output: ReturnType<typeof openOutput>;
   try {
     output = openOutput();
   } catch (error) {
@@ -60,7 +61,7 @@ export function launch(
   // The keeper's own umask keeps its files from the task user.
   const umask = user === undefined ? undefined : process.umask(user.umask);
   const restore = (): void => void (umask !== undefined && process.umask(umask));
-  spawner.start(actual, output, (result) => {
+  spawner.start({ ...actual, input: output.tap?.input }, output.ends, (result) => {
     restore();
     done(result.kind === "spawned" ? result : explain(actual, result.code));
   });

@@ -1,9 +1,9 @@
 import { constants, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { type Server, Socket } from "node:net";
+import { createServer, type Server, Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
-import { keeperProtocol } from "../contract/keeper/protocol.ts";
+import { type KeeperHello, keeperProtocol } from "../contract/keeper/protocol.ts";
 import { version } from "../core/version.ts";
 import { createHelpers } from "./control/helpers.ts";
 import { createIdleGc } from "./idle-gc.ts";
@@ -63,31 +63,15 @@ async function main(directory: string): Promise<void> {
     }
   };
   const scheduleGc = createIdleGc(() => keeper.isBusy());
-  const door = createKeeperServer(
-    {
-      kind: "hello",
-      protocol: keeperProtocol,
-      version,
-      pid: process.pid,
-      spawner: spawner.kind,
-      leases: true,
-      masks: true,
-      users: true,
-      limits: true,
-      controls: true,
-      queues: true,
-      spares: true,
+  const door = createKeeperServer(helloOf(spawner.kind), {
+    take: (line) => keeper.take(line),
+    turn: () => keeper.turn(),
+    changed() {
+      keeper.dropQueued();
+      endWhenIdle();
     },
-    {
-      take: (line) => keeper.take(line),
-      turn: () => keeper.turn(),
-      changed() {
-        keeper.dropQueued();
-        endWhenIdle();
-      },
-      say,
-    },
-  );
+    say,
+  });
   const keeper = createKeeper(
     {
       spawner,
@@ -105,9 +89,27 @@ async function main(directory: string): Promise<void> {
     { pid: process.pid, startTicks: readProcess(process.pid)?.startTicks ?? 0, kernelBootId },
   );
   writeFileSync(join(directory, "pid"), `${process.pid}`, { mode: 0o600 });
-  listen(door.server, directory);
+  listen({ streams: createServer(keeper.serveStream), socket: door.server }, directory);
   if (flags.connected === true) door.welcome(new Socket({ fd: 3, readable: true, writable: true }));
   keeper.turn();
+}
+
+function helloOf(spawner: KeeperHello["spawner"]): KeeperHello {
+  return {
+    kind: "hello",
+    protocol: keeperProtocol,
+    version,
+    pid: process.pid,
+    spawner,
+    leases: true,
+    masks: true,
+    users: true,
+    limits: true,
+    controls: true,
+    queues: true,
+    spares: true,
+    streams: true,
+  };
 }
 
 /** Compares boot id and start time too, because pids are reused. */
@@ -121,17 +123,18 @@ function isWriterAlive({ keeper }: Past, kernelBootId: string): boolean {
  * A socket path is limited to 107 bytes and the data directory's path may be longer, so bind
  * through the open directory. Only the owner may connect.
  */
-function listen(server: Server, directory: string): void {
+function listen(servers: Readonly<Record<string, Server>>, directory: string): void {
   const open = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
-  rmSync(join(directory, "socket"), { force: true });
   const mask = process.umask(0o177);
-  server.listen(`/proc/self/fd/${open}/socket`);
+  for (const [name, server] of Object.entries(servers)) {
+    rmSync(join(directory, name), { force: true });
+    server.listen(`/proc/self/fd/${open}/${name}`);
+  }
   process.umask(mask);
 }
 
 function end(directory: string): void {
-  rmSync(join(directory, "socket"), { force: true });
-  rmSync(join(directory, "pid"), { force: true });
+  for (const name of ["streams", "socket", "pid"]) rmSync(join(directory, name), { force: true });
   process.exit(0);
 }
 

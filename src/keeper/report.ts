@@ -50,7 +50,9 @@ export function finish(state: KeeperState, run: Run, outcome: RunEnd): void {
   const end =
     reason === undefined ? outcome : { ...outcome, reason: maskText(reason, run.secrets) };
   run.secrets = [];
+  run.started = undefined;
   run.end = end;
+  run.output?.tap?.ended({ ...end, kind: "exit" });
   run.output = undefined;
   run.guards = [];
   run.phase = "over";

@@ -1,3 +1,5 @@
+import { uptime } from "node:os";
+
 import type { RunName } from "../contract/keeper/line-fields.ts";
 import {
   type DaemonHello,
@@ -8,8 +10,9 @@ import {
 import type { RunFacts } from "../core/journal.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
+import { msPerTick } from "./process/proc-stat.ts";
 import { forget, forgetOthers, repeat } from "./report.ts";
-import { factsOf, leaseLine, type Run } from "./run.ts";
+import { factsOf, leaseLine, type Run, startLine, startTicksOf } from "./run.ts";
 import { refuse, start, voidRun } from "./start.ts";
 
 /** Handles one message of the daemon. */
@@ -26,6 +29,8 @@ export function handleRequest(state: KeeperState, line: DaemonLine): void {
       return stop(state, line, run);
     case "extend":
       return run === undefined ? extendQueued(state, line) : extend(state, run, line.untilMs);
+    case "retime":
+      return retime(state, run, line.timeoutMs);
     case "inquire":
       return state.report({ kind: "facts", id, attempt, facts: factsFor(state, line, run) });
     case "measure":
@@ -55,6 +60,19 @@ function extendQueued({ queue }: KeeperState, line: RunName & { untilMs: number 
   const queued = queue.find(line);
   if (queued === undefined) return;
   queue.put({ ...queued, leaseUntilMs: extendedLease(queued.leaseUntilMs, line.untilMs) });
+}
+
+function retime(
+  { journal, limitTime }: KeeperState,
+  run: Run | undefined,
+  timeoutMs: number,
+): void {
+  if (run?.phase !== "running" || run.timeoutMs === timeoutMs) return;
+  const ticks = startTicksOf(run);
+  const ranMs = ticks ? uptime() * 1_000 - ticks * msPerTick : Date.now() - run.startedAt;
+  run.timeoutMs = timeoutMs;
+  journal.append(startLine(run));
+  limitTime(run, timeoutMs === 0 ? Infinity : timeoutMs - ranMs);
 }
 
 function acknowledge(state: KeeperState, run: Run | undefined): void {

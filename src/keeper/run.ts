@@ -1,12 +1,14 @@
 import type { RunName } from "../contract/keeper/line-fields.ts";
+import type { StartLine } from "../contract/keeper/protocol.ts";
 import type { RunControl } from "../core/driver/control.ts";
 import type { RunEnd, RunFacts } from "../core/journal.ts";
 import { limits } from "../core/limits.ts";
 import { pidsLimitReached } from "../core/resources/breach.ts";
+import { execPrefix } from "../core/stream/request.ts";
 import { type JournalLine, type PastRun, runKey } from "./journal-lines.ts";
 import type { Confinement, Guard } from "./limits/guard.ts";
 import type { Loss } from "./output/disk.ts";
-import type { Output } from "./output/outputs.ts";
+import type { Output } from "./output/output.ts";
 import { readProcess, sparingNoncePrefix } from "./process/processes.ts";
 import type { ChildExit } from "./process/spawner.ts";
 import { nothing } from "./timer.ts";
@@ -16,9 +18,9 @@ import { createMeter, type Meter, usageOf } from "./usage/meter.ts";
 export interface Run extends RunName {
   readonly key: string;
   readonly nonce: string;
-  readonly timeoutMs: number;
+  timeoutMs: number;
   readonly killGraceMs: number;
-  /** Undefined if the attempt was voided, or was started by a keeper of version 0.1.0. */
+  /** Undefined for `exec`, if it was voided, or if a keeper of version 0.1.0 started it. */
   readonly directory: string | undefined;
   /** When the start was requested, in Unix milliseconds. */
   readonly askedAt: number;
@@ -45,6 +47,8 @@ export interface Run extends RunName {
   output: Output | undefined;
   /** The values to mask. They are only ever in memory, and only until the run ends. */
   secrets: readonly string[];
+  /** Its variables, for `exec`. The same holds for them. */
+  started: Pick<StartLine, "environment" | "masked"> | undefined;
   /** Deadline for SIGKILL, in `performance.now()` time. */
   killAtMs: number;
   /** Pids of other users' processes, which the keeper is not permitted to signal. */
@@ -104,6 +108,7 @@ export function createRun(init: RunInit): Run {
     isGone: false,
     output: undefined,
     secrets: [],
+    started: undefined,
     killAtMs: Number.POSITIVE_INFINITY,
     beyondReach: new Set(),
     end: undefined,
@@ -149,6 +154,10 @@ export function runFromPast(past: PastRun): Run {
 /** The nonce has this, so that it is in the journal and in each of the run's processes. */
 export function isSparing({ nonce }: Run): boolean {
   return nonce.startsWith(sparingNoncePrefix);
+}
+
+export function isExec({ id }: RunName): boolean {
+  return id.startsWith(execPrefix);
 }
 
 /** Cached start time of the command. Older processes cannot belong to this run. */

@@ -7,13 +7,13 @@ import type { KeeperState } from "./keeper-state.ts";
 import { launch, type LaunchResult, notRunnable } from "./launch.ts";
 import { nonceVariable, sharedNoncePrefix, sparingNoncePrefix } from "./process/processes.ts";
 import { finish, forget } from "./report.ts";
-import { createRun, linesOf, type Run, startLine } from "./run.ts";
+import { createRun, isExec, linesOf, type Run, startLine } from "./run.ts";
 import { nothing } from "./timer.ts";
 
 /** Starts a new attempt. It is journaled first, so that it can never start twice. */
 export function start(state: KeeperState, line: StartLine): void {
-  const { table, journal, spawner, outputs, nonce, report, turn } = state;
-  const { id, attempt, argv, environment, directory, leaseUntilMs } = line;
+  const { table, journal, nonce, report } = state;
+  const { id, attempt, directory, leaseUntilMs } = line;
   if (state.tombstones.has(line)) {
     const reason = "The attempt already ran, and its outcome was acknowledged.";
     return report({ kind: "ended", id, attempt, end: { cause: "lost", at: Date.now(), reason } });
@@ -32,7 +32,7 @@ export function start(state: KeeperState, line: StartLine): void {
     nonce: noncePrefixOf(line) + nonce(),
     timeoutMs: line.timeoutMs,
     killGraceMs: line.killGraceMs,
-    directory,
+    directory: isExec(line) ? undefined : directory,
     askedAt: Date.now(),
     isChild: true,
     leaseUntilMs,
@@ -48,19 +48,31 @@ export function start(state: KeeperState, line: StartLine): void {
     refuse(state, line, `The keeper cannot write its journal: ${problem}.`);
     return;
   }
+  spawn(state, line, run);
+}
+
+function spawn(state: KeeperState, line: StartLine, run: Run): void {
+  const { spawner, outputs, terminator, turn } = state;
+  const { argv, environment, directory, user, io } = line;
   run.secrets = secretsOf(line);
-  if (run.secrets.length > 0 && !outputs.canMask) {
-    const reason = "Cannot mask secrets in the output, because the keeper could not load koffi.";
+  if ((run.secrets.length > 0 || io) && !outputs.canMask) {
+    const what = io ? "open a stream to the command" : "mask secrets in the output";
+    const reason = `Cannot ${what}, because the keeper could not load koffi.`;
     return settle(state, run, { kind: "unstartable", exitCode: notRunnable, reason });
   }
+  run.started = line;
   let isLater = false;
   const command = { argv, directory, environment: { ...environment, [nonceVariable]: run.nonce } };
   const isHurried = (): boolean => (run.stopCause ?? run.lateStopCause) !== undefined;
+  function hangUp(): void {
+    terminator.stop(run, "stopped", run.killGraceMs);
+    turn();
+  }
+  const tap = io && { io, hangUp, hasLog: !isExec(line) };
   const openOutput = () =>
-    (run.output ??= outputs.open({ directory, isHurried, secrets: run.secrets, user: line.user }))
-      .ends;
+    (run.output ??= outputs.open({ directory, isHurried, secrets: run.secrets, user, tap }));
   const entries = confine(state, run);
-  launch(spawner, { ...command, user: line.user, entries }, openOutput, (result) => {
+  launch(spawner, { ...command, user, entries }, openOutput, (result) => {
     settle(state, run, result);
     if (isLater) turn();
   });
@@ -109,6 +121,7 @@ export function voidRun(state: KeeperState, { id, attempt }: RunName, reason: st
     });
   run.voided = reason;
   run.secrets = [];
+  run.started = undefined;
   run.phase = "over";
   table.byKey.set(key, run);
   table.liveByNonce.delete(run.nonce);
@@ -152,6 +165,7 @@ function began(
   run.startedAt = Date.now();
   run.phase = "running";
   table.byPid.set(pid, run);
+  run.output?.tap?.began();
   introduceSoon(run);
   if (run.timeoutMs > 0) limitTime(run, run.timeoutMs);
   leases.keep(run);

@@ -217,6 +217,7 @@ function noteLeftovers(run: Run, alive: readonly ProcessStat[]): void {
 /** A stopped process handles TERM only after CONT. */
 function terminate(run: Run, alive: readonly ProcessStat[]): void {
   signalAll(run, alive, "SIGTERM");
+  if (run.output?.tap?.needsHangup) signalAll(run, alive, "SIGHUP");
   signalAll(run, alive, "SIGCONT");
 }
 

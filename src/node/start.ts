@@ -16,6 +16,7 @@ import { createLibp2pNetwork } from "../adapters/network-libp2p/network-libp2p.t
 import { createSystemRandom } from "../adapters/random-system/random-system.ts";
 import { enterLeaf } from "../adapters/runner-keeper/cgroup-leaf.ts";
 import { createKeeperRunner } from "../adapters/runner-keeper/runner-keeper.ts";
+import { createProcSockets } from "../adapters/sockets-proc/sockets-proc.ts";
 import { createTomlTypes } from "../adapters/types-toml/types-toml.ts";
 import { timetable } from "../calendar/calendar.ts";
 import { proxyFor } from "../client/proxy.ts";
@@ -122,6 +123,7 @@ async function build(
     tags,
     ...slots,
     fencing: config.fencing,
+    allowExec: config.allowExec,
     capacity,
     baseEnvironment: baseEnvironment(environment, config.passEnvironment, users.taskUser),
     resultsDirectory: join(config.dataDirectory, "results"),
@@ -244,6 +246,7 @@ async function openPorts(
     keyring,
     store,
     runner,
+    sockets: createProcSockets(),
     drivers: await openDrivers({ ...driverContext, nodeId, taskUser: user }),
     shareJoinToken: (name, token) => shareJoinToken(config, name, token),
     files: createDiskFiles({ log, clock }, { dataDirectory, taskOwner: user }),
@@ -296,7 +299,7 @@ function countTypes(types: Types): readonly [valid: string[], broken: string[]] 
 /** Starts REST before any task, because tasks may call it. Returns the URL. */
 async function serve(
   engine: Engine,
-  { log, metrics, clock }: EnginePorts,
+  { log, metrics, clock, files }: EnginePorts,
   config: NodeConfig & { readonly local: LocalPolicy },
   stops: Stops,
 ): Promise<string> {
@@ -307,6 +310,7 @@ async function serve(
       ...http,
       hostNames: [name, ...hostNames],
       uploadBytesMax: config.uploadBytesMax,
+      spareBytes: files.spareBytes,
       insecure: config.insecure,
       local: config.local,
       readOnly: config.readOnly,

@@ -31,6 +31,8 @@ export interface DriverInput {
   readonly inherited: readonly string[];
   /** The task's `cwd`. The request's `argv` already changes to it. */
   readonly cwd?: string;
+  /** The numbers of the task's ports. */
+  readonly ports?: readonly number[];
   /** The type names bash as its executor. Otherwise bash is only the default. */
   readonly requiresBash?: true;
 }
@@ -93,4 +95,16 @@ export interface Driver extends Pick<Runner, "stop" | "extend" | "acknowledge"> 
   recovered?(): void;
   /** Absent if the driver cannot measure a running attempt. */
   usage?: Runner["usage"];
+  /**
+   * Turns a request of `exec` into one for the keeper. `host` is the attempt, if that is running.
+   * Absent if the driver is not local, or if its commands are plain processes.
+   * @throws an error that says why it cannot
+   */
+  enter?(
+    request: DriverRequest,
+    host: Pick<RunRequest, "id" | "attempt"> | undefined,
+    signal: AbortSignal,
+  ): Promise<RunRequest>;
+  /** Its commands have process ids and a network of their own, and it publishes their ports. */
+  readonly isIsolated?: boolean;
 }

@@ -4,7 +4,7 @@ import type { LogTail } from "../core/log/tail.ts";
 import type { TreeEntry } from "../core/output/match-tree.ts";
 import type { ExportedTask, UnpackQuota } from "../core/task/exported-task.ts";
 import type { FileReference, Slice } from "../core/task/file-reference.ts";
-import type { DirectoryEntry, LogStream } from "../core/task/results.ts";
+import type { ArchivePart, DirectoryEntry, LogStream } from "../core/task/results.ts";
 
 /** Content that is stored under its hash and is not yet part of a task. */
 export interface StoredBlob {
@@ -80,11 +80,36 @@ export interface StagedCopy {
   discard(): Promise<void>;
 }
 
-/** Storage for uploaded blobs, task directories, logs and results. */
-export interface Files {
-  /** Stores an upload durably under its hash. @throws UPLOAD_TOO_LARGE, STORE_UNAVAILABLE */
-  storeBlob(chunks: AsyncIterable<Uint8Array>, bytesMax: number): Promise<StoredBlob>;
+/** Content whose hash is known before it arrives, so that a broken transfer can be continued. */
+export interface ExpectedBlob {
+  readonly sha256: string;
+  /** Of the whole blob, if it is known. */
+  readonly sizeBytes?: number | undefined;
+  /** The position of the first chunk in the blob, at most `heldBytes`. */
+  readonly offset: number;
+  /** Replaces the hash as the name of the unfinished file, which hides it from other senders. */
+  readonly name?: string;
+}
+
+/** Storage for content under its hash. */
+export interface BlobFiles {
+  /**
+   * Stores an upload durably, and returns its real hash. If another was `expected`, it is dropped.
+   * @throws UPLOAD_TOO_LARGE also if the disk has no room, UPLOAD_INVALID, STORE_UNAVAILABLE
+   */
+  storeBlob(
+    chunks: AsyncIterable<Uint8Array>,
+    bytesMax: number,
+    expected?: ExpectedBlob,
+  ): Promise<StoredBlob>;
   hasBlob(sha256: string): Promise<boolean>;
+  /** Like `hasBlob`, but deletes a copy whose content no longer has that hash. */
+  checkBlob(sha256: string): Promise<boolean>;
+  /** The size of the blob, or of its unfinished file; 0 without either. */
+  heldBytes(sha256: string): number;
+  isArriving(sha256: string): boolean;
+  /** The disk space that large files may still take. */
+  spareBytes(): number;
   /**
    * Protects an upload from pruning as if it had just been stored, and returns its size. Undefined
    * if it is not on this node.
@@ -92,6 +117,14 @@ export interface Files {
   keepBlob(sha256: string): Promise<number | undefined>;
   /** Shortens that protection to a few minutes, for a blob that was superseded. */
   releaseBlob(sha256: string): Promise<void>;
+  /** Reads a blob that is here or arriving. @throws STORE_UNAVAILABLE during iteration */
+  readBlob(sha256: string, slice?: Slice): AsyncIterable<Uint8Array>;
+  /** Deletes each blob for which `isNeeded` returns false. */
+  pruneBlobs(isNeeded: (sha256: string) => boolean): Promise<void>;
+}
+
+/** Storage for uploaded blobs, task directories, logs and results. */
+export interface Files extends BlobFiles {
   /** Opens a regular file in a local tree part. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   openInTree(sha256: string, path: string): Promise<TreeFile | undefined>;
   /** The entries of a local tree part, in its order. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
@@ -101,8 +134,6 @@ export interface Files {
     from: string,
     patterns: DirectoryPlan["include"],
   ): Promise<readonly FileReference[]>;
-  /** Reads a locally stored upload. @throws STORE_UNAVAILABLE during iteration */
-  readBlob(sha256: string, slice?: Slice): AsyncIterable<Uint8Array>;
   /** Absolute path of the task's directory, or of an earlier attempt's directory. */
   directoryOf(id: TaskId, attempt?: number): string;
   /**
@@ -134,8 +165,15 @@ export interface Files {
   ids(): Promise<readonly TaskId[]>;
   /** Disk usage of the directories of all of the task's attempts. */
   usedBytes(id: TaskId): Promise<number>;
-  /** Deletes each blob for which `isNeeded` returns false. */
-  pruneBlobs(isNeeded: (sha256: string) => boolean): Promise<void>;
+  /** Whether any files were placed in the attempt's directory. Cheap enough for every task. */
+  hasInputs(id: TaskId, attempt: number): boolean;
+  /**
+   * Saves space by linking an ended attempt's unchanged uploads to those of an earlier task.
+   * Returns false if its directory is being read, so that this must be tried again. Never fails.
+   */
+  shareInputs(id: TaskId, attempt: number): Promise<boolean>;
+  /** Gives the attempt its own copies again, for good, because a user may now change them. */
+  unshareInputs(id: TaskId, attempt: number): Promise<void>;
   /**
    * Opens `path` in the task's directory; undefined if it is missing. Never follows a symbolic link
    * out of the directory. See `core/file-name.ts` for names that are not UTF-8.
@@ -146,9 +184,16 @@ export interface Files {
    * Streams the task's directory as a tar.gz; equal files give equal bytes. Undefined if there is
    * no directory. @throws STORE_UNAVAILABLE during iteration
    */
-  pack(id: TaskId, attempt?: number): Promise<AsyncIterable<Uint8Array> | undefined>;
-  /** Approximate uncompressed size of that tarball; undefined if measuring takes too long. */
-  tarBytes(id: TaskId, attempt?: number): Promise<number | undefined>;
+  pack(
+    id: TaskId,
+    attempt?: number,
+    part?: ArchivePart,
+  ): Promise<AsyncIterable<Uint8Array> | undefined>;
+  /**
+   * Approximate uncompressed size of that tarball; undefined if measuring takes too long.
+   * @throws FILE_UNKNOWN if `part` asks for changes, and the inputs were not recorded
+   */
+  tarBytes(id: TaskId, attempt?: number, part?: ArchivePart): Promise<number | undefined>;
   /**
    * Extracts a tarball from any source into the directory that `prepare` has just created.
    * @throws UPLOAD_INVALID if the tarball is invalid or cannot be unpacked whole, STORE_UNAVAILABLE

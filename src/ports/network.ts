@@ -22,8 +22,16 @@ export interface BulkReply {
   readonly body: AsyncIterable<Uint8Array>;
 }
 
-/** Handles one bulk request. `signal` aborts when the requester stops reading. */
-export type BulkHandler = (from: NodeId, head: unknown, signal: AbortSignal) => Promise<BulkReply>;
+/**
+ * Handles one bulk request. `signal` aborts when the requester stops reading. Leaving the iteration
+ * of the request's `body` early aborts the stream.
+ */
+export type BulkHandler = (
+  from: NodeId,
+  head: unknown,
+  signal: AbortSignal,
+  body?: AsyncIterable<Uint8Array>,
+) => Promise<BulkReply>;
 
 /** Reported by `/ops/status/` and the metrics. */
 export interface NetworkStatus {
@@ -79,9 +87,15 @@ export interface Network {
   /**
    * Sends a request on its own stream. The request and response headers are MessagePack values of
    * at most 64 KiB. The body throws if the peer disconnects. The stream stays open until the body
-   * is fully read, its iteration is exited, or `signal` aborts.
+   * is fully read, its iteration is exited, or `signal` aborts. A request's own `body` is sent
+   * while the response arrives.
    * @throws PEER_UNREACHABLE, also if too many requests to this peer are open
    */
-  request(to: NodeId, head: unknown, signal: AbortSignal): Promise<BulkReply>;
+  request(
+    to: NodeId,
+    head: unknown,
+    signal: AbortSignal,
+    body?: AsyncIterable<Uint8Array>,
+  ): Promise<BulkReply>;
   status(): NetworkStatus;
 }

@@ -3,6 +3,8 @@ import type { TaskId } from "../core/ids.ts";
 import type { RunEnd, RunFacts } from "../core/journal.ts";
 import type { Enforcement, RunLimits } from "../core/resources/enforcement.ts";
 import type { LiveUsage } from "../core/resources/usage.ts";
+import type { Link } from "../core/stream/frames.ts";
+import type { RunIo } from "../core/stream/request.ts";
 
 /** Everything that the keeper needs to start one attempt. */
 export interface RunRequest {
@@ -39,6 +41,20 @@ export interface RunRequest {
    * daemon.
    */
   readonly maxRunning?: number;
+  /** Set if clients can attach to the run. */
+  readonly io?: RunIo;
+}
+
+export interface RunStream {
+  readonly id: TaskId;
+  readonly attempt: number;
+  /** Where to continue the output of the attempt's terminal. */
+  readonly offset?: number | undefined;
+  /**
+   * Starts this run instead of attaching. It ends with the stream, and is reported only there. It
+   * gets the variables that the attempt started with, if that is still running.
+   */
+  readonly start?: RunRequest;
 }
 
 /** Each callback fires at most once per (id, attempt), and `started` comes before `ended`. */
@@ -85,6 +101,12 @@ export interface Runner {
    * without a daemon, and `ended` follows with the cause `lapsed`. Later extensions are ignored.
    */
   extend(id: TaskId, attempt: number, leaseMs: number): void;
+  /** Whether `retime` would work. An older keeper cannot do it. */
+  canRetime?(id: TaskId, attempt: number): boolean;
+  /** Replaces a running attempt's timeout, which counts from its start. 0 means none. */
+  retime?(id: TaskId, attempt: number, timeoutMs: number): void;
+  /** The link stays open until `signal` aborts. @throws KEEPER_UNAVAILABLE */
+  open?(stream: RunStream, signal: AbortSignal): Promise<Link>;
   /** Measures a running attempt now. Undefined if it is not running or cannot be measured. */
   usage(id: TaskId, attempt: number): Promise<LiveUsage | undefined>;
   /** The attempt's outcome is stored durably, so the keeper may forget it. */

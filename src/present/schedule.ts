@@ -1,11 +1,11 @@
 import type { RemovalPreview } from "../core/membership/removal.ts";
 import { importedCommand } from "../core/schedule/imported.ts";
-import { atBoot } from "../core/schedule/schedule.ts";
+import { hasTicks } from "../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../core/schedule/view.ts";
 import { commandText } from "./task-name.ts";
 
 export function dependsOnZone({ when }: Pick<ScheduleView, "when">): boolean {
-  return when !== atBoot && !/^@every\b/i.test(when);
+  return hasTicks({ when }) && !/^@every\b/i.test(when);
 }
 
 /** The task of a schedule in one line. */

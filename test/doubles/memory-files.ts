@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join, matchesGlob, posix } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 
-import { listTree } from "../../src/adapters/files-disk/trees.ts";
+import { listTree } from "../../src/adapters/files-disk/inputs/trees.ts";
 import type { ArchiveEntry } from "../../src/archive/entry.ts";
 import { tarOf } from "../../src/archive/pack.ts";
 import { readTar } from "../../src/archive/read-tar.ts";
@@ -57,6 +57,7 @@ export function createMemoryFiles(
   { sources = {} }: MemoryFilesOptions = {},
 ): MemoryFiles {
   const blobs = new Map<string, MemoryFile>();
+  const partial = new Map<string, Uint8Array>();
   const directories = new Map<string, Directory>();
   const attempts = new Map<TaskId, number>();
   const kept: ExportedTask[] = [];
@@ -123,23 +124,40 @@ export function createMemoryFiles(
     has: (id, attempt) => directories.has(nameOf(id, attempt)),
     blobs: () => [...blobs.keys()],
     loseBlobs: () => blobs.clear(),
-    async storeBlob(chunks, bytesMax) {
-      const parts: Uint8Array[] = [];
-      let sizeBytes = 0;
-      for await (const chunk of chunks) {
-        sizeBytes += chunk.length;
-        if (sizeBytes > bytesMax) {
-          const message = `an upload has at most ${bytesMax} bytes.`;
-          throw new BlanketError("UPLOAD_TOO_LARGE", message, { bytesMax });
+    async storeBlob(chunks, bytesMax, expected) {
+      const { offset = 0, sha256: wanted, name = wanted ?? "" } = expected ?? {};
+      const begun = (partial.get(name) ?? new Uint8Array()).subarray(0, offset);
+      if (begun.length < offset)
+        throw new BlanketError("UPLOAD_INVALID", "the upload has not got that far.");
+      const parts = [begun];
+      let sizeBytes = begun.length;
+      try {
+        for await (const chunk of chunks) {
+          sizeBytes += chunk.length;
+          if (sizeBytes > bytesMax) {
+            const message = `an upload has at most ${bytesMax} bytes.`;
+            throw new BlanketError("UPLOAD_TOO_LARGE", message, { bytesMax });
+          }
+          parts.push(chunk.slice());
         }
-        parts.push(chunk.slice());
+      } catch (error) {
+        if (expected !== undefined) partial.set(name, joined(parts));
+        throw error;
       }
+      partial.delete(name);
       const bytes = joined(parts);
       const sha256 = createHash("sha256").update(bytes).digest("hex");
-      blobs.set(sha256, { bytes, modifiedAt: clock.now() });
+      if (sha256 === (wanted ?? sha256)) blobs.set(sha256, { bytes, modifiedAt: clock.now() });
       return { sha256, sizeBytes };
     },
     hasBlob: async (sha256) => blobs.has(sha256),
+    checkBlob: async (sha256) => blobs.has(sha256),
+    heldBytes: (sha256) => (blobs.get(sha256)?.bytes ?? partial.get(sha256))?.length ?? 0,
+    isArriving: () => false,
+    spareBytes: () => Number.MAX_SAFE_INTEGER,
+    hasInputs: () => false,
+    shareInputs: async () => true,
+    unshareInputs: async () => undefined,
     async keepBlob(sha256) {
       const blob = blobs.get(sha256);
       if (blob !== undefined) blobs.set(sha256, { ...blob, modifiedAt: clock.now() });

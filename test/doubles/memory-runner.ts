@@ -140,6 +140,13 @@ export function createMemoryRunner({ clock }: { readonly clock: Clock }): Memory
       const known = runs.get(keyOf(id, attempt));
       return known?.end === undefined ? known?.usage : undefined;
     },
+    /** Whatever runs beside a task succeeds at once. */
+    async open() {
+      async function* frames() {
+        yield { kind: "exit", exitCode: 0 } as const;
+      }
+      return { frames: frames(), send: async () => undefined };
+    },
     refuse(reason) {
       refusal = reason;
     },

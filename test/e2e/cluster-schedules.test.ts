@@ -1,5 +1,5 @@
 /**
- * Goal: no tick is lost or doubled when a node is killed.
+ * Goal: no tick is lost or doubled when a node is killed, and `@always` survives a drain.
  * Method: three real nodes run a schedule every second, and each run appends its time to a file.
  * The node that decides the ticks is killed. Lateness is only printed here;
  * test/unit/engine/schedules asserts it in virtual time.
@@ -16,6 +16,7 @@ import { sha256 } from "../../src/node/sha256.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { setWitnessed, witnessed } from "../support/schedule-witness.ts";
+import { shell } from "../support/shell.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 
 const names = ["rabbit", "otter", "badger"];
@@ -57,3 +58,41 @@ test("a schedule keeps every tick when the node that decides them is killed", as
   const lateMs = runs.map((run) => Date.parse(run.startedAt) - Date.parse(run.scheduledAt));
   console.log(`${length} ticks; the latest started after ${Math.max(...lateMs)} ms`);
 }, 120_000);
+
+test("@always restarts a failing command, and moves it off a drained node", async () => {
+  const nodes = await startTestCluster(names.map((name) => ({ name })));
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  const environment = { BLANKET_URL: nodes[0].url, PLACE: await tempDirectory() };
+  async function output(line: string): Promise<string> {
+    const { code, out, err } = await shell(line, environment);
+    expect(code, `${line}\n${err}`).toBe(0);
+    return out;
+  }
+  const runs = async () => (await nodes[0].request("GET", "/task/?schedule=web")).json();
+  const running = (count: number) =>
+    eventually(
+      `run ${count} is running`,
+      async () => {
+        const run = (await runs())[count - 1];
+        return run?.state === "RUNNING" && run;
+      },
+      20_000,
+    );
+
+  // It fails twice, and then runs until it is stopped.
+  const script = `'echo >> starts; [ $(wc -l < starts) -gt 2 ] && exec sleep 60'`;
+  await output(`blanket schedule add web @always --cwd "$PLACE" -- sh -c ${script}`);
+  const first = await running(3);
+  expect(await output(`blanket drain ${first.node}`)).toContain("is drained");
+  const second = await running(4);
+  expect(second.node).not.toBe(first.node);
+  expect((await runs()).map(({ state }) => state)).toEqual([
+    "ERROR",
+    "ERROR",
+    "STOPPED",
+    "RUNNING",
+  ]);
+  expect(await output("blanket why web")).toContain("is kept running");
+  expect(await output("blanket schedule rm web")).toContain("are not restarted");
+  await output(`blanket cancel ${second.id}`);
+}, 60_000);

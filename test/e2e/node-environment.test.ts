@@ -55,6 +55,7 @@ describe("the environment of a command", () => {
     for (const name of nonces) delete rest[name];
     expect(nonces).toHaveLength(1);
     expect(rest).toEqual({
+      PYTHONUNBUFFERED: "1",
       PATH: `${process.env["PATH"]}:${dirname(launcher)}`,
       HOME: "/home/of-the-node",
       USER: "somebody",

@@ -52,7 +52,10 @@ describe.concurrent("a task", () => {
       "exec > >(sleep 0.1; tee run.txt) 2>&1; echo important; exit 1",
       "ERROR",
     );
-    expect([await stdoutOf(teed.id), teed.reason]).toEqual(["important\n", null]);
+    expect([await stdoutOf(teed.id), teed.reason]).toEqual([
+      "important\n",
+      "the command exited with code 1",
+    ]);
     const { id, reason } = await run("seq 300000 | tee >(gzip > n.gz) | wc -l");
     const lines = execFileSync("sh", ["-c", "gunzip < n.gz | wc -l"], { cwd: resultsOf(id) });
     expect([lines.toString(), await stdoutOf(id), reason]).toEqual(["300000\n", "300000\n", null]);

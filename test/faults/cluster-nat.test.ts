@@ -10,13 +10,13 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { NodeView } from "../../src/core/membership/node-view.ts";
 import { createCli } from "../support/cli.ts";
 import { untilVoters } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
-import { startHostCluster, startNodeOn } from "../support/hosts/host-cluster.ts";
-import { refuseInbound, resetOutbound, startBehindNat } from "../support/hosts/nat.ts";
-import { type Host, parted, startHostNetwork } from "../support/hosts/network.ts";
+import { startHostCluster } from "../support/hosts/host-cluster.ts";
+import { refuseInbound, resetOutbound } from "../support/hosts/nat.ts";
+import { parted } from "../support/hosts/network.ts";
+import { startSites, viewFrom } from "../support/hosts/sites.ts";
 import { createWitness } from "../support/hosts/witness.ts";
 import { needsNamespaces } from "../support/needs.ts";
 import type { TestNode } from "../support/node.ts";
@@ -34,47 +34,6 @@ function newDirectory(): string {
   return directory;
 }
 
-async function viewFrom(node: TestNode, name: string): Promise<NodeView> {
-  return (await (await node.request("GET", `/node/${name}`)).json()) as NodeView;
-}
-
-/** One public server, with a home and an office machine behind separate NATs. */
-async function startSites() {
-  const network = await startHostNetwork(["server", "spare", "homegate", "officegate"]);
-  ends.push(() => network.dispose());
-  const [serverHost, spareHost, homeGate, officeGate] = network.hosts;
-  // At home, the office's address is the router's, which refuses. In the office, home's is unused.
-  const hidden = await Promise.all([
-    startBehindNat(homeGate, "home", { gateway: "192.168.1.20", address: "192.168.1.10" }),
-    startBehindNat(officeGate, "office", { gateway: "192.168.1.1", address: "192.168.1.20" }),
-  ]);
-  ends.push(...hidden.map((host) => () => host.dispose()));
-
-  async function start(host: Host, ...args: readonly string[]): Promise<TestNode> {
-    const node = await startNodeOn(host, ["--slots", "2", "--tags", host.name, ...args]);
-    ends.push(() => node.dispose());
-    return node;
-  }
-
-  const server = await start(serverHost);
-  const joining = ["--join", (await createCli(server.url).output("token")).trim()];
-  const [home, office] = await Promise.all([
-    start(hidden[0], ...joining),
-    start(hidden[1], ...joining),
-  ]);
-  await untilRelay(home, "server");
-  const startSpare = () => start(spareHost, ...joining);
-  return { network, serverHost, server, home, office, startSpare };
-}
-
-function untilRelay(home: TestNode, relay: string): Promise<unknown> {
-  return eventually(
-    `home reaches the office through ${relay}`,
-    async () => (await viewFrom(home, "office")).relay === relay,
-    60_000,
-  );
-}
-
 /** Prints a numbered line ten times a second until `stop` exists, and then writes a file. */
 function counting(stop: string): Record<string, unknown> {
   const script = `n=0; until [ -e ${stop} ]; do echo $((++n)); sleep 0.1; done; hostname > where`;
@@ -84,7 +43,7 @@ function counting(stop: string): Record<string, unknown> {
 describe("two machines behind separate NATs", () => {
   needsNamespaces();
   it("run a task, follow its log and fetch its files", { tags: "smoke" }, async () => {
-    const { home } = await startSites();
+    const { home } = await startSites(ends);
     const cli = createCli(home.url);
     const place = newDirectory();
     const { id } = await home.submit(counting(join(place, "stop")));
@@ -105,7 +64,7 @@ describe("two machines behind separate NATs", () => {
   });
 
   it.each(["killed", "silent"])("move to another relay when theirs is %s", async (fault) => {
-    const { network, serverHost, server, home, office, startSpare } = await startSites();
+    const { network, serverHost, server, home, office, startSpare } = await startSites(ends);
     await startSpare();
     await Promise.all([home, office].map(untilVoters));
     await eventually(

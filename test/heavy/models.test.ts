@@ -31,11 +31,12 @@ const flaws: readonly (readonly [name: string, model: string, flaw: Flaw])[] = [
     ["v = v | MOVED", "epoch[e + 1].ballot[0].value = v; v = v | MOVED"],
   ],
   ["a claim that does not name its revision", "edit", [" && revision(v) == r", ""]],
+  ["an amendment that does not name its revision", "amend", [" && r == revision(v)", ""]],
   ["a retry that leaves no trace", "edit", ["v = RETRIED | ", "v = "]],
 ];
 
 describe("the model of the voters", () => {
-  it.each(["register", "move", "edit"])(
+  it.each(["register", "move", "edit", "amend"])(
     "%s.pml has no state in which a promise is broken",
     async (name) => {
       const found = await verifyModel(name);

@@ -7,6 +7,9 @@
  * order, or never, and so do the answers. That covers loss, repetition and delay, Creates that come
  * late, and every crash of a proposer, since a ballot may end at any step.
  */
+#ifndef AMENDS
+#define AMENDS 0                    /* whether a claimed task may be edited, too */
+#endif
 #define VOTERS 3
 #define MAJORITY 2
 #define FAST 1                      /* 0 stands for the value that an epoch starts from */
@@ -31,6 +34,7 @@
 #define claim(v, node, r) (CLAIMED | kept(v) | ((attempt(v) + 1) << 3) | (node << 5) | (r << 14))
 #define reopened(v) (OPEN | kept(v) | (attempt(v) << 3))
 #define edited(v, b) ((v & 511) | ((revision(v) + 1) << 9) | (b << 11))
+#define amended(v, r, b) ((v & ~(31 << 9)) | ((r + 1) << 9) | (b << 11))
 
 #define node(b) (b & 1)             /* two nodes take turns with the ballots */
 
@@ -70,6 +74,10 @@ byte runs[ATTEMPTS + 1];            /* and the one that its owner runs */
 #define mayClaim(v, r) \
   phase(v) == OPEN && !(v & MOVED) && attempt(v) < ATTEMPTS && isRead(r) && revision(v) == r
 
+#define mayAmend(v, r) \
+  AMENDS && phase(v) == CLAIMED && !(v & (MOVED | STOP)) && r < EDITS && \
+  isRead(r) && r == revision(v)
+
 #define its epoch[e].voter[a]
 #define asked epoch[e].ballot[b]
 
@@ -108,6 +116,9 @@ inline decide() {
     :: else
     fi
   fi;
+  /* I37: a revision has one content, and an end has the last revision. */
+  assert(epoch[e].last == 0 || revision(v) <= revision(epoch[e].last));
+  assert(epoch[e].last != v || revision(v) == EDITS || spec[revision(v) + 1] == 0 || v & MOVED);
   assert(spec[revision(v)] == 0 || spec[revision(v)] == content(v));
   spec[revision(v)] = content(v);
   revise(1);
@@ -124,6 +135,8 @@ inline change() {
   :: phase(v) == OPEN && !(v & MOVED) && revision(v) < EDITS && isRead(revision(v)) ->
     v = edited(v, b)
   :: phase(v) == OPEN && !(v & MOVED) -> v = as(CANCELLED, v)
+  :: mayAmend(v, 0) -> v = amended(v, 0, b)
+  :: mayAmend(v, 1) -> v = amended(v, 1, b)
   :: phase(v) == CLAIMED && !(v & MOVED) -> v = v | STOP
   :: phase(v) == CLAIMED && !(v & MOVED) && owner(v) == node(b) && started[attempt(v)] ->
     v = as(DONE, v)

@@ -21,6 +21,7 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   mdns: fc.boolean(),
   slots: fc.nat(1_024),
   fencing: fc.boolean(),
+  allowExec: fc.boolean(),
   tags: texts,
   typeDirectories: texts,
   storeModule: fc.string(),

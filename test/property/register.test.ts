@@ -1,9 +1,10 @@
 /**
- * Goal: registers keep the invariants of docs/protocol.md (I1 to I6, I9, I10) whatever crashes,
+ * Goal: registers keep I1 to I6, I9, I10 and I37 of docs/protocol.md whatever crashes,
  * losses, repeats, delays and partitions do; and the simulation that says so can see.
  * Method: the real machines in a cluster of one seed: lossy, repeating, reordering network; disks
- * that lose what was not synced; moves, edits, cancels, retries, collection. An oracle sees every
- * vote as it reaches a disk. Then flaws are planted by handing in a broken part, and must be found.
+ * that lose what was not synced; moves, edits, amendments, cancels, retries, collection. An oracle
+ * sees every vote as it reaches a disk. Then flaws are planted by handing in a broken part, and
+ * must be found.
  * BLANKET_RUNS says how many seeds are lived through, BLANKET_SEED the first one; a violation names
  * its seed.
  *
@@ -25,17 +26,19 @@ const firstSeed = Number(process.env["BLANKET_SEED"] ?? 1);
 
 describe("a cluster of registers", () => {
   it(`breaks no invariant in ${seeds} seeds, and gets a lot done`, () => {
-    const sum = { decided: 0, starts: 0, moves: 0 };
+    const sum = { decided: 0, starts: 0, moves: 0, amendments: 0 };
     for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
       const counts = lived(seed, soundParts);
       if (counts instanceof Violation) expect.fail(`seed ${seed}: ${counts.message}`);
       sum.decided += counts.decided;
       sum.starts += counts.starts;
       sum.moves += counts.moves;
+      sum.amendments += counts.amendments;
     }
     expect(sum.decided).toBeGreaterThan(seeds * 20);
     expect(sum.starts).toBeGreaterThan(seeds * 3);
     expect(sum.moves).toBeGreaterThan(seeds * 2);
+    expect(sum.amendments).toBeGreaterThan(seeds / 2);
   });
 
   it("lives the same life again with the same seed, vote by vote", () => {
@@ -52,8 +55,9 @@ interface Flaw {
   readonly found?: RegExp;
 }
 
-const brokenHistory = /two owners|two histories|decided after|started twice|without a decided/;
-const brokenRecords = /two owners|two histories|decided after|started twice|records of/;
+const brokenHistory =
+  /two owners|two histories|was lost|decided after|started twice|without a decided/;
+const brokenRecords = /two owners|two histories|was lost|decided after|started twice|records of/;
 
 const flaws: readonly Flaw[] = [
   {
@@ -90,6 +94,11 @@ const flaws: readonly Flaw[] = [
     what: "voters that are changed without a decision (F6)",
     plant: () => ({ moveTo: () => undefined }),
     found: brokenRecords,
+  },
+  {
+    what: "an amendment that ignores the revision it is based on (F70)",
+    plant: () => ({ stepProposal: amendingAnyRevision }),
+    found: /a revision was lost/,
   },
   {
     what: "values that travel without their content (F26)",
@@ -147,6 +156,18 @@ const bootInFastValue: Parts["startProposal"] = (input) => {
   const { init, fastAllowed, boot } = input;
   if (init === undefined || !fastAllowed) return startProposal(input);
   return startProposal({ ...input, init: { ...init, ops: [`boot ${boot}`] } });
+};
+
+/** The voters' values seem to be at the revision that the amendment names. */
+const amendingAnyRevision: Parts["stepProposal"] = (state, event) => {
+  const { command } = state.input;
+  if (command.kind !== "amend" || event.kind !== "reply" || event.reply.kind !== "promise") {
+    return stepProposal(state, event);
+  }
+  const { accepted } = event.reply;
+  if (accepted?.phase !== "CLAIMED" || accepted.n !== command.n) return stepProposal(state, event);
+  const reply = { ...event.reply, accepted: { ...accepted, rev: command.rev } };
+  return stepProposal(state, { ...event, reply });
 };
 
 /** Round 0 is everybody's, as if a live view had named whoever asks. */

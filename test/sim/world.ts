@@ -24,6 +24,8 @@ export interface World extends Cluster {
   readonly judge: Judge;
   /** Whether users declare resources. */
   readonly hasSizes: boolean;
+  /** Whether users edit running tasks. */
+  readonly hasAmendments: boolean;
   /** Faults are over, and nobody asks for anything new. */
   isCalm: boolean;
 }
@@ -107,6 +109,7 @@ export function createWorld(
     judge,
     history,
     hasSizes: seed % 3 === 2,
+    hasAmendments: seed % 4 === 2,
     isCalm: false,
   };
 }

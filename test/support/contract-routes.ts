@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 
-import type { Route } from "../../src/contract/routes/route.ts";
+import type { Route } from "../../src/contract/rest/route.ts";
 
 const folder = new URL("../../src/contract/routes/", import.meta.url);
 

@@ -74,7 +74,11 @@ describe("podman", () => {
         echo n=1 >"$BLANKET_OUTPUT"; echo oops >&2; exit 125`,
         { environment },
       );
-      expect(task).toMatchObject({ state: "ERROR", exitCode: 125, reason: null });
+      expect(task).toMatchObject({
+        state: "ERROR",
+        exitCode: 125,
+        reason: "the command exited with code 125",
+      });
       const directory = own.pathOf(task.id, "");
       expect(own.read(task.id)).toBe(`${environment.TEXT}|/nowhere|/nowhere|/bin|${directory}|0\n`);
       expect(own.read(task.id, "blanket.stderr.log")).toBe("oops\n");
@@ -214,8 +218,14 @@ describe("podman", () => {
       await eventually("the stray is removed", async () => !(await containers()).includes("stray"));
       expect(await containers()).toContain("blanket-foreign");
       writeFileSync(own.pathOf(running, "release"), "");
-      expect(await own.ended(running)).toMatchObject({ exitCode: 3, reason: null });
-      expect(await own.ended(endsUnseen)).toMatchObject({ exitCode: 127, reason: null });
+      expect(await own.ended(running)).toMatchObject({
+        exitCode: 3,
+        reason: "the command exited with code 3",
+      });
+      expect(await own.ended(endsUnseen)).toMatchObject({
+        exitCode: 127,
+        reason: "the command exited with code 127",
+      });
       const files = () => readdirSync(join(own.node.dataDirectory, "containers"));
       await eventually("their files are removed", () => files().join() === "podman.used");
     });

@@ -93,6 +93,13 @@ describe("Slurm", () => {
       expect(await own.ended(id)).toMatchObject({ state: "ERROR", exitCode: 5 });
     });
 
+    it("refuses exec into a job", async () => {
+      const { id } = await own.start("sleep 600");
+      const { err } = await createCli(own.node.url).blanket("exec", id, "--", "true");
+      await cancel(id);
+      expect(err).toContain("not supported");
+    });
+
     it("does not run a requeued job again", async () => {
       const { id, job } = await own.start("sleep 600");
       await slurm().run("scontrol", "update", `job=${job}`, "requeue=1");

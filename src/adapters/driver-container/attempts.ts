@@ -75,6 +75,12 @@ export async function prepare(host: Host, runtime: Runtime, request: DriverReque
   return run;
 }
 
+/** Returns the keeper's request for a command in the running container `name`. */
+export async function enter(host: Host, runtime: Runtime, request: DriverRequest, name: string) {
+  const account = await accountOf(host, runtime, readOptions(request.input?.options ?? {}));
+  return lines.execRequest(request, { host, runtime, name, account });
+}
+
 /** Another user must be able to write results. The data directory above it is private. */
 async function openToAll(directory: string): Promise<void> {
   await fs.mkdir(directory, { recursive: true });
@@ -98,8 +104,10 @@ export async function conclude(host: Host, runtime: Runtime, name: string, end: 
     exists(at("oom")),
   ]);
   const report = parseReport(text);
-  const stderr = join(textOf(terms, "directory"), logName("stderr"));
-  const tail = report.has("started") ? "" : await tailOf(stderr, messageBytesMax).catch(() => "");
+  const logTail = (stream: "stdout" | "stderr") =>
+    tailOf(join(textOf(terms, "directory"), logName(stream)), messageBytesMax).catch(() => "");
+  // On a terminal, the client's errors are in the stdout log.
+  const tail = report.has("started") ? "" : (await logTail("stderr")) || (await logTail("stdout"));
   const message = tail.replaceAll(/[\s\p{Cc}]+/gu, " ").trim();
   const { limits = {} } = limitsFieldOf(terms);
   return outcomeOf(end, { runtime: runtime.name, report, limits, message, hasOomFile });

@@ -4,7 +4,7 @@ import { notYetExitCode, type RunControl } from "../../core/driver/control.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import type { RunRequest } from "../../ports/runner.ts";
-import { entryOf, homePath, stopScript } from "./entry-script.ts";
+import { endExecScript, type Entry, entryOf, homePath, stopScript } from "./entry-script.ts";
 import { type ContainerOptions, type Mount, quoted, Refusal } from "./options.ts";
 import { type Host, idFile, reportFile, type Runtime, variablesOf } from "./runtime.ts";
 
@@ -69,13 +69,7 @@ export function engineRequest(request: DriverRequest, container: Container): Run
       `${runtime.name} needs an image name, not the path ${quoted(options.image)}.`,
     );
   }
-  const gpus = gpusOf(request);
-  // A container sees only its own GPUs, and numbers them from 0.
-  const visible = gpus.length > 0 && { CUDA_VISIBLE_DEVICES: [...gpus.keys()].join(",") };
-  const entry = entryOf(
-    { ...request, environment: { ...request.environment, ...visible } },
-    container.account.name,
-  );
+  const entry = engineEntry(request, container.account.name);
   const flags = [
     `--name=${name}`,
     `--label=${nodeLabel}=${host.nodeId}`,
@@ -88,7 +82,9 @@ export function engineRequest(request: DriverRequest, container: Container): Run
     ...(options.network === undefined ? [] : [`--network=${options.network}`]),
     ...userFlags(container),
     ...limitFlags(engineLimits(request, container)),
-    ...gpuFlags(runtime, gpus),
+    ...gpuFlags(runtime, gpusOf(request)),
+    ...ioFlags(request, runtime),
+    ...publishFlags(request, options),
     ...container.mounts.map(mountFlag),
     `--workdir=${request.directory}`,
     ...Object.keys(entry.values).map((variable) => `--env=${variable}`),
@@ -103,8 +99,54 @@ export function engineRequest(request: DriverRequest, container: Container): Run
       ...entry.values,
     },
     masked: entry.masked,
-    control: controlOf(host, runtime, name),
+    control: controlOf(host, runtime, name, request.io),
   };
+}
+
+function engineEntry(request: DriverRequest, user: string, isExec = false): Entry {
+  const gpus = gpusOf(request);
+  // A container sees only its own GPUs, and numbers them from 0.
+  const visible = gpus.length > 0 && { CUDA_VISIBLE_DEVICES: [...gpus.keys()].join(",") };
+  return entryOf({ ...request, environment: { ...request.environment, ...visible } }, user, isExec);
+}
+
+/** The keeper's request for a further command in a running container. @throws Refusal */
+export function execRequest(
+  request: DriverRequest,
+  { host, runtime, name, account }: Pick<Container, "host" | "runtime" | "name" | "account">,
+): RunRequest {
+  const { input: _input, limits: _limits, ...rest } = request;
+  const entry = engineEntry(request, account.name, true);
+  const variables = [`BLANKET_EXEC=${request.id}`, ...Object.keys(entry.values)];
+  const flags = [...ioFlags(request, runtime), ...variables.map((each) => `--env=${each}`)];
+  const inside = [runtime.program, "exec"];
+  const send = [...inside, name, "/bin/sh", "-c", endExecScript, request.id];
+  return {
+    ...rest,
+    argv: [...inside, ...flags, name, "/bin/sh", ...entry.shellArguments],
+    environment: { ...variablesOf(host, /^(?!BLANKET_)/), ...entry.values },
+    masked: entry.masked,
+    control: {
+      ...controlOf(host, runtime, name),
+      stop: [...send, "HUP"],
+      // The container may be gone. The second KILL is for processes forked during the first.
+      teardown: ["/bin/sh", "-c", '"$@"; exit 0', "sh", ...send, "KILL", "KILL"],
+    },
+  };
+}
+
+/** The clients would otherwise keep Ctrl-P for themselves. Docker needs some such keys. */
+function ioFlags({ io }: DriverRequest, { name }: Runtime): readonly string[] {
+  if (io === undefined) return [];
+  const keys = name === "podman" ? "" : "ctrl-@,ctrl-_,ctrl-@,ctrl-^,ctrl-@,ctrl-_,ctrl-@,ctrl-^";
+  return ["--interactive", `--detach-keys=${keys}`, ...(io.terminal ? ["--tty"] : [])];
+}
+
+function publishFlags({ input }: DriverRequest, { network }: ContainerOptions): readonly string[] {
+  const ports = network === "host" ? [] : (input?.ports ?? []);
+  if (ports.length > 0 && network === "none")
+    throw new Refusal('A container with network = "none" can have no ports.');
+  return ports.map((port) => `--publish=${port}:${port}`);
 }
 
 /** The limits that go to the runtime. Apptainer's processes are the keeper's, so it gets none. */
@@ -148,12 +190,18 @@ timeout 10 "$0" version >/dev/null && exit 1
 [ -s "$3" ] && ! grep -q '^exit ' "$2" || exit 0
 exit ${notYetExitCode}`;
 
-export function controlOf(host: Host, { name, program }: Runtime, container: string): RunControl {
+export function controlOf(
+  host: Host,
+  { name, program }: Runtime,
+  container: string,
+  io?: DriverRequest["io"],
+): RunControl {
+  const needsHangup = io?.terminal !== undefined && io.isInteractive === true;
   const script = name === "podman" ? podmanTeardown : dockerTeardown;
   const files = [reportFile(host, container), idFile(host, container)];
   return {
     subject: `The container ${container}`,
-    stop: [program, "exec", container, "/bin/sh", "-c", stopScript],
+    stop: [program, "exec", container, "/bin/sh", "-c", stopScript(needsHangup)],
     teardown: ["/bin/sh", "-c", script, program, container, ...files],
     environment: variablesOf(host, locating),
   };

@@ -122,6 +122,28 @@ function driverOf(state: State, runtime: Runtime): Driver {
       forget(state, id, attempt);
     },
     usage: (id, attempt) => runner.usage(id, attempt),
+    ...entranceOf(state, runtime),
+  };
+}
+
+/** Apptainer cannot enter a container, so there, and after the end, `exec` gets a new one. */
+function entranceOf(state: State, runtime: Runtime): Pick<Driver, "enter" | "isIsolated"> {
+  const { host, clock, log } = state;
+  const isIsolated = runtime.name !== "apptainer";
+  return {
+    isIsolated,
+    async enter(request, running, signal) {
+      const { enter, prepare, discard } = await load();
+      if (running && isIsolated)
+        return enter(host, runtime, request, containerName(host, running.id, running.attempt));
+      const name = containerName(host, request.id, request.attempt);
+      const remove = (): void =>
+        void discard(host, name).catch((error: unknown) =>
+          log.warn("could not remove a container's files", { name, error }),
+        );
+      signal.addEventListener("abort", () => clock.after(voidedFilesMs, remove));
+      return prepare(host, runtime, request);
+    },
   };
 }
 

@@ -25,8 +25,21 @@ const counterFiles = [
   "memory/memory.stat cpuacct/cpuacct.usage",
 ].join(" ");
 
-/** TERM goes to every process, as for any task, but never if the pids are those of the host. */
-export const stopScript = `[ -e /proc/1/root${reportPath} ] || exit; kill -TERM 1 -1; exit 0`;
+/**
+ * TERM goes to every process, as for any task, but never if the pids are those of the host. An
+ * interactive shell ignores it, and needs HUP.
+ */
+export function stopScript(needsHangup: boolean): string {
+  const hangUp = needsHangup ? " kill -HUP -1;" : "";
+  return `[ -e /proc/1/root${reportPath} ] || exit; kill -TERM 1 -1;${hangUp} exit 0`;
+}
+
+/** Sends each signal in $@ to the processes of the `exec` whose id is $0. */
+export const endExecScript = `for signal; do
+  for file in $(grep -ls "BLANKET_EXEC=$0" /proc/[0-9]*/environ); do
+    file=\${file#/proc/}; kill -$signal \${file%/environ}
+  done
+done; exit 0`;
 
 /** The types' default executor, for images that may not have it. */
 const bashOrSh = 'command -v bash >/dev/null && exec bash "$@"; exec /bin/sh "$@"';
@@ -46,6 +59,7 @@ const neutralName = (index: number): string => `BLANKET_VALUE_${index}`;
 export function entryOf(
   { argv, environment, masked = [], input }: DriverRequest,
   user: string,
+  isExec = false,
 ): Entry {
   const names = Object.keys(environment).filter((name) => !input?.inherited.includes(name));
   const odd = names.find((name) => !/^[A-Za-z_]\w*$/.test(name));
@@ -58,7 +72,9 @@ export function entryOf(
   return {
     shellArguments: [
       "-c",
-      scriptFor(names, user),
+      isExec
+        ? `${accountLines(user)}\n${restoreLines(names)}\nshift; exec "$@"`
+        : scriptFor(names, user),
       "blanket",
       command[executorAt] ?? "",
       ...command,
@@ -74,21 +90,19 @@ export function entryOf(
  * for the remaining processes, which would die with it.
  */
 function scriptFor(names: readonly string[], user: string): string {
-  const assignments = names.map((name, index) => `${name}="$${neutralName(index)}"`);
   return `dump() {
   for file; do
     while read -r line; do echo "$file $line"; done </sys/fs/cgroup/$file
   done 2>/dev/null
 }
 trap stopping=1 TERM
+trap : INT
 dump ${settingFiles} >>${reportPath}
 exec 3>&2 2>/dev/null
-[ -w "$HOME" ] || { mkdir -p ${homePath} && HOME=${homePath} || HOME=$PWD; }
-export HOME USER=${quoteWord(user)} LOGNAME=${quoteWord(user)}
+${accountLines(user)}
 (
   exec 2>&3 3>&-
-  ${names.length === 0 ? ":" : `export ${assignments.join(" ")}`}
-  unset BLANKET_VALUE ${names.map((_, index) => neutralName(index)).join(" ")}
+  ${restoreLines(names)}
   case $1 in [!/]*/*) ;; *) command -v "$1" >/dev/null ;; esac ||
     { printf '%s was not found in the image.\\n' "$1" >&2; exit 127; }
   echo started 1 >>${reportPath} || exit 125
@@ -99,4 +113,15 @@ status=$?
 while [ "$stopping$$" = 11 ] && kill -0 -1; do sleep 0.1 || sleep 1 || break; done
 { echo "exit $status"; dump ${counterFiles}; } >>${reportPath}
 exit $status`;
+}
+
+function accountLines(user: string): string {
+  return `[ -w "$HOME" ] || { mkdir -p ${homePath} 2>/dev/null && HOME=${homePath} || HOME=$PWD; }
+export HOME USER=${quoteWord(user)} LOGNAME=${quoteWord(user)}`;
+}
+
+function restoreLines(names: readonly string[]): string {
+  const assignments = names.map((name, index) => `${name}="$${neutralName(index)}"`);
+  return `${names.length === 0 ? ":" : `export ${assignments.join(" ")}`}
+  unset BLANKET_VALUE ${names.map((_, index) => neutralName(index)).join(" ")}`;
 }

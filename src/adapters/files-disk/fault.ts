@@ -34,3 +34,12 @@ const absences: ReadonlySet<string> = new Set([
   "EACCES",
   "ENAMETOOLONG",
 ]);
+
+/** Runs a file system operation, and wraps its error. */
+export async function guarded<T>(path: string, act: () => Promise<T>): Promise<T> {
+  try {
+    return await act();
+  } catch (error) {
+    throw diskFault(error, path);
+  }
+}

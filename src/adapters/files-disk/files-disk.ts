@@ -8,9 +8,11 @@ import type { LogStream } from "../../core/task/results.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
-import { createBlobs, type Blobs } from "./blobs.ts";
+import { createBlobs, type Blobs } from "./blobs/blobs.ts";
 import { createDiskCopies } from "./copies.ts";
 import { diskFault } from "./fault.ts";
+import { listInputs, saveInputs } from "./inputs/input-list.ts";
+import { findIncludes, placeFiles, placeResult } from "./inputs/place-files.ts";
 import { createKeptTasks } from "./kept-tasks.ts";
 import { exists } from "./live-files.ts";
 import { openWithLiveFiles } from "./live-results.ts";
@@ -19,7 +21,6 @@ import { appendPart, logPlaces, logSize, readPart, readProgressLine } from "./lo
 import { createOrderNotes } from "./order-notes.ts";
 import { handOver, type TaskOwner } from "./other-user.ts";
 import { createPacking } from "./packing.ts";
-import { findIncludes, placeFiles, placeResult } from "./place-files.ts";
 import { createTaskDirectories, type TaskDirectories } from "./task-directories.ts";
 import { checkWorkingDirectory, pathExists } from "./working-directory.ts";
 
@@ -47,8 +48,10 @@ export function createDiskFiles(
         log.debug("recreating the directory of an attempt that never started", { task: plan.id });
         await directories.remake(plan.id);
       }
-      await placeFiles(path, plan, blobs);
+      const uploads = await placeFiles(path, plan, blobs);
+      const inputs = isEmpty(plan) ? undefined : await listInputs(path, uploads);
       if (taskOwner && plan.isForKeeper === true) await handOver(Buffer.from(path), taskOwner);
+      if (inputs !== undefined) await saveInputs(path, inputs);
     } catch (error) {
       throw diskFault(error, path);
     }
@@ -59,19 +62,14 @@ export function createDiskFiles(
   const { clearStaging, ...copies } = createDiskCopies(join(dataDirectory, "results"), directories);
 
   return {
-    storeBlob: blobs.store,
-    hasBlob: blobs.has,
-    keepBlob: blobs.keep,
-    releaseBlob: blobs.release,
+    ...blobs,
     ...treeAccess(blobs),
-    readBlob: blobs.read,
-    pruneBlobs: (isNeeded) => clearStaging().then(() => blobs.prune(isNeeded)),
+    pruneBlobs: (isNeeded) => clearStaging().then(() => blobs.pruneBlobs(isNeeded)),
     directoryOf: directories.pathOf,
     async prepare(plan) {
       const isNew = await directories.make(plan);
       if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);
-      const isEmpty = plan.files.length === 0 && plan.include.length === 0;
-      if (!isNew || !isEmpty || taskOwner !== undefined) await fill(plan, isNew);
+      if (!isNew || !isEmpty(plan) || taskOwner !== undefined) await fill(plan, isNew);
     },
     remove: directories.remove,
     ids: directories.ids,
@@ -99,17 +97,22 @@ export function createDiskFiles(
   };
 }
 
-const trees = () => import("./trees.ts");
+function isEmpty({ files, include }: DirectoryPlan): boolean {
+  return files.length === 0 && include.length === 0;
+}
+
+const trees = () => import("./inputs/trees.ts");
 
 function treeAccess(blobs: Blobs): Pick<Files, "openInTree" | "listTree" | "storeIncludes"> {
   return {
-    openInTree: async (sha256, path) => (await trees()).openInTree(() => blobs.read(sha256), path),
-    listTree: async (sha256) => (await trees()).listTree(blobs.read(sha256)),
+    openInTree: async (sha256, path) =>
+      (await trees()).openInTree(() => blobs.readBlob(sha256), path),
+    listTree: async (sha256) => (await trees()).listTree(blobs.readBlob(sha256)),
     async storeIncludes(from, patterns) {
       const { bundleFiles } = await import("../../archive/bundle.ts");
       const files: FileReference[] = [];
       for (const { read, ...part } of await bundleFiles(await findIncludes(from, patterns))) {
-        files.push({ ...part, ...(await blobs.store(read(), part.sizeBytes)) });
+        files.push({ ...part, ...(await blobs.storeBlob(read(), part.sizeBytes)) });
       }
       return files;
     },

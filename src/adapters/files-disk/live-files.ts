@@ -18,7 +18,13 @@ export function holeMarkName(stream: LogStream): string {
 
 const noteNames = [logOrderName, ...logStreams.map(holeMarkName)];
 const omissionsName = "blanket.omitted";
-const allNames = [...logStreams.map(logName), ...noteNames, omissionsName];
+const inputsName = "blanket.inputs";
+const allNames = [...logStreams.map(logName), ...noteNames, omissionsName, inputsName];
+
+/** The list of the attempt's inputs. It stays outside the directory for good. */
+export function inputListPath(directory: string): string {
+  return livePath(directory, inputsName);
+}
 
 /** The list of files that a copy lacks. It stays outside the directory for good. */
 export function omissionsPath(directory: string): string {

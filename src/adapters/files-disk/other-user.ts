@@ -94,6 +94,6 @@ function below(directory: Buffer, name: Buffer): Buffer {
   return Buffer.concat([directory, Buffer.from("/"), name]);
 }
 
-function systemError(code: string): Error {
+export function systemError(code: string): Error {
   return Object.assign(new Error(code), { code });
 }

@@ -1,6 +1,6 @@
 import { join, posix } from "node:path";
 
-import { closedBitsOf, type ArchiveEntry } from "../../archive/entry.ts";
+import { accessOf, closedBitsOf, type ArchiveEntry } from "../../archive/entry.ts";
 import { innerLinkTarget } from "../../archive/inner-link.ts";
 import { tarOf } from "../../archive/pack.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
@@ -9,7 +9,7 @@ import { limits } from "../../core/limits.ts";
 import { selectOutputs, type SelectedEntry } from "../../core/output/select.ts";
 import type { PackedOutputs } from "../../ports/files.ts";
 import { namesIn } from "./archive-entries.ts";
-import type { Blobs } from "./blobs.ts";
+import type { Blobs } from "./blobs/blobs.ts";
 import { diskFault } from "./fault.ts";
 import { exists } from "./live-files.ts";
 import { openResult } from "./open-result.ts";
@@ -17,7 +17,7 @@ import { atEntry, linkTarget, lstatBelow } from "./owner-access.ts";
 
 /** Packs the outputs in the task directory `root`. See `Files.packOutputs`. */
 export async function packOutputs(
-  blobs: Pick<Blobs, "store">,
+  blobs: Pick<Blobs, "storeBlob">,
   root: string,
   patterns: readonly string[],
   bytesMax: number,
@@ -32,7 +32,7 @@ export async function packOutputs(
       (await reading(root, path, lstatBelow(root, join(root, path)))).isDirectory(),
   });
   if (unmatched.length > 0) return { kind: "unmatched", patterns: unmatched };
-  return { kind: "packed", blob: await blobs.store(tarOf(entriesOf(root, entries)), bytesMax) };
+  return { kind: "packed", blob: await blobs.storeBlob(tarOf(entriesOf(root, entries)), bytesMax) };
 }
 
 async function* entriesOf(
@@ -72,8 +72,7 @@ async function fileAt(
   const file = await openResult(root, path);
   if (file?.kind !== "file") throw refused(path, whyNot);
   const { sizeBytes, read } = file;
-  const access = { isExecutable: (mode & 0o100) !== 0, closedBits: closedBitsOf(mode) };
-  return { kind: "file", path, sizeBytes, ...access, read };
+  return { kind: "file", path, sizeBytes, ...accessOf(mode), read };
 }
 
 async function reading<T>(root: string, path: string, read: Promise<T>): Promise<T> {

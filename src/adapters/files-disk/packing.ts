@@ -1,13 +1,18 @@
 import { lstat, readFile } from "node:fs/promises";
 
 import { createOmissionList, parseOmissions, type Omissions } from "../../archive/omissions.ts";
+import { skipBytes } from "../../core/bytes.ts";
+import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { type ArchivePart, changesUnknown, uploadPrefixChars } from "../../core/task/results.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
-import { archiveEntries } from "./archive-entries.ts";
-import { diskFault, isAbsence } from "./fault.ts";
-import { hasLiveLog, omissionsPath } from "./live-files.ts";
+import { archiveEntries, type Selection } from "./archive-entries.ts";
+import { diskFault, guarded, isAbsence } from "./fault.ts";
+import { readInputs } from "./inputs/input-list.ts";
+import type { Donors } from "./inputs/share-inputs.ts";
+import { exists, hasLiveLog, inputListPath, omissionsPath } from "./live-files.ts";
 import { withLiveEntries } from "./live-results.ts";
 import { tarBytesOf } from "./tar-bytes.ts";
 import type { TaskDirectories } from "./task-directories.ts";
@@ -16,24 +21,59 @@ import type { TaskDirectories } from "./task-directories.ts";
 export function createPacking(
   { clock, log }: { readonly clock: Clock; readonly log: Log },
   directories: TaskDirectories,
-): Pick<Files, "pack" | "tarBytes" | "unpack"> {
-  return {
-    async pack(id, attempt) {
-      const path = directories.pathOf(id, attempt);
-      if (!hasLiveLog(path) && !(await isDirectory(path))) return undefined;
+): Pick<Files, "pack" | "tarBytes" | "unpack" | "hasInputs" | "shareInputs" | "unshareInputs"> {
+  // Sharing replaces files and their list, so it never overlaps with packing the same directory.
+  const readers = new Set<{ readonly path: string }>();
+  const { sharing, inTurn } = createTurns();
+  const donors: Donors = new Map();
+
+  async function* packed(id: TaskId, path: string, part: ArchivePart): AsyncGenerator<Uint8Array> {
+    const reader = { path };
+    readers.add(reader);
+    try {
+      await sharing.get(path);
       const { packArchive } = await import("../../archive/pack.ts");
       const omitted = createOmissionList();
       const notCopied = parseOmissions(await readFile(omissionsPath(path), "utf8").catch(() => ""));
       if (notCopied !== undefined) omitted.addAll(notCopied);
-      return packArchive(withLiveEntries(path, archiveEntries(path, omitted.add)), () =>
-        logged(log, id, omitted.result()),
+      const walk = { root: path, omit: omitted.add, select: await selectionOf(path, part) };
+      const entries = withLiveEntries(path, archiveEntries(walk));
+      yield* skipBytes(
+        packArchive(entries, () => logged(log, id, omitted.result())),
+        part.offset,
       );
+    } finally {
+      readers.delete(reader);
+    }
+  }
+
+  return {
+    async pack(id, attempt, part = {}) {
+      const path = directories.pathOf(id, attempt);
+      return hasLiveLog(path) || (await isDirectory(path)) ? packed(id, path, part) : undefined;
     },
-    async tarBytes(id, attempt) {
+    async tarBytes(id, attempt, part = {}) {
+      const path = directories.pathOf(id, attempt);
       const until = clock.monotonic() + limits.archiveMeasureMsMax;
-      const isLate = () => clock.monotonic() >= until;
+      const select = await selectionOf(path, part);
+      if (part.changed && select === undefined) throw changesUnknown();
       // Packing reports read errors.
-      return tarBytesOf(directories.pathOf(id, attempt), isLate).catch(() => undefined);
+      return tarBytesOf(path, () => clock.monotonic() >= until, select).catch(() => undefined);
+    },
+    hasInputs: (id, attempt) => exists(inputListPath(directories.pathOf(id, attempt))),
+    async shareInputs(id, attempt) {
+      const { shareInputs } = await import("./inputs/share-inputs.ts");
+      const path = directories.pathOf(id, attempt);
+      if (sharing.has(path) || [...readers].some((reader) => reader.path === path)) return false;
+      await inTurn(path, () => shareInputs(path, donors)).catch((error: unknown) =>
+        log.info("could not share the inputs of an ended task", { task: id, error }),
+      );
+      return true;
+    },
+    async unshareInputs(id, attempt) {
+      const { unshareInputs } = await import("./inputs/share-inputs.ts");
+      const path = directories.pathOf(id, attempt);
+      await guarded(path, () => inTurn(path, () => unshareInputs(path)));
     },
     async unpack(id, archive, quota) {
       const { unpackEntries } = await import("../../archive/unpack.ts");
@@ -45,6 +85,34 @@ export function createPacking(
         throw diskFault(error, path);
       }
     },
+  };
+}
+
+/** One directory is shared or unshared at a time, because each changes those of other tasks. */
+function createTurns() {
+  const sharing = new Map<string, Promise<unknown>>();
+  let last: Promise<unknown> = Promise.resolve();
+  function inTurn(path: string, work: () => Promise<void>): Promise<void> {
+    const done = last.then(work);
+    const over = (last = done.catch(() => undefined));
+    sharing.set(path, over);
+    return done.finally(() => sharing.get(path) === over && sharing.delete(path));
+  }
+  return { sharing, inTurn };
+}
+
+async function selectionOf(
+  directory: string,
+  { changed = false, have = [] }: ArchivePart,
+): Promise<Selection | undefined> {
+  const list = changed || have.length > 0 ? await readInputs(directory) : undefined;
+  if (list === undefined) return undefined;
+  const had = new Set(have);
+  return (path, found) => {
+    const upload = list.unchanged(path, found)?.upload.slice(0, uploadPrefixChars);
+    if (upload === undefined) return undefined;
+    if (changed) return "unwanted";
+    return found.isFile() && had.has(upload) ? { upload } : undefined;
   };
 }
 

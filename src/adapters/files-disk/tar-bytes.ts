@@ -3,30 +3,40 @@ import { join, relative } from "node:path";
 import { blockBytes, padding } from "../../archive/tar-header.ts";
 import { leftBytes } from "../../core/log/hole.ts";
 import { logStreams } from "../../core/log/live.ts";
+import { mapConcurrent } from "../../core/map-concurrent.ts";
+import { namesIn, type Selection } from "./archive-entries.ts";
 import { hasLiveLog } from "./live-files.ts";
 import { holeAt, readHole } from "./log-holes.ts";
 import { logSize } from "./logs.ts";
-import { lstatBelow, namesBelow } from "./owner-access.ts";
+import { lstatBelow } from "./owner-access.ts";
+
+const looksAtOnce = 32;
 
 /**
  * Estimates the size of a directory's tar, or returns undefined once `isLate`. It opens no files,
  * which makes it ten times as fast as packing.
  */
-export async function tarBytesOf(root: string, isLate: () => boolean): Promise<number | undefined> {
+export async function tarBytesOf(
+  root: string,
+  isLate: () => boolean,
+  select?: Selection,
+): Promise<number | undefined> {
   const directories = [root];
   let bytes = 2 * blockBytes + liveLogBytes(root);
   for (const directory of directories) {
-    for await (const name of namesBelow(root, directory)) {
-      if (isLate()) return undefined;
+    const names = await namesIn(root, directory);
+    await mapConcurrent(names, looksAtOnce, async (name) => {
+      if (isLate()) return;
       const path = join(directory, name);
       const found = await lstatBelow(root, path).catch(() => undefined);
       bytes += blockBytes;
-      if (found?.isFile() === true) {
+      if (found?.isFile() === true && !select?.(relative(root, path), found)) {
         const packed = leftBytes(found.size, holeAt(root, relative(root, path)));
         bytes += packed + padding(packed).length;
       }
       if (found?.isDirectory() === true) directories.push(path);
-    }
+    });
+    if (isLate()) return undefined;
   }
   return bytes;
 }

@@ -27,10 +27,10 @@ export function auditChanges(app: FastifyInstance, log: Log): void {
  */
 export function audit(log: Log, request: FastifyRequest, reply: FastifyReply): void {
   const { caller, callerAddress, unixUser, method, url, routeOptions } = request;
-  const isChange =
-    method === "POST" || method === "PUT" || method === "PATCH" || method === "DELETE";
+  const { isWebSocket, isForTasks } = routeOptions.config.contract ?? {};
+  const isChange = isWebSocket ?? ["POST", "PUT", "PATCH", "DELETE"].includes(method);
   if (!isChange || request.isAudited || caller === undefined) return;
-  if (routeOptions.config.contract?.isForTasks === true) return;
+  if (isForTasks === true) return;
   request.isAudited = true;
   log.info("audit", {
     kind: "audit",

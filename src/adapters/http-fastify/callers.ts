@@ -78,6 +78,17 @@ export function submitterOf({ caller }: FastifyRequest): string {
   return caller === undefined ? "" : callerName(caller);
 }
 
+/** `--insecure` does not count, because it must not reveal secrets. */
+export function isAdmin({ caller }: FastifyRequest): boolean {
+  return caller?.kind === "local" || (caller?.kind === "token" && covers(caller.scope, "admin"));
+}
+
+/** Whether the token with which a request was admitted is no longer valid. */
+export function isRevoked(control: Deps["control"], { caller, headers }: FastifyRequest): boolean {
+  const word = wordOf(headers.authorization) ?? "";
+  return caller?.kind === "token" && control.bearerOf(word) === undefined;
+}
+
 /** Rejects callers that only `--insecure` admits. @throws CALLER_FOREIGN */
 export function refuseAnybody({ caller }: FastifyRequest): void {
   if (caller?.kind !== "anybody") return;
@@ -180,7 +191,8 @@ function refuseOutOfScope(caller: Caller, { routeOptions, params, is404 }: Fasti
   }
 }
 
-function isReading({ method }: FastifyRequest): boolean {
+function isReading({ method, routeOptions }: FastifyRequest): boolean {
+  if (routeOptions.config.contract?.isWebSocket === true) return false;
   return method === "GET" || method === "HEAD" || method === "OPTIONS";
 }
 

@@ -37,11 +37,12 @@ import { servePools } from "./routes/pools.ts";
 import { serveSchedules } from "./routes/schedules.ts";
 import { serveSecrets } from "./routes/secrets.ts";
 import { serveStats } from "./routes/stats.ts";
+import { isWebSocket, serveStreams } from "./routes/streams.ts";
 import { serveSubmit } from "./routes/submit.ts";
 import { serveTaskTypes } from "./routes/task-types.ts";
 import { serveTasks } from "./routes/tasks.ts";
 import { serveWorkers } from "./routes/workers.ts";
-import { collectRoutes, type HttpDeps } from "./serve.ts";
+import { collectRoutes, type HttpDeps, type RouteDeps } from "./serve.ts";
 import { openTls, type Tls, type TlsFiles } from "./tls.ts";
 import { answerUnknownRoutes, collectPaths } from "./unknown-route.ts";
 import { acceptUploads } from "./upload.ts";
@@ -53,6 +54,8 @@ export interface HttpOptions extends BindOptions, CallerOptions {
   readonly hostNames: readonly string[];
   /** The limit for each uploaded file. */
   readonly uploadBytesMax: number;
+  /** The disk space that uploads may take. */
+  readonly spareBytes?: () => number;
   /** Undefined for plain HTTP. */
   readonly tls: TlsFiles | undefined;
   readonly web: WebDirectories;
@@ -83,6 +86,7 @@ const serverOptions = {
   connectionsCheckingInterval: timeoutsCheckedEveryMs,
   // The guard rejects a missing Host in the standard error format.
   requireHostHeader: false,
+  shouldUpgradeCallback: isWebSocket,
 };
 
 export function createHttpServer(deps: HttpDeps, options: HttpOptions): HttpServer {
@@ -135,7 +139,7 @@ async function build(
   options: HttpOptions,
   { stopping, tls }: { readonly stopping: AbortSignal; readonly tls: Tls | undefined },
 ): Promise<FastifyInstance> {
-  const { hostNames, uploadBytesMax } = options;
+  const { hostNames, uploadBytesMax, spareBytes } = options;
   const handleError = createErrorHandler(deps);
   const app = fastify({
     logger: false,
@@ -174,7 +178,19 @@ async function build(
   acceptUploads(app, meter);
   const holds = createHolds(stopping);
   deps.metrics.gauge("streams_open", holds.open);
-  const routeDeps = { ...deps, holds, stopping, uploadBytesMax };
+  const routeDeps = { ...deps, holds, stopping, uploadBytesMax, spareBytes };
+  await serveResources(app, routeDeps, sendLongList);
+  serveCaller(app, routeDeps, options);
+  serveDescription(app, routes);
+  serveWeb(app, options.web);
+  return app;
+}
+
+async function serveResources(
+  app: FastifyInstance,
+  routeDeps: RouteDeps<HttpDeps["control"]>,
+  sendLongList: ReturnType<typeof boundUnreadResponses>,
+): Promise<void> {
   serveSubmit(app, routeDeps);
   await serveBlobs(app, routeDeps);
   serveExportImport(app, routeDeps);
@@ -183,6 +199,7 @@ async function build(
   await serveEdits(app, routeDeps);
   serveBulk(app, routeDeps);
   serveOutput(app, routeDeps);
+  serveStreams(app, routeDeps);
   serveTaskTypes(app, routeDeps);
   serveWorkers(app, routeDeps);
   await serveExternalWorkers(app, routeDeps);
@@ -195,10 +212,6 @@ async function build(
   servePools(app, routeDeps);
   serveChannels(app, routeDeps);
   serveSchedules(app, routeDeps);
-  serveCaller(app, routeDeps, options);
-  serveDescription(app, routes);
-  serveWeb(app, options.web);
-  return app;
 }
 
 function urlOf({ host: given, tls }: HttpOptions, port: number): string {

@@ -2,7 +2,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Type, type TObject } from "typebox";
 
 import { exampleOf } from "../../contract/openapi/example.ts";
-import type { AnswerOf, PartOf, Route, Sent } from "../../contract/routes/route.ts";
+import type { AnswerOf, PartOf, Route, Sent } from "../../contract/rest/route.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Control } from "../../ports/control/control.ts";
 import type { Log } from "../../ports/log.ts";
@@ -27,6 +27,7 @@ export interface RouteDeps<Api> extends Omit<HttpDeps, "control"> {
   /** Aborted once the server stops. */
   readonly stopping: AbortSignal;
   readonly uploadBytesMax: number;
+  readonly spareBytes: (() => number) | undefined;
 }
 
 /** A request typed for one route. Unless `serve` has validated it, `body` is raw; see body.ts. */

@@ -4,8 +4,10 @@ import { parseJson } from "../../contract/rest/json-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { createUploadPaths, type UploadPaths } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
+import { noRoom } from "../../core/output/large-files.ts";
 import { executableType, type FileReference } from "../../core/task/file-reference.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
+import type { ExpectedBlob } from "../../ports/files.ts";
 import { decodeBody } from "./body.ts";
 import {
   acceptForms,
@@ -15,6 +17,7 @@ import {
 } from "./incoming/form-parts.ts";
 import { controlFor } from "./incoming/restriction.ts";
 import type { MeterBody } from "./memory/incomplete-bodies.ts";
+import type { RouteDeps } from "./serve.ts";
 
 /** A multipart submission whose files have been stored. */
 export interface Upload {
@@ -136,15 +139,29 @@ export async function storeUpload(
   path: string,
   chunks: AsyncIterable<Uint8Array>,
   { control, uploadBytesMax }: UploadDeps,
+  expected?: ExpectedBlob,
 ): Promise<FileReference> {
   const tooLarge = () => fileTooLarge(path, uploadBytesMax);
-  const blob = await controlFor(request, control).upload(bounded(chunks, uploadBytesMax, tooLarge));
+  const blob = await controlFor(request, control).upload(
+    bounded(chunks, uploadBytesMax, tooLarge),
+    expected,
+  );
   return { path, ...blob };
 }
 
-/** Rejects a file that is the whole body before it is read. @throws UPLOAD_TOO_LARGE */
-export function checkLength({ headers }: FastifyRequest, path: string, bytesMax: number): void {
-  if (Number(headers["content-length"]) > bytesMax) throw fileTooLarge(path, bytesMax);
+/**
+ * Rejects a file that is the whole body before it is read. `spareBytes` is the free disk space.
+ * @throws UPLOAD_TOO_LARGE
+ */
+export function checkLength(
+  { headers }: FastifyRequest,
+  path: string,
+  { uploadBytesMax, spareBytes }: Pick<RouteDeps<unknown>, "uploadBytesMax" | "spareBytes">,
+): void {
+  const length = Number(headers["content-length"]);
+  if (length > uploadBytesMax) throw fileTooLarge(path, uploadBytesMax);
+  const freeBytes = length >= limits.largeBytes ? spareBytes?.() : undefined;
+  if (freeBytes !== undefined && length > freeBytes) throw noRoom("the node", length, freeBytes);
 }
 
 function fileTooLarge(path: string, bytesMax: number): BlanketError {

@@ -1,5 +1,6 @@
 import type { Stream } from "@libp2p/interface";
 
+import { freeBuffers } from "../../archive/free-buffers.ts";
 import { pack } from "../../contract/records/message-pack.ts";
 import { frameHeader } from "../../contract/wire/framing.ts";
 import type { NodeId } from "../../core/ids.ts";
@@ -16,15 +17,20 @@ export async function askInBulk(
   stream: Stream,
   head: unknown,
   signal: AbortSignal,
-  window: ReceiveWindow,
+  windows: { readonly receiving: ReceiveWindow; readonly sending: SendWindow },
+  body?: AsyncIterable<Uint8Array>,
 ): Promise<BulkAnswer> {
   const abort = () => stream.abort(new Error("the request was aborted"));
   signal.addEventListener("abort", abort);
   stream.addEventListener("close", () => signal.removeEventListener("abort", abort));
   const answer = readBulk(stream);
-  window.limit(stream);
+  windows.receiving.limit(stream);
   stream.send(headFrame(head));
-  await stream.close({ signal });
+  if (body === undefined) await stream.close({ signal });
+  else
+    pour(body, stream, windows.sending)
+      .then(() => stream.close({ signal }))
+      .catch(abort);
   return { head: await answer.head(), body: answer.body };
 }
 
@@ -38,7 +44,8 @@ export async function answerInBulk(
   const gone = new AbortController();
   stream.addEventListener("close", () => gone.abort());
   try {
-    const { head, body } = await handler(from, await readBulk(stream).head(), gone.signal);
+    const request = readBulk(stream);
+    const { head, body } = await handler(from, await request.head(), gone.signal, request.body);
     stream.send(headFrame(head));
     await pour(body, stream, window);
     await stream.close({ signal: gone.signal });
@@ -60,6 +67,7 @@ async function pour(
   stream.addEventListener("drain", notifier.ring);
   stream.addEventListener("close", notifier.ring);
   for await (const bytes of body) {
+    freeBuffers(bytes);
     for (let rest = bytes; rest.length > 0;) {
       rest = await window.send(rest, (part) => stream.send(part));
       while (stream.writableNeedsDrain && stream.status === "open") await notifier.heard();

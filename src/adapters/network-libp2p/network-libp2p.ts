@@ -99,7 +99,7 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
       if (parts !== undefined)
         publishing = broadcast({ ...deps, refusals }, parts, members, message);
     },
-    request: (to, head, signal) => ask(parts, to, head, signal),
+    request: (...request) => ask(parts, ...request),
     status: () => ({
       addresses: addressesOf(options, parts),
       connected: parts?.links.peers() ?? [],
@@ -189,12 +189,13 @@ async function ask(
   to: NodeId,
   head: unknown,
   signal: AbortSignal,
+  body?: AsyncIterable<Uint8Array>,
 ): ReturnType<BulkHandler> {
   const link = parts?.links.get(to);
   if (parts === undefined || link === undefined) throw unreachable(to);
   try {
     const stream = await parts.node.openBulk(link.connection, signal);
-    return await askInBulk(stream, head, signal, parts.pacing.windowsOf(link.connection).receiving);
+    return await askInBulk(stream, head, signal, parts.pacing.windowsOf(link.connection), body);
   } catch (error) {
     signal.throwIfAborted();
     throw unreachable(to, error);

@@ -1,5 +1,6 @@
 import type { Stream } from "@libp2p/interface";
 
+import { freeBuffers } from "../../archive/free-buffers.ts";
 import { unpack } from "../../contract/records/message-pack.ts";
 import { firstFrame } from "../../contract/wire/framing.ts";
 import { joined } from "../../core/bytes.ts";
@@ -70,6 +71,7 @@ export function readBulk(stream: Stream): BulkReader {
   async function* body(): AsyncGenerator<Uint8Array> {
     try {
       for (let piece = await nextPiece(); piece !== undefined; piece = await nextPiece()) {
+        freeBuffers(piece);
         yield piece;
       }
     } finally {

@@ -99,6 +99,7 @@ function isOutdated({ log }: RunnerState, link: KeeperLink): boolean {
     hello.controls,
     hello.queues,
     hello.spares,
+    hello.streams,
   ].every(Boolean);
   const differences = [
     ...(keeperVersion === version && isComplete ? [] : ["version"]),
@@ -122,8 +123,9 @@ function setProblem(state: RunnerState, problem: string | undefined): void {
 
 /** A new keeper knows only what is in the journal, which may lack the latest stop or lease. */
 function sayAgain({ link }: RunnerState, run: HeldRun): void {
-  const { id, attempt, stopGraceMs, leaseUntilMs } = run;
+  const { id, attempt, stopGraceMs, leaseUntilMs, timeoutMs } = run;
   link?.say({ kind: "inquire", id, attempt });
+  if (timeoutMs !== undefined) link?.say({ kind: "retime", id, attempt, timeoutMs });
   if (stopGraceMs !== undefined) link?.say({ kind: "stop", id, attempt, graceMs: stopGraceMs });
   if (leaseUntilMs !== undefined) link?.say({ kind: "extend", id, attempt, untilMs: leaseUntilMs });
 }
@@ -147,7 +149,7 @@ export function sayStart(state: RunnerState, run: HeldRun): void {
 
 function lackOf({ link, program }: RunnerState, run: HeldRun): string | undefined {
   const can: Partial<KeeperHello> = link?.hello() ?? {};
-  const { masked = [], limits, control, maxRunning, sparesDescendants } = run.request ?? {};
+  const { masked = [], limits, control, maxRunning, sparesDescendants, io } = run.request ?? {};
   const needs = [
     [program.user, can.users, "run tasks as another user"],
     [run.leaseUntilMs, can.leases, "enforce leases"],
@@ -156,6 +158,7 @@ function lackOf({ link, program }: RunnerState, run: HeldRun): string | undefine
     [control, can.controls, "remove containers"],
     [maxRunning, can.queues, "queue tasks"],
     [sparesDescendants, can.spares, "run cron jobs"],
+    [io, can.streams, "open terminals"],
   ] as const;
   return needs.find(([asked, isAble]) => asked !== undefined && isAble !== true)?.[2];
 }

@@ -14,6 +14,8 @@ export interface HeldRun {
   stopGraceMs: number | undefined;
   /** Lease expiry in milliseconds since boot. Sent again to a replacement keeper. */
   leaseUntilMs: number | undefined;
+  /** The same for a changed timeout. */
+  timeoutMs?: number;
 }
 
 /** Tracks runs and reports each event to the listener once, `started` before `ended`. */

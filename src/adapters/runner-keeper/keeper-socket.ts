@@ -46,11 +46,11 @@ export interface KeeperProgram {
 }
 
 /** Returns undefined if no keeper is listening. */
-export function connectToKeeper(directory: string): Promise<Socket | undefined> {
-  const path = join(directory, "socket");
+export function connectToKeeper(directory: string, name = "socket"): Promise<Socket | undefined> {
+  const path = join(directory, name);
   if (Buffer.byteLength(path) <= socketPathBytesMax) return connect(path);
   const open = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
-  return connect(`/proc/self/fd/${open}/socket`).finally(() => closeSync(open));
+  return connect(`/proc/self/fd/${open}/${name}`).finally(() => closeSync(open));
 }
 
 function connect(path: string): Promise<Socket | undefined> {

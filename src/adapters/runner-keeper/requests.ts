@@ -95,6 +95,12 @@ export function extend({ held, link }: RunnerState, { id, attempt }: RunName, le
   link?.say({ kind: "extend", id, attempt, untilMs });
 }
 
+export function retime({ held, link }: RunnerState, { id, attempt }: RunName, timeoutMs: number) {
+  const run = held.find(id, attempt);
+  if (run !== undefined) run.timeoutMs = timeoutMs;
+  link?.say({ kind: "retime", id, attempt, timeoutMs });
+}
+
 /** Uses time since boot, which the keeper shares and which advances during suspend. */
 function leaseEnd(leaseMs: number): number {
   return leaseMs > 0 ? Math.floor(uptime() * 1_000 + leaseMs) : 0;

@@ -19,7 +19,8 @@ import {
   startPool,
   stopPool,
 } from "./keeper-pool.ts";
-import { acknowledge, extend, launch, measure, stop, withdraw } from "./requests.ts";
+import { openStream } from "./open-stream.ts";
+import { acknowledge, extend, launch, measure, retime, stop, withdraw } from "./requests.ts";
 import type { RunnerState } from "./runner-state.ts";
 
 export interface KeeperRunnerOptions {
@@ -62,6 +63,7 @@ export function createKeeperRunner(
         extend(keeper, { id, attempt }, leaseMs);
       }
     },
+    ...streamCalls(pool),
     async usage(id, attempt) {
       const keeper = keeperOf(pool, { id, attempt });
       return keeper && measure(keeper, { id, attempt });
@@ -86,6 +88,24 @@ export function createKeeperRunner(
     status: () => statusOf(pool),
     start: () => startPool(pool),
     disconnect: () => stopPool(pool),
+  };
+}
+
+function isAble({ link }: RunnerState): boolean {
+  return link?.hello()?.streams !== false;
+}
+
+function streamCalls(pool: KeeperPool): Required<Pick<Runner, "canRetime" | "retime" | "open">> {
+  return {
+    canRetime: (id, attempt) => isAble(keeperOf(pool, { id, attempt }) ?? currentKeeper(pool)),
+    retime(id, attempt, timeoutMs) {
+      for (const keeper of recipients(pool, { id, attempt }))
+        retime(keeper, { id, attempt }, Math.ceil(timeoutMs));
+    },
+    open(stream, signal) {
+      const own = keeperOf(pool, stream);
+      return openStream(own && isAble(own) ? own : currentKeeper(pool), stream, signal);
+    },
   };
 }
 

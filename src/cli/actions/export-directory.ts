@@ -19,6 +19,7 @@ import { harmless } from "../../present/harmless.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";
+import { fetchArchive } from "./download.ts";
 import { lossText, sayOmissions } from "./omissions.ts";
 import { makeEmptyDirectory, saveFile } from "./save-archive.ts";
 import { reportTransferProgress } from "./transfer-progress.ts";
@@ -144,7 +145,7 @@ async function saveAttempts(
     const name = archiveNameOf(id, attempt === newest ? undefined : attempt);
     try {
       const watch = watchOmissions();
-      const ask = async () => watch.through((await client.archive(id, attempt)).bytes);
+      const ask = async () => watch.through((await fetchArchive(client, id, attempt)).bytes);
       await saveFile(ask, join(directory, name));
       archives += 1;
       const omissions = watch.result();

@@ -8,7 +8,7 @@ import { unshownName } from "../../core/file-name.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
 import { print } from "../terminal/terminal.ts";
-import { withProgress } from "./archive-progress.ts";
+import { resuming, withProgress } from "./download.ts";
 import { saveFile, untilStopped } from "./save-archive.ts";
 
 interface Wanted {
@@ -30,6 +30,7 @@ export async function getFile(
   if (path === "." || path.startsWith("/") || path.split("/").includes("..")) {
     throw invalidFlag("--file", file, "use the path of a file inside the task's directory");
   }
+  let sizeBytes = 0;
   async function ask(): Promise<AsyncIterable<Uint8Array>> {
     const bytes = await client.resultFile(id, path, attempt).catch((error: unknown) => {
       // Arguments are decoded as UTF-8, so other names are given as a listing shows them.
@@ -37,7 +38,8 @@ export async function getFile(
       if (!isUnknown || unshownName(path) === path) throw error;
       return client.resultFile(id, unshownName(path), attempt);
     });
-    if (bytes !== undefined) return bytes;
+    sizeBytes = bytes?.sizeBytes ?? 0;
+    if (bytes !== undefined) return resuming(bytes, sizeBytes, bytes.rest);
     const advice = `that is a directory; download all files with \`blanket get ${shortId(id)}\``;
     throw invalidFlag("--file", file, advice);
   }
@@ -50,7 +52,8 @@ export async function getFile(
     await writeFile(place, await ask(), { flag: "a" });
     return undefined;
   }
-  const withBar = async () => withProgress({ bytes: await ask(), tarBytes: undefined }, path);
+  const withBar = async () =>
+    withProgress({ bytes: await ask(), tarBytes: undefined, sizeBytes }, path);
   await untilStopped(client, () => saveFile(withBar, place, "-o"));
   return place;
 }

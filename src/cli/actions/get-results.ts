@@ -3,7 +3,9 @@ import { accessSync, constants, createReadStream, existsSync, statSync, type Sta
 import { lstat, mkdtemp, readdir, readlink, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 
+import { closedBitsOf } from "../../archive/entry.ts";
 import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
+import { nameOf } from "../../archive/name-bytes.ts";
 import type { Unpacked } from "../../archive/unpack.ts";
 import type { Client } from "../../client/client.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
@@ -13,7 +15,8 @@ import { invalidFlag } from "../flags/read-flag.ts";
 import { saveGroup } from "../groups/download.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
-import { withProgress } from "./archive-progress.ts";
+import { createLocalCopies, type LocalCopies, type Sent } from "../uploads/local-copies.ts";
+import { fetchArchive, withProgress } from "./download.ts";
 import { reportOmissions } from "./omissions.ts";
 import { isArchiveName, saveDirectory, savedSentence, untilStopped } from "./save-archive.ts";
 
@@ -27,7 +30,13 @@ interface Merged extends Unpacked {
 /** Downloads into an empty directory. */
 type Save = (directory: string) => Promise<Unpacked>;
 
-type Tally = { backups: string[]; others: number };
+type Tally = { backups: string[]; others: number; readonly kept: LocalCopies["kept"] };
+
+interface GetOptions {
+  readonly quiet?: boolean | undefined;
+  readonly changed?: boolean | undefined;
+  readonly sent?: Sent | undefined;
+}
 
 /** Checks the directory of `--get` without creating it. @throws COMMAND_INVALID */
 export function checkResultDirectory(directory: string): void {
@@ -51,20 +60,28 @@ export async function getResults(
   client: Client,
   task: TaskView,
   directory: string,
-  isQuiet: boolean,
+  { quiet, changed = false, sent }: GetOptions,
 ): Promise<void> {
-  const { id } = task;
-  const ask = async () => withProgress(await client.archive(id), shortId(id));
+  const [{ id }, isQuiet] = [task, quiet === true];
+  const copies = createLocalCopies(client, changed ? new Map() : (sent ?? new Map()), directory);
+  const ask = async () =>
+    withProgress(
+      await fetchArchive(client, id, undefined, { changed, have: copies.have }),
+      shortId(id),
+    );
   const save: Save = (place) =>
-    task.group ? saveGroup(client, task, place) : saveDirectory(ask, place);
-  const merged = await untilStopped(client, () => mergeResults(save, directory));
+    task.group
+      ? saveGroup(client, task, place, { changed, copies })
+      : saveDirectory(ask, place, undefined, (entries) => copies.complete(entries, id));
+  const merged = await untilStopped(client, () => mergeResults(save, directory, copies.kept));
   const { backups, others, omissions } = merged;
   if (!isQuiet) say(savedSentence(id, directory, merged));
   if (backups.length > 0) {
     const more = backups.length > 3 ? ` and ${backups.length - 3} more` : "";
     say(`kept the replaced files as ${harmless(backups.slice(0, 3).join(", "))}${more}`);
   }
-  if (others > 0 && !isQuiet) say(`${directory} also contains files that are not from this task`);
+  if (others > 0 && !isQuiet && !changed)
+    say(`${directory} also contains files that are not from this task`);
   reportOmissions(shortId(id), omissions);
 }
 
@@ -74,16 +91,17 @@ export async function getResults(
  * directory changes only after the download is complete.
  * @throws DOWNLOAD_FAILED
  */
-async function mergeResults(save: Save, directory: string): Promise<Merged> {
+async function mergeResults(save: Save, directory: string, kept: Tally["kept"]): Promise<Merged> {
   let staging: string | undefined;
   try {
     await makeDirectory(directory);
     staging = await mkdtemp(join(directory, ".blanket-download-"));
     const unpacked = await save(staging);
     // The staging directory is itself an entry that is not among the results.
-    const tally: Tally = { backups: [], others: -1 };
+    const tally: Tally = { backups: [], others: -1, kept };
     await merge(Buffer.from(staging), Buffer.from(directory), tally);
-    return { ...unpacked, ...tally };
+    const bytes = [...kept.values()].reduce((sum, size) => sum + size, unpacked.bytes);
+    return { ...unpacked, ...tally, files: unpacked.files + kept.size, bytes };
   } catch (error) {
     if (error instanceof BlanketError) throw error;
     const message = `cannot save the results to ${directory} (${whyUnusable(error)}); download them with \`blanket get\`.`;
@@ -95,7 +113,8 @@ async function mergeResults(save: Save, directory: string): Promise<Merged> {
 
 /** Paths are bytes, because a result's name need not be UTF-8. Never follows a link. */
 async function merge(from: Buffer, to: Buffer, tally: Tally): Promise<void> {
-  tally.others += (await readdir(to)).filter((name) => !/\.~\d+~$/.test(name)).length;
+  const paths = (await readdir(to, "buffer")).map((name) => `${nameOf(to)}/${nameOf(name)}`);
+  tally.others += paths.filter((path) => !/\.~\d+~$/.test(path) && !tally.kept.has(path)).length;
   for (const name of await readdir(from, "buffer")) {
     const source = Buffer.concat([from, Buffer.from("/"), name]);
     const target = Buffer.concat([to, Buffer.from("/"), name]);
@@ -107,8 +126,10 @@ async function merge(from: Buffer, to: Buffer, tally: Tally): Promise<void> {
         await merge(source, target, tally);
         continue;
       }
-      if (await isSame(source, fresh, target, existing)) continue;
-      tally.backups.push(await backUp(target));
+      if (!(await isSame(source, fresh, target, existing)))
+        tally.backups.push(await backUp(target));
+      // A file that has become private must not stay readable.
+      else if ((existing.mode & closedBitsOf(fresh.mode)) === 0) continue;
     }
     await rename(source, target);
   }

@@ -3,7 +3,7 @@ import { dirname, join, posix } from "node:path";
 
 import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
 import { readTarball, type TarEntry } from "../../archive/read-tar.ts";
-import { unpackArchive, unpackEntries, type Unpacked } from "../../archive/unpack.ts";
+import { unpackEntries, type Unpacked } from "../../archive/unpack.ts";
 import type { Client } from "../../client/client.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -42,18 +42,20 @@ export async function saveFile(ask: Ask, path: string, flag = "DIR"): Promise<vo
 
 /**
  * Unpacks into a new or empty directory, so it never overwrites the user's files. Leaves nothing
- * behind on failure. With `outputs`, saves only what they name.
+ * behind on failure. With `outputs`, saves only what they name. `complete` adds content that the
+ * tarball lacks.
  * @throws COMMAND_INVALID, DOWNLOAD_FAILED
  */
 export async function saveDirectory(
   ask: Ask,
   directory: string,
   outputs?: readonly string[],
+  complete = (entries: AsyncIterable<TarEntry>) => entries,
 ): Promise<Unpacked> {
   const isThere = await makeEmptyDirectory(directory);
   try {
-    if (outputs === undefined) return await unpackArchive(await ask(), directory);
-    return await unpackEntries(onlyOutputs(readTarball(await ask()), outputs), directory);
+    const entries = complete(readTarball(await ask()));
+    return await unpackEntries(outputs ? onlyOutputs(entries, outputs) : entries, directory);
   } catch (error) {
     await removeDownload(directory, isThere);
     throw failed(directory, error);

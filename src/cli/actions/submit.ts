@@ -35,6 +35,10 @@ export const reportFlags = {
     summary:
       "Like --wait, and then download the task's directory to DIR, also if the task fails. A group gets a folder for each member. A file that would be replaced is kept as NAME.~N~.",
   },
+  changed: {
+    kind: "switch",
+    summary: "With --get, download only the files that the task created or changed.",
+  },
   "exit-code": {
     kind: "switch",
     summary:
@@ -43,16 +47,30 @@ export const reportFlags = {
   quiet: { kind: "switch", char: "q", summary: "Print only the task id." },
 } as const satisfies FlagTable;
 
-type Tell = GivenFlags<typeof reportFlags> & { readonly json?: boolean | undefined };
+type Tell = GivenFlags<typeof reportFlags> & { readonly json?: boolean | undefined } & Pick<
+    UploadFlags,
+    "sent"
+  >;
+
+interface AttachFlags {
+  readonly interactive?: boolean | undefined;
+  readonly here?: boolean | undefined;
+}
 
 /** `read` is the file of `--each`, if the caller has read it. */
 export async function submitAndReport(
   client: Client,
   given: NewTask,
-  tell: Tell & UploadFlags & GroupFlags,
+  flags: Tell & UploadFlags & GroupFlags & AttachFlags,
   read?: EachFile,
 ): Promise<void> {
-  await checkReportFlags(tell);
+  await checkReportFlags(flags);
+  const { type, tags, resources } = given;
+  const tell = {
+    ...flags,
+    task: { type, tags, resources },
+    sent: flags.get === undefined ? undefined : new Map(),
+  };
   const task = await withLastResolved(client, given);
   const submit = (whole: NewTask, extra: readonly UploadFile[]) =>
     withUploads(
@@ -61,6 +79,13 @@ export async function submitAndReport(
       (fields, files) => client.submit({ ...whole, ...fields }, files),
       extra,
     );
+  if (flags.interactive ?? flags.here) {
+    const { runAttached } = await import("../enter/run-attached.ts");
+    return runAttached(client, flags, {
+      submit: async (fields) => (await submit({ ...fields, ...task }, [])).task,
+      download: (ended) => download(client, ended, tell),
+    });
+  }
   if (tell.each === undefined) return reportSubmitted(client, await submit(task, []), tell);
   const { readEachFile, withEachFile } = await import("../groups/each-file.ts");
   const each = read ?? (await readEachFile(client, task, tell.each, tell));
@@ -89,6 +114,7 @@ export async function withLastResolved<T extends Partial<NewTask>>(
 
 /** Call this before the task is submitted. @throws COMMAND_INVALID */
 export async function checkReportFlags(tell: Tell): Promise<void> {
+  if (tell.get === undefined) refuseFlags(tell, ["changed"], "requires --get");
   if (tell.get !== undefined) (await import("./get-results.ts")).checkResultDirectory(tell.get);
   else if (tell.wait !== true && tell.follow !== true) {
     refuseFlags(tell, ["exit-code"], "requires --wait, --follow or --get");
@@ -145,15 +171,18 @@ async function wait(client: Client, submitted: SubmittedTask, tell: Tell): Promi
 
 /** The task's own failure decides the exit code, even if the download fails too. */
 async function finish(client: Client, task: TaskView, tell: Tell): Promise<void> {
-  // A task that never started has no results.
-  if (tell.get !== undefined && task.startedAt !== null) {
-    const { getResults } = await import("./get-results.ts");
-    await getResults(client, task, tell.get, tell.quiet === true).catch((error: unknown) => {
-      process.exitCode = reportFailure(error);
-    });
-  }
+  await download(client, task, tell);
   reportEnd(task, tell["exit-code"] === true);
   if (task.state !== "SUCCESS") await sayFailures(client, task);
+}
+
+async function download(client: Client, task: TaskView, tell: Tell): Promise<void> {
+  // A task that never started has no results.
+  if (tell.get === undefined || task.startedAt === null) return;
+  const { getResults } = await import("./get-results.ts");
+  await getResults(client, task, tell.get, tell).catch((error: unknown) => {
+    process.exitCode = reportFailure(error);
+  });
 }
 
 function tellWarnings({ task, warnings }: SubmittedTask): void {

@@ -16,7 +16,7 @@ import { createProgress, type Progress } from "../terminal/progress.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { interruptedExitCode, interruption, say } from "../terminal/terminal.ts";
 import { printOutput } from "./print-output.ts";
-import { tellTaskProgress, watchTaskProgress } from "./task-progress.ts";
+import { createTaskProgress, watchTaskProgress } from "./task-progress.ts";
 
 /** The poll interval starts short and backs off, because most awaited tasks are short. */
 const firstPauseMs = 20;
@@ -62,6 +62,7 @@ async function lookUntil(
   // A name may become ambiguous during the wait, so it is used only until the id is known.
   let known = id;
   const tellApprovals = createApprovalNotifier(client, () => progress?.end());
+  const tellProgress = progress && createTaskProgress(client, progress);
   for (let pause = firstPauseMs; ; pause = Math.min(pause * 1.5, lastPauseMs)) {
     const task = await lookAt(client, known, seenAt);
     if (task !== undefined) {
@@ -69,7 +70,7 @@ async function lookUntil(
       seenAt = Date.now();
       if (isThere(task) || isFinal(task.state)) return task;
       await tellApprovals(task);
-      if (progress !== undefined) tellTaskProgress(progress, task);
+      await tellProgress?.(task);
     }
     const left = from + timeoutMs - Date.now();
     if (left <= 0) throw waitTimeout(known);
@@ -150,7 +151,8 @@ async function watchApprovals(client: Client, id: string, signal: AbortSignal): 
 export function reportEnd(task: TaskView, pass: boolean): void {
   if (task.state === "SUCCESS") return;
   const short = shortId(task.id);
-  const log = task.startedAt === null ? "" : `; see its output with \`blanket logs ${short}\``;
+  const logs = `blanket logs ${short}${task.group?.failed ? " --failed" : ""}`;
+  const log = task.startedAt === null ? "" : `; see its output with \`${logs}\``;
   // A reason may be a full sentence.
   const sentence = taskSentence(task, Date.now()).replace(/\.$/, "");
   const code = reportFailure(

@@ -25,6 +25,7 @@ export class Drain extends Command {
   static override summary = "Cordon nodes and wait for their running tasks to end.";
   static override description = [
     "Use this before you stop a node for maintenance. Ctrl-C stops the wait, but the node stays cordoned until you run `blanket uncordon`.",
+    "The runs of @always schedules are cancelled, and restart elsewhere or after `uncordon`.",
     "Add --evacuate if the nodes will not return. It also moves their votes, logs, results and uploads to the other nodes, and waits until they are safe to remove. The move continues after Ctrl-C; repeat the command to wait again, or run `blanket uncordon` to cancel it.",
   ].join("\n\n");
   static override examples = ["blanket drain otter", "blanket drain otter badger --evacuate"];

@@ -9,10 +9,11 @@ import { asJson } from "../actions/submit.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
 import { checkUploads, withUploads } from "../actions/with-uploads.ts";
 import { connect } from "../connect/connect.ts";
+import { readEnvFiles } from "../flags/env-file.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readList } from "../flags/read-flag.ts";
-import { readVariables, withoutSlashes } from "../flags/task-flags.ts";
+import { envFileFlag, gitignoreFlag, readVariables, withoutSlashes } from "../flags/task-flags.ts";
 import { userFieldFlags, readUserFields, stdinFile } from "../flags/user-fields.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
@@ -26,6 +27,7 @@ export const editFlags = {
     value: "NAME=VALUE",
     summary: "Set an environment variable, as in `submit`; repeatable. Other variables are kept.",
   },
+  ...envFileFlag,
   unset: { kind: "texts", value: "NAME", summary: "Remove an environment variable; repeatable." },
   tags: {
     kind: "texts",
@@ -41,6 +43,7 @@ export const editFlags = {
     value: "PATH[:DEST]",
     summary: "Add or replace a file or directory in the task's directory; repeatable.",
   },
+  ...gitignoreFlag,
   "rm-file": {
     kind: "texts",
     value: "DEST",
@@ -51,9 +54,9 @@ export const editFlags = {
 } as const satisfies FlagTable;
 
 export class Edit extends Command {
-  static override summary = "Change a task that has not started.";
+  static override summary = "Change a waiting task, or the timeout of a running one.";
   static override description = [
-    "You can edit a task until a worker claims it, and again between attempts. If the task is already claimed, the command reports the claim and exits with code 5.",
+    "You can edit a task until a worker claims it, and again between attempts. While it runs, you can change only its name, labels and timeout; for any other change, the command reports the claim and exits with code 5.",
     "An edit is atomic: either all changes apply or none do. To clear --name, --cwd, --pool, --driver, --image, a driver option or a resource such as --memory, pass an empty value. Without flags, the task opens in $VISUAL, $EDITOR or vi. If someone else edits the task in the meantime, your edit is rejected and saved to a temporary file.",
   ].join("\n\n");
   static override examples = [
@@ -72,14 +75,15 @@ export class Edit extends Command {
     const changes = readChanges(flags);
 
     const id = await resolveId(client, args.id);
-    const isByHand = Object.keys(changes).length === 0 && flags.file === undefined;
+    const isByHand = Object.keys(changes).length === 0 && !flags.file && !flags["env-file"];
     const task = isByHand
       ? await editByHand(client, id)
       : await withUploads(client, flags, (fields, files) =>
           client.editTask(id, { ...changes, ...fields }, { files }),
         );
     await checkUploads(client, task, flags);
-    await print(flags.json ? asJson(task) : `${taskSentence(task, Date.now())}\n`);
+    const done = task.state === "RUNNING" && task.group === null ? ", with the change" : "";
+    await print(flags.json ? asJson(task) : `${taskSentence(task, Date.now())}${done}\n`);
   }
 }
 
@@ -88,7 +92,11 @@ export function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
   const options = readUserFields(flags, Date.now());
   const labels = { ...withNull(readList(unlabel)), ...options.labels };
 
-  const environment = { ...withNull(readList(unset)), ...readVariables(env, process.env) };
+  const environment = {
+    ...readEnvFiles(flags["env-file"]),
+    ...withNull(readList(unset)),
+    ...readVariables(env, process.env),
+  };
   return {
     ...(Object.keys(environment).length === 0 ? {} : { environment }),
     ...(tags === undefined ? {} : { tags: readList(tags) }),

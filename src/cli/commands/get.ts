@@ -4,7 +4,7 @@ import { watchOmissions } from "../../archive/watch-omissions.ts";
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { withProgress } from "../actions/archive-progress.ts";
+import { fetchArchive, withProgress } from "../actions/download.ts";
 import { getFile } from "../actions/get-file.ts";
 import { reportOmissions } from "../actions/omissions.ts";
 import {
@@ -48,6 +48,10 @@ const getFlags = {
     kind: "switch",
     summary: "Save only the declared outputs, without logs, uploads or inputs.",
   },
+  changed: {
+    kind: "switch",
+    summary: "Save only the files that the task created or changed, without its other inputs.",
+  },
   attempt: { kind: "text", value: "N", summary: "Attempt number.", fallback: "the latest" },
   ...connectionFlags,
   ...jsonFlag,
@@ -60,6 +64,7 @@ export class Get extends Command {
   static override examples = [
     "blanket get 0e4f",
     "blanket get last results/frogs",
+    "blanket get last out --changed",
     "blanket get 0e4f frogs.tar.gz",
     "blanket get 0e4f - | tar tz",
     "blanket get last --file out/report.csv -o -",
@@ -81,6 +86,7 @@ export class Get extends Command {
     const { file, output } = flags;
     if (file === undefined) refuseFlags(flags, ["output"], "requires --file");
     else if (args.dir !== undefined) throw invalidFlag("DIR", args.dir, "with --file, use -o");
+    if (file !== undefined) refuseFlags(flags, ["changed"], "cannot be used with --file");
     if (file !== undefined || args.dir === "-" || isArchiveName(args.dir ?? "")) {
       refuseFlags(
         flags,
@@ -145,7 +151,11 @@ async function getTask(
       `finds nothing, because ${shortId(id)} declares no outputs; leave it out`,
     );
   }
-  const ask = async () => withProgress(await client.archive(id, attempt), shortId(id));
+  const ask = async () =>
+    withProgress(
+      await fetchArchive(client, id, attempt, { changed: flags.changed === true }),
+      shortId(id),
+    );
   const watch = watchOmissions();
   if (place === "-") {
     for await (const chunk of watch.through(await ask())) await print(chunk);

@@ -19,6 +19,17 @@ const runFlags = {
     value: "TAGS",
     summary: "Comma-separated tags that a worker must have.",
   },
+  interactive: {
+    kind: "switch",
+    char: "i",
+    summary:
+      "Connect your terminal to the command, and exit with its code. It has no default timeout. Press Ctrl-] d to detach.",
+  },
+  here: {
+    kind: "switch",
+    summary:
+      "Stand in for a local command: use this directory, environment and input, print only the command's output, exit with its code, and cancel it on Ctrl-C.",
+  },
   ...newTaskFlags,
   ...groupFlags,
   "dry-run": {
@@ -45,6 +56,8 @@ export class Run extends Command {
     "blanket run -f . --follow --get out -- ./analyse.sh",
     "blanket run --name nightly --cwd /srv --timeout 3h --retries 2 -- make",
     "blanket run --wait -- 'cd /srv && make'",
+    "blanket run -i --gpus 1 -- bash",
+    "blanket run --here -- make test",
     "blanket run --array 1-100 --max-parallel 8 --wait -- ./render.sh {}",
     "find . -name '*.jpg' | blanket run --each - --upload-items --get thumbs -- convert {} -resize 200 small.png",
     "blanket run --each pairs.csv --dry-run -- cp {1} out/{2}",

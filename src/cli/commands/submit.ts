@@ -1,14 +1,19 @@
+import { basename } from "node:path";
+
 import { Command } from "@oclif/core/command";
 
 import { BlanketError } from "../../core/errors.ts";
+import { shellWord } from "../../present/shell-word.ts";
 import { submitAndReport, reportFlags, withLastResolved } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
+import { hasCode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { groupFlags, readGroupFields } from "../groups/flags.ts";
+import { isLocalFile } from "../present/missing-files.ts";
 import { submitLines } from "../task-list/submit-lines.ts";
 
 const submitFlags = {
@@ -79,8 +84,21 @@ export class Submit extends Command {
     }
     if (type === undefined) throw noType();
 
-    await submitAndReport(connect(flags), { type, ...fields }, flags);
+    await submitAndReport(connect(flags), { type, ...fields }, flags).catch((error: unknown) => {
+      throw withScriptHint(error, type);
+    });
   }
+}
+
+/** `sbatch` and `qsub` take a script in place of the type. */
+function withScriptHint(error: unknown, type: string): unknown {
+  if (!hasCode(error, "TYPE_UNKNOWN") || !isLocalFile(type)) return error;
+  const command = `blanket run -f ${shellWord(type)} -- ${shellWord(`./${basename(type)}`)}`;
+  const advice = type.endsWith(".toml")
+    ? `To add this file as a type, run \`blanket apply ${shellWord(type)}\`.`
+    : `To run this file, use \`${command}\`.`;
+  const message = `there is no task type ${type}. ${advice}`;
+  return new BlanketError(error.code, message, error.details, error);
 }
 
 function typeOf(argument: string | undefined, flag: string | undefined): string | undefined {

@@ -6,7 +6,7 @@ import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { isBatchDriver } from "../../core/driver/choice.ts";
 import type { Finding } from "../../core/health/finding.ts";
-import { isFinal } from "../../core/task/state.ts";
+import { isFinal, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { findingOn } from "../../present/health/finding.ts";
@@ -39,7 +39,8 @@ const steps: Readonly<Record<string, Step>> = {
   async start(trial) {
     let told = "";
     const task = await until(trial, "", Infinity, async (each) => {
-      const { state, reason, job, startedAt } = each;
+      const { state, job, startedAt } = each;
+      const reason = statedReason(each);
       const why = state === "WAITING" ? await trial.client.why(trial.id) : undefined;
       if (why?.nodes.every((node) => /driver|tag|type/.test(node.reason)))
         throw new Error(why.summary);

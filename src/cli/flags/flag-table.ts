@@ -11,6 +11,7 @@ export interface FlagRow {
     | "d"
     | "e"
     | "f"
+    | "i"
     | "l"
     | "n"
     | "o"

@@ -5,9 +5,26 @@ import type { UploadFile } from "../../client/multipart.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shellWord } from "../../present/shell-word.ts";
+import { readEnvFiles } from "./env-file.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
 import { invalidFlag, readList } from "./read-flag.ts";
 import { userFieldFlags, readUserFields } from "./user-fields.ts";
+
+export const gitignoreFlag = {
+  gitignore: {
+    kind: "switch",
+    summary: "Leave .git and the files that git ignores out of uploaded directories.",
+  },
+} as const satisfies FlagTable;
+
+export const envFileFlag = {
+  "env-file": {
+    kind: "texts",
+    value: "FILE",
+    summary:
+      "Set the variables of a dotenv file; repeatable. Nothing in it is expanded. Later files override earlier ones, and -e overrides them all.",
+  },
+} as const satisfies FlagTable;
 
 /** The flags that `run` and `submit` share. */
 export const newTaskFlags = {
@@ -18,6 +35,7 @@ export const newTaskFlags = {
     summary:
       "Set an environment variable; repeatable. A bare NAME copies the value from your environment. A JSON object sets several variables.",
   },
+  ...envFileFlag,
   file: {
     kind: "texts",
     char: "f",
@@ -25,6 +43,7 @@ export const newTaskFlags = {
     summary:
       "Upload a file or directory to the task's directory; repeatable. DEST defaults to its name. `-f .` uploads the contents of the current directory. Directories honour .blanketignore.",
   },
+  ...gitignoreFlag,
   key: {
     kind: "text",
     value: "KEY",
@@ -40,7 +59,7 @@ export function readNewTask(
 ): Omit<NewTask, "type"> {
   const { env = [], key, tags } = flags;
   return {
-    environment: readVariables(env, process.env),
+    environment: { ...readEnvFiles(flags["env-file"]), ...readVariables(env, process.env) },
     ...(key === undefined ? {} : { key }),
     ...(tags === undefined ? {} : { tags: readList(tags) }),
     ...readUserFields(flags, Date.now()),

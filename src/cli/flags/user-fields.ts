@@ -75,6 +75,16 @@ export const userFieldFlags = {
     summary:
       "Read stdin to its end, and send it as the task's input. Without this flag, stdin is not read.",
   },
+  tty: {
+    kind: "switch",
+    summary: "Run the command on a pseudo-terminal, so that it does not buffer its output.",
+  },
+  expose: {
+    kind: "texts",
+    value: "NAME[=PORT]",
+    summary:
+      "Give the task a free port, or this one, in $PORT_NAME; repeatable. Pass '' for none. See `blanket forward`.",
+  },
   output: {
     kind: "texts",
     value: "GLOB",
@@ -129,6 +139,11 @@ const readers: {
     ifGiven(retries, (text) => readWholeNumber("--retries", text, 0, limits.attemptsMax - 1)),
   cwd: ({ cwd }) => ifGiven(cwd, (text) => (text === "" ? text : resolve(text))),
   stdin: ({ stdin }) => (stdin === true ? stdinFile : undefined),
+  tty: ({ tty }) => tty || undefined,
+  // Only `run` has their flags, because it must also attach.
+  interactive: () => undefined,
+  here: () => undefined,
+  ports: ({ expose }) => expose && readList(expose),
   notify: readNotifyFlags,
   resources: readResourceFlags,
   pool: ({ pool }) => pool,

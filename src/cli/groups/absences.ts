@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import { isFinal } from "../../core/task/state.ts";
+import { isFinal, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -24,7 +24,7 @@ export function createUnstarted(): Unstarted {
   return {
     add({ task, path }) {
       const list = isFinal(task.state) ? ended : open;
-      const why = list === ended ? ` [${harmless(task.reason ?? task.state)}]` : "";
+      const why = list === ended ? ` [${harmless(statedReason(task) ?? task.state)}]` : "";
       list.count += 1;
       if (list.count <= namedMax) list.named.push(memberLabel(task, path) + why);
     },

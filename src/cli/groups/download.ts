@@ -8,10 +8,12 @@ import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted } from "../../present/count.ts";
+import { fetchArchive } from "../actions/download.ts";
 import { makeEmptyDirectory, removeDownload, saveDirectory } from "../actions/save-archive.ts";
 import { escaped } from "../present/escape.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
+import type { LocalCopies } from "../uploads/local-copies.ts";
 import { createUnstarted, isAboutMember } from "./absences.ts";
 import { leavesOf, type Leaf } from "./members.ts";
 import { eachAtOnce } from "./requests.ts";
@@ -26,6 +28,9 @@ export interface Wanted {
   readonly step?: string | undefined;
   /** Only declared outputs. */
   readonly outputs?: boolean | undefined;
+  /** Only what each member created or changed. */
+  readonly changed?: boolean | undefined;
+  readonly copies?: LocalCopies;
 }
 
 /**
@@ -37,7 +42,7 @@ export async function saveGroup(
   client: Client,
   group: TaskView,
   directory: string,
-  { step, outputs }: Wanted = {},
+  { step, outputs, changed = false, copies }: Wanted = {},
 ): Promise<SavedGroup> {
   const isThere = await makeEmptyDirectory(directory);
   const progress = createProgress();
@@ -54,8 +59,15 @@ export async function saveGroup(
     if (task.startedAt === null) return unstarted.add({ task, path });
     const folder = path.join("/");
     try {
-      const ask = async () => (await client.archive(task.id)).bytes;
-      const { files, bytes, omissions } = await saveDirectory(ask, join(directory, folder), only);
+      const ask = async () =>
+        (await fetchArchive(client, task.id, undefined, { changed, have: copies?.have ?? [] }))
+          .bytes;
+      const { files, bytes, omissions } = await saveDirectory(
+        ask,
+        join(directory, folder),
+        only,
+        (entries) => copies?.complete(entries, task.id, folder) ?? entries,
+      );
       sum.members += 1;
       sum.files += files;
       sum.bytes += bytes;

@@ -73,14 +73,16 @@ export async function withEachFile<T>(
 ): Promise<T> {
   const others = (flags.file ?? []).map(readUpload);
   if (flags.stdin === true) others.push({ path: "-", destination: stdinFile });
-  const content = isUploads ? await uploadItems(client, bytes, name, others) : bytes;
+  const { content, mode } = isUploads
+    ? await uploadItems(client, bytes, name, others)
+    : { content: bytes, mode: 0o644 };
   const extension = extensionOf(name, table ? "table" : "lines");
   const destination = freePath(isUploads ? ".sha256" : extension, others);
   // An upload is read twice, which a pipe does not allow.
   const directory = await mkdtemp(join(tmpdir(), "blanket-items-"));
   try {
     const path = join(directory, "items");
-    await writeFile(path, content);
+    await writeFile(path, content, { mode });
     const items = isUploads ? { uploads: destination } : { each: destination };
     return await submit(items, { path, destination });
   } catch (error) {

@@ -1,3 +1,4 @@
+import type { Client } from "../../client/client.ts";
 import type { StepView } from "../../core/group/view.ts";
 import { hasFailed, isFinal, taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -12,6 +13,9 @@ import { placeOf, type MemberSource } from "./members.ts";
 
 const shownMax = 5;
 const itemColumnsMax = 60;
+const errorColumnsMax = 200;
+/** The summary must not wait long for a node that is unreachable. */
+const errorWaitMs = 2_000;
 
 /** Such as `resize/3 (cat.jpg)`. The item of a range is its index, so it is not repeated. */
 export function memberLabel(task: TaskView, path = placeOf(task)): string {
@@ -24,6 +28,7 @@ export function memberLabel(task: TaskView, path = placeOf(task)): string {
 export async function failureLines(
   source: MemberSource,
   { id, group }: TaskView,
+  linesAfter?: (member: TaskView) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
   if (!group) return [];
   const query = { parent: id, retried: false, states: taskStates.filter(hasFailed) };
@@ -32,13 +37,14 @@ export async function failureLines(
   const allowed = new Set<string | null>(
     steps.flatMap((step) => (step.allowFailure ? step.name : [])),
   );
-  const lines = first
+  const described = first
     .toSorted((a, b) => (a.step === b.step ? (a.index ?? 0) - (b.index ?? 0) : 0))
-    .map((task) => {
+    .map(async (task) => {
       const note = allowed.has(task.step) ? " (allowed to fail)" : "";
-      return `${memberLabel(task)}: ${taskSentence(task, Date.now())}${note}`;
+      const line = `${memberLabel(task)}: ${taskSentence(task, Date.now())}${note}`;
+      return [line].concat((await linesAfter?.(task)) ?? []);
     });
-  lines.unshift(...unlaunchedFailures(steps));
+  const lines = [...unlaunchedFailures(steps), ...(await Promise.all(described)).flat()];
   const more = first.length < shownMax ? 0 : (await source.countTasks(query)) - shownMax;
   if (more > 0) {
     lines.push(`and ${countText(more)} more: blanket ps --group ${shortId(id)} -s failed`);
@@ -66,10 +72,24 @@ export function retryAdvice({ id, state, group }: TaskView): string | undefined 
 }
 
 /** Follows the error line of a group that did not succeed. Does nothing for another task. */
-export async function sayFailures(source: MemberSource, task: TaskView): Promise<void> {
+export async function sayFailures(client: Client, task: TaskView): Promise<void> {
   // The group's failure has been reported, and decides the exit code.
-  const lines = await failureLines(source, task).catch(() => []);
+  const lines = await failureLines(client, task, (member) =>
+    lastError(client, member).catch(() => []),
+  ).catch(() => []);
   for (const line of lines) say(`  ${line}`);
   const advice = retryAdvice(task);
   if (advice !== undefined) say(advice);
+}
+
+/** The last line that a member of an array wrote to stderr, if there is one. */
+async function lastError(client: Client, { id, index }: TaskView): Promise<readonly string[]> {
+  if (index === null) return [];
+  const signal = AbortSignal.timeout(errorWaitMs);
+  let last = "";
+  // Some programs end their message with blank lines.
+  for await (const item of client.logLines(id, { stream: "stderr", tail: 5, signal })) {
+    if (item.kind === "line") last = item.text.trim() || last;
+  }
+  return last === "" ? [] : [`  ${fit(harmless(last), errorColumnsMax)}`];
 }

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { LogOptions } from "../../client/log.ts";
-import { hasFailed, isFinal } from "../../core/task/state.ts";
+import { hasFailed, isFinal, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { printJsonLines, printOutput, tailOnlyNotice } from "../actions/print-output.ts";
@@ -124,7 +124,8 @@ async function whyEmpty(
   const step = steps.find(({ name }) => name === options.step);
   const what = options.failed === true ? "failed members" : "members";
   if (step === undefined) return `${shortId(id)} has no ${what}`;
-  return `the step ${step.name} has no ${what}; it is ${step.state}${step.reason ? `: ${step.reason}` : ""}`;
+  const reason = statedReason(step);
+  return `the step ${step.name} has no ${what}; it is ${step.state}${reason ? `: ${reason}` : ""}`;
 }
 
 async function printMember(client: Client, leaf: Leaf, options: GroupLogOptions): Promise<void> {

@@ -1,5 +1,5 @@
 import type { StepView } from "../../core/group/view.ts";
-import { hasFailed, type TaskState } from "../../core/task/state.ts";
+import { hasFailed, statedReason, type TaskState } from "../../core/task/state.ts";
 import { ranFor } from "../../present/times.ts";
 import { colourOf } from "../present/colour.ts";
 import { shortId } from "../present/short-id.ts";
@@ -60,7 +60,7 @@ function parentsOf(steps: readonly StepView[]): ReadonlyMap<string, string> {
 export function stepDetail(step: StepView, drawnBelow: string | undefined): string {
   const others = step.needs.filter((need) => need !== drawnBelow);
   return [
-    step.reason ?? (step.counts === null ? "" : countsText(step.counts)),
+    statedReason(step) ?? (step.counts === null ? "" : countsText(step.counts)),
     step.allowFailure && hasFailed(step.state) ? "allowed to fail" : "",
     answerText(step),
     others.length === 0 ? "" : `${drawnBelow ? "also " : ""}needs ${others.join(", ")}`,

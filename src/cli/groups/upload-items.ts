@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { accessSync, constants, statSync } from "node:fs";
 import { basename, posix, resolve } from "node:path";
 
+import { closedBitsOf } from "../../archive/entry.ts";
 import type { NewBlob } from "../../client/blobs.ts";
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
@@ -13,7 +14,9 @@ import { limits } from "../../core/limits.ts";
 import { countText } from "../../present/count.ts";
 import { shareBar } from "../present/progress-bar.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
-import { readUnchanged, whyUnreadable, type Seen } from "../uploads/local-file.ts";
+import { cached } from "../uploads/file-cache.ts";
+import { readUnchanged, seenOf, whyUnreadable, type Seen } from "../uploads/local-file.ts";
+import { sendBlob } from "../uploads/send-blobs.ts";
 import { eachAtOnce, patiently } from "./requests.ts";
 
 /** A local file, and its path in its member's directory. */
@@ -23,7 +26,8 @@ const problemsShownMax = 5;
 
 /**
  * Sends the files that the lines of `list` name, unless the cluster has them. Returns their list in
- * the format of `sha256sum`. `others` are the uploads that every member gets.
+ * the format of `sha256sum`, and the mode for it: if it is private, so are they. `others` are the
+ * uploads that every member gets.
  * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE
  */
 export async function uploadItems(
@@ -31,7 +35,7 @@ export async function uploadItems(
   list: Uint8Array,
   listName: string,
   others: readonly UploadFile[],
-): Promise<string> {
+): Promise<{ readonly content: string; readonly mode: number }> {
   const { bytesMax } = await client.missingBlobs([]);
   const items = readItemFile(list, "lines", listName);
   const paths = Array.from({ length: items.count }, (_unused, position) => items.at(position).text);
@@ -43,8 +47,14 @@ export async function uploadItems(
       blobs[index] = await blobOf(file);
     });
     const missing = await missingOf(client, blobs);
-    await withBar(progress, "sending", missing, (blob) => patiently(() => client.putBlob(blob)));
-    return files.map(({ destination }, at) => `${blobs[at]?.sha256}  ${destination}\n`).join("");
+    await withBar(progress, "sending", missing, (blob) =>
+      blob.sizeBytes < limits.largeBytes
+        ? patiently(() => client.putBlob(blob))
+        : sendBlob(client, blob, 0),
+    );
+    const lines = files.map(({ destination }, at) => `${blobs[at]?.sha256}  ${destination}\n`);
+    const isPrivate = files.some(({ path }) => closedBitsOf(statSync(path).mode) !== 0);
+    return { content: lines.join(""), mode: isPrivate ? 0o600 : 0o644 };
   } finally {
     progress.end();
   }
@@ -108,17 +118,20 @@ function inspect(path: string, destination: string, bytesMax: number): Seen | st
     accessSync(path, constants.R_OK);
     checkUploadPath(destination);
     if (stats.size > bytesMax) return `larger than upload_bytes_max, ${bytesText(bytesMax)}`;
-    return { size: stats.size, mtimeMs: stats.mtimeMs };
+    return seenOf(stats);
   } catch (error) {
     return error instanceof BlanketError ? error.message.replace(/\.$/, "") : whyUnreadable(error);
   }
 }
 
 async function blobOf({ path, seen }: ItemFile): Promise<NewBlob> {
-  const read = () => readUnchanged(path, seen);
-  const hash = createHash("sha256");
-  for await (const chunk of read()) hash.update(chunk);
-  return { sha256: hash.digest("hex"), sizeBytes: seen.size, read };
+  const read = (start?: number) => readUnchanged(path, seen, start);
+  const sha256 = await cached("file", [{ path, seen }], async () => {
+    const hash = createHash("sha256");
+    for await (const chunk of read()) hash.update(chunk);
+    return hash.digest("hex");
+  });
+  return { sha256, sizeBytes: seen.size, read };
 }
 
 async function missingOf(client: Client, blobs: readonly NewBlob[]): Promise<readonly NewBlob[]> {

@@ -19,6 +19,7 @@ const settings: Readonly<
   advertise: "advertise",
   mdns: "mdns",
   slots: "slots",
+  allow_exec: "allowExec",
   fencing: "fencing",
   tags: "tags",
   types: "typeDirectories",

@@ -1,10 +1,10 @@
 import type { TaskView } from "../../core/task/task-view.ts";
-import { missingFilesHint } from "./missing-files.ts";
+import { missingFilesHint, unsentFileHint } from "./missing-files.ts";
 import { shortId } from "./short-id.ts";
 
 /** The next step after a failure whose cause is known, without a full stop. */
 export function failureHint(task: TaskView): string | undefined {
-  return memoryHint(task) ?? missingFilesHint(task);
+  return memoryHint(task) ?? missingFilesHint(task) ?? unsentFileHint(task);
 }
 
 /** A member is retried with its group. */

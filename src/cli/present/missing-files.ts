@@ -1,4 +1,9 @@
+import { statSync } from "node:fs";
+import { normalize } from "node:path";
+
+import { orUndefined } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { shellWord } from "../../present/shell-word.ts";
 
 /** A word such as `./run`, `bin/run` or `run.sh`. Absolute paths, URLs and options do not match. */
 const relativePath =
@@ -17,4 +22,26 @@ export function missingFilesHint({
   if (files.some(({ path }) => path === ".")) return undefined;
   const which = files.length === 0 ? "your files" : "your other files";
   return `The task ran in a new directory, and ${which} were not sent; send them with \`-f PATH\`, or the whole current directory with \`-f .\``;
+}
+
+/** Names a file in the current directory that a failed command mentions, but did not receive. */
+export function unsentFileHint(task: TaskView): string | undefined {
+  const { state, exitCode, cwd, step, defaultEnv, files } = task;
+  // A step also gets files from other steps.
+  if (state !== "ERROR" || !exitCode || cwd || step) return undefined;
+  const isSent = (word: string) =>
+    files.some(({ path }) => path === "." || `${word}/`.startsWith(`${path}/`));
+  // The target of a redirection need not exist.
+  const words = (defaultEnv["DEFAULT_COMMAND"] ?? "").replaceAll(/>\s*\S+/g, "");
+  const file = words
+    .split(/[\s;&|()<='"`]+/)
+    .map((word) => normalize(word))
+    .find((word) => !/^(?:\.\.)?\//.test(word) && !isSent(word) && isLocalFile(word));
+  if (file === undefined) return undefined;
+  const flag = `-f ${shellWord(file.split("/")[0] ?? file)}`;
+  return `The task ran in a new directory, and ${file} was not sent; if the task needs it, add \`${flag}\`, or send the whole current directory with \`-f .\``;
+}
+
+export function isLocalFile(path: string): boolean {
+  return orUndefined(() => statSync(path).isFile()) === true;
 }

@@ -2,6 +2,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
+import { statedReason } from "../../core/task/state.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { age, ranFor } from "../../present/times.ts";
@@ -33,6 +34,7 @@ export function renderTask(
     ...memberRows(task),
     ...dependencyRows(task),
     ...placeRows(task),
+    ...streamRows(task),
     ...driverRows(task),
     ...scheduleRows(task),
     ...timeRows(task, now),
@@ -76,7 +78,8 @@ function stateText(task: TaskView, now: number, colour: boolean): string {
 
 /** For a failed task the state shows the exit code instead of the reason. */
 function reasonRows(task: TaskView, now: number): readonly Row[] {
-  const { reason, finishedAt } = task;
+  const { finishedAt } = task;
+  const reason = statedReason(task);
   if (!reason || finishedAt === null || taskDetail(task, now).includes(reason)) return [];
   return [["note", harmless(reason)]];
 }
@@ -158,6 +161,16 @@ function placeRows({ node, workerId, pid }: TaskView): readonly Row[] {
   const worker = workerId === "" ? "" : `, worker ${workerId}`;
   const process = pid === 0 ? "" : `, process ${pid}`;
   return [["node", `${node}${worker}${process}`]];
+}
+
+/** An older node sends none of these. */
+function streamRows({ tty, here, ports = [], addresses = {} }: Partial<TaskView>): readonly Row[] {
+  const known = Object.entries(addresses).map((pair) => pair.join(" at "));
+  return [
+    ...(tty ? [["terminal", "yes"] as const] : []),
+    ...(here ? [["variables", "also those of its client, which are not stored"] as const] : []),
+    ...(known.length > 0 ? known : ports).map((port): Row => ["port", harmless(port)]),
+  ];
 }
 
 /** A 0.1.0 node sends neither field. */
@@ -261,7 +274,8 @@ function attemptRows(attempts: readonly AttemptView[]): readonly Row[] {
   return attempts.map((attempt) => {
     const { node, startedAt, finishedAt, usage } = attempt;
     const how = failureText(attempt) || (finishedAt === null ? "running" : "ended");
-    const end = attempt.reason && !how.includes(attempt.reason) ? `${how}: ${attempt.reason}` : how;
+    const reason = statedReason(attempt);
+    const end = reason && !how.includes(reason) ? `${how}: ${reason}` : how;
     const used = usage ? ` (${usageText(usage)})` : "";
     return ["attempts", `${attempt.attempt} on ${node}, ${startedAt}: ${harmless(end)}${used}`];
   });

@@ -1,12 +1,12 @@
 import type { GroupCounts } from "../../core/group/view.ts";
-import type { TaskState } from "../../core/task/state.ts";
+import { statedReason, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
 import { shortDuration } from "../../present/times.ts";
 
 /** A short detail to show next to the task's state, or "". */
 export function taskDetail(task: TaskView, now: number): string {
-  if (task.group && task.state !== "SCHEDULED") return task.reason ?? countsText(task.group);
+  if (task.group && task.state !== "SCHEDULED") return statedReason(task) ?? countsText(task.group);
   const words = (details[task.state] ?? reasonOf)(task, now);
   if (task.attempt <= 1) return words;
   // A reason may be a full sentence.
@@ -36,15 +36,15 @@ const details: Readonly<Partial<Record<TaskState, Detail>>> = {
 
 /** A signal or an exit code alone would hide that a task ran out of memory, or never started. */
 export function failureText(end: Pick<TaskView, "exitCode" | "signal" | "reason">): string {
-  const reason = end.reason ?? "";
+  const reason = statedReason(end) ?? "";
   if (reason.includes("out of memory") || endText(end) === "") return reason;
   return reason !== "" && startFailures.has(end.exitCode)
     ? `${endText(end)}: ${reason}`
     : endText(end);
 }
 
-function reasonOf({ reason }: TaskView): string {
-  return reason ?? "";
+function reasonOf(task: TaskView): string {
+  return statedReason(task) ?? "";
 }
 
 /** Returns `exit 3`, `signal SIGKILL`, or "" if unknown. */

@@ -23,9 +23,11 @@ export function renderWhy(
 ): string {
   const { task, summary, nodes, tagsToRun } = why;
   const isWaiting = task.state === "WAITING" && summary !== "";
-  const sentence = isWaiting
-    ? `${shortId(task.id)} ${task.type} is waiting: ${summary}`
-    : taskSentence(task, screen.now);
+  const isFetching = task.state === "CLAIMED" && summary !== "" && task.reason === null;
+  const sentence =
+    isWaiting || isFetching
+      ? `${shortId(task.id)} ${task.type} is waiting: ${summary}`
+      : taskSentence(task, screen.now);
   const rows = nodes.map((node) => [
     `  ${node.node}`,
     stateText(node, screen.now),

@@ -14,7 +14,7 @@ export const schedulesArgument = wordArgument({
 });
 
 export const whenSummary =
-  "A cron expression, a macro such as @daily, @every, @at or an ISO 8601 repeat, in quotes.";
+  "A cron expression, a macro such as @daily, @every, @at, @always or ISO 8601, in quotes.";
 
 /** Separates the command after `--`, as a shell command line. @throws COMMAND_INVALID */
 export function splitCommand(argv: readonly string[]): {

@@ -3,6 +3,7 @@
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
+import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import { counted } from "../../present/count.ts";
@@ -109,9 +110,12 @@ function changeEach(
   });
 }
 
-function openRunsNote({ name, recentRuns }: ScheduleView): string {
+function openRunsNote({ name, when, recentRuns }: ScheduleView): string {
   if (recentRuns.every(({ state }) => isFinal(state))) return "";
-  return `; a run has not ended (blanket cancel all --schedule ${name})`;
+  const note = isAlways({ when })
+    ? "its current runs continue until you cancel them, and are not restarted"
+    : "a run has not ended";
+  return `; ${note} (blanket cancel all --schedule ${name})`;
 }
 
 function nextNote(schedule: ScheduleView): string {

@@ -3,7 +3,9 @@ import { Command } from "@oclif/core/command";
 import { canonicalZone } from "../../calendar/calendar.ts";
 import type { Upload } from "../../client/blobs.ts";
 import type { ScheduleEdit as Edit } from "../../client/schedules.ts";
+import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
+import { isFinal } from "../../core/task/state.ts";
 import { withUploads } from "../actions/with-uploads.ts";
 import { editFlags as taskEditFlags, readChanges } from "../commands/edit.ts";
 import { connect } from "../connect/connect.ts";
@@ -81,6 +83,11 @@ export class ScheduleEdit extends Command {
     });
     if (saved.source !== null && saved.result === "changed") {
       say(`blanket: warning: it comes from ${saved.source}; applying that again undoes this edit.`);
+    }
+    const isRunning = saved.recentRuns.some(({ state }) => !isFinal(state));
+    if (isAlways(saved) && saved.result === "changed" && isRunning && !saved.paused) {
+      const restart = `blanket cancel all --schedule ${saved.name}`;
+      say(`Its current runs do not change. To restart them: ${restart}`);
     }
     await reportSaved(saved, flags);
   }

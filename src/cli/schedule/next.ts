@@ -5,6 +5,7 @@ import { timetable } from "../../calendar/calendar.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { midnightUtc, splitTime } from "../../core/parse-time.ts";
+import { hasTicks } from "../../core/schedule/schedule.ts";
 import { asJson } from "../actions/submit.ts";
 import { jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -66,7 +67,8 @@ export class ScheduleNext extends Command {
       say("These times depend on the schedule's name; pass it with --name.");
     }
     if (flags.json) return print(asJson(ticks.map(utcText)));
-    say(`${table.describe()} (${timezone})${ticks.length === 0 ? ": no times to list" : ""}`);
+    const zone = hasTicks({ when: when.toLowerCase() }) ? ` (${timezone})` : "";
+    say(`${table.describe()}${zone}${ticks.length === 0 ? ": no times to list" : ""}`);
     return print(ticks.map((tick) => `${wallText(tick, timezone)}\n`).join(""));
   }
 }

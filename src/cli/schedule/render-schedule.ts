@@ -1,5 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
+import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../../core/schedule/view.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -82,8 +83,8 @@ function policyRows(schedule: ScheduleView): readonly Row[] {
     ["end", endAt && timeIn(schedule, endAt)],
     ["jitter", jitter > 0 && seconds(jitter)],
     ["nodes", nodes !== null && String(nodes)],
-    ["overlap", overlap],
-    ["catch-up", catchUp === "none" ? catchUp : `${catchUp}, ${window}`],
+    ["overlap", !isAlways(schedule) && overlap],
+    ["catch-up", !isAlways(schedule) && (catchUp === "none" ? catchUp : `${catchUp}, ${window}`)],
     ["keeps", counted(keepRuns, "run")],
   ];
 }

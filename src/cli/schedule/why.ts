@@ -1,5 +1,5 @@
 import { restoredReason } from "../../core/backup/backup.ts";
-import { atBoot } from "../../core/schedule/schedule.ts";
+import { atBoot, isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
 import { counted } from "../../present/count.ts";
@@ -29,7 +29,8 @@ export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWh
   if (open !== undefined) {
     details.push(`Not ended: ${runText(open, now)} (blanket why ${shortId(open.id)})`);
     // A HELD run may be on a lost node, and then does not count as overlapping.
-    if (state === "ACTIVE" && open.state !== "HELD") details.push(whileBusy[overlap]);
+    if (state === "ACTIVE" && open.state !== "HELD")
+      details.push(isAlways(schedule) ? "It is restarted when it ends." : whileBusy[overlap]);
   } else if (last !== undefined) {
     const hint = hasFailed(last.state) ? ` (blanket show ${shortId(last.id)})` : "";
     details.push(`Last run: ${runText(last, now)}${hint}`);
@@ -55,6 +56,8 @@ function summaryOf(schedule: ScheduleView, now: number): string {
   if (reason !== null) return `is ${state === "ACTIVE" ? "stuck" : state.toLowerCase()}: ${reason}`;
   if (queued > 0) return `is waiting for the previous run, with ${counted(queued, "tick")} queued`;
   const [next] = schedule.next;
+  if (isAlways(schedule))
+    return next === undefined ? "is kept running" : `restarts a run ${timeUntil(next, now)}`;
   if (next === undefined) return when === atBoot ? "runs at the next boot" : "has no more ticks";
   return `is next due ${timeUntil(next, now)}, at ${timeIn(schedule, next)}`;
 }

@@ -89,10 +89,20 @@ export async function confirm(question: string): Promise<void> {
 /** As in a shell: 128 plus the number of SIGINT. */
 export const interruptedExitCode = 130;
 
+let hadSignal = false;
+
+/** Whether a signal of `interruption` has aborted. */
+export function isInterrupted(): boolean {
+  return hadSignal;
+}
+
 /** Returns a signal that aborts on SIGINT, SIGTERM or SIGHUP. */
 export function interruption(): AbortSignal {
   const controller = new AbortController();
-  const abort = () => controller.abort();
+  function abort(): void {
+    hadSignal = true;
+    controller.abort();
+  }
   process.once("SIGINT", abort).once("SIGTERM", abort);
   // SIGHUP can arrive twice: from the terminal, and again from the shell.
   process.on("SIGHUP", abort);

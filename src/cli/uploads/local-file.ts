@@ -1,6 +1,7 @@
-import type { Stats } from "node:fs";
-import { open, type FileHandle } from "node:fs/promises";
+import { closeSync, fstatSync, openSync, readSync, type Stats } from "node:fs";
 
+import type { ArchiveEntry } from "../../archive/entry.ts";
+import { freeBuffers } from "../../archive/free-buffers.ts";
 import { bytesOf } from "../../archive/name-bytes.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
@@ -8,35 +9,54 @@ import { shownName } from "../../core/file-name.ts";
 const chunkBytes = 256 * 1024;
 
 /** The state of a file when it was first seen. */
-export type Seen = Pick<Stats, "size" | "mtimeMs">;
+export type Seen = Pick<Stats, "size" | "mtimeMs" | "ctimeMs" | "ino">;
+
+export interface LocalFile {
+  readonly path: string;
+  readonly seen: Seen;
+}
+
+/** An entry of a directory to upload. A file says where it is. */
+export type TreeEntry = ArchiveEntry & { readonly local?: LocalFile };
+
+/** A copy, so that the whole `Stats` is not kept for each file of a tree. */
+export function seenOf({ size, mtimeMs, ctimeMs, ino }: Stats): Seen {
+  return { size, mtimeMs, ctimeMs, ino };
+}
 
 /**
- * Reads exactly `seen.size` bytes. The last chunk is held back until the file is known to be
- * unchanged, so a node never receives a complete copy of a changed file.
+ * Reads exactly up to `seen.size`. The last chunk is held back until the file is known to be
+ * unchanged, so a node never receives a complete copy of a changed file. The calls block, which is
+ * several times as fast for small files.
  * @throws UPLOAD_INVALID if the file is unreadable or has changed since it was seen
  */
-export async function* readUnchanged(path: string, seen: Seen): AsyncGenerator<Uint8Array> {
-  let handle: FileHandle | undefined;
+export async function* readUnchanged(
+  path: string,
+  seen: Seen,
+  start = 0,
+): AsyncGenerator<Uint8Array> {
+  let file: number | undefined;
   try {
-    handle = await open(bytesOf(path));
-    let position = 0;
+    file = openSync(bytesOf(path), "r");
+    let position = start;
     do {
       const left = seen.size - position;
       // One byte more than expected reveals files that report a wrong size, as those in /proc do.
       const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, left + 1));
-      const { bytesRead } = await handle.read(buffer, 0, buffer.length, position);
+      const bytesRead = readSync(file, buffer, 0, buffer.length, position);
       position += bytesRead;
       if (bytesRead > left || (bytesRead === 0 && left > 0)) throw changed(path);
       if (position === seen.size) {
-        const { size, mtimeMs } = await handle.stat();
+        const { size, mtimeMs } = fstatSync(file);
         if (size !== seen.size || mtimeMs !== seen.mtimeMs) throw changed(path);
       }
+      freeBuffers(buffer);
       yield buffer.subarray(0, bytesRead);
     } while (position < seen.size);
   } catch (error) {
     throw error instanceof BlanketError ? error : cannotUpload(path, whyUnreadable(error));
   } finally {
-    await handle?.close();
+    if (file !== undefined) closeSync(file);
   }
 }
 

@@ -7,20 +7,26 @@ import {
   readFileSync,
   readlinkSync,
   realpathSync,
-  type Stats,
 } from "node:fs";
 import { join, resolve } from "node:path";
 
 import createIgnore, { type Ignore } from "ignore";
 
-import type { ArchiveEntry } from "../../archive/entry.ts";
+import { accessOf, closedBitsOf } from "../../archive/entry.ts";
 import { innerLinkTarget } from "../../archive/inner-link.ts";
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
-import { isExecutable, readUnchanged, whyUnreadable } from "./local-file.ts";
+import { ignoredByGit } from "./git-ignore.ts";
+import {
+  type LocalFile,
+  readUnchanged,
+  seenOf,
+  type TreeEntry,
+  whyUnreadable,
+} from "./local-file.ts";
 
 const ignoreFile = ".blanketignore";
 
@@ -29,11 +35,13 @@ export interface ScanOptions {
   readonly isAtTop: boolean;
   /** The real path of a directory of downloaded results to leave out. */
   readonly results?: string | undefined;
+  /** Also leaves out `.git`, and what git ignores. */
+  readonly gitignore?: boolean | undefined;
 }
 
 export interface ScannedTree {
   /** Sorted, with each directory before its contents. */
-  readonly entries: readonly ArchiveEntry[];
+  readonly entries: readonly TreeEntry[];
   /** Paths that were left out although no ignore rule asked for it, each with the reason. */
   readonly skipped: readonly string[];
 }
@@ -42,7 +50,10 @@ interface Scan extends ScanOptions {
   /** As the user wrote it. */
   readonly root: string;
   readonly realRoot: string;
-  readonly entries: ArchiveEntry[];
+  readonly entries: TreeEntry[];
+  /** The directories that git was asked about, as prefixes, and the paths that it ignores. */
+  readonly repositories: string[];
+  readonly unwanted: Set<string>;
   readonly skipped: string[];
   readonly problems: string[];
 }
@@ -59,7 +70,16 @@ interface Rules {
  */
 export function scanTree(root: string, options: ScanOptions): ScannedTree {
   const realRoot = realpathSync(root);
-  const scan: Scan = { ...options, root, realRoot, entries: [], skipped: [], problems: [] };
+  const scan: Scan = {
+    ...options,
+    root,
+    realRoot,
+    unwanted: new Set(),
+    repositories: [],
+    entries: [],
+    skipped: [],
+    problems: [],
+  };
   guarded(scan, "", () => scanDirectory(scan, "", []));
   const { entries, skipped, problems } = scan;
   if (problems.length === 0) return { entries, skipped };
@@ -74,10 +94,12 @@ export function scanTree(root: string, options: ScanOptions): ScannedTree {
 function scanDirectory(scan: Scan, prefix: string, outer: readonly Rules[]): void {
   const directory = bytesOf(join(scan.root, prefix));
   const found = readdirSync(directory, { withFileTypes: true, encoding: "buffer" });
-  const rules = [...rulesIn(scan, prefix), ...outer];
+  const rules = [...rulesIn(scan, prefix, ignoreFile), ...gitRulesIn(scan, prefix), ...outer];
   for (const entry of found.toSorted((a, b) => Buffer.compare(a.name, b.name))) {
     const path = prefix + nameOf(entry.name);
-    if (isIgnored(rules, entry.isDirectory() ? `${path}/` : path)) continue;
+    const marked = entry.isDirectory() ? `${path}/` : path;
+    const isGit = scan.gitignore && (path === `${prefix}.git` || scan.unwanted.has(marked));
+    if (isGit || isIgnored(rules, marked)) continue;
     guarded(scan, path, () => scanEntry(scan, path, rules));
     if (scan.entries.length > limits.treeEntriesMax) throw tooManyEntries(scan.root);
   }
@@ -91,13 +113,12 @@ function scanEntry(scan: Scan, path: string, rules: readonly Rules[]): void {
   } else if (join(scan.realRoot, path) === scan.results) {
     scan.skipped.push(`${local}, because it holds the results of an earlier --get`);
   } else if (stats.isDirectory()) {
-    scan.entries.push({ kind: "directory", path });
-    scanDirectory(scan, `${path}/`, rules);
+    scanSubdirectory(scan, path, stats.mode, rules);
   } else if (stats.isSymbolicLink()) {
     scanLink(scan, path, nameOf(readlinkSync(bytesOf(local), "buffer")));
   } else if (stats.isFile()) {
     accessSync(bytesOf(local), constants.R_OK);
-    scan.entries.push(fileEntry(local, path, stats));
+    scan.entries.push(fileEntry({ path: local, seen: seenOf(stats) }, path, stats.mode));
   } else {
     const kind = stats.isSocket() ? "socket" : stats.isFIFO() ? "named pipe" : "device";
     report(scan, path, `a ${kind}`);
@@ -105,10 +126,24 @@ function scanEntry(scan: Scan, path: string, rules: readonly Rules[]): void {
 }
 
 /** A function of its own, so that the entry's closure does not keep the whole `Stats` alive. */
-function fileEntry(local: string, path: string, stats: Stats): ArchiveEntry {
-  const seen = { size: stats.size, mtimeMs: stats.mtimeMs };
-  const read = () => readUnchanged(local, seen);
-  return { kind: "file", path, sizeBytes: seen.size, isExecutable: isExecutable(stats), read };
+function fileEntry(local: LocalFile, path: string, mode: number): TreeEntry {
+  const read = (start?: number) => readUnchanged(local.path, local.seen, start);
+  return { kind: "file", path, sizeBytes: local.seen.size, ...accessOf(mode), read, local };
+}
+
+/** A virtual environment links to the interpreter of the machine that made it. */
+function scanSubdirectory(scan: Scan, path: string, mode: number, rules: readonly Rules[]): void {
+  const { entries, skipped, problems } = scan;
+  const [local, counts] = [
+    join(scan.root, path),
+    [entries.length, skipped.length, problems.length],
+  ];
+  entries.push({ kind: "directory", path, closedBits: closedBitsOf(mode) });
+  scanDirectory(scan, `${path}/`, rules);
+  if (problems.length === counts[2] || !existsSync(bytesOf(join(local, "pyvenv.cfg")))) return;
+  for (const [index, list] of [entries, skipped, problems].entries())
+    list.splice(counts[index] ?? 0);
+  skipped.push(`${local}, because a virtual environment works only on the machine that made it`);
 }
 
 function scanLink(scan: Scan, path: string, written: string): void {
@@ -120,11 +155,23 @@ function scanLink(scan: Scan, path: string, written: string): void {
   else scan.entries.push({ kind: "link", path, target });
 }
 
-function rulesIn(scan: Scan, prefix: string): readonly Rules[] {
-  const file = bytesOf(join(scan.root, prefix, ignoreFile));
+/** Asks git about the tree and about each repository in it. Without git, reads `.gitignore`. */
+function gitRulesIn(scan: Scan, prefix: string): readonly Rules[] {
+  if (!scan.gitignore) return [];
+  const directory = join(scan.root, prefix);
+  const isTop = prefix === "" || existsSync(bytesOf(join(directory, ".git")));
+  const ignored = isTop ? ignoredByGit(directory) : undefined;
+  for (const path of ignored ?? []) scan.unwanted.add(prefix + path);
+  if (ignored !== undefined) scan.repositories.push(prefix);
+  const isAsked = scan.repositories.some((top) => prefix.startsWith(top));
+  return isAsked ? [] : rulesIn(scan, prefix, ".gitignore");
+}
+
+function rulesIn(scan: Scan, prefix: string, name: string): readonly Rules[] {
+  const file = bytesOf(join(scan.root, prefix, name));
   if (!existsSync(file)) return [];
   const rules: Rules[] = [];
-  guarded(scan, prefix + ignoreFile, () => {
+  guarded(scan, prefix + name, () => {
     const patterns = createIgnore({ ignorecase: false, allowRelativePaths: true });
     rules.push({ prefix, patterns: patterns.add(decode(readFileSync(file))) });
   });

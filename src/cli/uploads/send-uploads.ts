@@ -1,18 +1,28 @@
 import { createHash } from "node:crypto";
 
-import type { NewBlob, Upload } from "../../client/blobs.ts";
+import type { CopyPlan, NewBlob, Upload } from "../../client/blobs.ts";
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import { withRetries } from "../../client/submit.ts";
-import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { privateFilesFeature } from "../../core/features.ts";
+import { limits } from "../../core/limits.ts";
+import { bytesOfAll } from "../../core/output/large-files.ts";
 import { harmless } from "../../present/harmless.ts";
+import { createMeter } from "../actions/transfer-progress.ts";
 import { hasCode } from "../connect/failures.ts";
-import { shareBar } from "../present/progress-bar.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";
-import { isExecutable } from "./local-file.ts";
-import { contentsOf, readSources, type Content, type Sources } from "./sources.ts";
+import { cached } from "./file-cache.ts";
+import type { SentFile } from "./local-copies.ts";
+import { sendLargeBlobs } from "./send-blobs.ts";
+import {
+  contentsOf,
+  readSources,
+  type Content,
+  type SourceOptions,
+  type Sources,
+} from "./sources.ts";
 
 /** Submits or edits the task, with `fields` in its body and `files` as multipart parts. */
 export type Send<T> = (
@@ -20,14 +30,23 @@ export type Send<T> = (
   files: readonly UploadFile[],
 ) => Promise<T>;
 
-export type SendOptions = {
+export type SendOptions = SourceOptions & {
   /** With an idempotency key, transient failures are retried. */
   readonly key?: string | undefined;
-  /** The directory of `--get`. */
-  readonly get?: string | undefined;
+  /** Large files are copied ahead to a node that can run such a task. */
+  readonly task?: Omit<CopyPlan, "blobs">;
+  /** Is filled with the files that were uploaded. */
+  readonly sent?: Map<string, SentFile> | undefined;
 };
 
 type Repeat = <T>(request: () => Promise<T>) => Promise<T>;
+type Hashed = Content & { readonly sha256: string };
+
+/** The flags of an upload that an older node may lack, and what the user loses without them. */
+const optionalFlags = [
+  { flag: "executable", feature: "executable", loss: "will not be executable", mode: "+x" },
+  { flag: "private", feature: privateFilesFeature, loss: "will not stay private", mode: "go=" },
+] as const;
 
 /** Sends the content that the cluster lacks, then calls `send` with references to all of it. */
 export async function sendUploads<T>(
@@ -36,67 +55,78 @@ export async function sendUploads<T>(
   options: SendOptions,
   send: Send<T>,
 ): Promise<T> {
-  const sources = await readSources(given, options.get);
+  const sources = await readSources(given, options);
   const repeat: Repeat = options.key === undefined ? (request) => request() : withRetries;
   const node = await repeat(() => client.missingBlobs([])).catch((error: unknown) => {
     if (!hasCode(error, "ROUTE_UNKNOWN")) throw error;
   });
   if (node === undefined) return sendToOldNode(client, sources, send);
+  const isOld = node.received === undefined;
   const progress = createProgress();
+  let contents: readonly Hashed[];
   try {
-    const uploads = await storeAll(client, contentsOf(sources, node.bytesMax), repeat, progress);
-    progress.end();
-    return await send({ uploads }, []).catch((error: unknown) => {
-      if (!lacksOnlyExecutable(error)) throw error;
-      warnOfLostBits(sources);
-      return send({ uploads: uploads.map(({ executable: _bit, ...upload }) => upload) }, []);
-    });
+    contents = await hashAll(contentsOf(sources, node.bytesMax), progress);
+    const blobs = [...new Map(contents.map((content) => [content.sha256, content])).values()];
+    if (isOld || bytesOfAll(blobs) < limits.largeBytes)
+      await sendAll(client, blobs, repeat, progress);
+    else await sendLargeBlobs(client, blobs, options.task ?? {}, progress);
   } finally {
     progress.end();
   }
+  for (const { files, sha256 } of contents) {
+    for (const [path, file] of files) options.sent?.set(path, { ...file, upload: sha256 });
+  }
+  const all = contents.map(({ upload, sha256 }) => ({ ...upload, sha256 }));
+  const uploads = isOld ? without([privateFilesFeature], all) : all;
+  return send({ uploads }, []).catch((error: unknown) => {
+    const lacked = hasCode(error, "FEATURE_UNSUPPORTED")
+      ? String(error.details["features"]).split(",")
+      : [""];
+    if (!lacked.every((one) => optionalFlags.some(({ feature }) => feature === one))) throw error;
+    return send({ uploads: without(lacked, uploads) }, []);
+  });
 }
 
-/** Reads the content twice, to hash it and to send it, so that no copy of it is needed. */
-async function storeAll(
-  client: Client,
+/** New content is read twice, to hash it and to send it, so that no copy of it is needed. */
+async function hashAll(
   contents: readonly Content[],
+  progress: Progress,
+): Promise<readonly Hashed[]> {
+  const show = createMeter(progress, "reading", bytesOfAll(contents));
+  const hashed: Hashed[] = [];
+  for (const content of contents) {
+    let done = bytesOfAll(hashed);
+    const sha256 = await cached(content.layout, [...content.files.values()], async () => {
+      const hash = createHash("sha256");
+      for await (const chunk of content.read()) {
+        hash.update(chunk);
+        show((done += chunk.length));
+      }
+      return hash.digest("hex");
+    });
+    hashed.push({ ...content, sha256 });
+  }
+  return hashed;
+}
+
+async function sendAll(
+  client: Client,
+  blobs: readonly NewBlob[],
   repeat: Repeat,
   progress: Progress,
-): Promise<readonly Upload[]> {
-  const uploads: Upload[] = [];
-  const blobs = new Map<string, NewBlob>();
-  const reading = createMeter(progress, "reading", contents);
-  for (const content of contents) {
-    const hash = createHash("sha256");
-    for await (const chunk of reading(content)) hash.update(chunk);
-    const sha256 = hash.digest("hex");
-    uploads.push({ ...content.upload, sha256 });
-    blobs.set(sha256, { ...content, sha256 });
-  }
-  const { missing } = await repeat(() => client.missingBlobs([...blobs.keys()]));
-  const wanted = missing.flatMap((sha256) => blobs.get(sha256) ?? []);
-  const sending = createMeter(progress, "sending", wanted);
-  for (const blob of wanted) {
-    await repeat(() => client.putBlob({ ...blob, read: () => sending(blob) }));
-  }
-  return uploads;
-}
-
-type Readable = Omit<NewBlob, "sha256">;
-
-/** Returns a function that reads one of `all` and advances their common progress bar. */
-function createMeter(progress: Progress, verb: string, all: readonly Readable[]) {
-  const total = all.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+): Promise<void> {
+  const { missing } = await repeat(() => client.missingBlobs(blobs.map(({ sha256 }) => sha256)));
+  const wanted = blobs.filter(({ sha256 }) => missing.includes(sha256));
+  const show = createMeter(progress, "sending", bytesOfAll(wanted));
   let done = 0;
-  return async function* (content: Readable): AsyncGenerator<Uint8Array> {
-    for await (const chunk of content.read()) {
-      done += chunk.length;
-      if (progress.isShown) {
-        progress.tell(shareBar(done, total, `${verb} ${bytesText(done)} of ${bytesText(total)}`));
-      }
+  async function* read(blob: NewBlob): AsyncGenerator<Uint8Array> {
+    for await (const chunk of blob.read()) {
+      show((done += chunk.length));
       yield chunk;
     }
-  };
+  }
+  for (const blob of wanted)
+    await repeat(() => client.putBlob({ ...blob, read: () => read(blob) }));
 }
 
 /** A 0.1.0 node takes only single files, as multipart parts. */
@@ -109,20 +139,27 @@ function sendToOldNode<T>(client: Client, sources: Sources, send: Send<T>): Prom
       { features: ["trees"] },
     );
   }
-  warnOfLostBits(sources);
+  without(
+    ["executable", privateFilesFeature],
+    contentsOf(sources, Infinity).map(({ upload }) => upload),
+  );
   return send({}, sources.files);
 }
 
-function lacksOnlyExecutable(error: unknown): boolean {
-  return (
-    hasCode(error, "FEATURE_UNSUPPORTED") && String(error.details["features"]) === "executable"
-  );
-}
-
-function warnOfLostBits({ files }: Sources): void {
-  const names = files.filter(({ stats }) => isExecutable(stats)).map((file) => file.destination);
-  if (names.length === 0) return;
-  say(
-    `blanket: warning: ${harmless(names.join(", "))} will not be executable, because a node runs an older version; upgrade it, or use chmod +x in the task.`,
-  );
+/** Removes the flags that need these features, with a warning. */
+function without<T extends Omit<Upload, "sha256">>(
+  features: readonly string[],
+  uploads: readonly T[],
+): readonly T[] {
+  const lost = optionalFlags.filter(({ feature }) => features.includes(feature));
+  for (const { flag, loss, mode } of lost) {
+    const flagged = uploads.filter((upload) => upload[flag]);
+    const names = new Set(flagged.map(({ path, unpack }) => (unpack ? `files in ${path}` : path)));
+    if (names.size === 0) continue;
+    say(
+      `blanket: warning: ${harmless([...names].join(", "))} ${loss}, because a node runs an older version; upgrade it, or use chmod ${mode} in the task.`,
+    );
+  }
+  const removed = Object.fromEntries(lost.map(({ flag }) => [flag, undefined]));
+  return uploads.map((upload) => ({ ...upload, ...removed }));
 }

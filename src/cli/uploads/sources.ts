@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, realpathSync, statSync, type Stats } from "node:fs";
 import { basename, join } from "node:path";
 
-import type { ArchiveEntry } from "../../archive/entry.ts";
-import { tarOf } from "../../archive/pack.ts";
+import { closedBitsOf } from "../../archive/entry.ts";
+import { tarFrom } from "../../archive/pack.ts";
 import type { Upload } from "../../client/blobs.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import { bytesText } from "../../core/bytes.ts";
@@ -11,27 +11,48 @@ import { createUploadPaths } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
-import { cannotUpload, isExecutable, readUnchanged, whyUnreadable } from "./local-file.ts";
+import {
+  cannotUpload,
+  isExecutable,
+  type LocalFile,
+  readUnchanged,
+  seenOf,
+  type TreeEntry,
+  whyUnreadable,
+} from "./local-file.ts";
 import { splitTree } from "./split-tree.ts";
 
 /** What the user asked to upload, checked and listed. */
 export interface Sources {
   readonly files: readonly (UploadFile & { readonly stats: Stats })[];
-  readonly trees: readonly (UploadFile & { readonly entries: readonly ArchiveEntry[] })[];
+  readonly trees: readonly (UploadFile & { readonly entries: readonly TreeEntry[] })[];
 }
 
 /** One blob to hash and send: a single file, or a part of a tree. */
 export interface Content {
   readonly upload: Omit<Upload, "sha256">;
   readonly sizeBytes: number;
-  read(): AsyncIterable<Uint8Array>;
+  /** Its files, by their path in the task's directory. */
+  readonly files: ReadonlyMap<string, LocalFile>;
+  /** With the state of the files, this determines the content. */
+  readonly layout: string;
+  read(start?: number): AsyncIterable<Uint8Array>;
+}
+
+export interface SourceOptions {
+  /** The directory of `--get`. */
+  readonly get?: string | undefined;
+  readonly gitignore?: boolean | undefined;
 }
 
 /**
- * Checks every path before anything is sent. `get` is the directory of `--get`.
+ * Checks every path before anything is sent.
  * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE
  */
-export async function readSources(given: readonly UploadFile[], get?: string): Promise<Sources> {
+export async function readSources(
+  given: readonly UploadFile[],
+  { get, gitignore }: SourceOptions = {},
+): Promise<Sources> {
   const paths = createUploadPaths();
   const files: Sources["files"][number][] = [];
   const trees: Sources["trees"][number][] = [];
@@ -47,10 +68,13 @@ export async function readSources(given: readonly UploadFile[], get?: string): P
     paths.addTree(destination);
     if (trees.some((tree) => tree.destination === destination)) throw sameDestination(destination);
     const { scanTree } = await import("./scan-tree.ts");
-    const options = { isAtTop: destination === ".", results: earlierResults(get) };
+    const options = { isAtTop: destination === ".", results: earlierResults(get), gitignore };
     const { entries, skipped } = scanTree(path, options);
     for (const line of skipped) say(`blanket: not sending ${harmless(line)}.`);
-    trees.push({ ...source, entries });
+    // The task's own directory keeps its mode.
+    const closedBits = options.isAtTop ? 0 : closedBitsOf(stats.mode);
+    const root = { kind: "directory", path: ".", closedBits } as const;
+    trees.push({ ...source, entries: closedBits === 0 ? entries : [root, ...entries] });
   }
   return { files, trees };
 }
@@ -70,12 +94,12 @@ function earlierResults(get: string | undefined): string | undefined {
     : undefined;
 }
 
-/** A group's results are nothing but folders, each with a member's results. */
+/** A group's results are nothing but folders, each with a member's results, and a list. */
 function holdsResults(directory: string, depthMax: number): boolean {
   if (existsSync(join(directory, "blanket.stdout.log"))) return true;
   if (depthMax === 0 || !statSync(directory, { throwIfNoEntry: false })?.isDirectory())
     return false;
-  const names = readdirSync(directory);
+  const names = readdirSync(directory).filter((name) => name !== "items.tsv");
   return (
     names.length > 0 && names.every((name) => holdsResults(join(directory, name), depthMax - 1))
   );
@@ -94,18 +118,41 @@ export function contentsOf({ files, trees }: Sources, bytesMax: number): readonl
     .flatMap(({ path, destination, entries: all }) =>
       splitTree(all, { bytesMax, partsMax }).map(({ entries, sizeBytes }): Content => {
         if (sizeBytes > bytesMax) throw tooLarge(join(path, entries[0]?.path ?? ""), bytesMax);
-        const upload = { path: destination, unpack: true };
-        return { upload, sizeBytes, read: () => tarOf(entries) };
+        return { ...partOf(destination, entries), sizeBytes };
       }),
     );
   const singles = files.map(({ path, destination, stats }): Content => {
     if (stats.size > bytesMax) throw tooLarge(path, bytesMax);
-    const upload = { path: destination, ...(isExecutable(stats) && { executable: true }) };
-    return { upload, sizeBytes: stats.size, read: () => readUnchanged(path, stats) };
+    const upload = {
+      path: destination,
+      ...(isExecutable(stats) && { executable: true }),
+      ...(closedBitsOf(stats.mode) !== 0 && { private: true }),
+    };
+    const seen = seenOf(stats);
+    const read = (start?: number) => readUnchanged(path, seen, start);
+    return {
+      upload,
+      sizeBytes: seen.size,
+      files: new Map([[destination, { path, seen }]]),
+      layout: "file",
+      read,
+    };
   });
   const contents = [...parts, ...singles];
   if (contents.length > limits.uploadFilesMax) throw tooMany(contents.length, bytesMax);
   return contents;
+}
+
+function partOf(path: string, entries: readonly TreeEntry[]): Omit<Content, "sizeBytes"> {
+  const isPrivate = entries.some((entry) => "closedBits" in entry && entry.closedBits !== 0);
+  return {
+    upload: { path, unpack: true, ...(isPrivate && { private: true }) },
+    files: new Map(
+      entries.flatMap(({ path: inner, local }) => (local ? [[join(path, inner), local]] : [])),
+    ),
+    layout: `tar ${JSON.stringify(entries, (key, value: unknown) => (key === "local" ? undefined : value))}`,
+    read: (start) => tarFrom(entries, start),
+  };
 }
 
 function depthOf({ destination }: UploadFile): number {

@@ -1,17 +1,18 @@
 import { hash } from "node:crypto";
 
-import type { ArchiveEntry } from "../../archive/entry.ts";
-import { blockBytes, padding, tarHeader } from "../../archive/tar-header.ts";
+import { tarBytesOf } from "../../archive/pack.ts";
+import { blockBytes } from "../../archive/tar-header.ts";
 import { limits } from "../../core/limits.ts";
+import type { TreeEntry } from "./local-file.ts";
 
 /** Entries that travel as one tar file of exactly `sizeBytes`. */
 export interface Part {
-  readonly entries: readonly ArchiveEntry[];
+  readonly entries: readonly TreeEntry[];
   readonly sizeBytes: number;
 }
 
 interface Item {
-  readonly entry: ArchiveEntry;
+  readonly entry: TreeEntry;
   readonly tarBytes: number;
   /** 48 bits of the hash of the entry's path. */
   readonly key: number;
@@ -22,13 +23,14 @@ const endBytes = 2 * blockBytes;
 
 /**
  * Splits a tree so that a change to one file changes one part. A small tree is one part. Otherwise
- * large files get a part each, and the rest are divided by the bits of a hash of their paths.
+ * large files get a part each, and the rest are divided by the bits of a hash of their paths. A
+ * large top-level directory is divided on its own, because it usually holds data and not code.
  *
  * The part size doubles until there are at most `partsMax` parts or it reaches `bytesMax`. A part
  * exceeds `bytesMax` only if it is a single file.
  */
 export function splitTree(
-  entries: readonly ArchiveEntry[],
+  entries: readonly TreeEntry[],
   { bytesMax, partsMax }: { readonly bytesMax: number; readonly partsMax: number },
 ): readonly Part[] {
   const items = entries.map(itemOf);
@@ -46,7 +48,13 @@ function split(items: readonly Item[], target: number): readonly (readonly Item[
   if (sizeOf(items) <= target) return [items];
   const isLarge = ({ tarBytes }: Item) => tarBytes > target / 2;
   const small = items.filter((item) => !isLarge(item));
-  return [...buckets(small, target, 0), ...items.filter(isLarge).map((item) => [item])];
+  const folders = [...Map.groupBy(small, ({ entry }) => entry.path.split("/", 1)[0]).values()];
+  const isOwn = (folder: readonly Item[]) => sizeOf(folder) > target;
+  const groups = [folders.filter((folder) => !isOwn(folder)).flat(), ...folders.filter(isOwn)];
+  return [
+    ...groups.flatMap((group) => buckets(group, target, 0)),
+    ...items.filter(isLarge).map((item) => [item]),
+  ];
 }
 
 function buckets(
@@ -62,10 +70,12 @@ function buckets(
   });
 }
 
-function itemOf(entry: ArchiveEntry): Item {
-  const content = entry.kind === "file" ? entry.sizeBytes : 0;
-  const tarBytes = tarHeader(entry).length + content + padding(content).length;
-  return { entry, tarBytes, key: hash("sha256", entry.path, "buffer").readUIntBE(0, keyBits / 8) };
+function itemOf(entry: TreeEntry): Item {
+  return {
+    entry,
+    tarBytes: tarBytesOf(entry),
+    key: hash("sha256", entry.path, "buffer").readUIntBE(0, keyBits / 8),
+  };
 }
 
 function sizeOf(items: readonly Item[]): number {

@@ -1,7 +1,7 @@
 // The CLI and the web UI load this file, so it may import only types from the contract.
 
 import type { RouteTable } from "../../contract/rest/route-table.ts";
-import type { AnswerOf, PartOf, Route, Sent } from "../../contract/routes/route.ts";
+import type { AnswerOf, PartOf, Route, Sent } from "../../contract/rest/route.ts";
 
 /** With this parameter the response has another type, so it counts as a route of its own. */
 type CountKey = "GET /task/?count=true";

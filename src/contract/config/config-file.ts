@@ -78,6 +78,11 @@ export const configFileSchema = Type.Object(
         unset: "the number of CPUs",
       }),
     ),
+    allow_exec: truth({
+      description:
+        "Allow [`attach`, `exec`, `signal` and `forward`](interactive.md), through this node and into its tasks.",
+      unset: "`true`",
+    }),
     fencing: truth({
       description: "Stop taking a task type that [fails only on this node](bad-nodes.md).",
       unset: "`true`",
@@ -110,7 +115,7 @@ export const configFileSchema = Type.Object(
       {
         holds: "size",
         description: "Maximum size of one uploaded file, and of the results of one imported task.",
-        unset: `\`${limits.uploadBytesMax}\` (1 GiB)`,
+        unset: `\`${limits.uploadBytesMax}\` (1 TiB)`,
       },
       { minimum: 1 },
     ),

@@ -34,6 +34,7 @@ export interface NodeConfig extends BatchConfigs {
   readonly slotsMin: number | undefined;
   /** Stop taking a task type that fails only on this node. */
   readonly fencing: boolean;
+  readonly allowExec: boolean;
   /** Tags beside those that are detected. */
   readonly tags: readonly string[];
   /** Absolute paths, the first one of a type's name wins. */

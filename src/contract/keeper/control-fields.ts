@@ -1,5 +1,6 @@
 import type { RunControl } from "../../core/driver/control.ts";
-import { type Fields, LineFault, objectOf, textOf } from "./line-fields.ts";
+import type { RunIo } from "../../core/stream/request.ts";
+import { countOf, type Fields, LineFault, objectOf, textOf } from "./line-fields.ts";
 
 /** Reads the optional field `control`, ready to be spread. */
 export function controlFieldOf(line: Fields): { readonly control?: RunControl } {
@@ -11,6 +12,19 @@ export function controlFieldOf(line: Fields): { readonly control?: RunControl } 
       stop: argvOf(fields, "stop"),
       teardown: argvOf(fields, "teardown"),
       environment: environmentOf(fields),
+    },
+  };
+}
+
+/** The same for `io`. */
+export function ioFieldOf(line: Fields): { readonly io?: RunIo } {
+  if (line["io"] === undefined) return {};
+  const { terminal, isInteractive } = objectOf(line["io"], "io");
+  const size = terminal === undefined ? undefined : objectOf(terminal, "terminal");
+  return {
+    io: {
+      ...(size && { terminal: { columns: countOf(size, "columns"), rows: countOf(size, "rows") } }),
+      ...(isInteractive === true && { isInteractive }),
     },
   };
 }

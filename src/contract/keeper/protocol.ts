@@ -7,8 +7,9 @@ import {
   type RunLimits,
 } from "../../core/resources/enforcement.ts";
 import type { LiveUsage } from "../../core/resources/usage.ts";
+import type { RunIo } from "../../core/stream/request.ts";
 import type { RunUser } from "./as-user.ts";
-import { argvOf, controlFieldOf, environmentOf, isText } from "./control-fields.ts";
+import { argvOf, controlFieldOf, environmentOf, ioFieldOf, isText } from "./control-fields.ts";
 import { enforcementOf, limitsFieldOf } from "./limit-fields.ts";
 import {
   countOf,
@@ -37,6 +38,8 @@ export type DaemonLine =
   | (RunName & { readonly kind: "stop"; readonly graceMs: number })
   /** Extends the run's lease; see {@link extendedLease}. */
   | (RunName & { readonly kind: "extend"; readonly untilMs: number })
+  /** Replaces the timeout, which counts from the start. Requires `streams` in the hello. */
+  | (RunName & { readonly kind: "retime"; readonly timeoutMs: number })
   /** Queries an attempt. If the keeper does not know it, the keeper will never start it. */
   | (RunName & { readonly kind: "inquire" })
   /** Asks for the live usage. Requires `limits` in the hello. */
@@ -73,6 +76,8 @@ export interface StartLine extends RunName {
   readonly control?: RunControl;
   /** Requires `spares` in the hello. */
   readonly sparesDescendants?: true;
+  /** Requires `streams` in the hello. */
+  readonly io?: RunIo;
   /** The start waits until fewer commands run. Requires `queues` in the hello. */
   readonly maxRunning?: number;
   /** An absolute path. */
@@ -126,6 +131,26 @@ export interface KeeperHello {
   readonly queues: boolean;
   /** Whether the keeper knows `sparesDescendants`. An earlier one would kill them. */
   readonly spares: boolean;
+  /** Whether the keeper knows `io` and `retime`, and listens on its socket for streams. */
+  readonly streams: boolean;
+}
+
+/** The first frame on the keeper's socket `streams`, as JSON in a data frame. */
+export interface StreamLine extends RunName {
+  /** To attach to the run: the offset at which to continue its terminal's output. */
+  readonly offset?: number | undefined;
+  /** To start a run of `exec` instead. It gets the variables of the named run, if that is live. */
+  readonly start?: StartLine;
+}
+
+/** @throws LineFault */
+export function parseStreamLine(line: string): StreamLine {
+  const fields = fieldsOf(line);
+  return {
+    ...runNameOf(fields),
+    ...(fields["offset"] !== undefined && { offset: countOf(fields, "offset") }),
+    ...(fields["start"] !== undefined && { start: startOf(objectOf(fields["start"], "start")) }),
+  };
 }
 
 /** The new lease deadline. It never moves earlier, except that 0 ends the lease permanently. */
@@ -159,6 +184,8 @@ export function parseDaemonLine(line: string): DaemonLine | IgnoredLine {
         return { kind, ...runNameOf(fields), graceMs: countOf(fields, "graceMs") };
       case "extend":
         return { kind, ...runNameOf(fields), untilMs: countOf(fields, "untilMs") };
+      case "retime":
+        return { kind, ...runNameOf(fields), timeoutMs: countOf(fields, "timeoutMs") };
       case "inquire":
       case "measure":
       case "acknowledge":
@@ -189,6 +216,7 @@ export function parseKeeperLine(line: string): KeeperLine | IgnoredLine {
           controls: fields["controls"] === true,
           queues: fields["queues"] === true,
           spares: fields["spares"] === true,
+          streams: fields["streams"] === true,
         };
       case "started":
         return {
@@ -244,6 +272,7 @@ function startOf(fields: Fields): StartLine {
     ...(fields["user"] === undefined ? {} : { user: userOf(objectOf(fields["user"], "user")) }),
     ...limitsFieldOf(fields),
     ...controlFieldOf(fields),
+    ...ioFieldOf(fields),
     ...(fields["sparesDescendants"] === true && { sparesDescendants: true }),
     ...(fields["maxRunning"] === undefined ? {} : { maxRunning: countOf(fields, "maxRunning") }),
     directory: textOf(fields, "directory"),

@@ -1,6 +1,6 @@
 import type { ErrorCode } from "../../core/errors.ts";
 import { httpStatus } from "../rest/http-status.ts";
-import type { Route } from "../routes/route.ts";
+import type { Route } from "../rest/route.ts";
 import { ErrorAnswer } from "../routes/shared.ts";
 import type { Components } from "./components.ts";
 import { errorCodesOf } from "./error-codes.ts";

@@ -1,4 +1,4 @@
-import type { Route } from "../routes/route.ts";
+import type { Route } from "../rest/route.ts";
 import { ErrorAnswer } from "../routes/shared.ts";
 import { createComponents } from "./components.ts";
 import type { JsonSchema } from "./json-schema.ts";

@@ -1,5 +1,5 @@
 import type { ErrorCode } from "../../core/errors.ts";
-import type { Route } from "../routes/route.ts";
+import type { Route } from "../rest/route.ts";
 
 /** Errors that any route can return. */
 const everywhere: readonly ErrorCode[] = [

@@ -1,5 +1,5 @@
 import type { Scope } from "../../core/access/scope.ts";
-import type { Route } from "../routes/route.ts";
+import type { Route } from "../rest/route.ts";
 import { describeAnswers, type Answer, type Content } from "./answers.ts";
 import type { Components } from "./components.ts";
 import { exampleOf } from "./example.ts";

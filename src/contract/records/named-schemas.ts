@@ -97,6 +97,16 @@ const schedule = Type.Object({
   ),
   backfilled: listOf(Type.Object(range)),
   boots: Type.Optional(namedTexts),
+  instances: Type.Optional(
+    listOf(
+      Type.Object({
+        node: Type.Optional(text),
+        waits: count,
+        run: Type.Optional(Type.Object({ origin: nodeId, boot: count, seq: count })),
+        dueAt: Type.Optional(milliseconds),
+      }),
+    ),
+  ),
 });
 
 const type = Type.Object({ toml: text, includes: listOf(fileReference), ...changed });
@@ -121,4 +131,11 @@ const values = Type.Object({ secret, schedule, type, pool, pause: Type.Object(ch
  */
 export const named = Type.Unsafe<
   Agrees<Static<typeof values>, NamedValues> extends true ? NamedHeader : never
->(Type.Object({ kind: text, name: text, ...Type.Partial(values).properties }));
+>(
+  Type.Object({
+    kind: text,
+    name: text,
+    ...Type.Partial(values).properties,
+    always: Type.Optional(schedule),
+  }),
+);

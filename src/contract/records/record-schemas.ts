@@ -51,7 +51,13 @@ const journalEntry = Type.Union([
     timeoutMs: milliseconds,
     killGraceMs: milliseconds,
     typeEnvironment: namedTexts,
-    reserved: Type.Optional(Type.Object({ amounts: resources, gpus: Type.Optional(texts) })),
+    reserved: Type.Optional(
+      Type.Object({
+        amounts: resources,
+        gpus: Type.Optional(texts),
+        ports: Type.Optional(resources),
+      }),
+    ),
     driver: Type.Optional(text),
     image: Type.Optional(text),
     external: Type.Optional(Type.Object({ silenceMsMax: milliseconds })),

@@ -29,6 +29,7 @@ export const fileReference = Type.Object({
   sizeBytes: count,
   unpack: Type.Optional(Type.Literal(true)),
   executable: Type.Optional(Type.Literal(true)),
+  private: Type.Optional(Type.Literal(true)),
   isList: Type.Optional(Type.Literal(true)),
   slice: Type.Optional(Type.Immutable(Type.Tuple([count, count]))),
 });
@@ -44,6 +45,10 @@ export const userFields = Type.Object({
   retries: Type.Optional(count),
   cwd: Type.Optional(text),
   stdin: Type.Optional(text),
+  tty: Type.Optional(Type.Boolean()),
+  interactive: Type.Optional(Type.Boolean()),
+  here: Type.Optional(Type.Boolean()),
+  ports: Type.Optional(texts),
   notify: Type.Optional(
     Type.Object({
       on: texts,

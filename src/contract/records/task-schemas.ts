@@ -142,6 +142,7 @@ export const started = Type.Object({
   timeoutMs: milliseconds,
   typeEnvironment: namedTexts,
   image: Type.Optional(text),
+  ports: Type.Optional(Type.Record(text, count)),
 });
 
 /** Configuration history: the voters and the initial value of each epoch. */

@@ -30,7 +30,8 @@ export function parseBackupEntry(entry: unknown): BackupEntry {
   return { kind: "task", ...parseImportedTaskBody({ ...entry, format }, true) };
 }
 
-/** It has the value that its kind names, and no other. */
+/** It has the value of its kind, and no other. */
 function isRestorable({ kind, name: _name, ...values }: { kind: string; name: string }): boolean {
-  return kind !== "restore" && Object.keys(values).join() === kind;
+  const field = Object.keys(values).join();
+  return kind !== "restore" && (field === kind || (kind === "schedule" && field === "always"));
 }

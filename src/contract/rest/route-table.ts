@@ -16,6 +16,7 @@ import type * as pools from "../routes/pools.ts";
 import type * as schedules from "../routes/schedules.ts";
 import type * as secrets from "../routes/secrets.ts";
 import type * as stats from "../routes/stats.ts";
+import type * as streams from "../routes/streams.ts";
 import type * as submit from "../routes/submit.ts";
 import type * as taskTypes from "../routes/task-types.ts";
 import type * as tasks from "../routes/tasks.ts";
@@ -41,6 +42,7 @@ type Modules =
   | typeof schedules
   | typeof secrets
   | typeof stats
+  | typeof streams
   | typeof submit
   | typeof taskTypes
   | typeof tasks

@@ -7,7 +7,8 @@ import { limits } from "../../core/limits.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
 import type { BackfillRequest } from "../../core/schedule/change.ts";
 import {
-  atBoot,
+  hasTicks,
+  isAlways,
   type ScheduleDefinition,
   scheduleDefaults,
   type TaskTemplate,
@@ -93,7 +94,7 @@ function parseDefinition(given: Static<typeof ScheduleFields>): ParsedSchedule["
   const definition = {
     ...scheduleDefaults,
     ...plain,
-    when: when.toLowerCase() === atBoot ? atBoot : when,
+    when: hasTicks({ when: when.toLowerCase() }) ? when : when.toLowerCase(),
     ...(catchUpWindow === undefined
       ? {}
       : { catchUpWindowMs: durationOf("catchUpWindow", catchUpWindow) }),
@@ -104,7 +105,29 @@ function parseDefinition(given: Static<typeof ScheduleFields>): ParsedSchedule["
   if ((definition.endAt ?? Infinity) < (definition.startAt ?? 0)) {
     throw invalid("endAt", "endAt is before startAt, so no tick would ever be due; swap them.");
   }
+  if (isAlways(definition)) assertNoTickPolicy(definition);
   return definition;
+}
+
+/** A default passes, because an edit and an export send every field. */
+function assertNoTickPolicy(definition: ParsedSchedule["definition"]): void {
+  const { overlap, catchUp, catchUpWindowMs, jitterMs, startAt, endAt, nodes } = definition;
+  const usePause = "remove it, and use `blanket schedule pause` and `resume`";
+  const advice = {
+    overlap: overlap !== scheduleDefaults.overlap && "runs never overlap, so leave it at skip",
+    catchUp: catchUp !== scheduleDefaults.catchUp && "leave it at latest",
+    catchUpWindow: catchUpWindowMs !== scheduleDefaults.catchUpWindowMs && "leave it at 1h",
+    jitter: jitterMs !== scheduleDefaults.jitterMs && "leave it at 0",
+    startAt: startAt !== undefined && usePause,
+    endAt: endAt !== undefined && usePause,
+  };
+  for (const [field, text] of Object.entries(advice)) {
+    if (text)
+      throw invalid(field, `${field} does not apply to @always, which has no ticks; ${text}.`);
+  }
+  if (typeof nodes !== "number") return;
+  const problem = `nodes is ${nodes}, but @always keeps one run, or one on every node`;
+  throw invalid("nodes", `${problem}; remove nodes, or use "all" (--on-every-node) with tags.`);
 }
 
 /** Other schedulers take a command here, so say how to write one. */
@@ -128,6 +151,8 @@ function parseTemplate(task: unknown): ParsedSchedule["task"] {
       `a schedule's task cannot ${what}; write a task type with steps, and schedule that workflow.`,
     );
   }
+  if (template.interactive === true || template.here === true)
+    throw invalid("task.interactive", "a schedule's task has no client to wait for; use tty.");
   if (key !== undefined) {
     throw invalid(
       "task.key",

@@ -18,6 +18,7 @@ import { Rfc3339 } from "../routes/shared.ts";
 import { notifySchema, readNotify } from "../schema/notify.ts";
 import { invalid } from "../schema/text-checks.ts";
 import { parseDriver, parseDriverOption, parseImage } from "./driver-fields.ts";
+import { streamFields } from "./stream-fields.ts";
 
 /**
  * One of a task's options in the REST API. Request schemas, parsers and client types derive from
@@ -146,6 +147,7 @@ const restFields = {
     }),
     parse: (given) => parseLine("stdin", given, limits.uploadPathBytesMax),
   }),
+  ...streamFields,
   notify: restField({
     field: "notify",
     body: notifySchema,

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
 import { scopes, type Scope } from "../../core/access/scope.ts";
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import { Rfc3339 } from "./shared.ts";
 
 const ScopeChoice = Type.Enum([...scopes] as Scope[], {

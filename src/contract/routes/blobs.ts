@@ -1,7 +1,8 @@
 import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
+import { submitProperties } from "../rest/user-fields.ts";
 import { plainBody } from "./shared.ts";
 
 const exampleContent = "frogs,5\n";
@@ -26,6 +27,12 @@ export const Uploads = Type.Array(
         Type.Boolean({ description: "The blob is an uncompressed tar file to unpack at `path`." }),
       ),
       executable: Type.Optional(Type.Boolean({ description: "Make the file executable." })),
+      private: Type.Optional(
+        Type.Boolean({
+          description:
+            "Let only the file's owner read it. With `unpack`, require nodes that keep the modes in the tar file.",
+        }),
+      ),
     },
     { additionalProperties: false, title: "Upload" },
   ),
@@ -55,6 +62,10 @@ export const findMissingBlobs = {
         description: "The size limit for one blob on this node.",
         examples: [limits.uploadBytesMax],
       }),
+      received: Type.Record(Type.String(), Type.Integer(), {
+        description: "The bytes that the node has of each missing blob whose upload broke off.",
+        examples: [{}],
+      }),
     }),
   },
 } as const satisfies Route;
@@ -66,7 +77,53 @@ export const putBlob = {
   isForRestricted: true,
   summary: "Upload content by its SHA-256. It is deleted unless a task uses it within an hour.",
   params: Type.Object({ sha256: Sha256 }),
+  query: Type.Object({
+    offset: Type.Optional(
+      Type.Integer({
+        minimum: 0,
+        description:
+          "Continues an upload of 8 MiB or more: the body starts at this byte. Take it from `received`.",
+      }),
+    ),
+  }),
   body: plainBody("application/octet-stream", "The content.", exampleContent),
   answers: { 200: Type.Object({ sha256: Sha256, sizeBytes: Type.Integer({ examples: [8] }) }) },
   errors: ["UPLOAD_INVALID", "UPLOAD_TOO_LARGE"],
+} as const satisfies Route;
+
+export const copyBlobs = {
+  method: "POST",
+  path: "/blob/copy",
+  scope: "submit",
+  isForRestricted: true,
+  summary:
+    "Check that large uploads fit, and copy them to a second node while they are sent. Optional; repeat it until the state is `done`.",
+  body: Type.Object(
+    {
+      blobs: Type.Array(Type.Object({ sha256: Sha256, sizeBytes: Type.Integer({ minimum: 0 }) }), {
+        maxItems: limits.uploadFilesMax,
+      }),
+      type: Type.Optional(Type.String({ description: "The type of the task that will use them." })),
+      tags: Type.Optional(Type.Array(Type.String(), { description: "That task's tags." })),
+      resources: submitProperties.resources,
+    },
+    {
+      additionalProperties: false,
+      examples: [{ blobs: [{ sha256: exampleSha256, sizeBytes: 8 }] }],
+    },
+  ),
+  answers: {
+    200: Type.Object({
+      state: Type.Enum(["done", "copying", "stalled"], {
+        description:
+          "`stalled` if the copy has failed, or if the remaining blobs have not been sent.",
+      }),
+      node: Type.Union([Type.String(), Type.Null()], {
+        description: "The node that gets the copy; null if none is needed.",
+      }),
+      copiedBytes: Type.Integer(),
+      totalBytes: Type.Integer(),
+    }),
+  },
+  errors: ["UPLOAD_TOO_LARGE"],
 } as const satisfies Route;

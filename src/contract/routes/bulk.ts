@@ -3,7 +3,7 @@ import { Type } from "typebox";
 import { limits } from "../../core/limits.ts";
 import { bulkActions, type BulkAction } from "../../core/task/bulk-action.ts";
 import { hasFailed, taskStates } from "../../core/task/state.ts";
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import { ErrorAnswer, exampleId, Rfc3339 } from "./shared.ts";
 import { sharedFilters, TaskQuery } from "./tasks.ts";
 

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 
 /** Mirrors `ChannelView` in core. */
 const Channel = Type.Object(

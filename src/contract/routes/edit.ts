@@ -1,9 +1,9 @@
 import { Type } from "typebox";
 
+import type { Route } from "../rest/route.ts";
 import { editProperties } from "../rest/user-fields.ts";
 import { Uploads } from "./blobs.ts";
 import { StepRetry } from "./group.ts";
-import type { Route } from "./route.ts";
 import {
   IdParams,
   IfMatchHeader,

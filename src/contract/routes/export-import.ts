@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import {
   CommaList,
   exampleId,

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import { IdParams, plainBody } from "./shared.ts";
 import { Task } from "./task.ts";
 

@@ -2,7 +2,7 @@ import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import { IdParams, Rfc3339 } from "./shared.ts";
 
 const count = (description: string) => Type.Integer({ description });

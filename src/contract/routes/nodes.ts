@@ -3,8 +3,8 @@ import { Type } from "typebox";
 import { fenceStates } from "../../core/health/status.ts";
 import { evidences } from "../../core/membership/evidence.ts";
 import { nodeStates } from "../../core/membership/node-view.ts";
+import type { Route } from "../rest/route.ts";
 import { Disk } from "./operations.ts";
-import type { Route } from "./route.ts";
 import { Enforcement, Rfc3339 } from "./shared.ts";
 
 const peerId = "12D3KooWLbfQnXkNYVQTJXzTpQzjqYJZbvVcNhLWbmJrhXoDPUBY";
@@ -215,7 +215,7 @@ export const uncordonNode = changesNode(
 );
 export const drainNode = changesNode(
   "drain",
-  "Cordon a node before shutting it down. Its running tasks continue.",
+  "Cordon a node before shutting it down. Its running tasks continue, except `@always` runs.",
 );
 
 const nodeList = {

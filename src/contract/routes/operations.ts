@@ -3,7 +3,7 @@ import { Type, type Static } from "typebox";
 import { checks, severities, subjectKinds } from "../../core/health/finding.ts";
 import { pluginKinds } from "../../core/plugin/plugin.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import { Enforcement, plainBody } from "./shared.ts";
 
 /** Space on the disk that holds the node's data directory. */

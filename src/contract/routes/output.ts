@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import { IdParams, partAnswer, plainBody, RangeHeader, Rfc3339 } from "./shared.ts";
 
 /** Output exists only on the nodes that hold it, and only for attempts that exist. */
@@ -178,7 +178,27 @@ export const packResults = {
   isForRestricted: true,
   summary: "Download a task's directory as a reproducible tar.gz.",
   params: IdParams,
-  query: Type.Object({ attempt }, { additionalProperties: false }),
+  query: Type.Object(
+    {
+      attempt,
+      changed: Type.Optional(
+        Type.Boolean({ description: "Leave out the inputs that the task has not changed." }),
+      ),
+      have: Type.Optional(
+        Type.String({
+          description:
+            "Uploads that the caller has, as the first 16 digits of their hashes, separated by commas. Each unchanged file of these may be sent as an empty entry of type `U`, with those digits as its link name.",
+        }),
+      ),
+      offset: Type.Optional(
+        Type.Integer({
+          minimum: 0,
+          description: "Continue a download: skip this many bytes of the tarball.",
+        }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
   answers: { 200: plainBody("application/gzip", "The tarball.") },
   answerHeaders: {
     "X-Blanket-Tar-Bytes":

@@ -1,7 +1,7 @@
 import { Type, type TSchema } from "typebox";
 
 import { limits } from "../../core/limits.ts";
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import { exampleId } from "./shared.ts";
 import { State } from "./task.ts";
 

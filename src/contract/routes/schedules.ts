@@ -5,9 +5,9 @@ import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.t
 import { troubleCauses } from "../../core/schedule/trouble.ts";
 import { scheduleStates, type TemplateView } from "../../core/schedule/view.ts";
 import type { JsonSchema } from "../openapi/json-schema.ts";
+import type { Route } from "../rest/route.ts";
 import type { MergePatch } from "../schema/merge-patch.ts";
 import { notifySchema } from "../schema/notify.ts";
-import type { Route } from "./route.ts";
 import { exampleId, Rfc3339, taskFaults } from "./shared.ts";
 import { SubmitBody } from "./submit.ts";
 import { Task } from "./task.ts";
@@ -28,7 +28,7 @@ const time = (description: string) =>
 
 const when = Type.String({
   description:
-    "A cron expression, a macro such as `@daily`, `@every 90s`, `@at TIME`, `@reboot` or an ISO 8601 repeat.",
+    "A cron expression, `@daily`, `@every 90s`, `@at TIME`, `@reboot`, `@always` or ISO 8601.",
   examples: ["30 2 * * *"],
 });
 const timezone = Type.String({
@@ -59,7 +59,7 @@ const source = Type.String({
 const paused = Type.Boolean({ description: "Whether ticks are ignored. Default: unchanged." });
 
 const Template = Type.Omit(
-  SubmitBody,
+  Type.Omit(SubmitBody, ["interactive", "here"]),
   ["key", "notBefore", "expires", "after", "afterAny", "afterFailure", "array"],
   {
     description:
@@ -188,7 +188,7 @@ const Schedule = Type.Object(
       "The kind of that reason, unless it is paused or finished.",
     ),
     description: Type.String({ description: "`when` in words.", examples: ["at 02:30"] }),
-    next: Type.Array(Rfc3339, { description: "The next three ticks." }),
+    next: Type.Array(Rfc3339, { description: "The next three ticks, or restarts of `@always`." }),
     recentRuns: Type.Array(RunSummary, { description: "The latest runs, newest first." }),
     lastSuccessAt: orNull(Rfc3339, "When a tick last ended in success."),
     lastFailure: orNull(RunSummary, "The newest run that failed. It is kept however old it is."),
@@ -292,7 +292,14 @@ export const runSchedule = {
   summary: "Start a run now, even if the schedule is paused or another run has not ended.",
   params,
   answers: { 201: Type.Array(Task, { description: "One run, or one for each of its nodes." }) },
-  errors: ["SCHEDULE_UNKNOWN", ...taskFaults, ...changeFaults, "QUEUE_FULL", "NODE_AWAY"],
+  errors: [
+    "SCHEDULE_UNKNOWN",
+    ...taskFaults,
+    ...changeFaults,
+    "QUEUE_FULL",
+    "NODE_AWAY",
+    "TRANSITION_ILLEGAL",
+  ],
 } as const satisfies Route;
 
 export const BackfillBody = Type.Object(

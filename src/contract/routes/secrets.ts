@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import { Rfc3339 } from "./shared.ts";
 
 /** Mirrors `SecretView` in core. */

@@ -2,7 +2,7 @@ import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import { type StatsRange, statsRanges } from "../../core/stats/view.ts";
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import { CommaList, exampleId } from "./shared.ts";
 import { usageProperties } from "./task.ts";
 

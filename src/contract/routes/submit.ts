@@ -1,10 +1,10 @@
 import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
+import type { Route } from "../rest/route.ts";
 import { submitProperties } from "../rest/user-fields.ts";
 import { Uploads } from "./blobs.ts";
 import { groupSubmitProperties } from "./group.ts";
-import type { Route } from "./route.ts";
 import { ErrorAnswer, exampleKey, taskFaults } from "./shared.ts";
 import { Task } from "./task.ts";
 

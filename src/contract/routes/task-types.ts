@@ -1,9 +1,9 @@
 import { Type } from "typebox";
 
 import type { Definitions } from "../../core/task-type/applied.ts";
+import type { Route } from "../rest/route.ts";
 import { Uploads } from "./blobs.ts";
 import { exportUpload } from "./export-import.ts";
-import type { Route } from "./route.ts";
 import { Definition } from "./schedules.ts";
 import { UnixSeconds } from "./shared.ts";
 

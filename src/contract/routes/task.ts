@@ -53,6 +53,7 @@ const File = Type.Object({
     Type.Literal(true, { description: "Set for a tar file that is unpacked at `path`." }),
   ),
   executable: Type.Optional(Type.Literal(true, { description: "Set for an executable file." })),
+  private: Type.Optional(Type.Literal(true, { description: "Set if only the owner may read it." })),
   isList: Type.Optional(
     Type.Literal(true, { description: "Set if the content is a list of further uploads." }),
   ),
@@ -171,6 +172,10 @@ export const Task = Type.Object(
     exitCode: maybeInteger("The last attempt's exit code, if it exited normally."),
     signal: maybeText("The signal that killed the last attempt, if any."),
     usage: maybeUsage("The last attempt's usage, once it has ended. See also `GET /usage`."),
+    addresses: Type.Record(Type.String(), Type.String(), {
+      description: "`HOST:PORT` for each of its `ports`, by name, while it runs.",
+      examples: [{}],
+    }),
     files: Type.Array(File, { description: "Uploaded files.", examples: [[]] }),
     voters: Type.Array(Type.String({ examples: ["rabbit"] }), {
       description:

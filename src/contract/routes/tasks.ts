@@ -1,9 +1,9 @@
 import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
+import type { Route } from "../rest/route.ts";
 import { Node } from "./nodes.ts";
 import { PoolTask } from "./pools.ts";
-import type { Route } from "./route.ts";
 import {
   CommaList,
   exampleId,
@@ -187,6 +187,12 @@ export const WhyAnswer = Type.Object({
   ),
   holders: Type.Optional(
     Type.Array(PoolTask, { description: "The tasks that hold the permits that it waits for." }),
+  ),
+  transfer: Type.Optional(
+    Type.Object(
+      { receivedBytes: Type.Integer(), totalBytes: Type.Integer() },
+      { description: "Present while the task's node fetches its large files." },
+    ),
   ),
   tagsToRun: Type.Union([Type.Array(Type.String()), Type.Null()], {
     description:

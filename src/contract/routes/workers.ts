@@ -2,7 +2,7 @@ import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import { workerStates } from "../../core/worker.ts";
-import type { Route } from "./route.ts";
+import type { Route } from "../rest/route.ts";
 import { Rfc3339, plainBody, UnixSeconds } from "./shared.ts";
 
 /** Mirrors `WorkerView` in core; a test checks that the two match. */

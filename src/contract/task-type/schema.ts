@@ -162,6 +162,14 @@ export const taskTypeSchema = Type.Object(
           "Run commands in bash with `set -euo pipefail`, so that any failing part fails them. Default: false.",
       }),
     ),
+    tty: Type.Optional(
+      Type.Boolean({ description: "Run the command on a pseudo-terminal. Default: false." }),
+    ),
+    ports: Type.Optional(
+      Type.Array(Type.String(), {
+        description: "Ports that the command listens on: a name for any free one, or NAME=NUMBER.",
+      }),
+    ),
     executor: Type.Optional(
       Type.String({
         minLength: 1,

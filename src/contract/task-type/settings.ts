@@ -3,6 +3,7 @@ import { limits } from "../../core/limits.ts";
 import { outputPatternProblem } from "../../core/output/patterns.ts";
 import { readResources } from "../../core/resources/parse-resources.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
+import { portsProblem } from "../../core/stream/ports.ts";
 import { posixShellOf } from "../../core/task-type/executor.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import type { RetryPolicy } from "../../core/task/spec.ts";
@@ -29,6 +30,7 @@ export function readSettings(name: string, document: TaskTypeDocument, note: Not
     name,
     executor: readExecutor(document, note),
     ...readShell(document, note),
+    ...readStreams(document, note),
     timeoutMs,
     killGraceMs,
     tags: readTags(document.tags ?? [], note),
@@ -89,6 +91,15 @@ function readShell(
     ...((executor === "bash" || isStrictShell === true) && { requiresBash: true }),
     ...(isStrictShell !== undefined && { isStrictShell }),
   };
+}
+
+function readStreams(
+  { tty, ports }: TaskTypeDocument,
+  note: Note,
+): Pick<Settings, "tty" | "ports"> {
+  const problem = portsProblem(ports ?? []);
+  if (problem !== undefined) note("ports", `${problem}.`);
+  return { ...(tty !== undefined && { tty }), ...(ports && { ports }) };
 }
 
 function readTags(tags: readonly string[], note: Note): readonly string[] {

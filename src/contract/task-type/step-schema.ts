@@ -82,6 +82,8 @@ export const stepSchema = Type.Object(
     outputs: typeKeys.outputs,
     optional_outputs: typeKeys.optional_outputs,
     strict_shell: typeKeys.strict_shell,
+    tty: typeKeys.tty,
+    ports: typeKeys.ports,
     executor: typeKeys.executor,
     timeout: typeKeys.timeout,
     kill_grace: typeKeys.kill_grace,

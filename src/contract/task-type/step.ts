@@ -96,7 +96,7 @@ export function readStep(
   // The sensor runs once, so it lacks the variables that an array's items set.
   const variables = settings.variables.filter(({ presence }) => presence !== "required");
   // Resources and permits are for the work, and each try of the sensor would wait for them.
-  const { resources: _resources, concurrency: _concurrency, ...light } = settings;
+  const { resources: _resources, concurrency: _concurrency, ports: _ports, ...light } = settings;
   // It also lacks the results of the member that each of the step's members follows.
   const { templates: _templates, ...plain } = start;
   const read = own.variables.filter((variable) => table.wait_for?.includes(variable.name));
@@ -131,6 +131,8 @@ function checkGangFits(work: StepWork, { table, own, note }: StepSource): void {
 const inlineKeys = [
   "executor",
   "strict_shell",
+  "tty",
+  "ports",
   "kill_grace",
   "secrets",
   "files_to_include",
@@ -193,6 +195,8 @@ function withDefaults(workflow: Settings, source: StepSource): Settings {
     ...(table.executor !== undefined && { executor: own.executor }),
     ...(own.requiresBash && { requiresBash: true }),
     ...(own.isStrictShell !== undefined && { isStrictShell: own.isStrictShell }),
+    ...(own.tty !== undefined && { tty: own.tty }),
+    ...(own.ports && { ports: own.ports }),
     ...(table.kill_grace !== undefined && { killGraceMs: own.killGraceMs }),
     ...mergeResources(workflow.resources, own.resources),
     ...readDriver(table, workflow),

@@ -89,7 +89,16 @@ export const question = Type.Union([
     attempt,
     // Return only the size of the tarball.
     isMeasured: Type.Optional(Type.Literal(true)),
+    part: Type.Optional(
+      Type.Object({
+        changed: Type.Optional(Type.Boolean()),
+        have: Type.Optional(texts),
+        offset: Type.Optional(count),
+      }),
+    ),
   }),
+  Type.Object({ kind: Type.Literal("retimable"), id: taskId }),
+  Type.Object({ kind: Type.Literal("holding"), hashes: texts }),
   // Replicate uploaded files.
   Type.Object({ kind: Type.Literal("hold"), files: listOf(fileReference) }),
   // Keep a copy of an attempt's directory, or the tail of its log.
@@ -249,6 +258,7 @@ export const answer = Type.Union([
     found: Type.Optional(result),
     tarBytes: Type.Optional(count),
   }),
+  Type.Object({ kind: Type.Literal("holding"), heldBytes: count, spareBytes: count }),
   Type.Object({ kind: Type.Literal("tail"), tail: Type.Optional(tail) }),
   Type.Object({ kind: Type.Literal("usage"), runs: listOf(runUsage) }),
   Type.Object({ kind: Type.Literal("spec"), spec }),

@@ -187,6 +187,7 @@ function never(because: string, instead: string): FieldCheck {
   };
 }
 
+const ofStreams = never("it opens a way into the task", "");
 const ofDriver = never("it decides what the command runs", ", or set it in the type's file");
 
 /** What a restricted token may do with each option. A free one cannot change what runs. */
@@ -201,6 +202,10 @@ export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free
   retries: "free",
   cwd: never("the directory can decide what the command runs", ""),
   pool: never("other task types share its permits", ", or set [concurrency] in the type's file"),
+  tty: ofStreams,
+  interactive: ofStreams,
+  here: ofStreams,
+  ports: ofStreams,
   driver: ofDriver,
   image: ofDriver,
   driverOptions: ofDriver,

@@ -157,7 +157,8 @@ function withoutOutbox(spec: TaskSpec): TaskSpec {
 
 /** A paused schedule with no queue, no outbox and no message to send. */
 export function restoredSchedule(saved: Schedule, facts: ChangeFacts): Schedule {
-  const { outbox: _delivered, ...rest } = saved;
+  // An instance would wait for ever for a run that the backup has left out.
+  const { outbox: _delivered, instances: _instances, ...rest } = saved;
   const skipped = rest.skipped.map(({ notify: _sent, ...ticks }) => ticks);
   const { definition, updatedAt, updatedBy } = saved;
   // A paused schedule still starts backfills, and only a new pause empties the queue.

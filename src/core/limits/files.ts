@@ -1,13 +1,19 @@
 /** Uploads, archives, logs and their copies. */
 export const fileLimits = {
   /** One uploaded file, unless the node's configuration overrides it. */
-  uploadBytesMax: 1024 * 1024 * 1024,
+  uploadBytesMax: 1024 ** 4,
+  /**
+   * From this size, transfers resume and need free space, and tasks prefer a node with the data.
+   */
+  largeBytes: 8 * 1024 * 1024,
+  /** What large files leave free for the store and the logs, or 2 % of a smaller disk. */
+  diskReserveBytes: 256 * 1024 * 1024,
   /** Uploaded files per task. */
   uploadFilesMax: 100,
   /** Files, directories and links in a task's uploaded trees. Their names are held in memory. */
   treeEntriesMax: 500_000,
   /** A tree up to this size is one part. Smaller parts would save little time on any network. */
-  treePartBytes: 8 * 1024 * 1024,
+  treePartBytes: 1024 * 1024,
   /** The parts that a task's trees aim for. It leaves room for other uploads and later edits. */
   treeParts: 64,
   /** A path inside a task's directory. */

@@ -2,6 +2,19 @@
 export const keeperLimits = {
   /** One line of the keeper protocol: Linux's limit on a program's arguments, plus escaping. */
   keeperLineCharactersMax: 4 * 1024 * 1024,
+  /** One frame from a client. The first has its whole environment. */
+  streamFrameBytesMax: 1024 * 1024,
+  /** The end of a terminal's output, which a client gets when it attaches. */
+  recentOutputBytes: 64 * 1024,
+  /** How long an interactive task keeps its worker while it waits for a client. */
+  attachWithinMs: 60_000,
+  /** A silent stream carries a ping this often. A client gives up after four missed ones. */
+  streamPingMs: 5_000,
+  /** The open streams into tasks of one caller: enough for `make -j` and a browser. */
+  callerStreamsMax: 256,
+  /** The same between two nodes. They leave a quarter of `bulkStreamsMax` to files. */
+  peerStreamsMax: 48,
+  portsMax: 16,
   /** Attempts with an unacknowledged end that a keeper holds. Far more than `slotsMax`. */
   keeperRunsMax: 16_384,
   /** How long leftover processes may run after the command exits: enough for a `tee` or `gzip`. */

@@ -1,8 +1,10 @@
+import { alwaysFeature } from "../features.ts";
 import { taskIdOf, type Hash, type TaskId } from "../ids.ts";
+import { isAlways } from "../schedule/schedule.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import { noType } from "../task/kind.ts";
 import type { TaskRecord } from "../task/record.ts";
-import { noRetry, withRequirements, type TaskSpec } from "../task/spec.ts";
+import { type NamedHeader, noRetry, type TaskSpec, withRequirements } from "../task/spec.ts";
 import type { NamedKind, NamedValues } from "./values.ts";
 
 export function namedId(hash: Hash, kind: NamedKind, name: string): TaskId {
@@ -13,14 +15,25 @@ export function valueIn<K extends NamedKind>(
   record: TaskRecord | undefined,
   kind: K,
 ): NamedValues[K] | undefined {
-  // The value is in the field that the kind names, and is absent if the record was deleted.
-  return (record?.decided.spec.named as Partial<NamedValues> | undefined)?.[kind];
+  const named = record?.decided.spec.named;
+  return named && (valueOf(named, kind) as NamedValues[K] | undefined);
+}
+
+/**
+ * The value is in the field that the kind names, and is absent if the record was deleted. An
+ * `@always` schedule is in the field `always`, so that an older node, which would fail on its
+ * expression, takes it for deleted.
+ */
+export function valueOf(named: NamedHeader, kind: string = named.kind): unknown {
+  const fields: Readonly<Record<string, unknown>> = named;
+  if (Object.hasOwn(fields, kind)) return fields[kind];
+  return kind === "schedule" ? fields["always"] : undefined;
 }
 
 /** False for other kinds of records, and for a named record that was deleted. */
 export function hasNamedValue({ decided }: TaskRecord): boolean {
   const { named } = decided.spec;
-  return named !== undefined && Object.hasOwn(named, named.kind);
+  return named !== undefined && valueOf(named) !== undefined;
 }
 
 /** The spec of a named record. Its key makes the key space decide who creates the record. */
@@ -30,10 +43,11 @@ export function namedSpec<K extends NamedKind>(
   value: NamedValues[K] | undefined,
 ): TaskSpec {
   const values: Partial<NamedValues> = value === undefined ? {} : { [kind]: value };
+  const isHidden = values.schedule !== undefined && isAlways(values.schedule.definition);
   const spec: TaskSpec = {
     type: noType,
     key: name,
-    named: { kind, name, ...values },
+    named: { kind, name, ...(isHidden ? { always: value } : values) },
     environment: {},
     tags: [],
     priority: 0,
@@ -42,7 +56,7 @@ export function namedSpec<K extends NamedKind>(
     files: filesOf(values),
     submittedBy: "",
   };
-  return withRequirements(spec, [kind]);
+  return withRequirements(spec, isHidden ? [kind, alwaysFeature] : [kind]);
 }
 
 /**

@@ -4,6 +4,7 @@ import { importedCommand } from "../schedule/imported.ts";
 import type { SkippedTicks } from "../schedule/schedule.ts";
 import { finishedAt } from "../task/leaves-at.ts";
 import type { TaskRecord } from "../task/record.ts";
+import { statedReason } from "../task/state.ts";
 import type { TaskView } from "../task/task-view.ts";
 import type { Notice } from "./notices.ts";
 import type { NotifyEvent } from "./rule.ts";
@@ -66,7 +67,7 @@ export function taskMessage(
   failures = 0,
 ): Message {
   const { name, type, schedule, scheduledAt, state, exitCode, node, attempt } = task;
-  const given = task.reason ?? reasonOf(task);
+  const given = statedReason(task) ?? reasonOf(task);
   const reason = given && oneLine(given, limits.messageLineCharactersMax);
   const isExplained = reason && ["failure", "lost", "approval"].includes(notice.event);
   const command = importedCommand({ labels: task.labels, environment: task.defaultEnv });

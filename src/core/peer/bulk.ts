@@ -1,4 +1,6 @@
 import { isTaskId, type TaskId } from "../ids.ts";
+import { type StreamRequest, streamVerbs } from "../stream/request.ts";
+import type { ArchivePart } from "../task/results.ts";
 
 /** A request that gets its own stream, separate from the control stream. */
 export type BulkRequest =
@@ -10,8 +12,8 @@ export type BulkRequest =
       /** Offset of the first byte. */
       readonly start: number;
     }
-  /** The task's whole directory, as a tar.gz. */
-  | { readonly kind: "archive"; readonly id: TaskId; readonly attempt?: number }
+  /** The task's directory, as a tar.gz. A node without the feature `transfers` sends all of it. */
+  | ({ readonly kind: "archive"; readonly id: TaskId; readonly attempt?: number } & ArchivePart)
   /** An uploaded file, by the SHA-256 of its content. */
   | { readonly kind: "blob"; readonly sha256: string }
   /** The bytes of an uploaded file from `start` to `end`. */
@@ -21,6 +23,8 @@ export type BulkRequest =
       readonly start: number;
       readonly end: number;
     }
+  /** Frames in both directions. Needs the feature `streams`. */
+  | ({ readonly kind: "stream" } & StreamRequest)
   /** Attached workers, which exist for as long as the stream stays open. */
   | { readonly kind: "workers"; readonly tags: readonly string[]; readonly count: number };
 
@@ -47,12 +51,33 @@ function readSliceRequest({ sha256, start, end }: Fields): BulkRequest | undefin
   return 0 <= start && start < end ? { kind: "slice", sha256, start, end } : undefined;
 }
 
-function readTaskRequest({ kind, id, path, attempt, start }: Fields): BulkRequest | undefined {
+function readTaskRequest({
+  kind,
+  id,
+  path,
+  attempt,
+  start,
+  ...rest
+}: Fields): BulkRequest | undefined {
   if (typeof id !== "string" || !isTaskId(id)) return undefined;
   const task = { id, ...(typeof attempt === "number" ? { attempt } : {}) };
-  if (kind === "archive") return { kind, ...task };
+  if (kind === "stream") return readStreamRequest(id, rest);
+  if (kind === "archive") return { kind, ...task, ...readArchivePart(rest) };
   if (kind !== "result" || typeof path !== "string" || typeof start !== "number") return undefined;
   return { kind, ...task, path, start };
+}
+
+function readStreamRequest(id: TaskId, fields: Fields): BulkRequest | undefined {
+  const verb = streamVerbs.find((each) => each === fields["verb"]);
+  return verb && { kind: "stream", verb, id, isAdmin: fields["isAdmin"] === true };
+}
+
+function readArchivePart({ changed, have, offset }: Fields): ArchivePart {
+  return {
+    ...(changed === true && { changed }),
+    ...(isStringArray(have) && { have }),
+    ...(typeof offset === "number" && { offset }),
+  };
 }
 
 function isStringArray(value: unknown): value is readonly string[] {

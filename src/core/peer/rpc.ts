@@ -12,6 +12,7 @@ import type { RunUsage } from "../resources/usage-view.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import type { TaskRecord } from "../task/record.ts";
+import type { ArchivePart } from "../task/results.ts";
 import type { DirectoryEntry, LogStream } from "../task/results.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import type { CheckContext, PlainSubmission } from "../task/submission.ts";
@@ -79,7 +80,13 @@ export type NodeRequest =
       readonly attempt?: number;
       /** Requests only `tarBytes`. An older node ignores this and describes the path. */
       readonly isMeasured?: true;
+      /** What to measure. Needs the feature `transfers`. */
+      readonly part?: ArchivePart;
     }
+  /** Responds with `done` if the timeout of this running task can change. Needs `amend`. */
+  | { readonly kind: "retimable"; readonly id: TaskId }
+  /** How much of these blobs the node has. Needs the feature `transfers`. */
+  | { readonly kind: "holding"; readonly hashes: readonly string[] }
   /** Replicates the caller's uploads to the called node's disk. Responds with `done`. */
   | { readonly kind: "hold"; readonly files: readonly FileReference[] }
   /**
@@ -182,6 +189,7 @@ export type RpcResponse =
       readonly hole?: Pick<LogHole, "from" | "to">;
     }
   | { readonly kind: "results"; readonly found?: RemoteResult; readonly tarBytes?: number }
+  | { readonly kind: "holding"; readonly heldBytes: number; readonly spareBytes: number }
   | { readonly kind: "tail"; readonly tail?: LogTail }
   | { readonly kind: "usage"; readonly runs: readonly RunUsage[] }
   | { readonly kind: "spec"; readonly spec: TaskSpec }

@@ -13,6 +13,12 @@ export interface NodeWhy {
   readonly reason: string;
 }
 
+/** The large files of a claimed task, on their way to its node. */
+export interface Transfer {
+  readonly receivedBytes: number;
+  readonly totalBytes: number;
+}
+
 /** Explains a task's state from the point of view of the node that handles the request. */
 export interface Why {
   readonly task: TaskView;
@@ -21,6 +27,8 @@ export interface Why {
   readonly nodes: readonly NodeWhy[];
   /** The tasks that hold the permits that it waits for. Absent if there are none. */
   readonly holders?: readonly PoolTaskView[];
+  /** Present while the task's node fetches its large files. */
+  readonly transfer?: Transfer;
   /** The subset of its tags with which the task could run; null if tags are not the problem. */
   readonly tagsToRun: readonly string[] | null;
 }

@@ -45,12 +45,9 @@ function beforeClaim([, , attempt, revision]: Permit, value: Current): PermitSta
   return isNext ? "unclaimed" : "unknown";
 }
 
-function afterClaim(
-  [, , attempt, revision]: Permit,
-  value: Current,
-  record: TaskRecord,
-): PermitState {
-  if (value.n > attempt || value.rev > revision || value.phase === "OPEN") return "spent";
+/** The revision says nothing here, because it can rise while the attempt runs. */
+function afterClaim([, , attempt]: Permit, value: Current, record: TaskRecord): PermitState {
+  if (value.n > attempt || value.phase === "OPEN") return "spent";
   if (value.phase === "CLAIMED") return attempt in record.started ? "started" : "claimed";
   return value.why === "skipped" && !(attempt in record.late) ? "abandoned" : "spent";
 }

@@ -81,6 +81,14 @@ export type Command =
       readonly rev: number;
       readonly specHash: string;
     }
+  /** A user's edit during attempt `n`, of fields that do not decide what runs. */
+  | {
+      readonly kind: "amend";
+      readonly op: string;
+      readonly n: number;
+      readonly rev: number;
+      readonly specHash: string;
+    }
   /** Names the revision, because an edit may have extended the expiry time. */
   | { readonly kind: "expire"; readonly rev: number; readonly at?: number }
   /** Closes an open task that will have no attempt: a group, or a dependent that cannot run. */
@@ -104,7 +112,8 @@ export type Command =
   /** The identity change: decides the current value again, which repairs lagging voters. */
   | { readonly kind: "read" };
 
-type PhaseCommand = Exclude<Command, { kind: "require" }>;
+type PhaseCommand = Exclude<Command, SpecCommand>;
+type SpecCommand = Extract<Command, { kind: "require" | "amend" }>;
 export type AttemptCommand = Extract<Command, { kind: "release" | "finish" | "retry" | "giveup" }>;
 
 /**
@@ -120,7 +129,7 @@ export function apply(value: Value | undefined, command: Command): Value | undef
   if (value === undefined) {
     return command.kind === "create" ? initialValue(command.specHash, command.isPaused) : undefined;
   }
-  if (command.kind === "require") return requireFeatures(value, command);
+  if (replacesSpec(command)) return replaceSpec(value, command);
   if (command.kind === "cancel" && !mayCancel(value, command)) return undefined;
   switch (value.phase) {
     case "OPEN":
@@ -218,12 +227,17 @@ function endAttempt(value: ClaimedValue, command: AttemptCommand): OpenValue | C
   }
 }
 
-function requireFeatures(
-  value: Value,
-  { n, rev, specHash }: Extract<Command, { kind: "require" }>,
-): Value | undefined {
+function replacesSpec(command: Command): command is SpecCommand {
+  return command.kind === "require" || command.kind === "amend";
+}
+
+function replaceSpec(value: Value, command: SpecCommand): Value | undefined {
+  const { n, rev, specHash } = command;
   if (value.phase !== "CLAIMED" || value.n !== n || value.rev !== rev) return undefined;
-  return { ...value, seq: value.seq + 1, rev: rev + 1, specHash };
+  // A conditional cancel that missed its replies is recognized by its revision.
+  if (command.kind === "amend" && value.stop) return undefined;
+  const ops = "op" in command ? [...value.ops, command.op].slice(-limits.opsRemembered) : value.ops;
+  return { ...value, seq: value.seq + 1, rev: rev + 1, specHash, ops };
 }
 
 /** Whether the command ends an attempt. */

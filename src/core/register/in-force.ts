@@ -15,6 +15,7 @@ export function isInForce(command: Command, value: Value, before: Value): boolea
     case "claim":
       return isAttemptOf(value, command.by, before.n + 1);
     case "edit":
+    case "amend":
       return value.ops.includes(command.op);
     case "settle":
       return isClosedWith(value, command.outcome);

@@ -1,3 +1,4 @@
+import { isPortResource, portResources } from "../stream/ports.ts";
 import type { RunLimits } from "./enforcement.ts";
 import { amountOf, type Resources } from "./resources.ts";
 import { type Capacity, isReserved, type Occupancy, type Room } from "./room.ts";
@@ -7,6 +8,8 @@ export interface Reservation {
   readonly amounts: Resources;
   /** The GPUs that it may use. Absent on a node without any. */
   readonly gpus?: readonly string[];
+  /** The numbers of its ports, by name. */
+  readonly ports?: Resources;
 }
 
 export type Hold = Omit<Occupancy, "used">;
@@ -18,7 +21,7 @@ export type Hold = Omit<Occupancy, "used">;
 export interface Ledger {
   room(): Room;
   /** The reservation for a task that fits now. Take it in the same event loop turn. */
-  plan(needed: Resources): Reservation;
+  plan(needed: Resources, ports?: Resources): Reservation;
   /** A reservation of the whole node, for an attempt whose own is unknown. */
   everything(): Reservation;
   /** Never refuses: an adopted attempt runs even if the node has become smaller. */
@@ -48,10 +51,15 @@ export function createLedger({ amounts: capacity, gpus }: Capacity): Ledger {
 
   return {
     room: () => room,
-    plan: (needed) => ({
-      amounts: Object.fromEntries(Object.entries(needed).filter(([name]) => isReserved(name))),
-      ...(gpus.length > 0 && { gpus: freeGpus(amountOf(needed, "gpus")) }),
-    }),
+    plan(needed, ports) {
+      const amounts = Object.entries(needed).filter(([name]) => isReserved(name));
+      const isOnlyPorts = ports !== undefined && Object.keys(needed).every(isPortResource);
+      return {
+        amounts: { ...Object.fromEntries(amounts), ...portResources(Object.values(ports ?? {})) },
+        ...(gpus.length > 0 && !isOnlyPorts && { gpus: freeGpus(amountOf(needed, "gpus")) }),
+        ...(ports && { ports }),
+      };
+    },
     everything: () => ({ amounts: capacity, gpus }),
     take(reservation) {
       if (reservation === undefined || taken.has(reservation)) return;

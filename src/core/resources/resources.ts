@@ -1,4 +1,5 @@
 import { bytesText } from "../bytes.ts";
+import { isPortResource } from "../stream/ports.ts";
 
 /**
  * Amounts by name, in whole numbers: `cpus` in millicores, `memory` in bytes, and `gpus`, `pids`
@@ -29,10 +30,9 @@ export function mergeResources(
 
 export function toResourcesView(resources: Resources = {}): ResourcesView {
   return Object.fromEntries(
-    inOrder(resources).map(([name, amount]) => [
-      name,
-      name === "cpus" ? amount / millicoresPerCpu : amount,
-    ]),
+    inOrder(resources)
+      .filter(([name]) => !isPortResource(name))
+      .map(([name, amount]) => [name, name === "cpus" ? amount / millicoresPerCpu : amount]),
   );
 }
 
@@ -60,6 +60,7 @@ export function quantityText(name: string, amount: number): string {
 export function amountText(name: string, amount: number): string {
   const quantity = quantityText(name, amount);
   if (name === "memory") return quantity;
+  if (isPortResource(name)) return name.replace(":", " ");
   const unit = name === "cpus" ? "CPU" : name === "gpus" ? "GPU" : undefined;
   return `${quantity} ${unit === undefined ? name : quantity === "1" ? unit : `${unit}s`}`;
 }

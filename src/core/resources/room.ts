@@ -1,4 +1,5 @@
 import type { WorkerKind } from "../driver/offer.ts";
+import { isPortResource } from "../stream/ports.ts";
 import { amountOf, type Resources, type ResourcesView, toResourcesView } from "./resources.ts";
 
 /** What a node offers to its tasks. */
@@ -60,11 +61,15 @@ export function fitOf(needed: Resources | undefined, room: Room | undefined): Fi
 
 function fitOfOne(name: string, amount: number, { capacity, used, held }: Room): Fit {
   if (!isReserved(name)) return "now";
-  const total = amountOf(capacity, name);
+  const total = totalOf(capacity, name);
   if (amount > total) return "never";
   const free = total - amountOf(used, name);
   if (amount > free) return "later";
   return amount > free - amountOf(held, name) ? "held" : "now";
+}
+
+export function totalOf(capacity: Resources, name: string): number {
+  return isPortResource(name) ? 1 : amountOf(capacity, name);
 }
 
 /** `pids` only limits a task. Nodes have no capacity of it. */
@@ -84,7 +89,7 @@ export function countThatFit(needed: Resources | undefined, room: Room | undefin
   return Math.min(
     ...Object.entries(needed)
       .filter(([name]) => isReserved(name))
-      .map(([name, amount]) => Math.floor(amountOf(room.capacity, name) / amount)),
+      .map(([name, amount]) => Math.floor(totalOf(room.capacity, name) / amount)),
   );
 }
 

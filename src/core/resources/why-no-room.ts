@@ -1,5 +1,5 @@
 import { amountOf, amountText, inOrder, resourcesText, type Resources } from "./resources.ts";
-import { isReserved, namesWith, type Room } from "./room.ts";
+import { isReserved, namesWith, type Room, totalOf } from "./room.ts";
 
 // Phrases for `why`. A room is undefined for workers that take no task with resources.
 
@@ -12,7 +12,7 @@ export function whyTooLarge(needed: Resources, rooms: Rooms, noun: string): stri
     return "only external workers match it, and they take no task with resources";
   const reserved = inOrder(needed).filter(([name]) => isReserved(name));
   for (const [name, amount] of reserved) {
-    const most = Math.max(...known.map(({ capacity }) => amountOf(capacity, name)));
+    const most = Math.max(...known.map(({ capacity }) => totalOf(capacity, name)));
     if (amount <= most) continue;
     const [wanted, had] = distinctTexts(name, amount, most);
     return `needs ${wanted}; ${most === 0 ? `no live ${noun} has any` : `the largest ${noun} has ${had}`}`;
@@ -25,7 +25,7 @@ export function whyTooLargeHere(needed: Resources, rooms: Rooms): string {
   const room = rooms.find((each) => each !== undefined);
   if (room === undefined) return "its external workers take no task with resources";
   const lacks = namesWith("never", needed, room).map((name) => {
-    const total = amountOf(room.capacity, name);
+    const total = totalOf(room.capacity, name);
     const [wanted, had] = distinctTexts(name, amountOf(needed, name), total);
     return total === 0
       ? `no ${name === "gpus" ? "GPU" : name}`
@@ -47,7 +47,7 @@ export function whyNoRoom(needed: Resources | undefined, rooms: Rooms): string {
   const [name] = lacking.length === 1 ? (lacking[0] ?? []) : [];
   if (name === undefined) return `needs ${wanted}; not enough is free`;
   const free = Math.max(
-    ...known.map(({ capacity, used }) => amountOf(capacity, name) - amountOf(used, name)),
+    ...known.map(({ capacity, used }) => totalOf(capacity, name) - amountOf(used, name)),
   );
   if (free <= 0) return `needs ${wanted}; none is free`;
   const texts = distinctTexts(name, amountOf(needed, name), free);

@@ -6,7 +6,14 @@ import { sameData } from "../compare.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
 import { rfc3339 } from "../rfc3339.ts";
-import { atBoot, type Schedule, type ScheduleDefinition, type TimeRange } from "./schedule.ts";
+import { withoutDelays } from "./always.ts";
+import {
+  hasTicks,
+  isAlways,
+  type Schedule,
+  type ScheduleDefinition,
+  type TimeRange,
+} from "./schedule.ts";
 import { cursorAheadMsMax, skipRange, skipTicks } from "./step.ts";
 import { firstTicks, ticksOf, timingOf } from "./ticks.ts";
 import type { Timetable, Timing } from "./timetable.ts";
@@ -29,6 +36,7 @@ export interface ScheduleSettings {
 }
 
 const pausedReason = "the schedule was paused";
+const changedReason = "the schedule was changed before it could start";
 
 /**
  * Creates or changes a schedule. Returns `before` if nothing changes. A new timing, or a resume,
@@ -36,6 +44,18 @@ const pausedReason = "the schedule was paused";
  * @throws FIELD_INVALID, SPEC_TOO_LARGE
  */
 export function withSettings(
+  before: Schedule | undefined,
+  settings: ScheduleSettings,
+  facts: ChangeFacts,
+): Schedule {
+  const after = changedSchedule(before, settings, facts);
+  if (after === before || !isAlways(after.definition)) return after;
+  const { isReplacing: _dropped, queue, instances = [], ...rest } = after;
+  const recorded = skipTicks({ ...rest, queue: [] }, queue, changedReason);
+  return { ...recorded, instances: withoutDelays(instances, facts.now) };
+}
+
+function changedSchedule(
   before: Schedule | undefined,
   settings: ScheduleSettings,
   facts: ChangeFacts,
@@ -76,7 +96,7 @@ function withMovedCursor(before: Schedule, after: Schedule, facts: ChangeFacts):
   const isReopened = endAt < now && endAt !== definition.endAt;
   if (!isRetimed && !isReopened && before.paused === paused) return after;
   const due = { next: ticksOf(before, timetable), after: cursor, until: from };
-  const reason = paused ? pausedReason : "the schedule was changed before it could start";
+  const reason = paused ? pausedReason : changedReason;
   const recorded = before.paused ? after : skipRange(after, due, { kind: "skipped", reason });
   if (isRetimed) return { ...recorded, ...newTiming(definition, from, facts) };
   return { ...recorded, cursor: timetable.nominal(from) };
@@ -100,7 +120,7 @@ function newTiming(
 ): Pick<Schedule, "anchor" | "cursor" | "backfilled"> {
   const anchor = anchorOf(definition, from);
   const timetable = facts.timetable(timingOf(facts.name, { definition, anchor }));
-  if (definition.when !== atBoot && ticksOf({ definition }, timetable)(from) === undefined) {
+  if (hasTicks(definition) && ticksOf({ definition }, timetable)(from) === undefined) {
     throw neverDue(definition, timetable.next(from) === undefined);
   }
   return { anchor, cursor: timetable.nominal(from), backfilled: [] };
@@ -159,6 +179,10 @@ export function withBackfill(
   { from, to, again }: BackfillRequest,
   { now, timetable, ran }: { now: number; timetable: Timetable; ran: ReadonlySet<number> },
 ): Backfill {
+  if (isAlways(before.definition)) {
+    const message = "an @always schedule has no ticks, so there is nothing to backfill.";
+    throw new BlanketError("FIELD_INVALID", message, { field: "when" });
+  }
   const until = Math.min(to, now);
   const ticks = firstTicks(
     (after) => timetable.next(after),

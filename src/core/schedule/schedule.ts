@@ -14,6 +14,17 @@ export const catchUpPolicies = ["latest", "none", "all"] as const;
 /** The expression of a schedule that runs once per boot of a machine, and has no ticks. */
 export const atBoot = "@reboot";
 
+/** The expression of a schedule that keeps a run going, and has no ticks. */
+export const always = "@always";
+
+export function isAlways({ when }: { readonly when: string }): boolean {
+  return when === always;
+}
+
+export function hasTicks({ when }: { readonly when: string }): boolean {
+  return when !== atBoot && when !== always;
+}
+
 export type TaskTemplate = Omit<PlainSubmission, "key" | "notBefore" | "expires" | "requires">;
 
 /** The part of a schedule that users write. */
@@ -96,6 +107,24 @@ export interface Outbox {
   readonly runs: readonly PlannedRun[];
 }
 
+/** Gives a run's id, and its tombstone. */
+export interface RunNumber {
+  readonly origin: NodeId;
+  readonly boot: number;
+  readonly seq: number;
+}
+
+/** One of the runs that an `@always` schedule keeps going. It has either `run` or `dueAt`. */
+export interface Instance {
+  /** The name of the node that its runs are pinned to. */
+  readonly node?: string;
+  /** The number of delays since the last reset. */
+  readonly waits: number;
+  readonly run?: RunNumber;
+  /** When the delay before its next run ends. */
+  readonly dueAt?: number;
+}
+
 /** A schedule's whole state. It is one register, so an edit and a tick cannot interleave. */
 export interface Schedule {
   readonly definition: ScheduleDefinition;
@@ -133,4 +162,6 @@ export interface Schedule {
   readonly backfilled: readonly TimeRange[];
   /** For `@reboot`: the kernel's boot id that each node has last handled. */
   readonly boots?: Readonly<Record<string, string>>;
+  /** For `@always`. */
+  readonly instances?: readonly Instance[];
 }

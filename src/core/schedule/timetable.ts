@@ -1,6 +1,6 @@
 /** When a schedule is due. */
 export type Timing = {
-  /** A cron expression, a macro, `@every …`, `@at …`, an ISO 8601 repeat, or `@reboot`. */
+  /** A cron expression, a macro such as `@always`, `@every …`, `@at …`, or an ISO 8601 repeat. */
   readonly when: string;
   /** An IANA name. */
   readonly timezone: string;

@@ -1,4 +1,4 @@
-import type { TaskState } from "../task/state.ts";
+import { statedReason, type TaskState } from "../task/state.ts";
 import type { TaskView } from "../task/task-view.ts";
 
 /** Tasks of one type that failed in the same way. */
@@ -18,7 +18,8 @@ type Failed = Pick<TaskView, "id" | "type" | "state" | "lastUpdatedAt"> & {
 export function failureReason(
   task: Pick<TaskView, "state" | "reason" | "exitCode" | "signal" | "group">,
 ): string {
-  const { state, reason, exitCode, signal, group } = task;
+  const { state, exitCode, signal, group } = task;
+  const reason = statedReason(task);
   // A group's reason ends with its counts, which differ from run to run.
   if (group) return reason?.replace(/(?:^|: )\d+ \w+(?:, \d+ \w+)*$/, "") || "members failed";
   if (reason !== null) return reason;

@@ -24,9 +24,10 @@ export function argvOf(executor: string, command: string): readonly string[] {
  */
 export function withStdinAndCwd(
   argv: readonly string[],
-  { stdin, cwd }: Pick<UserFields, "stdin" | "cwd">,
+  { stdin, cwd, tty, interactive }: Pick<UserFields, "stdin" | "cwd" | "tty" | "interactive">,
 ): readonly string[] {
   if (stdin === undefined && cwd === undefined) return argv;
-  const script = 'exec <"$1" && cd -- "$2" && shift 2 && exec "$@"';
+  const redirect = stdin === undefined && (tty ?? interactive) ? "" : 'exec <"$1" && ';
+  const script = `${redirect}cd -- "$2" && shift 2 && exec "$@"`;
   return ["/bin/sh", "-c", script, "blanket", stdin ?? "/dev/null", cwd ?? ".", ...argv];
 }

@@ -47,6 +47,9 @@ export interface TaskType extends TypeDriver {
   readonly requiresBash?: true;
   /** Its commands run with `set -euo pipefail`. */
   readonly isStrictShell?: boolean;
+  readonly tty?: boolean;
+  /** `NAME` or `NAME=NUMBER`. */
+  readonly ports?: readonly string[];
   /** 0 means none. */
   readonly timeoutMs: number;
   readonly killGraceMs: number;

@@ -60,12 +60,15 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
 
 export const groupEditable = ["name", "labels", "notBefore", "expires", "notify"];
 
+export function changedFields(edit: TaskEdit): readonly string[] {
+  return Object.entries(edit).flatMap(([name, value]) =>
+    /files$/i.test(name) && Array.isArray(value) && value.length === 0 ? [] : name,
+  );
+}
+
 /** Every node must build the same members from a group's spec, whenever it does so. */
 export function assertKeepsMembers(spec: TaskSpec, edit: TaskEdit): void {
-  const [field] = Object.entries(edit).flatMap(([name, value]) => {
-    const isNoFile = /files$/i.test(name) && Array.isArray(value) && value.length === 0;
-    return groupEditable.includes(name) || isNoFile ? [] : name;
-  });
+  const field = changedFields(edit).find((name) => !groupEditable.includes(name));
   if (field === undefined) return;
   const [noun, other] = isGang(spec) ? ["gang", ""] : ["group", ", or edit a waiting member"];
   throw new BlanketError(

@@ -13,6 +13,10 @@ export type FileReference = {
    */
   readonly unpack?: true;
   readonly executable?: true;
+  /**
+   * Only its owner may read the file. A tar file has its own modes, and this says that some are.
+   */
+  readonly private?: true;
   /** The content is a list of further references, which take this one's place. */
   readonly isList?: true;
   /** Only the entries of the tar file between these two byte offsets are fetched and unpacked. */

@@ -27,6 +27,8 @@ export interface Started {
   /** Variables that the type added to the task's own environment. */
   readonly typeEnvironment: Readonly<Record<string, string>>;
   readonly image?: string;
+  /** The numbers of the task's ports, by name. */
+  readonly ports?: Readonly<Record<string, number>>;
 }
 
 /** The files that the task's next attempt starts with. */

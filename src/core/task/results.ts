@@ -1,3 +1,5 @@
+import { BlanketError } from "../errors.ts";
+
 export type LogStream = "stdout" | "stderr";
 
 export interface DirectoryEntry {
@@ -6,4 +8,25 @@ export interface DirectoryEntry {
   readonly sizeBytes: number;
   /** Unix milliseconds. */
   readonly modifiedAt: number;
+}
+
+/** The part of a task's tarball that a reader wants. */
+export interface ArchivePart {
+  /** Leaves out the inputs that the task has not changed. */
+  readonly changed?: boolean;
+  /** The reader has these uploads, so their unchanged files are only named. Prefixes of hashes. */
+  readonly have?: readonly string[];
+  /** The reader has this many bytes of the same tarball. */
+  readonly offset?: number;
+}
+
+/** The length of the prefixes in `have`. A hundred of them fit in any URL. */
+export const uploadPrefixChars = 16;
+
+export function changesUnknown(): BlanketError {
+  return new BlanketError(
+    "FILE_UNKNOWN",
+    "the task's changes are not known, because it ran on an older version of Blanket or only a copy of its directory is left; download all of its files.",
+    { isChangesUnknown: true },
+  );
 }

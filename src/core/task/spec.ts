@@ -1,7 +1,13 @@
 import { type Canonical, canonicalBytes, canonicalText } from "../canonical.ts";
 import type { CleanupRule, CleanupOf } from "../cleanup/rule.ts";
 import { BlanketError } from "../errors.ts";
-import { type Requirements, userTags, featureTag, pipelinesFeature } from "../features.ts";
+import {
+  type Requirements,
+  userTags,
+  featureTag,
+  pipelinesFeature,
+  privateFilesFeature,
+} from "../features.ts";
 import type { ArraySpec } from "../group/array.ts";
 import type { Dependency } from "../group/dependency.ts";
 import type { Membership, Progress, WorkflowSpec } from "../group/progress.ts";
@@ -9,6 +15,7 @@ import type { Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { Needs } from "../placement/eligible.ts";
 import type { PoolRule } from "../pool/rule.ts";
+import { withStreamOptions } from "../stream/options.ts";
 import type { FileReference } from "./file-reference.ts";
 import type { Retention } from "./retention.ts";
 import { changeUserFields, type UserFields } from "./user-fields.ts";
@@ -54,6 +61,7 @@ export function featuresOfFiles(files: readonly FileReference[]): readonly strin
   return [
     ...(files.some(({ unpack }) => unpack) ? ["trees"] : []),
     ...(files.some(({ executable }) => executable) ? ["executable"] : []),
+    ...(files.some((file) => file.private) ? [privateFilesFeature] : []),
     ...(files.some(({ slice }) => slice) ? [pipelinesFeature] : []),
   ];
 }
@@ -154,7 +162,7 @@ export type NamedHeader = {
  * @throws FIELD_INVALID
  */
 export function withOptionsApplied(given: TaskSpec): TaskSpec {
-  const spec = changeUserFields(given, {
+  const spec = changeUserFields(withStreamOptions(given), {
     ...(given.notify?.to.length === 0 && { notify: null }),
     ...(given.outputs?.length === 0 && { outputs: null }),
   });

@@ -107,3 +107,28 @@ const outcomeStates = {
 export function outcomeState(kind: keyof typeof outcomeStates): TaskState {
   return outcomeStates[kind];
 }
+
+const impliedReasons: Readonly<Partial<Record<TaskState, string>>> = {
+  ERROR: "it failed without an exit code",
+  TIMEDOUT: "it ran longer than its timeout",
+  STOPPED: "it was cancelled",
+  EXPIRED: "it did not start before it expired",
+  SKIPPED: "it was skipped",
+  LOST: "its outcome is unknown",
+};
+
+/** The reason for an end that recorded none. Null for a success, or if the state is not final. */
+export function impliedReason(
+  state: TaskState,
+  { exitCode, signal }: { readonly exitCode: number | null; readonly signal: string | null },
+): string | null {
+  if (state === "ERROR" && signal !== null) return `the command was killed by ${signal}`;
+  if (state === "ERROR" && exitCode !== null) return `the command exited with code ${exitCode}`;
+  return impliedReasons[state] ?? null;
+}
+
+/** For text that shows the state and the exit code: null if the reason only repeats them. */
+export function statedReason({ reason }: { readonly reason: string | null }): string | null {
+  if (reason === null || Object.values(impliedReasons).includes(reason)) return null;
+  return /^the command (?:was killed by|exited with code) \S+$/.test(reason) ? null : reason;
+}

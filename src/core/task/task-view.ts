@@ -72,6 +72,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView {
   readonly attempts: readonly AttemptView[];
   readonly exitCode: number | null;
   readonly signal: string | null;
+  /** `HOST:PORT` for each of its ports, while it runs. */
+  readonly addresses: Readonly<Record<string, string>>;
   /** Of the last attempt, once it has ended. */
   readonly usage: Usage | null;
   readonly files: readonly FileReference[];

@@ -9,7 +9,7 @@ import { type Masked, maskSecrets } from "../task-type/mask.ts";
 import { maskVariables } from "../task-type/run-variables.ts";
 import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "./holder.ts";
 import type { Started, TaskRecord } from "./record.ts";
-import { isFinal, type TaskState } from "./state.ts";
+import { impliedReason, isFinal, outcomeState, type TaskState } from "./state.ts";
 import type { AttemptView, CopyView, TaskView } from "./task-view.ts";
 import { userFieldsView } from "./user-fields.ts";
 
@@ -44,6 +44,8 @@ export interface ViewFacts {
   /** The task's own variables with those that it inherits or gets as a member. */
   readonly variables?: Readonly<Record<string, string>>;
   nodeName(id: NodeId): string;
+  /** The address at which others can probably reach a node. */
+  hostOf?(id: NodeId): string;
   /** The name of a node that holds files; undefined if it was removed from the cluster. */
   holderName(id: NodeId): string | undefined;
 }
@@ -58,7 +60,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     id: record.id,
     type: spec.type,
     state: context.state,
-    reason: reason && shown.text(reason),
+    reason: reason ? shown.text(reason) : impliedReason(context.state, endFields(outcome)),
     ...progressFields(context),
     ...recoveryFields(record, context),
     tags: userTags(spec.tags),
@@ -151,14 +153,24 @@ function shownVariables(
 /** The settings that the attempt ran with, or would run with if it has not started. */
 function runFields(record: TaskRecord, started: Started | undefined, context: ViewFacts) {
   const { spec } = record.decided;
-  const timeoutMs = started?.timeoutMs ?? spec.timeoutMs ?? context.type.timeoutMs;
+  const timeoutMs = spec.timeoutMs ?? started?.timeoutMs ?? context.type.timeoutMs;
   return {
     pid: started?.pid ?? 0,
     workerId: started?.worker ?? "",
     typeDigest: started?.typeDigest ?? context.type.digest,
     ...userFieldsView(spec, { timeoutMs, retries: spec.retry.attempts - 1 }),
     ...driverFields(record, started, context),
+    addresses: record.decided.value.phase === "CLAIMED" ? addressesOf(started, context) : {},
   };
+}
+
+function addressesOf(started: Started | undefined, context: ViewFacts): TaskView["addresses"] {
+  if (started?.ports === undefined) return {};
+  const host = context.hostOf?.(started.node) ?? context.nodeName(started.node);
+  const prefix = host.includes(":") ? `[${host}]` : host;
+  return Object.fromEntries(
+    Object.entries(started.ports).map(([name, port]) => [name, `${prefix}:${port}`]),
+  );
 }
 
 function driverFields(record: TaskRecord, started: Started | undefined, context: ViewFacts) {
@@ -248,19 +260,21 @@ function attemptsOf(
       startedAt: rfc3339(started.at),
       finishedAt: timeText(outcome?.at),
       ...endFields(outcome),
-      reason: reason ?? impliedReason(record, outcome, isSuperseded),
+      reason: reason || attemptReason(record, outcome, isSuperseded, context.state),
     };
   });
 }
 
 /** Only its owner reports an attempt's end, so an attempt that was rerun elsewhere has none. */
-function impliedReason(
+function attemptReason(
   { decided: { spec } }: TaskRecord,
   outcome: Outcome | undefined,
   isSuperseded: boolean,
+  state: TaskState,
 ): string | null {
-  if (!isSuperseded) return null;
-  if (outcome !== undefined) return outcome.kind === "timedout" ? "timed out" : null;
+  if (outcome?.kind === "timedout") return "timed out";
+  if (outcome !== undefined) return impliedReason(outcomeState(outcome.kind), endFields(outcome));
+  if (!isSuperseded) return impliedReason(state, endFields(outcome));
   const hasEngine = spec.driver === "docker" || spec.driver === "container";
   return `lost with its node${hasEngine ? ", or not started because Docker was down" : ""}`;
 }

@@ -1,4 +1,5 @@
 import type { TaskDriver } from "../driver/choice.ts";
+import { streamsFeature } from "../features.ts";
 import { featuresOfRule, type NotifyRule, toNotifyView } from "../notify/rule.ts";
 import { type Resources, toResourcesView } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
@@ -30,6 +31,14 @@ export interface UserFields extends TaskDriver {
   readonly cwd?: string;
   /** The path of the uploaded file that the command reads as its standard input. */
   readonly stdin?: string;
+  /** The command runs on a pseudo-terminal. In a spec, this and the next two are never false. */
+  readonly tty?: boolean;
+  /** The command starts once a client has attached, and reads its input from that. */
+  readonly interactive?: boolean;
+  /** The same, and it also gets that client's environment. */
+  readonly here?: boolean;
+  /** `NAME` or `NAME=NUMBER`. Replaces the type's. Absent if there are none. */
+  readonly ports?: readonly string[];
   /** Replaces the type's rule. */
   readonly notify?: NotifyRule;
   /** Globs of the files that dependents receive. Replaces the type's. Absent if there are none. */
@@ -79,6 +88,10 @@ const rules: Readonly<Record<UserFieldName, FieldRule>> = {
   retries: {},
   cwd: { feature: "cwd" },
   stdin: { feature: "stdin" },
+  tty: { feature: streamsFeature },
+  interactive: { feature: streamsFeature },
+  here: { feature: streamsFeature },
+  ports: { feature: streamsFeature },
   notify: { feature: "notify", isWhole: true },
   outputs: { feature: "outputs" },
   resources: { feature: "resources" },
@@ -106,6 +119,7 @@ export function userFieldsView(
     retries: inEffect.retries,
     cwd: fields.cwd ?? null,
     stdin: fields.stdin ?? null,
+    ...streamFieldsView(fields),
     notify: fields.notify === undefined ? null : toNotifyView(fields.notify),
     outputs: fields.outputs ?? [],
     resources: toResourcesView(fields.resources),
@@ -114,6 +128,10 @@ export function userFieldsView(
     image: fields.image ?? null,
     driverOptions: fields.driverOptions ?? {},
   };
+}
+
+function streamFieldsView({ tty, interactive, here, ports = [] }: UserFields) {
+  return { tty: tty === true, interactive: interactive === true, here: here === true, ports };
 }
 
 export type UserFieldsView = Readonly<ReturnType<typeof userFieldsView>>;

@@ -15,6 +15,7 @@ import { sameData } from "../../core/compare.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { temporaryFeature } from "../../core/membership/temporary.ts";
 import { backoffMs } from "../../core/retry.ts";
+import { statedReason } from "../../core/task/state.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import { errorMessage, startsFrom } from "../base/session.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
@@ -130,7 +131,7 @@ async function describeFailure({ replica, presenter }: AllocatorDeps, id: TaskId
   if (task === undefined || task.state === "SUCCESS") {
     return `the node of its last job ran no task (blanket logs ${short})`;
   }
-  const cause = task.reason || `exit code ${task.exitCode ?? "unknown"}`;
+  const cause = statedReason(task) || `exit code ${task.exitCode ?? "unknown"}`;
   return `its last job ended as ${task.state}: ${clipped(cause)} (blanket logs ${short})`;
 }
 

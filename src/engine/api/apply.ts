@@ -1,7 +1,12 @@
 import { inputRulesOf } from "../../core/access/restriction.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { pipelinesFeature, shmSizeFeature } from "../../core/features.ts";
+import {
+  alwaysFeature,
+  pipelinesFeature,
+  shmSizeFeature,
+  streamsFeature,
+} from "../../core/features.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
 import { limits } from "../../core/limits.ts";
 import { namedSpec } from "../../core/named/named.ts";
@@ -9,6 +14,7 @@ import { describeMissingSecrets } from "../../core/named/secret.ts";
 import type { StoredType } from "../../core/named/values.ts";
 import { featuresOfRule, type NotifyRule } from "../../core/notify/rule.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
+import { isAlways } from "../../core/schedule/schedule.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
 import {
   type AppliedType,
@@ -103,6 +109,10 @@ function featuresOfKeys(type: TaskType): readonly string[] {
   return [
     ...(type.hasPipelineKeys ? [pipelinesFeature] : []),
     ...(hasShmSize ? [shmSizeFeature] : []),
+    ...(type.schedules?.some(({ definition }) => isAlways(definition)) ? [alwaysFeature] : []),
+    ...([type, ...steps].some((each) => (each.tty ?? each.ports) !== undefined)
+      ? [streamsFeature]
+      : []),
     ...rulesOf(type).flatMap(featuresOfRule),
   ];
 }

@@ -1,8 +1,10 @@
+import { bytesText } from "../../core/bytes.ts";
 import { missingFeatures, describeFeatures } from "../../core/features.ts";
 import { describeLowered } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Member } from "../../core/membership/member.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
@@ -18,6 +20,7 @@ import { typeFault } from "../execution/attempt-plan.ts";
 import { whyOutlastsNode } from "../execution/wall-time.ts";
 import { clusterTypeFault, driverNeeds, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
+import { holdingOf } from "../files/holders.ts";
 import { whyAvoided } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
@@ -42,9 +45,33 @@ export async function explainTask(deps: ExplainDeps, record: TaskRecord): Promis
   const task = deps.presenter.show(record);
   const summary = task.reason ?? "";
   const isWaiting = task.state === "WAITING";
-  if (!isWaiting && task.state !== "HELD") return { task, summary, nodes: [], tagsToRun: null };
+  if (!isWaiting && task.state !== "HELD") {
+    const files = task.state === "CLAIMED" && summary === "" ? await whyNoFiles(deps, record) : {};
+    return { task, summary, nodes: [], tagsToRun: null, ...files };
+  }
   const nodes = (await deps.nodeApi.nodes()).map((node) => nodeWhy(deps, record, node));
   return { task, summary, nodes, tagsToRun: isWaiting ? tagsFor(deps, record) : null };
+}
+
+/** Asks the task's node how far it is with the task's large files. */
+async function whyNoFiles(
+  deps: ExplainDeps,
+  { decided: { spec, value } }: TaskRecord,
+): Promise<Partial<Why>> {
+  const blobs = largeBlobs(spec.files);
+  if (value.phase !== "CLAIMED" || blobs.length === 0) return {};
+  const holding = await holdingOf(deps, value.owner, blobs);
+  const [node, totalBytes] = [deps.members.nameOf(value.owner), bytesOfAll(blobs)];
+  const total = bytesText(totalBytes);
+  if (holding === undefined)
+    return { summary: `${node} may still be fetching its files (${total})` };
+  const { heldBytes: receivedBytes, spareBytes } = holding;
+  if (receivedBytes >= totalBytes) {
+    const full = spareBytes < totalBytes ? `, and has ${bytesText(spareBytes)} to spare` : "";
+    return { summary: `${node} has to copy its files (${total}) into its directory${full}` };
+  }
+  const summary = `${node} is fetching its files: ${bytesText(receivedBytes)} of ${total}`;
+  return { summary, transfer: { receivedBytes, totalBytes } };
 }
 
 function tagsFor(deps: ExplainDeps, { decided }: TaskRecord): readonly string[] | null {

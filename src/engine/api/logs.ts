@@ -82,12 +82,18 @@ export function createLogApi(deps: LogApiDeps): LogControl {
       if (found !== undefined) return found;
       throw noResult(id, path);
     },
-    async archive(idOrPrefix, attempt, signal) {
+    async archive(idOrPrefix, attempt, signal, part) {
       const files = createResultFiles(deps);
       const id = await findAttempt(deps, idOrPrefix, attempt);
-      const bytes = await files.pack(id, attempt);
+      const bytes = await files.pack(id, attempt, part);
       if (bytes === undefined) throw noResult(id, "");
-      const tarBytes = await files.tarBytes(id, attempt);
+      const tarBytes = await files.tarBytes(id, attempt, part).catch(async (error: unknown) => {
+        // A task without inputs has no list of them, and has made all of its files.
+        const isUnknown = error instanceof BlanketError && "isChangesUnknown" in error.details;
+        if (!isUnknown || (await deps.replica.fetch(id))?.decided.spec.files.length !== 0)
+          throw error;
+        return files.tarBytes(id, attempt);
+      });
       return { id, tarBytes, bytes: withSlot(bytes, deps.streamSlots.take(signal)) };
     },
   };

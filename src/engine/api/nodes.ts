@@ -34,8 +34,9 @@ import type { Broadcast } from "../replication/broadcast.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import { rotateSecret } from "../rotation/rotate.ts";
 import { missedRotation, rejectsSecret } from "../rotation/secret-status.ts";
+import { drainAlwaysRuns, type DrainRunsDeps } from "../schedules/drain-runs.ts";
 
-interface NodeApiDeps extends ProgressDeps, RecoverDeps {
+interface NodeApiDeps extends ProgressDeps, RecoverDeps, DrainRunsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -87,12 +88,17 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
       return rotation;
     },
     cordon,
-    drain: (nameOrId) => cordon(nameOrId, true),
+    async drain(nameOrId) {
+      const node = await cordon(nameOrId, true);
+      await drainAlwaysRuns(deps, node);
+      return node;
+    },
     async evacuate(names) {
       assertReady(deps);
       const ids = [...new Set(names.map((name) => findNode(deps, name)))];
       assertEvacuable(deps, ids);
       await Promise.all(ids.map((id) => markLeaving(deps, id)));
+      await Promise.all(ids.map((id) => drainAlwaysRuns(deps, show(id))));
       return ids.map((id) => Object.assign(show(id), { cordoned: true, leaving: true } as const));
     },
     evacuationProgress: async (nameOrId) => progressOf(deps, findNode(deps, nameOrId)),

@@ -65,7 +65,7 @@ export function createRestrictedApi(
 
 type Reading = Exclude<keyof RestrictedControl, Changing | Uploading>;
 type Changing = "submit" | "edit" | "retry";
-type Uploading = "upload" | "findUploads";
+type Uploading = "upload" | "receivedBytes" | "findUploads" | "copyUploads";
 
 function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
   const { deps, api, types } = restriction;
@@ -283,19 +283,38 @@ async function hasHiddenOutputs(restriction: Restriction, spec: TaskSpec): Promi
 function uploading(restriction: Restriction): Pick<RestrictedControl, Uploading> {
   const { deps, api, types, uploaded } = restriction;
   const keyOf = (sha256: string) => `${types.join()}/${sha256}`;
+  /** The name of an unfinished upload, which only tokens of the same types can continue. */
+  const nameOf = (sha256: string) => deps.ports.hash(keyOf(sha256));
+  function hiddenAmong(hashes: readonly string[]): ReadonlySet<string> {
+    const hidden = new Set(hashes.filter((sha256) => !uploaded.has(keyOf(sha256))));
+    if (hidden.size > 0) for (const sha256 of blobsOf(deps.replica, types)) hidden.delete(sha256);
+    return hidden;
+  }
   return {
-    async upload(chunks) {
+    async upload(chunks, expected) {
       await assertMayUpload(restriction);
-      const blob = await api.upload(chunks);
+      const blob = await api.upload(
+        chunks,
+        expected && { ...expected, name: nameOf(expected.sha256) },
+      );
       uploaded.delete(keyOf(blob.sha256));
       uploaded.add(keyOf(blob.sha256));
       const [oldest] = uploaded.size > limits.restrictedUploadsMax ? uploaded : [];
       if (oldest !== undefined) uploaded.delete(oldest);
       return blob;
     },
+    receivedBytes: (sha256) => api.receivedBytes(nameOf(sha256)),
+    async copyUploads({ blobs, task }) {
+      await assertMayUpload(restriction);
+      if (task !== undefined) assertTypeAllowed(types, task.type);
+      const hidden = hiddenAmong(blobs.map(({ sha256 }) => sha256));
+      const own = blobs.map(({ sha256, sizeBytes }) => {
+        return { sha256: hidden.has(sha256) ? nameOf(sha256) : sha256, sizeBytes };
+      });
+      return api.copyUploads({ blobs: own, task });
+    },
     async findUploads(hashes) {
-      const hidden = new Set(hashes.filter((sha256) => !uploaded.has(keyOf(sha256))));
-      if (hidden.size > 0) for (const sha256 of blobsOf(deps.replica, types)) hidden.delete(sha256);
+      const hidden = hiddenAmong(hashes);
       return api.findUploads(hashes.filter((sha256) => !hidden.has(sha256)));
     },
   };

@@ -2,6 +2,7 @@ import { withChanger } from "../../core/access/caller.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { alwaysFeature } from "../../core/features.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
@@ -17,7 +18,7 @@ import {
   withSettings,
 } from "../../core/schedule/change.ts";
 import { runSpec } from "../../core/schedule/runs.ts";
-import type { Schedule } from "../../core/schedule/schedule.ts";
+import { isAlways, type Schedule } from "../../core/schedule/schedule.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
 import { previewOf, upcomingOf } from "../../core/schedule/upcoming.ts";
 import {
@@ -212,6 +213,8 @@ async function save(
       timetable: ports.calendar.timetable,
     };
     const next = withSettings(current, settings, facts);
+    if (isAlways(next.definition) && !(current && isAlways(current.definition)))
+      assertClusterSupports(deps, { requires: [alwaysFeature] }, `the schedule ${name}`);
     // An unchanged task is not checked again, so that a schedule whose type is gone can be paused.
     if (sameData(current?.definition.task, next.definition.task)) return next;
     if (deps.options.strictEnvironment === true) await assertDeclared(deps, next.definition.task);
@@ -248,6 +251,13 @@ async function runNow(
   const { scheduleClock, runPlanner, submitter, presenter } = deps;
   assertReady(deps);
   const schedule = find(deps, name);
+  if (isAlways(schedule.definition)) {
+    const advice = schedule.paused
+      ? `to start it, run \`blanket schedule resume ${name}\``
+      : `to restart it, run \`blanket cancel all --schedule ${name}\``;
+    const message = `${name} is an @always schedule, which starts its own runs; ${advice}.`;
+    throw new BlanketError("TRANSITION_ILLEGAL", message, { name });
+  }
   const spec = await checkedSpec(deps, taskToSubmit(deps.members, schedule.definition), by);
   const scheduledAt = scheduleClock.now();
   const nodes = runPlanner.nodesFor(schedule, spec, scheduledAt);

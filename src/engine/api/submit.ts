@@ -1,6 +1,7 @@
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
+import { createCopyAhead } from "../files/copy-ahead.ts";
 import { findUploads, type FindUploadsDeps } from "../files/find-uploads.ts";
 import type { GroupDriver } from "../groups/driver.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
@@ -19,6 +20,7 @@ interface SubmitApiDeps extends FindUploadsDeps {
 
 export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
   const { ports, options, submitter, presenter } = deps;
+  const copyAhead = createCopyAhead(deps);
   return {
     async submit(submission, submittedBy) {
       assertReady(deps);
@@ -38,9 +40,14 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
       const latest = (await deps.replica.fetch(record.id)) ?? record;
       return { task: presenter.show(latest), created, warnings };
     },
-    upload(chunks) {
+    upload(chunks, expected) {
       assertReady(deps);
-      return ports.files.storeBlob(chunks, options.uploadBytesMax);
+      return ports.files.storeBlob(chunks, options.uploadBytesMax, expected);
+    },
+    receivedBytes: (sha256) => ports.files.heldBytes(sha256),
+    copyUploads(planned) {
+      assertReady(deps);
+      return copyAhead(planned);
     },
     findUploads(hashes) {
       assertReady(deps);

@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { firstRoundOf } from "../../core/group/rounds.ts";
 import type { TaskId } from "../../core/ids.ts";
+import { isAlwaysRun } from "../../core/schedule/always.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
@@ -220,6 +221,7 @@ async function retry(
   const found = await deps.lookup.record(idOrPrefix);
   const { spec, value } = found.decided;
   assertNotMember(deps, found.id, "retry");
+  assertNotKeptRunning(found, presenter);
   if (deps.options.strictEnvironment) await assertDeclared(deps, { ...edit, type: spec.type });
   const isFinished = value.phase === "CLOSED" || found.forced;
   if (isFinished) assertRevisionOf(found, revisions);
@@ -241,6 +243,13 @@ async function retry(
     return { ...presenter.show((await submitter.retry(original, copy, isFresh)).record), steps };
   }
   return isFinished ? resubmit(found) : taskActions.replace(found.id, resubmit, revisions);
+}
+
+/** A copy would run beside the schedule's own next run. */
+function assertNotKeptRunning(record: TaskRecord, presenter: TaskPresenter): void {
+  if (!isAlwaysRun(record.decided.spec)) return;
+  const problem = "cannot be retried, because only its @always schedule starts runs";
+  throw illegal(record, presenter, `${problem}; see \`blanket schedule ls\``);
 }
 
 /** Rejects requests from a finished attempt, so that they do not affect the attempt after it. */

@@ -17,7 +17,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
-import { namedId } from "../../core/named/named.ts";
+import { namedId, valueOf } from "../../core/named/named.ts";
 import type { NamedKind, NamedValues, Restore } from "../../core/named/values.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
@@ -250,7 +250,8 @@ async function restoreNamed(
   cipher: Cipher | undefined,
 ): Promise<readonly Result[]> {
   const { ports, scheduleClock } = deps;
-  const { name, secret, schedule, pool } = named;
+  const { name, secret, pool } = named;
+  const schedule = valueOf(named, "schedule") as NamedValues["schedule"] | undefined;
   const kind = named.kind as NamedKind;
   // A secret that has no record was left out for want of the passphrase.
   const isDeleted = (current: unknown) =>

@@ -20,6 +20,7 @@ import type { Metrics } from "../../ports/metrics.ts";
 import type { Network } from "../../ports/network.ts";
 import type { Random } from "../../ports/random.ts";
 import type { Runner } from "../../ports/runner.ts";
+import type { Sockets } from "../../ports/sockets.ts";
 import type { Store } from "../../ports/store.ts";
 import type { Types } from "../../ports/types.ts";
 
@@ -34,6 +35,7 @@ export interface EnginePorts {
   readonly publish?: (channel: string, outcomes: readonly QueueOutcome[]) => Promise<void>;
   readonly store: Store;
   readonly runner: Runner;
+  readonly sockets?: Sockets;
   /** The drivers besides the keeper and external workers. */
   readonly drivers?: readonly Driver[];
   /** Stores the join token where the jobs of allocations read it. */
@@ -64,6 +66,8 @@ export interface EngineOptions {
   readonly slotsMin?: number;
   /** If false, the node keeps taking task types that fail only on it. */
   readonly fencing?: boolean;
+  /** If false, the node opens no streams into tasks. */
+  readonly allowExec?: boolean;
   /** The features that this node supports (see core/features.ts). */
   readonly features: readonly string[];
   /** Peer addresses to dial in addition to those in the address book. */

@@ -1,8 +1,10 @@
 import { leastFailed, retryYieldMs, yieldsRetry } from "../../core/health/retry-order.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { needsKey } from "../../core/placement/eligible.ts";
 import { rankOf } from "../../core/placement/rank.ts";
 import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import { isSensor } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Health } from "../health/health.ts";
@@ -35,6 +37,7 @@ const rankWaitMs = 250;
 /** A task with a permit keeps its pool waiting, which costs more than a collision. */
 const permitRankWaitMs = 25;
 const rankWaitMsMax = 5_000;
+const fileRanksMax = 8;
 
 interface Turn {
   /** The monotonic time from which this node may claim the task. */
@@ -115,7 +118,22 @@ function waitMsFor(deps: ClaimOrderDeps, task: WaitingTask, nodes: readonly Node
   const rank = isLast ? best.length : rankOf(deps.ports.hash, id, self, unnamed);
   const hasPermit = task.needs.requires?.includes("pool") === true && !isLast;
   const stepMs = hasPermit ? permitRankWaitMs : rankWaitMs;
-  return Math.min((rank + Number(isNamed)) * stepMs, rankWaitMsMax);
+  const ahead = rank + Number(isNamed) + ranksForFiles(deps, record, unnamed.length);
+  return Math.min(ahead * stepMs, rankWaitMsMax);
+}
+
+/**
+ * A node that lacks most of a task's large files lets the others go first, as they may have them.
+ * @see Zaharia et al., "Delay Scheduling", 2010
+ */
+function ranksForFiles(
+  { ports }: ClaimOrderDeps,
+  record: TaskRecord | undefined,
+  nodes: number,
+): number {
+  const blobs = nodes > 1 ? largeBlobs(record?.decided.spec.files ?? []) : [];
+  const heldBytes = blobs.reduce((sum, { sha256 }) => sum + ports.files.heldBytes(sha256), 0);
+  return heldBytes < bytesOfAll(blobs) / 2 ? Math.min(nodes, fileRanksMax) : 0;
 }
 
 /** The checks of a sensor go round, because its condition may hold on only one node. */

@@ -1,9 +1,10 @@
 import { limits } from "../../core/limits.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { firstPassing } from "../../core/sorted-list.ts";
-import { specHash, type TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
+import { requireDuring } from "../consensus/require.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask } from "../replica/replica.ts";
 
@@ -18,14 +19,12 @@ interface GrowMemoryDeps {
  * decided. It does so once, even if recovery reports the end again.
  */
 export async function growMemory(deps: GrowMemoryDeps, task: LiveTask, n: number): Promise<void> {
-  const { spec: before, value } = task.working.decided;
-  const isLast = (value.ended ?? 0) + 1 >= before.retry.attempts;
-  if (isLast || before.grownAfter === n || before.resources?.["memory"] === undefined) return;
-  const memory = grownLimit(deps, before, before.resources["memory"]);
-  const spec = { ...withMemory(before, memory), grownAfter: n };
-  const hash = specHash(deps.ports.hash, spec);
-  const command = { kind: "require", n, rev: value.rev, specHash: hash } as const;
-  await deps.decisions.decide(task, { command, content: { hash, spec } });
+  await requireDuring(deps, task, n, (before) => {
+    const isLast = (task.working.decided.value.ended ?? 0) + 1 >= before.retry.attempts;
+    const limit = before.resources?.["memory"];
+    if (isLast || before.grownAfter === n || limit === undefined) return undefined;
+    return { ...withMemory(before, grownLimit(deps, before, limit)), grownAfter: n };
+  });
 }
 
 /** At most what the largest live node has, or the task would wait for ever. */

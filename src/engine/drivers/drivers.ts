@@ -10,7 +10,10 @@ import type { Clock } from "../../ports/clock.ts";
 import type { Driver, DriverListener } from "../../ports/driver.ts";
 import { createAbsentDriver } from "./absent-driver.ts";
 
-type Description = Pick<Driver, "name" | "traits" | "attemptsMax" | "fingerprint">;
+type Description = Pick<
+  Driver,
+  "name" | "traits" | "attemptsMax" | "fingerprint" | "enter" | "isIsolated"
+>;
 
 /** This node's drivers. Each call about an attempt goes to the driver that has it. */
 export interface Drivers extends Required<Omit<Driver, keyof Description>> {

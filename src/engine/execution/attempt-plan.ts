@@ -5,6 +5,7 @@ import { attemptKey, type JournalStarting, markBootId, noBootId } from "../../co
 import { namedId } from "../../core/named/named.ts";
 import type { TypeFault } from "../../core/placement/why.ts";
 import { sleep } from "../../core/sleep.ts";
+import { choosePorts } from "../../core/stream/ports.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
@@ -60,9 +61,9 @@ export function planAttempt(
   const entry = entryFor(deps, working);
   const served = startsFrom(session);
   if (served === undefined || entry?.type === undefined || entry.missingSecrets) return undefined;
-  const { resources, driver = keeperDriverName } = working.decided.spec;
+  const { driver = keeperDriverName } = working.decided.spec;
   const { traits } = deps.drivers.of({ driver, external: worker.external });
-  const reserved = resources && traits.isLocal ? deps.workers.ledger.plan(resources) : undefined;
+  const reserved = traits.isLocal ? reservationFor(deps, working) : undefined;
   const plan = planRun(deps, served, {
     record: working,
     attempt,
@@ -82,6 +83,13 @@ export function planAttempt(
   const key = attemptKey(task.id, attempt);
   const operations = [{ kind: "put", table: "journal", key, value: journal }] as const;
   return { task, attempt, worker, journal, operations, plan };
+}
+
+function reservationFor({ workers: { ledger }, ports }: AttemptPlanDeps, task: TaskRecord) {
+  const { resources, ports: wanted } = task.decided.spec;
+  if (wanted === undefined) return resources && ledger.plan(resources);
+  const taken = { used: ledger.room().used, listening: ports.sockets?.listening() ?? [] };
+  return ledger.plan(resources ?? {}, choosePorts(wanted, taken, ports.random.float()));
 }
 
 /** Begins to fetch the version if it is not here. The picker tries the task again soon. */

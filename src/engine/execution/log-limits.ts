@@ -2,12 +2,15 @@ import type { TaskId } from "../../core/ids.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { createInputSharing } from "../files/input-sharing.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { Runs } from "./runs.ts";
 
 interface LogLimitsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly runs: Runs;
+  readonly replica: Replica;
 }
 
 /** A log can exceed its limit by as much as the task writes in this interval. */
@@ -18,15 +21,19 @@ const trimConcurrency = 32;
 /**
  * Keeps task logs within their size limit while they run, and once more after they end. `stop`
  * trims one last time, because the next daemon does not know which attempts have just ended.
+ * Those are also handed on to share their inputs.
  */
-export function createLogLimits({ ports, options, runs }: LogLimitsDeps): Loop {
+export function createLogLimits({ ports, options, runs, replica }: LogLimitsDeps): Loop {
+  const share = createInputSharing({ ports, replica });
   const { clock, files, log } = ports;
   let lastPass = Promise.resolve();
   /** Tasks whose logs could not be trimmed in the last pass, so that each is logged only once. */
   let failing: ReadonlySet<TaskId> = new Set();
 
   async function trimAll(): Promise<void> {
-    const attempts = [...runs.takeFinished(), ...runs.all()];
+    const finished = runs.takeFinished();
+    share(finished);
+    const attempts = [...finished, ...runs.all()];
     const failed = new Set<TaskId>();
     await mapConcurrent(attempts, trimConcurrency, async ({ id, attempt }) => {
       try {

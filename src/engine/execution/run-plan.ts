@@ -3,6 +3,8 @@ import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import { gpuVariables, type Reservation, runLimits } from "../../core/resources/ledger.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
+import { portVariables } from "../../core/stream/ports.ts";
+import { defaultSize } from "../../core/stream/request.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { posixShellOf } from "../../core/task-type/executor.ts";
@@ -78,6 +80,7 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
     ...merged,
     ...deps.secrets.environmentOf(type.secrets),
     ...gpuVariables(run.reserved),
+    ...portVariables(run.reserved?.ports),
     ...blanketVariables(deps, served, run, directory),
   };
   const inherited = () =>
@@ -91,14 +94,30 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
       id: record.id,
       attempt,
       argv: withStdinAndCwd(argvOf(type.executor, commandOf(type, merged)), spec),
-      environment: { ...options.baseEnvironment, ...own },
+      environment: { ...defaultVariables(spec), ...options.baseEnvironment, ...own },
       ...(type.secrets.length === 0 ? {} : { masked: type.secrets }),
       directory,
       timeoutMs: spec.timeoutMs ?? type.timeoutMs,
       killGraceMs: type.killGraceMs,
       ...(run.traits.isLocal && runLimits(spec.resources)),
-      ...(tableOf(spec.driver) && { input: driverInput(type, spec, inherited()) }),
+      ...(tableOf(spec.driver) && { input: driverInput(type, run, inherited()) }),
+      ...ioOf(spec),
     },
+  };
+}
+
+/** Python would lose its buffered output when it is stopped. A pager would wait for a key. */
+export function defaultVariables({ tty, interactive }: TaskSpec): DriverRequest["environment"] {
+  return {
+    PYTHONUNBUFFERED: "1",
+    ...(tty && { TERM: "xterm-256color", ...(!interactive && { PAGER: "cat" }) }),
+  };
+}
+
+function ioOf({ tty, interactive }: TaskSpec): Pick<DriverRequest, "io"> {
+  if (!tty && !interactive) return {};
+  return {
+    io: { ...(tty && { terminal: defaultSize }), ...(interactive && { isInteractive: true }) },
   };
 }
 
@@ -136,7 +155,8 @@ function blanketVariables(
   };
 }
 
-function driverInput(type: TaskType, spec: TaskSpec, inherited: readonly string[]): DriverInput {
+function driverInput(type: TaskType, run: PlannedRun, inherited: readonly string[]): DriverInput {
+  const { spec } = run.record.decided;
   const { name, cwd, resources = {} } = spec;
   return {
     type: spec.type,
@@ -145,6 +165,7 @@ function driverInput(type: TaskType, spec: TaskSpec, inherited: readonly string[
     resources,
     inherited,
     ...(cwd !== undefined && { cwd }),
+    ...(run.reserved?.ports && { ports: Object.values(run.reserved.ports) }),
     ...(type.requiresBash && { requiresBash: true }),
   };
 }

@@ -48,6 +48,8 @@ export interface Run {
   waiting?: AbortController;
   /** Stops recording the order of the attempt's log output. Set when the attempt starts. */
   stopNotes?: () => void;
+  /** The edited timeout that the keeper was last given. */
+  timeoutMs?: number;
 }
 
 /** This node's attempts, from claim to end. */
@@ -67,6 +69,8 @@ export interface Runs {
   storeStarts(): void;
   /** Stops the attempt, by default with its type's grace. The cancellation must be on disk. */
   stop(id: TaskId, attempt: number, graceMs?: number): void;
+  /** Gives a running attempt the timeout that its task was edited to have. */
+  retime(record: TaskRecord): void;
   /** Forgets an attempt that has ended, and frees its worker. */
   finish(id: TaskId, attempt: number): void;
   has(id: TaskId, attempt: number): boolean;
@@ -128,6 +132,7 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
       run?.waiting?.abort();
       if (run?.launched) deps.drivers.stop(id, attempt, graceMs ?? run.journal.killGraceMs);
     },
+    retime: (record) => retime(state, record),
     finish(id, attempt) {
       const run = runs.get(attemptKey(id, attempt));
       run?.stopNotes?.();
@@ -204,7 +209,7 @@ async function launch(
   }
   run.launched = true;
   const maxRunning = state.launching(run.id, attempt, worker);
-  drivers.launch(completed(plan.request, prepared.environment, leaseMs, maxRunning), journal);
+  drivers.launch(completed(plan.request, prepared, leaseMs, maxRunning), journal);
 }
 
 async function prepare(
@@ -231,13 +236,14 @@ function isLeaving({ deps: { session, members } }: State): boolean {
 
 function completed(
   request: RunRequest,
-  added: RunRequest["environment"] | undefined,
+  { environment: added, io }: Extract<Prepared, { kind: "ready" }>,
   leaseMs: number,
   maxRunning: number | undefined,
 ): RunRequest {
   return {
     ...request,
     ...(added && { environment: { ...request.environment, ...added } }),
+    ...(io && { io }),
     ...(leaseMs !== noLease && { leaseMs }),
     ...(maxRunning !== undefined && { maxRunning }),
   };
@@ -256,6 +262,7 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
   if (run === undefined || task === undefined) return;
   run.stopNotes ??= ports.files.noteLogOrder(id);
   ports.metrics.count("tasks_started_total");
+  retime(state, task.working);
   if (task.working.started[attempt] !== undefined) return;
   const fact = startedFact(run, options.nodeId, pid, at);
   const starts = newestAttempts({ ...task.working.started, [attempt]: fact });
@@ -269,6 +276,15 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
   } else storeStart(state, task, next, run.traits.isDurable);
 }
 
+function retime({ deps, runs }: State, { id, decided: { value, spec } }: TaskRecord): void {
+  const { timeoutMs } = spec;
+  if (value.rev === 0 || timeoutMs === undefined) return;
+  const run = runs.get(attemptKey(id, value.n));
+  if (run?.stopNotes === undefined || !run.traits.isLocal || run.timeoutMs === timeoutMs) return;
+  run.timeoutMs = timeoutMs;
+  deps.ports.runner.retime?.(id, run.attempt, timeoutMs);
+}
+
 /** A start that can wait shares a batch with the end of a short attempt. */
 function storeStart({ deps }: State, task: LiveTask, record: TaskRecord, canWait = false): void {
   const { replica, ports } = deps;
@@ -280,7 +296,8 @@ function storeStart({ deps }: State, task: LiveTask, record: TaskRecord, canWait
 }
 
 function startedFact(run: Run, node: NodeId, pid: number, at: number): Started {
-  const { typeDigest, timeoutMs, typeEnvironment, image } = run.journal;
+  const { typeDigest, timeoutMs, typeEnvironment, image, reserved } = run.journal;
   const worker = run.worker?.standIn?.slot()?.id ?? run.journal.worker;
-  return { at, node, pid, worker, typeDigest, timeoutMs, typeEnvironment, ...(image && { image }) };
+  const optional = { ...(image && { image }), ...(reserved?.ports && { ports: reserved.ports }) };
+  return { at, node, pid, worker, typeDigest, timeoutMs, typeEnvironment, ...optional };
 }

@@ -14,8 +14,8 @@ export interface StartingAttempt {
 
 /** How far the work before a start got. */
 export type Prepared =
-  /** `environment` is added to the command's. */
-  | { readonly kind: "ready"; readonly environment?: Readonly<Record<string, string>> }
+  /** `environment` is added to the command's, and `io` replaces it. */
+  | ({ readonly kind: "ready" } & Partial<Pick<RunRequest, "environment" | "io">>)
   /** The attempt ends as an error, or as a success, without running. */
   | { readonly kind: "failed" | "skipped"; readonly reason: string }
   /** The task is released for any node to claim. */
@@ -42,15 +42,19 @@ export function createStartHooks(): StartHooks {
   return {
     add: (hook) => void hooks.push(hook),
     async run(starting) {
-      let environment: Readonly<Record<string, string>> | undefined;
+      let ready: Extract<Prepared, { kind: "ready" }> = { kind: "ready" };
       for (const hook of hooks) {
         const work = hook(starting);
         if (work === undefined) continue;
         const prepared = await work;
         if (prepared.kind !== "ready") return prepared;
-        environment = { ...environment, ...prepared.environment };
+        ready = {
+          ...ready,
+          ...prepared,
+          environment: { ...ready.environment, ...prepared.environment },
+        };
       }
-      return { kind: "ready", ...(environment && { environment }) };
+      return ready;
     },
   };
 }

@@ -1,13 +1,20 @@
+import { skipBytes } from "../../core/bytes.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
-import type { BulkAnswer } from "../../core/peer/bulk.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
+import type { BulkAnswer, BulkRequest } from "../../core/peer/bulk.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { requestBulk } from "../membership/request-bulk.ts";
 
-/** `sizeBytes` is an upper bound. */
-type Wanted = Pick<FileReference, "sha256" | "sizeBytes">;
+interface Wanted {
+  readonly sha256: string;
+  /** If it is known. */
+  readonly sizeBytes?: number;
+}
+
+/** The fetches in progress on each node, by hash. A second one would only take half of the link. */
+const fetches = new WeakMap<Members, Map<string, Promise<readonly NodeId[]>>>();
 
 export interface FetchBlobsDeps {
   readonly ports: EnginePorts;
@@ -16,9 +23,9 @@ export interface FetchBlobsDeps {
 }
 
 /**
- * Fetches missing uploads from other nodes, trying the `likely` ones first. Returns the nodes that
- * might have a file that is still missing, because they were unreachable or the transfer failed. A
- * file that no node has is not an error here: preparing the task's directory reports it.
+ * Fetches missing or damaged uploads from other nodes, trying the `likely` ones first. Returns the
+ * nodes that might have a file that is still missing, because they were unreachable or the transfer
+ * failed. A file that no node has is not an error here: preparing the task's directory reports it.
  */
 export async function fetchBlobs(
   deps: FetchBlobsDeps,
@@ -47,10 +54,29 @@ async function fetchBlob(
   nodes: readonly NodeId[],
 ): Promise<readonly NodeId[]> {
   const { ports, members } = deps;
-  if (await ports.files.hasBlob(file.sha256)) return [];
+  if (await ports.files.checkBlob(file.sha256)) return [];
+  const running = fetches.get(members) ?? new Map<string, Promise<readonly NodeId[]>>();
+  fetches.set(members, running);
+  // If the other fetch fails, this one may know better where to look.
+  const other = running.get(file.sha256);
+  if (other !== undefined) return other.then(() => fetchBlob(deps, file, nodes));
+  const fetched = fetchFromAny(deps, file, nodes).finally(() => running.delete(file.sha256));
+  running.set(file.sha256, fetched);
+  return fetched;
+}
+
+async function fetchFromAny(
+  deps: FetchBlobsDeps,
+  file: Wanted,
+  nodes: readonly NodeId[],
+): Promise<readonly NodeId[]> {
+  const { ports, members } = deps;
   const unreachable: NodeId[] = [];
   for (const node of nodes) {
-    const result = members.isAlive(node) ? await fetchFrom(deps, node, file) : "unknown";
+    const offset = ports.files.heldBytes(file.sha256);
+    let result = members.isAlive(node) ? await fetchFrom(deps, node, file, offset) : "unknown";
+    // The damage may be in the part that was already here.
+    if (result === "damaged" && offset > 0) result = await fetchFrom(deps, node, file, 0);
     if (result === "stored") return [];
     if (result === "unknown" && !members.isRetired(node)) unreachable.push(node);
   }
@@ -58,16 +84,26 @@ async function fetchBlob(
 }
 
 async function fetchFrom(
-  { ports }: FetchBlobsDeps,
+  { ports, options }: FetchBlobsDeps,
   node: NodeId,
   { sha256, sizeBytes }: Wanted,
-): Promise<"stored" | "absent" | "unknown"> {
+  offset: number,
+): Promise<"stored" | "absent" | "damaged" | "unknown"> {
   const reader = new AbortController();
+  const bytesMax = sizeBytes ?? options.uploadBytesMax;
+  async function ask(request: BulkRequest): Promise<AsyncIterable<Uint8Array> | undefined> {
+    const { head, body } = await requestBulk(ports, node, request, reader);
+    return head === ("bytes" satisfies BulkAnswer) ? body : undefined;
+  }
   try {
-    const { head, body } = await requestBulk(ports, node, { kind: "blob", sha256 }, reader);
-    if (head !== ("bytes" satisfies BulkAnswer)) return "absent";
-    const stored = await ports.files.storeBlob(body, sizeBytes);
-    return stored.sha256 === sha256 ? "stored" : "absent";
+    // A node of version 0.2.0 has no slices.
+    const rest = offset > 0 && (await ask({ kind: "slice", sha256, start: offset, end: bytesMax }));
+    const body = rest || (await ask({ kind: "blob", sha256 }));
+    if (body === undefined) return "absent";
+    const expected = bytesMax < limits.largeBytes ? undefined : { sha256, sizeBytes, offset };
+    const chunks = rest || !expected || offset === 0 ? body : skipBytes(body, offset);
+    const stored = await ports.files.storeBlob(chunks, bytesMax, expected);
+    return stored.sha256 === sha256 ? "stored" : "damaged";
   } catch (error) {
     ports.log.info("failed to fetch an upload", { node, sha256, error });
     return "unknown";

@@ -39,7 +39,7 @@ export async function fetchSlice(
       reader.abort();
     }
   }
-  if (await ports.files.hasBlob(sha256)) return store(ports.files.readBlob(sha256, slice));
+  if (await ports.files.checkBlob(sha256)) return store(ports.files.readBlob(sha256, slice));
   let isGone = true;
   for (const node of everyNode(deps).filter((id) => id !== options.nodeId)) {
     const found = members.isAlive(node) ? await fetchFrom(node) : undefined;

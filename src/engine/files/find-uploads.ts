@@ -18,14 +18,13 @@ export async function findUploads(
   deps: FindUploadsDeps,
   hashes: readonly string[],
 ): Promise<ReadonlyMap<string, number>> {
-  const { ports, options, members, replica } = deps;
+  const { ports, members, replica } = deps;
   const sizes = new Map<string, number>();
   let referenced: ReadonlySet<string> | undefined;
   for (const sha256 of new Set(hashes)) {
-    if (!members.isAlone() && !(await ports.files.hasBlob(sha256))) {
+    if (!(await ports.files.checkBlob(sha256)) && !members.isAlone()) {
       referenced ??= replica.rows.blobs();
-      const wanted = { sha256, sizeBytes: options.uploadBytesMax };
-      if (referenced.has(sha256)) await fetchBlobs(deps, [wanted], []);
+      if (referenced.has(sha256)) await fetchBlobs(deps, [{ sha256 }], []);
     }
     const sizeBytes = await ports.files.keepBlob(sha256);
     if (sizeBytes !== undefined) sizes.set(sha256, sizeBytes);

@@ -1,3 +1,4 @@
+import { skipBytes } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isInputFile } from "../../core/group/plan.ts";
 import { uploadsOf } from "../../core/group/plan.ts";
@@ -68,7 +69,7 @@ export async function openBlob(
   upload: FileReference,
 ): Promise<Extract<ResultNode, { kind: "file" }>> {
   await fetchUploads(deps, record, [upload]);
-  const read = (start = 0) => skipBytes(deps.ports.files.readBlob(upload.sha256), start);
+  const read = (start = 0) => deps.ports.files.readBlob(upload.sha256, [start, Infinity]);
   return { kind: "file", sizeBytes: upload.sizeBytes, modifiedAt: record.createdAt, read };
 }
 
@@ -107,15 +108,4 @@ function isGoneForGood({ members }: OpenUploadDeps, record: TaskRecord): boolean
     hadThem.some(members.isRetired) &&
     members.all().every(({ member }) => isAccountedFor(member.id))
   );
-}
-
-async function* skipBytes(
-  chunks: AsyncIterable<Uint8Array>,
-  start: number,
-): AsyncGenerator<Uint8Array> {
-  let remaining = start;
-  for await (const chunk of chunks) {
-    if (remaining < chunk.length) yield chunk.subarray(remaining);
-    remaining = Math.max(0, remaining - chunk.length);
-  }
 }

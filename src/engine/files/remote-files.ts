@@ -1,12 +1,14 @@
+import { skipBytes } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { BulkAnswer, BulkRequest } from "../../core/peer/bulk.ts";
-import type { LogStream } from "../../core/task/results.ts";
+import { changesUnknown, type LogStream } from "../../core/task/results.ts";
 import type { Files, ResultNode } from "../../ports/files.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { callNode } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
 import { requestBulk } from "../membership/request-bulk.ts";
+import { hasTransfers } from "./holders.ts";
 
 interface RemoteFilesDeps {
   readonly ports: EnginePorts;
@@ -48,15 +50,20 @@ export function remoteFiles(deps: RemoteFilesDeps, node: NodeId): ResultFiles {
         readRemote(deps, node, { kind: "result", id, path, ...attemptField(attempt), start });
       return { ...found, read } satisfies ResultNode;
     },
-    async pack(id, attempt) {
+    async pack(id, attempt, part = {}) {
       if ((await describe(id, "", attempt))?.kind !== "directory") return undefined;
-      return readRemote(deps, node, { kind: "archive", id, ...attemptField(attempt) });
+      const request = { kind: "archive", id, ...attemptField(attempt) } as const;
+      if (hasTransfers(deps.members, node)) return readRemote(deps, node, { ...request, ...part });
+      return skipBytes(readRemote(deps, node, request), part.offset);
     },
-    async tarBytes(id, attempt) {
-      const directory = { id, path: "", ...attemptField(attempt) } as const;
+    async tarBytes(id, attempt, part) {
+      if (part?.changed && !hasTransfers(deps.members, node)) throw changesUnknown();
+      const directory = { id, path: "", ...attemptField(attempt), ...(part && { part }) } as const;
       const request = { kind: "results", ...directory, isMeasured: true } as const;
-      // The size is optional: the tarball can be downloaded without it.
-      const response = await callNode(deps, node, request, "results").catch(() => undefined);
+      const response = await callNode(deps, node, request, "results").catch((error: unknown) => {
+        // The size is optional: a whole tarball can be downloaded without it.
+        if (part?.changed) throw error;
+      });
       return response?.tarBytes;
     },
   };

@@ -1,5 +1,6 @@
 import { repeatedHoldFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
 import { backoffMs } from "../../core/retry.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
@@ -10,6 +11,7 @@ import { otherVoters } from "../consensus/other-voters.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask } from "../replica/replica.ts";
 import { expandLists, fetchFiles, hasLists, localBatches } from "./file-lists.ts";
+import { byHolding, holdingOf } from "./holders.ts";
 
 interface ReplicateBlobsDeps {
   readonly ports: EnginePorts;
@@ -19,7 +21,7 @@ interface ReplicateBlobsDeps {
 
 /** How long a node may take to fetch files: a minute, plus their time at 5 MB/s. */
 export function transferMsMax(files: readonly Pick<FileReference, "sizeBytes">[]): number {
-  return 60_000 + Math.floor(files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / 5_000);
+  return 60_000 + Math.floor(bytesOfAll(files) / 5_000);
 }
 
 /** Extra time for each entry of a list, which takes a round trip and a sync. */
@@ -29,30 +31,57 @@ const repeatMs = { first: 2_000, max: 16_000 };
 
 /**
  * Asks nodes to store uploads, and the files that the lists among them name. Resolves with those
- * that did, as soon as `needed` have.
+ * that did, as soon as `needed` have. Small files go to all of the nodes at once. Large ones go to
+ * no more than are needed: first to those that have the most of them, and then in the given order.
  */
 export async function storeBlobsOn(
-  { members, ports }: ReplicateBlobsDeps,
+  deps: ReplicateBlobsDeps,
   nodes: readonly NodeId[],
   needed: number,
   files: readonly FileReference[],
 ): Promise<readonly NodeId[]> {
-  const listed = hasLists(files) ? await expandLists(ports, files) : [];
+  const listed = hasLists(files) ? await expandLists(deps.ports, files) : [];
   const waitMs = transferMsMax([...files, ...listed]) + listed.length * listedFileMs;
-  const { clock } = ports;
-  const endsAt = clock.monotonic() + waitMs;
-  return awaitQuorum(nodes, needed, async (node) => {
-    const canRepeat = members.find(node)?.member.features?.includes(repeatedHoldFeature);
-    for (let waits = 0; ; waits += 1) {
-      const timeoutMs = canRepeat ? backoffMs(repeatMs, waits) : waitMs;
-      const sentAt = clock.monotonic();
-      const response = await members.rpc.call(node, { kind: "hold", files }, timeoutMs);
-      if (response !== undefined) return response.kind === "done";
-      // A call to a disconnected node ends long before its timeout.
-      const now = clock.monotonic();
-      if (!canRepeat || now - sentAt < timeoutMs / 2 || now >= endsAt) return false;
-    }
-  });
+  const large = largeBlobs(files);
+  const store = (node: NodeId) => hold(deps, node, files, waitMs);
+  if (large.length === 0 || nodes.length <= needed) return awaitQuorum(nodes, needed, store);
+  const queue = (await byHolding(deps, nodes, large)).map(({ node }) => node);
+  async function storeOnNext(): Promise<NodeId[]> {
+    const node = queue.shift();
+    if (node === undefined) return [];
+    return (await store(node)) ? [node] : storeOnNext();
+  }
+  return (await Promise.all(Array.from({ length: needed }, storeOnNext))).flat();
+}
+
+/** Waits for `waitMs`, and after that for as long as the node makes progress. */
+async function hold(
+  deps: ReplicateBlobsDeps,
+  node: NodeId,
+  files: readonly FileReference[],
+  waitMs: number,
+): Promise<boolean> {
+  const {
+    members,
+    ports: { clock },
+  } = deps;
+  const canRepeat = members.find(node)?.member.features?.includes(repeatedHoldFeature);
+  const large = largeBlobs(files);
+  let [endsAt, heldBefore] = [clock.monotonic() + waitMs, 0];
+  for (let waits = 0; ; waits += 1) {
+    const timeoutMs = canRepeat ? backoffMs(repeatMs, waits) : waitMs;
+    const sentAt = clock.monotonic();
+    const response = await members.rpc.call(node, { kind: "hold", files }, timeoutMs);
+    if (response !== undefined) return response.kind === "done";
+    // A call to a disconnected node ends long before its timeout.
+    const now = clock.monotonic();
+    if (!canRepeat || now - sentAt < timeoutMs / 2) return false;
+    if (large.length > 0 && !members.isAlive(node)) return false;
+    if (now < endsAt) continue;
+    const holding = large.length > 0 ? await holdingOf(deps, node, large) : undefined;
+    if (holding === undefined || holding.heldBytes <= heldBefore) return false;
+    [endsAt, heldBefore] = [now + transferMsMax([]), holding.heldBytes];
+  }
 }
 
 /** Copies local uploads to the voters, and returns whether a quorum has them. */

@@ -61,8 +61,8 @@ export function createResultFiles(deps: ResultFilesDeps, substitute?: Substitute
       read(id, attempt, (from, n) => from.readLog(id, stream, offset, bytesMax, n)),
     logHole: (id, stream, attempt) => read(id, attempt, (from, n) => from.logHole(id, stream, n)),
     open: (id, path, attempt) => read(id, attempt, (from, n) => from.open(id, path, n)),
-    pack: (id, attempt) => read(id, attempt, (from, n) => from.pack(id, n)),
-    tarBytes: (id, attempt) => read(id, attempt, (from, n) => from.tarBytes(id, n)),
+    pack: (id, attempt, part) => read(id, attempt, (from, n) => from.pack(id, n, part)),
+    tarBytes: (id, attempt, part) => read(id, attempt, (from, n) => from.tarBytes(id, n, part)),
   };
 }
 

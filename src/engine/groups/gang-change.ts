@@ -1,6 +1,5 @@
 import { advanceTry, type GangFacts, isStranded } from "../../core/gang/advance.ts";
 import { neverStarts } from "../../core/gang/gang.ts";
-import { chooseHosts } from "../../core/gang/hosts.ts";
 import type { Seat } from "../../core/gang/seat.ts";
 import type { GangTry } from "../../core/gang/try.ts";
 import { countEnds, initialProgress } from "../../core/group/advance.ts";
@@ -8,11 +7,12 @@ import { groupOutcome } from "../../core/group/counts.ts";
 import { withLaunches } from "../../core/group/launch.ts";
 import type { Plan } from "../../core/group/plan.ts";
 import { type Progress, stepCodes } from "../../core/group/progress.ts";
-import { type NodeId, type TaskId, taskIdOf } from "../../core/ids.ts";
+import { type TaskId, taskIdOf } from "../../core/ids.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";
+import { hostsOf } from "../membership/hosts.ts";
 import type { Gangs } from "../query/gangs.ts";
 import type { MemberStates } from "../query/member-states.ts";
 import type { StartGate } from "../query/start-gate.ts";
@@ -62,10 +62,6 @@ async function factsOf(deps: GangChangeDeps, group: TaskRecord, gang: GangTry): 
   const { ports, members, gangs, startGate } = deps;
   const { retry, onLost } = group.decided.spec;
   const seats = await Promise.all(gang.members.map((id) => fetchSeat(deps, id)));
-  const addressesOf = (node: NodeId) => ({
-    announced: members.find(node)?.member.addresses ?? [],
-    connected: ports.network.remoteHost(node),
-  });
   return {
     seats,
     standing: startGate.blocker(group)?.kind === "group" ? gangs.standingOf(group.id) : undefined,
@@ -73,7 +69,7 @@ async function factsOf(deps: GangChangeDeps, group: TaskRecord, gang: GangTry): 
     now: Math.round(members.time()),
     random01: ports.random.float(),
     nameOf: members.nameOf,
-    hostsOf: (nodes) => chooseHosts(nodes.map(addressesOf)),
+    hostsOf: (nodes) => hostsOf(deps, nodes),
   };
 }
 

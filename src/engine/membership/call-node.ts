@@ -57,6 +57,7 @@ function isChange({ kind }: NodeRequest): boolean {
     "add-workers",
     "change-worker",
     "checkpoint",
+    "retimable",
     "test-channel",
   ].includes(kind);
 }

@@ -1,6 +1,7 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { builtInResources } from "../../core/resources/resources.ts";
+import { isPortResource } from "../../core/stream/ports.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { isRemoteDriver } from "./known-drivers.ts";
 import type { Members } from "./members.ts";
@@ -27,7 +28,7 @@ export function assertResourcesKnown(
     .filter(({ status, member }) => status !== "retired" && member.id !== options.nodeId)
     .flatMap(({ member }) => Object.keys(member.capacity ?? {}));
   const known = [...builtInResources, ...Object.keys(options.capacity?.amounts ?? {}), ...offered];
-  const name = names.find((each) => !known.includes(each));
+  const name = names.find((each) => !known.includes(each) && !isPortResource(each));
   if (name === undefined) return;
   const meant = didYouMean(name, known);
   const advice =

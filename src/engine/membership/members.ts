@@ -1,16 +1,13 @@
 import { type Requirements, supports } from "../../core/features.ts";
-import { fenceInForce } from "../../core/health/status.ts";
-import type { Hash, NodeId, TaskId } from "../../core/ids.ts";
+import type { Hash, NodeId } from "../../core/ids.ts";
 import { agreesOnMembers } from "../../core/membership/contact.ts";
 import { shortNodeId } from "../../core/membership/member.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
 import type { Membership } from "../../core/membership/state.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
-import { hasTags, type Needs } from "../../core/placement/eligible.ts";
-import { memberGroups } from "../../core/placement/node-groups.ts";
+import type { Needs } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { directFirst, targetVoters, type Candidate } from "../../core/placement/target-voters.ts";
-import type { WorkerGroup } from "../../core/placement/why.ts";
 import { describeNoQuorum } from "../../core/register/no-quorum.ts";
 import { quorum } from "../../core/register/value.ts";
 import { fitOf } from "../../core/resources/room.ts";
@@ -18,6 +15,7 @@ import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import { clockOffsetMs, clusterTime } from "./cluster-time.ts";
+import { couldRun, groupsFor, isFenced } from "./could-run.ts";
 import { createMemberView, type MemberView } from "./member-view.ts";
 import { storeRecords } from "./record-rpc.ts";
 import type { Rpc } from "./rpc.ts";
@@ -83,13 +81,18 @@ export interface Members {
    * The node that is expected to claim a new task: another one with a free worker and room, unless
    * the `ahead` tasks that are being created will take those. Otherwise the first by rank.
    */
-  runnerFor(id: TaskId, needs: Needs, ahead?: number): NodeId | undefined;
+  runnerFor(id: string, needs: Needs, ahead?: number, holder?: NodeId): NodeId | undefined;
   /**
    * Chooses a task's voters: this node and two other fit nodes, or only this node if fewer than two
-   * others are fit or it is leaving.
+   * others are fit or it is leaving. If `holder` is fit, it is the second.
    * @see docs/protocol.md#choosing-voters
    */
-  votersFor(id: TaskId, required: Requirements, without: ReadonlySet<NodeId>): readonly NodeId[];
+  votersFor(
+    id: string,
+    required: Requirements,
+    without: ReadonlySet<NodeId>,
+    holder?: NodeId,
+  ): readonly NodeId[];
   /** Sorts nodes by expected response time, shortest first. */
   quickestFirst(nodes: readonly NodeId[]): readonly NodeId[];
   /**
@@ -177,8 +180,9 @@ export function createMembers(deps: MembersDeps): Members {
     },
     eligible: (needs, also) => eligible(state, needs, also),
     preferred: (needs) => preferred(state, needs),
-    runnerFor: (id, needs, ahead = 0) => runnerFor(state, id, needs, ahead),
-    votersFor: (id, required, without) => votersFor(state, id, required, without),
+    runnerFor: (id, needs, ahead = 0, holder) => runnerFor(state, id, needs, ahead, holder),
+    votersFor: (id, required, without, holder) =>
+      votersFor(state, fitFor(state, id, required, without), holder),
     quickestFirst: (nodes) => quickestFirst(state, nodes),
     successors: (record, options) => successors(state, record, options?.isHandoff === true),
     whyUndecided: (voters) => whyUndecided(state, voters),
@@ -242,7 +246,13 @@ function preferred(state: State, needs: Needs): readonly NodeId[] {
   return open.length > 0 ? open : nodes;
 }
 
-function runnerFor(state: State, id: TaskId, needs: Needs, ahead: number): NodeId | undefined {
+function runnerFor(
+  state: State,
+  id: string,
+  needs: Needs,
+  ahead: number,
+  holder: NodeId | undefined,
+): NodeId | undefined {
   const { self, hash } = state.deps;
   const nodes = preferred(state, needs);
   let freeWorkers = 0;
@@ -253,19 +263,19 @@ function runnerFor(state: State, id: TaskId, needs: Needs, ahead: number): NodeI
     freeWorkers += group?.free ?? 0;
     return group !== undefined;
   });
-  return rendezvousOrder(hash, id, freeWorkers > ahead ? free : nodes)[0];
+  const best = freeWorkers > ahead ? free : nodes;
+  return best.find((node) => node === holder) ?? rendezvousOrder(hash, id, best)[0];
 }
 
 function votersFor(
   state: State,
-  id: TaskId,
-  required: Requirements,
-  without: ReadonlySet<NodeId>,
+  fit: readonly NodeId[],
+  holder: NodeId | undefined,
 ): readonly NodeId[] {
   const { self } = state.deps;
   // Its vote moves at once, and a lone voter needs no other node to agree to that.
   if (known(state).get(self)?.member.leaving === true) return [self];
-  const [second, third] = fitFor(state, id, required, without);
+  const [second, third] = fit.toSorted((a, b) => Number(b === holder) - Number(a === holder));
   return second === undefined || third === undefined ? [self] : [self, second, third];
 }
 
@@ -289,7 +299,7 @@ function quickestFirst(state: State, nodes: readonly NodeId[]): readonly NodeId[
 /** The other nodes that are fit to vote on the task, in order of preference. */
 function fitFor(
   state: State,
-  id: TaskId,
+  id: string,
   required: Requirements,
   without: ReadonlySet<NodeId>,
 ): readonly NodeId[] {
@@ -376,25 +386,4 @@ async function copy(state: State, record: TaskRecord): Promise<void> {
 
 function idOfSeen({ member }: SeenMember): NodeId {
   return member.id;
-}
-
-function couldRun(seen: SeenMember, needs: Needs, also?: "syncing"): boolean {
-  const { member } = seen;
-  const { type } = needs;
-  if (!isAlive(seen) || member.cordoned || (member.syncing && !also)) return false;
-  if (member.types[type] === undefined || !supports(needs, member.features)) return false;
-  return groupsFor(seen, needs).some(({ room }) => fitOf(needs.resources, room) !== "never");
-}
-
-/** A fence is about the node's own machine, so it does not apply to a driver that is not local. */
-function isFenced(seen: SeenMember | undefined, { type, driver }: Needs): boolean {
-  const { fences, drivers = [] } = seen?.member ?? {};
-  const isRemote = drivers.some(({ name, jobs }) => name === driver && jobs !== undefined);
-  return !isRemote && fenceInForce(fences, type) !== undefined;
-}
-
-function groupsFor(seen: SeenMember, { tags, driver }: Needs): readonly WorkerGroup[] {
-  return memberGroups(seen, { driver }).filter(
-    (group) => group.total > 0 && hasTags(tags, group.tags),
-  );
 }

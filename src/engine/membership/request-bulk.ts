@@ -6,6 +6,8 @@ import type { EnginePorts } from "../base/ports.ts";
 
 /** A connected node stays silent this long only if its disk hangs. */
 const idleTimeoutMs = 60_000;
+/** To continue a tarball, the node packs its beginning again without sending it. */
+const packedBytesPerMs = 10_000;
 
 /**
  * Requests a byte stream from another node. Fails if the node sends nothing for a minute, not
@@ -19,8 +21,10 @@ export async function requestBulk(
   request: BulkRequest,
   reader: AbortController,
 ): Promise<BulkReply> {
+  let extraMs = request.kind === "archive" ? (request.offset ?? 0) / packedBytesPerMs : 0;
+
   async function withTimeout<T>(pending: Promise<T>): Promise<T> {
-    const cancel = clock.after(idleTimeoutMs, () => reader.abort(timeoutError()));
+    const cancel = clock.after(idleTimeoutMs + extraMs, () => reader.abort(timeoutError()));
     try {
       return await pending;
     } catch (error) {
@@ -36,6 +40,7 @@ export async function requestBulk(
     for (;;) {
       const { done, value } = await withTimeout(chunks.next());
       if (done === true) return;
+      extraMs = 0;
       yield value;
     }
   }

@@ -1,9 +1,11 @@
 import { readBulkRequest, type BulkAnswer } from "../../core/peer/bulk.ts";
+import { bytesOfFrames, framesOf } from "../../core/stream/frames.ts";
 import type { BulkHandler, BulkReply } from "../../ports/network.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
+import type { StreamServer } from "../streams/serve.ts";
 import { createWorkerStreamHandler } from "./worker-streams.ts";
 
 interface BulkRequestsDeps {
@@ -12,26 +14,34 @@ interface BulkRequestsDeps {
   readonly members: Members;
   readonly workers: Workers;
   readonly localWorkers: LocalWorkers;
+  readonly serveStream: StreamServer;
 }
 
-/** Serves bulk streams to other nodes: result files, uploads and worker attachments. */
+/** Serves bulk streams to other nodes: files, worker attachments and streams into tasks. */
 export function createBulkHandler(deps: BulkRequestsDeps): BulkHandler {
   const { files } = deps.ports;
   const serveWorkers = createWorkerStreamHandler(deps);
-  return async (from, head, signal) => {
+  return async (from, head, signal, input = absent.body) => {
     const request = readBulkRequest(head);
     if (request === undefined) return absent;
     if (request.kind === "workers") {
       return { head: bytes, body: serveWorkers(from, request, signal) };
     }
+    if (request.kind === "stream")
+      return {
+        head: bytes,
+        body: bytesOfFrames(deps.serveStream(request, framesOf(input), signal)),
+      };
     if (request.kind === "blob" || request.kind === "slice") {
       const { sha256 } = request;
       const slice = request.kind === "slice" ? ([request.start, request.end] as const) : undefined;
-      if (!(await files.hasBlob(sha256))) return absent;
+      // The reader checks a whole blob against its hash, but cannot check a slice.
+      const has = slice === undefined ? files.hasBlob : files.checkBlob;
+      if (!files.isArriving(sha256) && !(await has(sha256))) return absent;
       return { head: bytes, body: files.readBlob(sha256, slice) };
     }
     if (request.kind === "archive") {
-      const body = await files.pack(request.id, request.attempt);
+      const body = await files.pack(request.id, request.attempt, request);
       return body === undefined ? absent : { head: bytes, body };
     }
     const { id, path, attempt, start } = request;

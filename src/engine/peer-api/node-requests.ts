@@ -10,6 +10,7 @@ import type { Copies } from "../copies/copies.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
 import { fetchFiles } from "../files/file-lists.ts";
+import { localHolding } from "../files/holders.ts";
 import type { TaskTakeover } from "../groups/task-takeover.ts";
 import type { Members } from "../membership/members.ts";
 import { type SendDeps, sendTest } from "../notifications/send.ts";
@@ -17,10 +18,11 @@ import type { TypeVersions } from "../replica/type-versions.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import type { UsageMeter } from "../stats/usage-meter.ts";
 import { localSpec } from "../submission/checked-spec.ts";
+import { assertRetimable, type RetimeDeps } from "../tasks/amend.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { LocalStatus } from "./local-status.ts";
 
-interface NodeRequestsDeps extends ProgressDeps, SendDeps {
+interface NodeRequestsDeps extends ProgressDeps, SendDeps, RetimeDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -99,6 +101,9 @@ async function dispatch(
       return deps.keyringSync.handle(from, request.keyring);
     case "checkpoint":
       return { kind: "records", records: [fitToFrame(await deps.checkpoints.store(request))] };
+    case "retimable":
+      assertRetimable(deps, request.id);
+      return { kind: "done" };
     case "leave":
       await deps.localStatus.leave();
       return { kind: "done" };
@@ -141,7 +146,15 @@ async function dispatchWorkers(
   }
 }
 
-const fileRequestKinds = ["log", "results", "hold", "keep-copy", "keep-tail", "tail"] as const;
+const fileRequestKinds = [
+  "log",
+  "results",
+  "hold",
+  "holding",
+  "keep-copy",
+  "keep-tail",
+  "tail",
+] as const;
 type FileRequest = Extract<NodeRequest, { kind: (typeof fileRequestKinds)[number] }>;
 
 function isAboutFiles(request: NodeRequest): request is FileRequest {
@@ -169,6 +182,8 @@ async function dispatchFiles(
       return resultsResponse(files, request);
     case "hold":
       return storeBlobs(deps, from, request);
+    case "holding":
+      return { kind: "holding", ...localHolding(deps.ports, request.hashes) };
     case "keep-copy":
     case "keep-tail":
       return deps.copies.receive(from, request);
@@ -181,10 +196,10 @@ async function dispatchFiles(
 
 async function resultsResponse(
   files: Files,
-  { id, path, attempt, isMeasured }: Extract<NodeRequest, { kind: "results" }>,
+  { id, path, attempt, isMeasured, part }: Extract<NodeRequest, { kind: "results" }>,
 ): Promise<RpcResponse> {
   if (isMeasured === true) {
-    const tarBytes = await files.tarBytes(id, attempt);
+    const tarBytes = await files.tarBytes(id, attempt, part);
     return { kind: "results", ...(tarBytes === undefined ? {} : { tarBytes }) };
   }
   const found = await files.open(id, path, attempt);

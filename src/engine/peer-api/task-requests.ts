@@ -78,6 +78,8 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   "keep-copy": true,
   "keep-tail": true,
   tail: true,
+  holding: true,
+  retimable: true,
   check: true,
   type: true,
   usage: true,

@@ -67,7 +67,13 @@ export async function planPool(
 ): Promise<PoolPlan> {
   const holders = (await holdersOf(deps, pool.permits)).map((holder): Holder => {
     const isDeleted = holder.record === undefined && memory.deleted.has(keyOf(holder));
-    return isDeleted ? { ...holder, state: "spent" } : holder;
+    // An edit may have taken the task out of this pool before its claim.
+    const { spec, value } = holder.record?.decided ?? {};
+    const isEdited = holder.state !== "unknown" && (value?.rev ?? 0) > holder.permit[3];
+    const hasLeft = isEdited && !spec?.progress && spec?.concurrency?.pool !== name;
+    return isDeleted || (hasLeft && holder.state !== "void")
+      ? { ...holder, state: "spent" }
+      : holder;
   });
   const states = new Map(holders.map(({ permit, state }) => [permit, state]));
   const now = deps.scheduleClock.changeTime();

@@ -30,6 +30,7 @@ import type { Workers } from "../execution/workers.ts";
 import { withHealth } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
+import { hostsOf } from "../membership/hosts.ts";
 import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -109,6 +110,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     },
     variables: given,
     nodeName: (id) => record.imported?.names[id] ?? deps.members.nameOf(id),
+    hostOf: (id) => hostsOf(deps, [id, deps.options.nodeId])[0] ?? "",
     holderName: (id) => (deps.members.isRetired(id) ? undefined : deps.members.nameOf(id)),
   });
 }

@@ -4,7 +4,13 @@ import { withMissedNotice } from "../../core/notify/notices.ts";
 import { hasTags, needsOf } from "../../core/placement/eligible.ts";
 import { isStopping } from "../../core/register/value.ts";
 import { pinnedNode, runId } from "../../core/schedule/runs.ts";
-import { atBoot, type Outbox, type Schedule } from "../../core/schedule/schedule.ts";
+import {
+  atBoot,
+  hasTicks,
+  isAlways,
+  type Outbox,
+  type Schedule,
+} from "../../core/schedule/schedule.ts";
 import {
   isClockCorrected,
   skipTicks,
@@ -22,11 +28,12 @@ import type { Replica } from "../replica/replica.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
 import type { OutboxDelivery } from "./deliver.ts";
 import { absentNodes, type RunPlanner } from "./plan-runs.ts";
+import { afterRestarts, type RestartDeps, restartDueInMs } from "./restarts.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
 import { type UnrunnableDeps, whyUnrunnable } from "./why-unrunnable.ts";
 
-interface AdvancerDeps extends UnrunnableDeps {
+interface AdvancerDeps extends UnrunnableDeps, RestartDeps {
   readonly replica: Replica;
   readonly taskActions: TaskActions;
   readonly namedRecords: NamedRecords;
@@ -83,6 +90,7 @@ function dueInMs(deps: AdvancerDeps, current: Current): number | undefined {
   if (isNewBoot(deps, schedule)) return 0;
   if (!votersOf(record).includes(options.nodeId)) return undefined;
   if (outbox !== undefined && !delivery.hasArrived(outbox)) return 0;
+  if (isAlways(definition)) return restartDueInMs(deps, schedule);
   if (schedule.gap && isClockCorrected(schedule, deps.scheduleClock.changeTime())) return 0;
   const canDequeue = (): boolean =>
     definition.overlap === "allow" || runHistory.unfinished(name).length === 0;
@@ -110,9 +118,7 @@ async function advance(deps: AdvancerDeps, current: Current, ableSince: number):
   const unfinished = runHistory.unfinished(name);
   cancelReplaced(deps, schedule, unfinished);
   const tidy = tidied(deps, current);
-  const next = isNewBoot(deps, schedule)
-    ? await afterBoot(deps, { ...current, schedule: tidy }, now)
-    : await afterTicks(deps, { ...current, schedule: tidy }, { now, ableSince, unfinished });
+  const next = await nextOf(deps, { ...current, schedule: tidy }, { now, ableSince, unfinished });
   if (next === schedule) return true;
   // A timer may fire early. Bookkeeping alone is not worth a change just before a tick.
   if (next === tidy && nextTickInMs(deps, current) < tidyAfterMs / 2) return true;
@@ -134,11 +140,23 @@ function tidied({ runHistory }: AdvancerDeps, { name, schedule }: Current): Sche
   return outbox === undefined ? schedule : rest;
 }
 
-async function afterTicks(
-  deps: AdvancerDeps,
-  current: Current,
-  facts: { now: number; ableSince: number; unfinished: readonly TaskRecord[] },
-): Promise<Schedule> {
+interface Facts {
+  readonly now: number;
+  readonly ableSince: number;
+  readonly unfinished: readonly TaskRecord[];
+}
+
+function nextOf(deps: AdvancerDeps, current: Current, facts: Facts): Promise<Schedule> {
+  const { schedule } = current;
+  const { now } = facts;
+  if (isNewBoot(deps, schedule)) return afterBoot(deps, current, now);
+  if (!isAlways(schedule.definition)) return afterTicks(deps, current, facts);
+  return afterRestarts(deps, current, now, (nodes) =>
+    withRuns(deps, current, { schedule, fired: [now] }, { now, ...nodes }),
+  );
+}
+
+async function afterTicks(deps: AdvancerDeps, current: Current, facts: Facts): Promise<Schedule> {
   const { name, schedule } = current;
   const { overlap, nodes } = schedule.definition;
   const { unfinished } = facts;
@@ -199,7 +217,7 @@ function afterBoot(deps: AdvancerDeps, current: Current, now: number): Promise<S
     boots: { ...boots, [node]: deps.ports.runner.kernelBootId() },
   };
   const fired = paused || !Object.hasOwn(boots, node) ? [] : [now];
-  return withRuns(deps, current, { schedule, fired }, { now, only: node });
+  return withRuns(deps, current, { schedule, fired }, { now, only: [node] });
 }
 
 async function withRuns(
@@ -224,7 +242,7 @@ async function withRuns(
 
 function faultOf(deps: AdvancerDeps, { definition }: Schedule, outbox: Outbox): Schedule["fault"] {
   if (outbox.failure !== undefined) return { cause: "refused", reason: outbox.failure };
-  const isSpread = definition.nodes === "all" && definition.when !== atBoot;
+  const isSpread = definition.nodes === "all" && hasTicks(definition);
   const absent = isSpread ? absentNodes(deps, outbox) : [];
   if (absent.length === 0) return undefined;
   const names = absent.slice(0, 5).join(", ") + (absent.length > 5 ? " and others" : "");

@@ -1,7 +1,11 @@
 import { crontabDriverName } from "../../core/driver/names.ts";
 import { hasTags } from "../../core/placement/eligible.ts";
 import { originLabel, parseHours } from "../../core/schedule/imported.ts";
-import type { ScheduleDefinition, TaskTemplate } from "../../core/schedule/schedule.ts";
+import {
+  isAlways,
+  type ScheduleDefinition,
+  type TaskTemplate,
+} from "../../core/schedule/schedule.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Members } from "../membership/members.ts";
 
@@ -9,7 +13,9 @@ import type { Members } from "../membership/members.ts";
  * The task that a schedule submits. An imported job gets its driver here and not from the import,
  * so that the jobs of earlier releases get it too, and a node of such a release still runs its own.
  */
-export function taskToSubmit(members: Members, { task }: ScheduleDefinition): TaskTemplate {
+export function taskToSubmit(members: Members, definition: ScheduleDefinition): TaskTemplate {
+  const { task } = definition;
+  if (isAlways(definition)) return { timeoutMs: 0, ...task };
   const isPlain = (task.driver ?? task.image ?? task.resources ?? task.gang) === undefined;
   if (task.labels?.[originLabel] === undefined || task.type !== "bash_task" || !isPlain)
     return task;

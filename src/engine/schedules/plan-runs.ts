@@ -1,12 +1,18 @@
 import { BlanketError, errorKinds } from "../../core/errors.ts";
+import { alwaysFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { runId, uncheckedSpec } from "../../core/schedule/runs.ts";
-import type { Outbox, PlannedRun, Schedule } from "../../core/schedule/schedule.ts";
+import {
+  isAlways,
+  type Outbox,
+  type PlannedRun,
+  type Schedule,
+} from "../../core/schedule/schedule.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import { requiring, type TaskSpec } from "../../core/task/spec.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Workers } from "../execution/workers.ts";
@@ -33,7 +39,7 @@ interface RunPlannerDeps {
 interface Placement {
   readonly now: number;
   readonly without?: readonly string[];
-  readonly only?: string;
+  readonly only?: readonly string[];
   /** As in a spec. */
   readonly startBy?: number | undefined;
 }
@@ -54,6 +60,8 @@ export interface RunPlanner {
    * The names of the nodes that get a run each. Undefined if the schedule does not pin its runs.
    */
   nodesFor(schedule: Schedule, spec: TaskSpec, tick: number): readonly string[] | undefined;
+  /** Like `nodesFor`, for a schedule that runs on every node. @throws NODE_AWAY */
+  eligibleNodes(schedule: Schedule): Promise<readonly string[] | undefined>;
   /** The schedule's rule, or else its type's. @throws NODE_AWAY */
   notifyRule(schedule: Schedule): Promise<TaskSpec["notify"]>;
 }
@@ -62,6 +70,10 @@ export function createRunPlanner(deps: RunPlannerDeps): RunPlanner {
   return {
     plan: (record, schedule, ticks, placement) => plan(deps, record, schedule, ticks, placement),
     notifyRule: async (schedule) => (await check(deps, schedule)).spec.notify,
+    async eligibleNodes(schedule) {
+      if (schedule.definition.nodes === undefined) return undefined;
+      return nodesFor(deps, schedule, (await check(deps, schedule)).spec, 0);
+    },
     nodesFor: (schedule, spec, tick) => nodesFor(deps, schedule, spec, tick),
   };
 }
@@ -76,7 +88,7 @@ async function plan(
   const { options, session } = deps;
   const checked = await check(deps, schedule);
   const { spec } = checked;
-  const pinned = only === undefined ? nodesFor(deps, schedule, spec, ticks[0] ?? now) : [only];
+  const pinned = only ?? nodesFor(deps, schedule, spec, ticks[0] ?? now);
   const failure = checked.failure ?? pinningFailure(deps, spec, pinned?.length);
   const nodes =
     failure === undefined ? pinned?.filter((node) => !without.includes(node)) : undefined;
@@ -107,7 +119,9 @@ async function check(
   try {
     assertQueueNotFull(deps);
     const spec = await checkedSpec(deps, taskToSubmit(deps.members, definition), updatedBy);
-    return { spec: withHours(spec, definition) };
+    return {
+      spec: isAlways(definition) ? requiring(spec, alwaysFeature) : withHours(spec, definition),
+    };
   } catch (error) {
     if (!(error instanceof BlanketError) || errorKinds[error.code] === "unavailable") throw error;
     const notify = ruleOf(deps, schedule);

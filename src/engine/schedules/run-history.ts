@@ -24,6 +24,8 @@ export interface RunHistory {
   runs(schedule: string): readonly Row[];
   /** The runs that the overlap policy counts. */
   unfinished(schedule: string): readonly TaskRecord[];
+  /** The runs that are or may become active, even if their nodes or their voters are lost. */
+  unended(schedule: string): readonly TaskRecord[];
   /** When the latest successful tick ended, in Unix milliseconds; 0 if there is none. */
   lastSuccessAt(schedule: string): number;
   /** Asks the other nodes for those of the runs that this node lacks. */
@@ -38,6 +40,11 @@ const fetchMsMax = 300;
 export function createRunHistory(deps: RunHistoryDeps): RunHistory {
   const { replica, members, merger } = deps;
   const { rows } = replica;
+  const unended = (schedule: string) =>
+    rows
+      .bySchedule(schedule)
+      .flatMap(({ finishedAt, record }) => (finishedAt === 0 && record ? [record] : []))
+      .filter((record) => !record.forced && !isPausedImport(record));
   return {
     runs(schedule) {
       const horizon = members.time() + cursorAheadMsMax;
@@ -47,11 +54,10 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
         .toSorted((a, b) => rank(a) - rank(b) || comparePositions(b, a));
     },
     unfinished: (schedule) =>
-      rows
-        .bySchedule(schedule)
-        .flatMap(({ finishedAt, record }) => (finishedAt === 0 && record ? [record] : []))
-        .filter((record) => !record.forced && !isStuckOnLostNode(deps, schedule, record))
-        .filter((record) => !cannotStart(deps, record)),
+      unended(schedule).filter(
+        (record) => !isStuckOnLostNode(deps, schedule, record) && !lacksQuorum(deps, record),
+      ),
+    unended,
     lastSuccessAt: (schedule) => lastSuccessAt(deps, schedule),
     async fetchMissing(ids) {
       const missing = ids.filter((id) => rows.get(id) === undefined && !replica.removed.has(id));
@@ -89,12 +95,14 @@ function tickOf({ details }: Row): number {
 }
 
 /** The schedule can outlive the voters of an earlier run, because it is taken over. */
-function cannotStart({ members }: RunHistoryDeps, record: TaskRecord): boolean {
-  const { value, spec } = record.decided;
-  if (value.phase !== "OPEN") return false;
-  // Only an imported run has a key. It arrives paused, and may never be resumed.
-  if (value.paused && spec.key !== undefined) return true;
+function lacksQuorum({ members }: RunHistoryDeps, record: TaskRecord): boolean {
+  if (record.decided.value.phase !== "OPEN") return false;
   return members.whyUndecided(votersOf(record)) !== undefined;
+}
+
+/** Only an imported run has a key. It arrives paused, and may never be resumed. */
+function isPausedImport({ decided: { value, spec } }: TaskRecord): boolean {
+  return value.phase === "OPEN" && value.paused && spec.key !== undefined;
 }
 
 /** A workflow is stuck once all of its running steps are. */

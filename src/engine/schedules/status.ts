@@ -1,7 +1,14 @@
 import { restoredReason } from "../../core/backup/backup.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { atBoot, type Schedule, type ScheduleDefinition } from "../../core/schedule/schedule.ts";
+import { restartTimes } from "../../core/schedule/always.ts";
+import {
+  atBoot,
+  hasTicks,
+  isAlways,
+  type Schedule,
+  type ScheduleDefinition,
+} from "../../core/schedule/schedule.ts";
 import { firstTicks, ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import type { Trouble } from "../../core/schedule/trouble.ts";
 import type { RunSummary, ScheduleStatus } from "../../core/schedule/view.ts";
@@ -40,7 +47,10 @@ export async function scheduleStatus(
   const now = scheduleClock.now();
   const cursor = timetable.instant(schedule.cursor);
   const ticks = ticksOf(schedule, timetable);
-  const next = firstTicks(ticks, Math.max(now, cursor), Infinity, nextTicksShown);
+  const isKeptRunning = isAlways(schedule.definition);
+  const next = isKeptRunning
+    ? restartTimes(schedule, now).slice(0, nextTicksShown)
+    : firstTicks(ticks, Math.max(now, cursor), Infinity, nextTicksShown);
   const record = replica.live(id)?.published;
   const voters = record === undefined ? [] : votersOf(record);
   const lastSuccessAt = Math.max(runHistory.lastSuccessAt(name), schedule.lastSuccessAt ?? 0);
@@ -52,12 +62,16 @@ export async function scheduleStatus(
         rows.map((row) => row.id),
       )
     ).map((run) => summaryOf(deps, run));
-  const isOver = ticks(cursor) === undefined && schedule.definition.when !== atBoot;
+  const isOver = ticks(cursor) === undefined && hasTicks(schedule.definition);
+  // The restarts on one node must not hide the runs that are going on the others.
+  const recent = isKeptRunning
+    ? runs.toSorted((a, b) => Math.sign(a.finishedAt) - Math.sign(b.finishedAt))
+    : runs;
   return {
     ...stateOf(deps, schedule, troubleOf(deps, { id, name, value: schedule }), isOver),
     description: timetable.describe(),
     next: schedule.paused ? [] : next.map(rfc3339),
-    recentRuns: await summaries(runs.slice(0, limits.recentRunsShown)),
+    recentRuns: await summaries(recent.slice(0, limits.recentRunsShown)),
     lastFailure: (await summaries(runs.filter(isFailedRun).slice(0, 1)))[0] ?? null,
     lastSuccessAt: lastSuccessAt === 0 ? null : rfc3339(lastSuccessAt),
     notifications: record === undefined ? [] : showNotifications(deps, record),

@@ -3,7 +3,7 @@ import { shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import type { Schedule } from "../../core/schedule/schedule.ts";
+import { isAlways, type Schedule } from "../../core/schedule/schedule.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import { hungAfterMs, startGraceMs, type Trouble } from "../../core/schedule/trouble.ts";
@@ -46,7 +46,9 @@ export function troubleOf(deps: TroubleDeps, schedule: NamedSchedule): Trouble |
       .slice(0, runsCheckedMax)
       .map((run) => waiting(deps, schedule.value, run))
       .find(Boolean) ??
-    (runs[0] && hung(deps, schedule, runs[0])) ??
+    (isAlways(schedule.value.definition)
+      ? held(deps, schedule)
+      : runs[0] && hung(deps, schedule, runs[0])) ??
     lastTick(deps, schedule)
   );
 }
@@ -57,7 +59,8 @@ function undecidable(deps: TroubleDeps, { id, name, value }: NamedSchedule): Tro
   const cursor = timetable.instant(value.cursor);
   const record = replica.live(id)?.published;
   const why = record && members.whyUndecided(votersOf(record));
-  if (why === undefined && cursor - scheduleClock.now() <= cursorAheadMsMax) return undefined;
+  const isAhead = !isAlways(value.definition) && cursor - scheduleClock.now() > cursorAheadMsMax;
+  if (why === undefined && !isAhead) return undefined;
   const tick = ticksOf(value, timetable)(cursor) ?? value.queue[0] ?? Infinity;
   if (why !== undefined)
     return { cause: "quorum", tick, reason: `this node cannot start its runs, because ${why}` };
@@ -119,6 +122,17 @@ function hung(
   return { cause: "overlap", tick, reason };
 }
 
+/** A single `@always` run on a lost node. It may still be going, so no other one starts. */
+function held(deps: TroubleDeps, { name, value }: NamedSchedule): Trouble | undefined {
+  if (value.definition.nodes !== undefined) return undefined;
+  const run = deps.runHistory.unended(name).find((each) => deps.presenter.stateOf(each) === "HELD");
+  if (run === undefined) return undefined;
+  const id = run.id.slice(0, shortIdDigits);
+  const advice = `if it is not, run \`blanket cancel --force ${id}\``;
+  const reason = `its run ${id} is HELD, and may still be going; ${advice}`;
+  return { cause: "waiting", tick: run.createdAt, reason };
+}
+
 /** What became of the last tick. It says nothing once a later run has started. */
 function lastTick(
   { runHistory }: TroubleDeps,
@@ -130,7 +144,11 @@ function lastTick(
   const isRepaired =
     fault?.cause === "refused" && last?.bucket === "SUCCESS" && last.createdAt > firedAt;
   if (fault && !isRepaired)
-    return { cause: fault.cause, tick, reason: `its last tick ${fault.reason}` };
+    return {
+      cause: fault.cause,
+      tick,
+      reason: `its last ${isAlways(value.definition) ? "run" : "tick"} ${fault.reason}`,
+    };
   if (last?.bucket !== "EXPIRED") return undefined;
   const reason = `its last tick could not start in time, and is not caught up (catch-up: ${value.definition.catchUp})`;
   return { cause: "missed", tick, reason };

@@ -1,17 +1,17 @@
 import { namedId } from "../../core/named/named.ts";
 import { alarmReceipt } from "../../core/notify/alarms.ts";
 import { receiptOf } from "../../core/notify/receipt.ts";
+import { isAlways, type Schedule } from "../../core/schedule/schedule.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { startGraceMs, type Trouble, type Watch } from "../../core/schedule/trouble.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import { errorMessage, isCaughtUp } from "../base/session.ts";
-import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import { ruleOf } from "./plan-runs.ts";
+import { type GivenUpDeps, stopGivenUpRuns } from "./restarts.ts";
 import { type NamedSchedule, type TroubleDeps, troubleOf } from "./trouble.ts";
 
-interface WatchdogDeps extends TroubleDeps {
-  readonly named: NamedIndex;
+interface WatchdogDeps extends TroubleDeps, GivenUpDeps {
   readonly noticeIndex: NoticeIndex;
 }
 
@@ -52,6 +52,7 @@ export function createWatchdog(deps: WatchdogDeps): Watchdog {
 
   function round(): void {
     if (!isCaughtUp(session)) return;
+    stopGivenUpRuns(deps);
     const now = `${scheduleClock.runningSince()} ${members.others().join()}`;
     if (now !== surroundings) for (const { name } of named.all("schedule")) watched.add(name);
     surroundings = now;
@@ -72,6 +73,12 @@ export function createWatchdog(deps: WatchdogDeps): Watchdog {
   };
 }
 
+/** An `@always` schedule has no ticks to miss, and no success that would end an alarm. */
+function missedRuleOf(deps: WatchdogDeps, schedule: Schedule): ReturnType<typeof ruleOf> {
+  const rule = ruleOf(deps, schedule);
+  return rule?.on.includes("missed") && !isAlways(schedule.definition) ? rule : undefined;
+}
+
 function watchOf(
   deps: WatchdogDeps,
   schedule: NamedSchedule,
@@ -80,8 +87,8 @@ function watchOf(
 ): Watch | undefined {
   const { noticeIndex, replica, runHistory } = deps;
   const { id, name, value } = schedule;
-  const rule = ruleOf(deps, value);
-  if (!rule?.on.includes("missed")) return undefined;
+  const rule = missedRuleOf(deps, value);
+  if (rule === undefined) return undefined;
   const { on, to } = rule;
   const before = noticeIndex.watchOf(id)?.alarm;
   // A refused run is a failure, and has that message.

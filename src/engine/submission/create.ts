@@ -2,6 +2,7 @@ import { assert, BlanketError } from "../../core/errors.ts";
 import { taskIdOf, type NodeId, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { checkpointFiles } from "../../core/output/checkpoint.ts";
+import { largeBlobs } from "../../core/output/large-files.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -22,6 +23,7 @@ import type { Drivers } from "../drivers/drivers.ts";
 import { makeDirectory, planAttempt, type AttemptPlan } from "../execution/attempt-plan.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Workers } from "../execution/workers.ts";
+import { likelyHolders } from "../files/holders.ts";
 import { storeBlobsOn } from "../files/replicate-blobs.ts";
 import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
@@ -103,6 +105,9 @@ async function create(state: State, spec: TaskSpec, retry?: RetryFacts): Promise
   const { ports, options, session, members, replica } = state.deps;
   const unresponsive = new Set<NodeId>();
   const files = [...spec.files, ...checkpointFiles(retry?.checkpoint)];
+  const large = largeBlobs(files);
+  const [best] = large.length === 0 ? [] : await likelyHolders(state.deps, large, needsOf(spec));
+  const holder = best?.node;
   for (;;) {
     session.seq += 1;
     const { seq } = session;
@@ -111,8 +116,8 @@ async function create(state: State, spec: TaskSpec, retry?: RetryFacts): Promise
     const voters =
       files.length === 0
         ? members.votersFor(id, spec, unresponsive)
-        : await votersWithFiles(state.deps, id, { ...spec, files }, unresponsive);
-    const tentative = begin(state, { id, seq, spec, voters, ...retry });
+        : await votersWithFiles(state.deps, id, { ...spec, files }, unresponsive, holder);
+    const tentative = begin(state, { id, seq, spec, voters, ...retry }, holder);
     state.creating += 1;
     const persisted = (session.isLeaving ? persistAndHandOver : persist)(state, tentative);
     const result = await persisted.finally(() => (state.creating -= 1));
@@ -131,10 +136,11 @@ async function votersWithFiles(
   id: TaskId,
   spec: TaskSpec,
   unresponsive: Set<NodeId>,
+  holder: NodeId | undefined,
 ): Promise<readonly NodeId[]> {
   const { members, options } = deps;
   for (;;) {
-    const voters = members.votersFor(id, spec, unresponsive);
+    const voters = members.votersFor(id, spec, unresponsive, holder);
     const { others, needed } = otherVoters(options.nodeId, voters);
     if (needed === 0) return voters;
     const holders = await storeBlobsOn(deps, others, needed, spec.files);
@@ -143,7 +149,12 @@ async function votersWithFiles(
   }
 }
 
-function begin(state: State, newTask: Omit<NewTask, "createdAt" | "fast">): TentativeCreate {
+/** `holder` has the task's large files, or is about to. */
+function begin(
+  state: State,
+  newTask: Omit<NewTask, "createdAt" | "fast">,
+  holder: NodeId | undefined,
+): TentativeCreate {
   const { deps } = state;
   const { ports, options, session, members, votes, replica, workers, picker } = deps;
   const { id, spec } = newTask;
@@ -156,7 +167,9 @@ function begin(state: State, newTask: Omit<NewTask, "createdAt" | "fast">): Tent
   const canStart = isDue && (failedOn === undefined || members.isAlone());
   const free = canStart ? picker.freeWorkerFor(needsOf(spec)) : undefined;
   const isShared = canStart && free === undefined && !members.isAlone();
-  const runner = isShared ? members.runnerFor(id, needsOf(spec), state.creating) : undefined;
+  const runner = isShared
+    ? members.runnerFor(id, needsOf(spec), state.creating, holder)
+    : undefined;
   const worker = canClaimWithCreate(newTask) ? free : undefined;
   const created = newRecord(
     { hash: ports.hash, self: options.nodeId, boot: session.boot },

@@ -116,6 +116,10 @@ function checkedGroup({ files, array, inherits }: Submission, checked: TaskSpec)
   const spec =
     inherits && (checked.after ?? checked.workflow?.given) ? { ...checked, inherits } : checked;
   if (!isGroup(spec)) return spec;
+  if (spec.interactive) {
+    const message = "a group cannot be interactive; use tty, and attach to one of its members.";
+    throw new BlanketError("FIELD_INVALID", message, { field: "interactive" });
+  }
   const reserved = files.find(
     (file) => isGroupFile(file) && file.path !== itemsUploadOf(array),
   )?.path;
@@ -190,7 +194,7 @@ async function readSource(
     throw invalid(`${path} is larger than ${limits.itemsBytesMax / 2 ** 20} MiB; split it.`);
   }
   const bytes = await readWhole(deps.ports.files.readBlob(upload.sha256), upload.sizeBytes);
-  if (request.kind === "uploads") return listUploads(deps, bytes, path);
+  if (request.kind === "uploads") return listUploads(deps, bytes, upload);
   const format = formatOfPath(path);
   const items = readItemFile(bytes, format, path.slice(path.lastIndexOf("/") + 1));
   const file = { path: itemsPath, sha256: upload.sha256, sizeBytes: upload.sizeBytes };
@@ -202,7 +206,13 @@ async function readSource(
   };
 }
 
-async function listUploads(deps: LinkedSpecDeps, bytes: Uint8Array, name: string): Promise<Source> {
+/** The format has no modes, so the files are private if their list is. */
+async function listUploads(
+  deps: LinkedSpecDeps,
+  bytes: Uint8Array,
+  { path: name, ...upload }: FileReference,
+): Promise<Source> {
+  const mode = upload.private && ({ private: true } as const);
   const checksums = readChecksums(bytes, name);
   const sizes = await findUploads(
     deps,
@@ -215,7 +225,7 @@ async function listUploads(deps: LinkedSpecDeps, bytes: Uint8Array, name: string
       throw invalid(
         `the content of ${JSON.stringify(given)} has not been uploaded; upload it first.`,
       );
-    return { path, sha256, sizeBytes };
+    return { path, sha256, sizeBytes, ...mode };
   });
   const list = await storeText(deps.ports, formatFileList(files));
   const file = {
@@ -223,6 +233,7 @@ async function listUploads(deps: LinkedSpecDeps, bytes: Uint8Array, name: string
     sha256: list.sha256,
     sizeBytes: list.sizeBytes,
     isList: true,
+    ...mode,
   } as const;
   return { stored: { kind: "uploads" }, total: files.length, file };
 }

@@ -140,21 +140,28 @@ function specFrom(
     onLost: type.onLost,
     ...(type.notify && { notify: type.notify }),
     ...(type.outputs && { outputs: type.outputs }),
+    ...streamOptionsOf(type),
     ...(type.optionalOutputs && { optionalOutputs: type.optionalOutputs }),
     ...pickUserFields(submission),
     ...mergeResources(type.resources, submission.resources),
     ...(driver !== undefined && { driver }),
     retry: type.retry,
     ...(type.cleanup && { cleanup: { fromCheckpoint: type.cleanup.fromCheckpoint } }),
-    files: files.map(({ path, sha256, sizeBytes, unpack, executable }) => ({
+    files: files.map(({ path, sha256, sizeBytes, unpack, executable, ...file }) => ({
       path,
       sha256,
       sizeBytes,
       ...(unpack && { unpack }),
       ...(executable && { executable }),
+      ...(file.private && { private: true }),
     })),
     submittedBy,
   };
+}
+
+/** Those of a workflow are defaults for its steps. */
+function streamOptionsOf({ steps, tty, ports }: TaskType): Pick<TaskSpec, "tty" | "ports"> {
+  return steps === undefined ? { ...(tty && { tty }), ...(ports && { ports }) } : {};
 }
 
 /**

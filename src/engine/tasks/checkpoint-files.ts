@@ -3,11 +3,12 @@ import { BlanketError } from "../../core/errors.ts";
 import { checkpointFilesFeature, supports } from "../../core/features.ts";
 import { checkpointFiles } from "../../core/output/checkpoint.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
-import { specHash, withRequirements } from "../../core/task/spec.ts";
+import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
 import type { StoredBlob } from "../../ports/files.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
 import type { Decisions } from "../consensus/decisions.ts";
+import { requireDuring } from "../consensus/require.ts";
 import type { Runs } from "../execution/runs.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
 import type { Members } from "../membership/members.ts";
@@ -70,21 +71,18 @@ function inCheckpointTerms(error: unknown, bytesMax: number): unknown {
   return new BlanketError(error.code, message, error.details, error);
 }
 
+function isRequired({ requires }: TaskSpec): boolean {
+  return supports({ requires: [checkpointFilesFeature] }, requires);
+}
+
 /** Keeps the nodes that would ignore the files from claiming a later attempt. */
-async function requireFeature(
-  { ports, decisions }: CheckpointFilesDeps,
-  task: LiveTask,
-  n: number,
-): Promise<void> {
-  const isRequired = (): boolean =>
-    supports({ requires: [checkpointFilesFeature] }, task.working.decided.spec.requires);
-  if (isRequired()) return;
-  const { spec: before, value } = task.working.decided;
-  const spec = withRequirements(before, [...(before.requires ?? []), checkpointFilesFeature]);
-  const hash = specHash(ports.hash, spec);
-  const command = { kind: "require", n, rev: value.rev, specHash: hash } as const;
-  const result = await decisions.decide(task, { command, content: { hash, spec } });
-  if (result.kind === "decided" && isRequired()) return;
+async function requireFeature(deps: CheckpointFilesDeps, task: LiveTask, n: number): Promise<void> {
+  await requireDuring(deps, task, n, (spec) =>
+    isRequired(spec)
+      ? undefined
+      : withRequirements(spec, [...(spec.requires ?? []), checkpointFilesFeature]),
+  );
+  if (isRequired(task.working.decided.spec)) return;
   const { id } = task;
   const message = `the voters of ${id} did not agree that it has checkpoint files, so the checkpoint was not saved; send it again.`;
   throw new BlanketError("TASK_UNDECIDED", message, { id });

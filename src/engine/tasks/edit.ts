@@ -6,8 +6,9 @@ import { isGroup } from "../../core/group/plan.ts";
 import type { Approval } from "../../core/group/progress.ts";
 import { hexOf, shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { assertPoolKnown, cannotLeavePool, ownRule, withPool } from "../../core/pool/membership.ts";
+import type { Command } from "../../core/register/commands.ts";
 import type { Revisions } from "../../core/register/revision.ts";
-import type { Content, OpenValue } from "../../core/register/value.ts";
+import type { ClaimedValue, Content, OpenValue } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edit.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
@@ -25,10 +26,11 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
+import { type AmendDeps, amendedSpec, askOwner, isAmendment } from "./amend.ts";
 import { assertRevisionOf, decide, illegal, liveTask, type Action } from "./change-task.ts";
 import { checkEdited, type CheckEditDeps, withDriverChosen } from "./check-edit.ts";
 
-interface EditorDeps extends CheckEditDeps {
+interface EditorDeps extends CheckEditDeps, AmendDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
@@ -41,13 +43,13 @@ interface EditorDeps extends CheckEditDeps {
 }
 
 /**
- * Edits tasks that have not been claimed. The voters decide each edit, and a claim names the
+ * Edits tasks, mostly before their claim. The voters decide each edit, and a claim names the
  * revision that it applies to, so the task always runs with the last accepted edit.
  */
 export interface Editor {
   /**
    * If `revisions` is given, the edit applies only if the task is at one of those revisions.
-   * @throws TRANSITION_ILLEGAL if the task was claimed; the error says by which node and when
+   * @throws TRANSITION_ILLEGAL if the task was claimed, unless `isAmendment`
    * @throws TASK_CHANGED if the task is at another revision
    */
   edit(id: TaskId, edit: TaskEdit, revisions?: Revisions, by?: string): Promise<TaskRecord>;
@@ -65,12 +67,12 @@ export interface Editor {
 
 /** The proposed content and pause flag, and the register value that they are based on. */
 interface Draft {
-  readonly value: OpenValue;
+  readonly value: OpenValue | ClaimedValue;
   readonly content: Content;
   readonly paused: boolean;
 }
 
-/** A change to an open task that can be reapplied to any revision. */
+/** A change to a task that can be reapplied to any revision. */
 interface Change {
   readonly action: Action;
   /** The error for a task that can no longer be changed this way. */
@@ -134,14 +136,8 @@ async function applyChange(deps: EditorDeps, id: TaskId, change: Change): Promis
   for (let tries = 0; tries < (isBusy ? groupTriesMax : triesMax); tries += 1) {
     const draft = await draftWithRefresh(deps, task, change);
     await change.prepare?.(draft, task.working);
-    const { value, content, paused } = draft;
-    const op = hexOf(deps.ports.random.bytes(8));
-    const edit = { kind: "edit", op, rev: value.rev, specHash: content.hash, paused } as const;
-    const command = {
-      ...edit,
-      ...(value.cleanup && { cleaned: value.cleanup.attempt }),
-      ...(value.restored && change.action === "paused" && { keepsPause: true as const }),
-    };
+    const { content } = draft;
+    const command = commandFor(draft, hexOf(deps.ports.random.bytes(8)), change.action);
     const decided = decide(deps, task, { command, content }, change.action);
     // The task is still queued under its old requirements.
     picker.withdraw(id);
@@ -154,6 +150,18 @@ async function applyChange(deps: EditorDeps, id: TaskId, change: Change): Promis
     }
   }
   throw editConflict(task.working);
+}
+
+function commandFor({ value, content, paused }: Draft, op: string, action: Action): Command {
+  const change = { op, rev: value.rev, specHash: content.hash };
+  if (value.phase === "CLAIMED") return { kind: "amend", ...change, n: value.n };
+  return {
+    kind: "edit",
+    ...change,
+    paused,
+    ...(value.cleanup && { cleaned: value.cleanup.attempt }),
+    ...(value.restored && action === "paused" && { keepsPause: true as const }),
+  };
 }
 
 /** The other members would hold their slots for one that is paused or needs other nodes. */
@@ -233,22 +241,28 @@ function editChange(
   by: string | undefined,
 ): Change {
   const tooLate = (record: TaskRecord): BlanketError => alreadyClaimed(deps, record);
+  function contentOf(edited: TaskSpec): Content {
+    const spec = withChanger(edited, by);
+    return { hash: specHash(deps.ports.hash, spec), spec };
+  }
   return {
     action: "edited",
     tooLate,
     draft(record) {
       const { value } = record.decided;
+      if (value.phase === "CLAIMED" && isAmendment(edit)) {
+        assertRevisionOf(record, revisions);
+        return { value, content: contentOf(amendedSpec(deps, record, edit)), paused: false };
+      }
       if (value.phase !== "OPEN") throw tooLate(record);
       assertRevisionOf(record, revisions);
       assertCleanedUp(deps, record);
       const before = record.decided.spec;
       assertNodeSupports(deps, before);
       if (isGroup(before)) assertKeepsMembers(before, edit);
-      const spec = withChanger(editedSpec(deps, before, edit), by);
-      const content = { hash: specHash(deps.ports.hash, spec), spec };
-      return { value, content, paused: value.paused };
+      return { value, content: contentOf(editedSpec(deps, before, edit)), paused: value.paused };
     },
-    prepare: ({ content }, record) => prepare(deps, record, content.spec, edit),
+    prepare: (draft, record) => prepare(deps, record, draft, edit),
   };
 }
 
@@ -287,11 +301,15 @@ function assertCleanedUp({ cleanupIndex }: EditorDeps, record: TaskRecord): void
 async function prepare(
   deps: EditorDeps,
   record: TaskRecord,
-  spec: TaskSpec,
+  { value, content: { spec } }: Draft,
   edit: TaskEdit,
 ): Promise<void> {
   await checkEdited(deps, spec, edit);
   if (spec.progress === undefined) assertSpecSize(spec);
+  if (value.phase === "CLAIMED") {
+    if (edit.timeoutMs !== undefined) await askOwner(deps, value.owner, record.id);
+    return;
+  }
   const { files = [] } = edit;
   if (await replicateBlobs(deps, votersOf(record), files)) return;
   const { id } = record;
@@ -311,10 +329,11 @@ function alreadyClaimed({ members }: EditorDeps, record: TaskRecord): BlanketErr
   if (owner === undefined || isStartUnknown) return illegal(record, "edited");
   const [node, state] = [members.nameOf(owner), ownState(record)];
   const startedAt = started === undefined ? null : rfc3339(started.at);
+  const advice = value.phase === "CLAIMED" ? "change only its name, labels or timeout, or " : "";
   const when = startedAt === null ? "just now" : `and started it at ${startedAt}`;
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `${record.id} is ${state} and can no longer be edited: ${node} claimed it ${when}; submit a new task instead.`,
+    `${record.id} is ${state} and can no longer be edited: ${node} claimed it ${when}; ${advice}submit a new task instead.`,
     { id: record.id, state, node, startedAt },
   );
 }

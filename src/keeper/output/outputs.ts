@@ -6,6 +6,7 @@ import { createMasker } from "../../core/log/masker.ts";
 import { codeOf, errorCode } from "../error-code.ts";
 import type { ProcessStat } from "../process/proc-stat.ts";
 import { isStill } from "../process/processes.ts";
+import { openTap, type TapOpening } from "../streams/tap.ts";
 import type { Loss } from "./disk.ts";
 import {
   checkRoomForLogs,
@@ -15,31 +16,13 @@ import {
   openLog,
   recoverLogs,
 } from "./log-files.ts";
+import type { Output } from "./output.ts";
 import type { PipeCalls } from "./pipe-calls.ts";
 import type { PipePair, PipePool } from "./pipe-pool.ts";
 import { findStandbys, standbyNote } from "./standby.ts";
 
-/** One run's stdout and stderr, on their way to its logs. */
-export interface Output {
-  /** The descriptors that become the command's 1 and 2. */
-  readonly ends: readonly number[];
-  /** Creates the logs now. Otherwise each is created for its first byte, or at the end. */
-  createLogs(): void;
-  /** Moves the logs into the directory now, for a daemon that looks nowhere else. */
-  reveal(): void;
-  /** Whether some process may still write to it. */
-  isHeld(): boolean;
-  /**
-   * Call it when the run's processes are gone. Writes the rest, moves the logs into the directory
-   * and calls `done`, at once if there is nothing to wait for.
-   */
-  close(done: (loss: Loss | undefined) => void): void;
-  /** Closes and deletes the logs of a command that did not start. */
-  discard(): void;
-}
-
 export interface Outputs {
-  /** Masking needs pipes. If this is false, `open` must not be given secrets. */
+  /** Masking needs pipes. If this is false, `open` must be given neither secrets nor `tap`. */
   readonly canMask: boolean;
   /** @throws an error with an errno `code`, and a `path` if a log cannot be opened */
   open(opening: Opening): Output;
@@ -60,7 +43,17 @@ export function createOutputs(pipes: Pipes | undefined): Outputs {
   let standbys: ReturnType<typeof findStandbys> | undefined;
   return {
     canMask: pipes !== undefined,
-    open: (opening) => open(pipes, opening, isLive),
+    open(opening) {
+      const { tap } = opening;
+      if (tap === undefined || pipes === undefined) return open(pipes, opening, isLive);
+      const log = tap.hasLog ? open(pipes, { ...opening, secrets: [] }, isLive) : undefined;
+      try {
+        return openTap(pipes.calls, { ...opening, ...tap }, log);
+      } catch (error) {
+        log?.discard();
+        throw error;
+      }
+    },
     inherit(directory) {
       standbys ??= findStandbys();
       const notes = [true, false].flatMap((live) =>
@@ -82,6 +75,7 @@ interface Opening {
   readonly isHurried: () => boolean;
   readonly secrets: readonly string[];
   readonly user: RunUser | undefined;
+  readonly tap?: (Pick<TapOpening, "io" | "hangUp"> & { readonly hasLog: boolean }) | undefined;
 }
 
 function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Output {

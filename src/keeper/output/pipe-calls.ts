@@ -1,6 +1,7 @@
 import { constants as fileConstants, openSync } from "node:fs";
 import { constants } from "node:os";
 
+import type { TerminalSize } from "../../core/stream/frames.ts";
 import type { Koffi } from "../process/posix-spawner.ts";
 
 /** The system calls for pipes that Node lacks. Those that return a descriptor throw on failure. */
@@ -26,6 +27,11 @@ export interface PipeCalls {
   spliceInBackground(pipe: number, file: number, done: (bytes: number) => void): void;
   /** Calls `readable` in every turn of the event loop in which the pipe has data. */
   watch(pipe: number, readable: () => void): PipeWatch;
+  /** The same for room to write. A descriptor can have only one watch. */
+  watchWrites(pipe: number, writable: () => void): PipeWatch;
+  /** A new pseudo-terminal: two non-blocking descriptors of its master, and its slave's path. */
+  openTerminal(): { readonly reader: number; readonly writer: number; readonly path: string };
+  resize(master: number, size: TerminalSize): void;
 }
 
 export interface PipeWatch {
@@ -99,13 +105,59 @@ export function createPipeCalls(koffi: Koffi): PipeCalls {
       const finished = (_error: unknown, bytes = 0): void => done(Math.max(0, bytes));
       splice.async(pipe, null, file, null, spliceBytesMax, spliceWithoutWaiting, finished);
     },
-    watch(pipe, readable) {
-      const handle = koffi.node.poll(pipe, { readable: true }, readable);
-      return {
-        pause: () => handle.stop(),
-        resume: () => handle.start({ readable: true }, readable),
-        close: () => handle.close(),
-      };
+    watch: (pipe, readable) => watchOf(koffi, pipe, { readable: true }, readable),
+    watchWrites: (pipe, writable) => watchOf(koffi, pipe, { writable: true }, writable),
+    ...terminalCalls(koffi, checked),
+  };
+}
+
+function watchOf(
+  koffi: Koffi,
+  file: number,
+  events: { readonly readable?: true; readonly writable?: true },
+  ready: () => void,
+): PipeWatch {
+  const handle = koffi.node.poll(file, events, ready);
+  return {
+    pause: () => handle.stop(),
+    resume: () => handle.start(events, ready),
+    close: () => handle.close(),
+  };
+}
+
+/** From ioctl_tty(2), termios.h and fcntl.h. */
+const terminalRequests = {
+  getSettings: 0x54_01, // TCGETS
+  setSettings: 0x54_02, // TCSETS
+  setSize: 0x54_14, // TIOCSWINSZ
+  getNumber: 0x80_04_54_30, // TIOCGPTN
+  lock: 0x40_04_54_31, // TIOCSPTLCK
+};
+const utf8Input = 0x40_00; // IUTF8
+const duplicateCloseOnExec = 1_030; // F_DUPFD_CLOEXEC
+
+function terminalCalls(
+  koffi: Koffi,
+  checked: (result: number) => number,
+): Pick<PipeCalls, "openTerminal" | "resize"> {
+  const library = koffi.load(null);
+  const ioctl = library.func("int ioctl(int fd, ulong request, void *argument)");
+  const fcntl = library.func("int fcntl(int fd, int command, int argument)");
+  const { O_RDWR, O_NOCTTY, O_NONBLOCK } = fileConstants;
+  return {
+    openTerminal() {
+      const reader = openSync("/dev/ptmx", O_RDWR | O_NOCTTY | O_NONBLOCK);
+      const argument = Buffer.alloc(64);
+      ioctl(reader, terminalRequests.lock, argument);
+      // Backspace then erases a whole character.
+      ioctl(reader, terminalRequests.getSettings, argument);
+      argument.writeUInt32LE(argument.readUInt32LE() | utf8Input);
+      ioctl(reader, terminalRequests.setSettings, argument);
+      checked(ioctl(reader, terminalRequests.getNumber, argument));
+      const writer = checked(fcntl(reader, duplicateCloseOnExec, 0));
+      return { reader, writer, path: `/dev/pts/${argument.readUInt32LE()}` };
     },
+    resize: (master, { rows, columns }) =>
+      void ioctl(master, terminalRequests.setSize, Uint16Array.of(rows, columns, 0, 0)),
   };
 }

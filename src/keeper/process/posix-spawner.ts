@@ -21,6 +21,7 @@ const signalSetBytes = 128;
 const setGroup = 2;
 const setDefaultSignals = 4;
 const setSignalMask = 8;
+const setSession = 0x80;
 
 /** From sys/wait.h, and the layout of siginfo_t on 64-bit Linux: waitid(2). */
 const anyChild = 0;
@@ -54,7 +55,8 @@ export function createPosixSpawner(koffi: Koffi): Spawner & { startHelper: Helpe
       "const char **argv, const char **envp)",
   );
   const setPath = pathSetter(library);
-  const attributes = leaderAttributes(library);
+  const groupLeader = leaderAttributes(library, setGroup);
+  const sessionLeader = leaderAttributes(library, setSession);
   const actionsFor = fileActions(library);
   const prctl = library.func("int prctl(int option, ulong a, ulong b, ulong c, ulong d)");
   const session = readProcess(process.pid)?.session ?? 0;
@@ -65,20 +67,24 @@ export function createPosixSpawner(koffi: Koffi): Spawner & { startHelper: Helpe
     const code = codeOf(() => process.chdir(directory));
     if (code !== undefined) return { kind: "failed", code };
     const actions = actionsFor(files);
+    // A session leader controls the first terminal that it opens.
+    const attributes = typeof files[0] === "string" ? sessionLeader : groupLeader;
     setPath(environment["PATH"]);
     const variables: (string | null)[] = [];
     for (const name in environment) variables.push(`${name}=${environment[name]}`);
     variables.push(null);
     const failure: number = spawn(pid, argv[0], actions, attributes, [...argv, null], variables);
     process.chdir("/");
-    if (failure === 0) return { kind: "spawned", pid: pid.readInt32LE(0), session };
-    return { kind: "failed", code: errorNames.get(failure) ?? `error ${failure}` };
+    if (failure !== 0)
+      return { kind: "failed", code: errorNames.get(failure) ?? `error ${failure}` };
+    const child = pid.readInt32LE(0);
+    return { kind: "spawned", pid: child, session: attributes === groupLeader ? session : child };
   }
 
   return {
     kind: "posix_spawn",
     adoptsOrphans: prctl(setChildSubreaper, 1, 0, 0, 0) === 0,
-    start: (command, output, done) => done(start(command, [undefined, ...output])),
+    start: (command, output, done) => done(start(command, [command.input, ...output])),
     startHelper(argv, input, files) {
       const command = { argv, environment: {}, directory: "/" };
       const result = start(command, [input, undefined, undefined, ...files]);
@@ -104,8 +110,8 @@ function pathSetter(library: Library): (path: string | undefined) => void {
   };
 }
 
-/** A new process group, without the signals that Node blocks or ignores. */
-function leaderAttributes(library: Library): Buffer {
+/** A new process group or session, without the signals that Node blocks or ignores. */
+function leaderAttributes(library: Library, flag: number): Buffer {
   const attributes = Buffer.alloc(attributesBytes);
   // Not `sigfillset`, which leaves out two of the C library's own: those would stay ignored.
   const all = Buffer.alloc(signalSetBytes, 0xff);
@@ -116,17 +122,17 @@ function leaderAttributes(library: Library): Buffer {
   library.func("int posix_spawnattr_setsigmask(void *attributes, void *set)")(attributes, none);
   library.func("int posix_spawnattr_setflags(void *attributes, short flags)")(
     attributes,
-    setGroup | setDefaultSignals | setSignalMask,
+    flag | setDefaultSignals | setSignalMask,
   );
   return attributes;
 }
 
-/** The keeper's descriptors that become a child's 0, 1, 2 and so on. Undefined is `/dev/null`. */
-type ChildFiles = readonly (number | undefined)[];
+/** The descriptors or paths that become a child's 0, 1, 2 and so on. Undefined is `/dev/null`. */
+type ChildFiles = readonly (number | string | undefined)[];
 
 /** Each result is valid until the next call. */
 function fileActions(library: Library): (files: ChildFiles) => Buffer {
-  const { O_RDONLY, O_WRONLY } = fileConstants;
+  const { O_RDONLY, O_WRONLY, O_RDWR } = fileConstants;
   const actions = Buffer.alloc(actionsBytes);
   const init = library.func("int posix_spawn_file_actions_init(void *actions)");
   const destroy = library.func("int posix_spawn_file_actions_destroy(void *actions)");
@@ -141,10 +147,10 @@ function fileActions(library: Library): (files: ChildFiles) => Buffer {
     destroy(actions);
     init(actions);
     // A source whose number is also a target is first copied out of the way.
-    const highest = Math.max(files.length, ...files.map((file) => file ?? 0));
+    const highest = Math.max(files.length, ...files.filter((file) => typeof file === "number"));
     const spares: number[] = [];
     const sources = files.map((file) => {
-      if (file === undefined || file >= files.length) return file;
+      if (typeof file !== "number" || file >= files.length) return file;
       const spare = highest + spares.length + 1;
       spares.push(spare);
       copy(actions, file, spare);
@@ -152,6 +158,7 @@ function fileActions(library: Library): (files: ChildFiles) => Buffer {
     });
     for (const [to, file] of sources.entries()) {
       if (file === undefined) open(actions, to, "/dev/null", to === 0 ? O_RDONLY : O_WRONLY, 0);
+      else if (typeof file === "string") open(actions, to, file, O_RDWR, 0);
       else copy(actions, file, to);
     }
     for (const spare of spares) close(actions, spare);

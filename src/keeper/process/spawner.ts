@@ -4,6 +4,11 @@ export interface Command {
   readonly environment: Readonly<Record<string, string>>;
   /** An absolute path. */
   readonly directory: string;
+  /**
+   * A descriptor, or the path of a terminal that the command controls in a session of its own.
+   * Defaults to `/dev/null`. The fork spawner takes neither.
+   */
+  readonly input?: number | string | undefined;
 }
 
 /** The result of a start. `code` is an errno name, such as `ENOENT`. */

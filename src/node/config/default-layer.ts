@@ -27,6 +27,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     mdns: false,
     slots: Math.min(machine.cpuCount, limits.slotsMax),
     fencing: true,
+    allowExec: true,
     tags: [],
     typeDirectories: [join(machine.currentDirectory, "task-types"), shippedTypes],
     storeModule: "level",

@@ -49,6 +49,7 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     mdns: file.mdns,
     slots: given(file.slots, (value) => readSlots(String(value), named("slots"))),
     fencing: file.fencing,
+    allowExec: file.allow_exec,
     tags: given(file.tags, (tags) => readTags(tags, named("tags"))),
     typeDirectories: file.types?.map((value) => readPath(value, named("types"), directory)),
     storeModule: given(file.store_module, (name) =>

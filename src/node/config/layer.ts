@@ -51,6 +51,7 @@ export function mergeLayers(layers: Layers): Settings & Pick<NodeConfig, "source
     advertise: pick("advertise"),
     mdns: pick("mdns"),
     ...slotRange(pick("slots"), layers.default.slots),
+    allowExec: pick("allowExec"),
     fencing: pick("fencing"),
     tags: pick("tags"),
     typeDirectories: [...new Set([...pick("typeDirectories"), ...layers.default.typeDirectories])],

@@ -121,6 +121,7 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     advertise: read("BLANKET_ADVERTISE", (text, named) => readAdvertised(readNames(text), named)),
     mdns: read("BLANKET_MDNS", readSwitch),
     slots: read("BLANKET_SLOTS", readSlots),
+    allowExec: read("BLANKET_ALLOW_EXEC", readSwitch),
     fencing: read("BLANKET_FENCING", readSwitch),
     tags: read("BLANKET_TAGS", readTags),
     typeDirectories: read("BLANKET_TYPES", (text, named) =>

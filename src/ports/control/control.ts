@@ -12,6 +12,7 @@ import type { ScheduleControl } from "./schedules.ts";
 import type { SecretControl } from "./secrets.ts";
 import type { StatsControl } from "./stats.ts";
 import type { StatusControl } from "./status.ts";
+import type { StreamControl } from "./streams.ts";
 import type { SubmitControl } from "./submit.ts";
 import type { ApplyControl, TypeControl } from "./task-types.ts";
 import type { TaskControl } from "./tasks.ts";
@@ -27,6 +28,7 @@ export interface Control
     SubmitControl,
     TaskControl,
     LogControl,
+    StreamControl,
     ExportControl,
     BackupControl,
     EventControl,

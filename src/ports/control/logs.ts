@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { LogOrder } from "../../core/log/order.ts";
+import type { ArchivePart } from "../../core/task/results.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { ResultFile, ResultNode } from "../files.ts";
@@ -109,5 +110,10 @@ export interface LogControl {
    * Streams the task's directory as a tar.gz, packing it as it is read, until `signal` aborts.
    * @throws TASK_UNKNOWN, FILE_UNKNOWN, STREAMS_TOO_MANY
    */
-  archive(idOrPrefix: string, attempt: number | undefined, signal: AbortSignal): Promise<Archive>;
+  archive(
+    idOrPrefix: string,
+    attempt: number | undefined,
+    signal: AbortSignal,
+    part?: ArchivePart,
+  ): Promise<Archive>;
 }

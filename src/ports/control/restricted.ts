@@ -11,7 +11,10 @@ import type { TaskControl } from "./tasks.ts";
  * other tasks existed, and throw SCOPE_EXCEEDED for input that the type does not allow. Other
  * methods that take a task may be called with an id that `find` has returned.
  */
-export type RestrictedControl = Pick<SubmitControl, "submit" | "upload" | "findUploads"> &
+export type RestrictedControl = Pick<
+  SubmitControl,
+  "submit" | "upload" | "receivedBytes" | "findUploads" | "copyUploads"
+> &
   Pick<TaskControl, "list" | "count" | "find" | "why" | "steps" | "members" | "edit" | "retry"> &
   Pick<ExportControl, "archived"> &
   Pick<EventControl, "events"> &

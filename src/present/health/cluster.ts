@@ -3,6 +3,7 @@ import { shortIdDigits } from "../../core/ids.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { ChannelView } from "../../core/notify/view.ts";
 import type { PoolTaskView, PoolView } from "../../core/pool/view.ts";
+import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { hasFailed } from "../../core/task/state.ts";
@@ -83,7 +84,8 @@ function scheduleFinding(schedule: ScheduleView): Finding | undefined {
     return finding("bad", "schedules", text, `blanket why ${name}`);
   }
   const count = failedTicks(schedule);
-  if (count === 0) return undefined;
+  // An @always schedule has recovered once no restart is pending, although no run has succeeded.
+  if (count === 0 || (isAlways(schedule) && schedule.next.length === 0)) return undefined;
   const failed = `its last ${count === 1 ? "run" : `${count} runs`} failed`;
   const command = `blanket schedule show ${name}`;
   return state === "ACTIVE"

@@ -211,6 +211,14 @@ const table = {
     kind: "text",
     hint: "The name of one of the task's uploaded files.",
   },
+  tty: { label: "Run on a terminal", flag: "tty", kind: "switch" },
+  ports: {
+    label: "Ports",
+    flag: "expose",
+    kind: "list",
+    placeholder: "web, api=8888",
+    hint: "The task finds a free port in PORT_WEB, or gets the one that you name.",
+  },
   onLost: {
     label: "If its node is lost",
     flag: "on-lost",
@@ -298,5 +306,8 @@ export const sections = [
   { title: "Driver", names: driverNames },
   { title: "Dependencies", names: ["after", "afterAny", "afterFailure"] },
   { title: "Array", names: ["range", "each", "matrix", "maxParallel", "maxFailures", "everyNode"] },
-  { title: "Advanced", names: ["cwd", "stdin", "outputs", "to", "on", "overdue", "afterFailures"] },
+  {
+    title: "Advanced",
+    names: ["cwd", "stdin", "tty", "ports", "outputs", "to", "on", "overdue", "afterFailures"],
+  },
 ] as const satisfies readonly { title: string; names: readonly OptionName[] }[];

@@ -103,7 +103,7 @@ export function textsOf(source: object, names = optionNames): Texts {
   const texts = names.map((name) => {
     const { inside } = options[name];
     const value = (inside ? (fields[inside] as Fields | null | undefined) : fields)?.[name] ?? null;
-    return [name, value === null ? "" : textOf(options[name], value)] as const;
+    return [name, value === null || value === false ? "" : textOf(options[name], value)] as const;
   });
   return Object.fromEntries(texts.filter(([, text]) => text !== ""));
 }

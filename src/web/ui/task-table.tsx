@@ -1,6 +1,6 @@
 import { describeCounts } from "../../core/group/counts.ts";
 import { failureReason } from "../../core/stats/failures.ts";
-import { hasFailed } from "../../core/task/state.ts";
+import { hasFailed, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted } from "../../present/count.ts";
 import { taskName } from "../../present/task-name.ts";
@@ -128,6 +128,6 @@ function noteOf(task: TaskView): string {
   if (task.group) return describeCounts(task.group);
   if (hasFailed(task.state)) return failureReason(task);
   if (task.state === "SUCCESS") return "";
-  if (task.state !== "RUNNING") return task.reason ?? "";
+  if (task.state !== "RUNNING") return statedReason(task) ?? "";
   return [task.progress > 0 && `${task.progress}%`, task.progressNote].filter(Boolean).join(" ");
 }

@@ -1,5 +1,6 @@
 import { expect } from "vitest";
 
+import { statedReason } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { TestNode } from "../../support/node.ts";
 
@@ -43,11 +44,15 @@ export function waitForFile(path: string): string {
 
 /** A pattern for `toMatchObject`: every field is equal, but `reason` may be reworded. */
 export function sameTask(task: TaskView): object {
-  const anyWording = (reason: string | null) => (reason === null ? null : expect.any(String));
+  // Releases before 0.3.0 give no reason for most failures.
+  const anyWording = ({ reason }: { readonly reason: string | null }) =>
+    expect.toSatisfy(
+      (now) => (statedReason({ reason: now }) === null) === (statedReason({ reason }) === null),
+    );
   return {
     ...task,
-    reason: anyWording(task.reason),
-    attempts: task.attempts.map((attempt) => ({ ...attempt, reason: anyWording(attempt.reason) })),
+    reason: anyWording(task),
+    attempts: task.attempts.map((attempt) => ({ ...attempt, reason: anyWording(attempt) })),
   };
 }
 

@@ -129,7 +129,9 @@ async function expectSameConfig(
     return { ...config, typeDirectories };
   };
   const [before, after] = await Promise.all([resolve(release), resolve(current)]);
-  expect(after).toMatchObject(before);
+  // Version 0.3.0 raised this default, as the changelog says.
+  const isRaised = before.sources["uploadBytesMax"] === "default" && !isAtLeast(release, "0.3.0");
+  expect(after).toMatchObject({ ...before, ...(isRaised && { uploadBytesMax: 1024 ** 4 }) });
   return Object.keys(before.sources).filter((key) => before.sources[key] === "default");
 }
 

@@ -7,7 +7,7 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import type { HttpOptions } from "../../../src/adapters/http-fastify/http-fastify.ts";
-import type { Route } from "../../../src/contract/routes/route.ts";
+import type { Route } from "../../../src/contract/rest/route.ts";
 import type { Bearer } from "../../../src/core/access/caller.ts";
 import { covers, scopes, type Scope } from "../../../src/core/access/scope.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
@@ -119,7 +119,7 @@ describe("the description of REST", () => {
 });
 
 describe("a route that changes something", () => {
-  const changes = routes.filter(({ method }) => method !== "GET");
+  const changes = routes.filter(({ method, isWebSocket }) => method !== "GET" || isWebSocket);
 
   it("is never open to those who may only read", () => {
     expect(changes.length).toBeGreaterThan(10);
@@ -130,7 +130,7 @@ describe("a route that changes something", () => {
     const readOnly = await startForTest({ readOnly: true });
     for (const route of routes) {
       const [status, code] = await outcome(route, {}, readOnly);
-      if (route.method === "GET") expect(status).not.toBe(403);
+      if (!changes.includes(route)) expect(status).not.toBe(403);
       else expect([route.path, status, code]).toEqual([route.path, 403, "API_READ_ONLY"]);
     }
   });

@@ -30,6 +30,10 @@ const refusedHere: Readonly<Record<string, number>> = {
   "GET /failures": 404,
   // No task here is a workflow run, so the example of `step` is refused.
   "GET /task/{id}/members": 400,
+  // These requests are not upgrades. test/e2e/streams opens the WebSockets.
+  "GET /task/{id}/attach": 400,
+  "GET /task/{id}/exec": 400,
+  "GET /task/{id}/forward": 400,
   "PUT /worker/{id}/resume": 409,
   "DELETE /node/{id}": 409,
   "POST /cluster/evacuation": 409,
@@ -165,7 +169,7 @@ async function askInSomeState(
     const named = state === undefined ? shown : `/${await taskIn(state)}`;
     answer = await ask(method, path.replace(shown, named), asked);
     expect(faultOf(operation, answer)).toBeUndefined();
-    if (answer.status < 300) break;
+    if (answer.status < 300 || answer.text.includes("needs a WebSocket")) break;
   }
   if (answer === undefined) throw new Error("there are no states");
   return answer;

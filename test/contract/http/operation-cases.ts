@@ -2,6 +2,7 @@ import { endedTask, taskIdAt } from "../../support/stored.ts";
 import { backupCases } from "./backup-cases.ts";
 import { justAsked, type OperationCases } from "./case.ts";
 import { namedCases } from "./named-cases.ts";
+import { streamCases } from "./stream-cases.ts";
 
 const type = "bash_task";
 const whole = "ffffffff-ffff-8fff-bfff-ffffffffffff";
@@ -48,6 +49,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     right: ["/blob/missing", 200, { blobs: [frogs] }],
     wrong: ["/blob/missing", "FIELD_INVALID", { blobs: ["frogs"] }],
     boundary: ["/blob/missing", "FIELD_INVALID", { blobs: Array(101).fill(frogs) }],
+  },
+  "POST /blob/copy": {
+    right: ["/blob/copy", 200, { blobs: [{ sha256: frogs, sizeBytes: 8 }] }],
+    wrong: ["/blob/copy", "FIELD_INVALID", { blobs: [frogs] }],
+    boundary: ["/blob/copy", "FIELD_INVALID", { blobs: [{ sha256: frogs, sizeBytes: -1 }] }],
   },
   "PUT /blob/{sha256}": {
     right: [`/blob/${frogs}`, 200, "frogs,5\n"],
@@ -365,6 +371,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
   },
   ...justAsked("/schedule/"),
   ...namedCases,
+  ...streamCases,
   ...backupCases,
   ...justAsked("/version"),
   ...justAsked("/whoami"),

@@ -1,5 +1,6 @@
 import { approvalCases } from "./approval-cases.ts";
 import { backupCases } from "./backup-cases.ts";
+import { enterCases } from "./enter-cases.ts";
 import { installCases } from "./install-cases.ts";
 import { poolCases } from "./pool-cases.ts";
 import { removalCases } from "./removal-cases.ts";
@@ -42,11 +43,6 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     right: ["blanket config", 0],
     wrong: ["blanket config --slots many", 2],
     boundary: ["blanket config --config missing.toml", 2],
-  },
-  cordon: {
-    right: ["blanket cordon otter -u $OTHER", 0],
-    wrong: ["blanket cordon badger", 4],
-    boundary: ["blanket cordon badger otter -u $OTHER", 4],
   },
   dev: {
     right: ["exec blanket dev 1", 0, "Ctrl-C"],
@@ -367,11 +363,6 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket top rabbit", 2],
     boundary: [`blanket top ${nobody}`, 3],
   },
-  uncordon: {
-    right: ["blanket uncordon otter -u $OTHER", 0],
-    wrong: ["blanket uncordon badger", 4],
-    boundary: ["blanket uncordon", 2],
-  },
   validate: {
     right: ["blanket validate", 0],
     wrong: ["blanket validate bash_taks", 4],
@@ -392,6 +383,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: [`blanket why ${unknown}`, 4],
     boundary: ["blanket why $SUCCESS", 0],
   },
+  ...enterCases,
   ...installCases,
   ...webCases,
   ...approvalCases,

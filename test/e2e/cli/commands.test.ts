@@ -109,6 +109,8 @@ async function run([line, , until]: Case): Promise<Ended> {
 const makers: Readonly<Record<string, () => Promise<string>>> = {
   SUCCESS: () => taskIn("SUCCESS", { DEFAULT_COMMAND: "true" }),
   RUNNING: () => taskIn("RUNNING", { DEFAULT_COMMAND: "exec sleep 600" }),
+  TERMINAL: () => runningWith("read -r line", { tty: true }),
+  SERVING: () => runningWith("exec sleep 600", { ports: ["web"] }),
   WAITING: () => taskIn("WAITING", {}, ["nowhere"]),
   async PAUSED() {
     const id = await taskIn("WAITING", {}, ["nowhere"]);
@@ -154,6 +156,11 @@ const makers: Readonly<Record<string, () => Promise<string>>> = {
     return name;
   },
 };
+
+async function runningWith(DEFAULT_COMMAND: string, options: object): Promise<string> {
+  const task = { type: "bash_task", environment: { DEFAULT_COMMAND }, ...options };
+  return (await node.reaches((await node.submit(task)).id, "RUNNING")).id;
+}
 
 async function addWorker(): Promise<string> {
   const [{ id }] = (await post("/worker/", { tags: "spare" })) as [{ id: string }];

@@ -1,4 +1,14 @@
 export const removalCases = {
+  cordon: {
+    right: ["blanket cordon otter -u $OTHER", 0],
+    wrong: ["blanket cordon badger", 4],
+    boundary: ["blanket cordon badger otter -u $OTHER", 4],
+  },
+  uncordon: {
+    right: ["blanket uncordon otter -u $OTHER", 0],
+    wrong: ["blanket uncordon badger", 4],
+    boundary: ["blanket uncordon", 2],
+  },
   recover: {
     right: ["blanket recover --dry-run", 0],
     wrong: ["blanket recover badger -y", 4],

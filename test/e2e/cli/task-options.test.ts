@@ -92,10 +92,20 @@ describe("every field that REST takes has a flag", () => {
   it("and this test knows all of them", () => {
     // The type is an argument. Keys, files, dependencies and arrays have their own tests.
     const others = ["type", "key", "files", "uploads", ...groupFieldNames];
+    // So do -i and --here, in test/e2e/streams. The other two have the next test.
+    others.push("interactive", "here", "tty", "ports");
     for (const { properties } of [SubmitBody, EditBody]) {
       const names = Object.keys(properties).filter((name) => !others.includes(name));
       expect(names.toSorted()).toEqual(Object.keys(fields).toSorted());
     }
+  });
+
+  it("also a terminal and ports, in submit and edit", async () => {
+    const words = ["--json", "--in", "1h", "--tty", "--expose", "web,api=8888"];
+    const { id, ...task } = await taskOf("submit", "bash_task", ...words);
+    expect(task).toMatchObject({ tty: true, ports: ["web", "api=8888"], resources: {} });
+    const edited = await taskOf("edit", id, "--json", "--expose", "");
+    expect(edited).toMatchObject({ tty: true, ports: [], requires: ["drivers", "streams"] });
   });
 
   it("in run", async () => {

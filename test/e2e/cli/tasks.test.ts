@@ -191,3 +191,35 @@ describe("wait", () => {
     expect(await cli.output("wait", good, "last")).toContain(`${short(good)} succeeded on rabbit`);
   });
 });
+
+describe("the next step", () => {
+  test.each([
+    ["stop", /did you mean cancel\?/],
+    ["kill", /did you mean cancel( or signal)?\?/],
+    ["status", /did you mean show or ps\?/],
+  ])("for `blanket %s`", async (command, advice) => {
+    expect(await cli.blanket(command, "0e4f")).toMatchObject({
+      code: 2,
+      err: expect.stringMatching(advice),
+    });
+  });
+
+  test("for a script in place of a type", async () => {
+    const { err } = await cli.blanket("submit", "package.json");
+    expect(err).toContain("`blanket run -f package.json -- ./package.json`");
+    expect((await cli.blanket("submit", "nothing.sh")).err).not.toContain("blanket run");
+  });
+
+  test("for a local file that was not sent", async () => {
+    const run = async (...words) => (await cli.blanket("run", "--wait", ...words)).err;
+    expect(await run("cat package.json")).toContain("`-f package.json`");
+    expect(await run("-f", "package.json", "false ./package.json > README.md")).not.toMatch(/`-f/);
+  });
+
+  test("for an array with a failed member", async () => {
+    const command = "[ {} = 1 ] || { printf 'first\\nbad item\\n\\n' >&2; exit 1; }";
+    const { err } = await cli.blanket("run", "--wait", "--array", "1-2", command);
+    expect(err).toMatch(/`blanket logs \w+ --failed`/);
+    expect(err).toMatch(/exit 1\n +bad item\n/);
+  });
+});

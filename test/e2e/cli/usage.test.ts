@@ -5,7 +5,7 @@
  *
  * @module-tag smoke
  */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 
@@ -138,5 +138,28 @@ describe("node", () => {
     const busy = await cli.blanket("node", "--data", data, "--http", `127.0.0.1:${node.port}`);
     expect(busy.code).toBe(2);
     expect(busy.err).toMatch(/blanket node .*--http 127\.0\.0\.1:\d+ .*--data \S+/);
+  });
+});
+
+describe("--env-file", () => {
+  test("a missing file is Blanket's error, not that of Node.js", async () => {
+    expect(await cli.blanket("run", "--env-file", "/no/such.env", "true")).toMatchObject({
+      code: 2,
+      err: expect.stringMatching(/^blanket: --env-file is "\/no\/such.env"/),
+    });
+  });
+
+  test("sets the task's variables, and not those of the CLI", async () => {
+    const directory = await tempDirectory();
+    const [first, second] = [`${directory}/1.env`, `${directory}/2.env`];
+    writeFileSync(first, "NODE_OPTIONS=--require=/no/such.js\nA=1\nB=1\nC=1\n");
+    writeFileSync(second, "B=2\nC=2\n");
+    const flags = ["-e", "C=3", "--env-file", first, `--env-file=${second}`, "--in", "1h"];
+    const task = JSON.parse(await cli.output("run", "--json", ...flags, "true"));
+    const NODE_OPTIONS = "--require=/no/such.js";
+    expect(task.defaultEnv).toMatchObject({ NODE_OPTIONS, A: "1", B: "2", C: "3" });
+
+    const edited = await cli.output("edit", task.id, "--json", "--env-file", second);
+    expect(JSON.parse(edited).defaultEnv).toMatchObject({ A: "1", C: "2" });
   });
 });

@@ -118,9 +118,9 @@ test.each([
   ["PUT /task/ffffffff/files/a", "", "404"],
   ["PUT /worker/nobody/pause", "", "404"],
   ["POST /task/", "content-length: 99000000", "413"],
-  ["PUT /task/ID/files/a", "content-length: 99000000000", "413"],
-  ["PUT /results/ID/a?attempt=1", "content-length: 99000000000", "413"],
-  [`PUT /blob/${"0".repeat(64)}`, "content-length: 99000000000", "413"],
+  ["PUT /task/ID/files/a", "content-length: 99000000000000", "413"],
+  ["PUT /results/ID/a?attempt=1", "content-length: 99000000000000", "413"],
+  [`PUT /blob/${"0".repeat(64)}`, "content-length: 99000000000000", "413"],
 ])("%s with %j gets no 100 before its %s", async (line, headers, status) => {
   const id = line.includes("ID") ? await waiting() : "";
   expect(await expecting(line.replace("ID", id), headers)).toEqual([status]);

@@ -77,6 +77,7 @@ const hello = {
   controls: true,
   queues: true,
   spares: true,
+  streams: true,
 } as const;
 
 describe("a keeper that says nothing", () => {

@@ -19,6 +19,10 @@ export interface Command {
   stopCause: StopCause | undefined;
   /** Takes back the end that is to come. */
   spare: () => void;
+  /** Virtual time of its start. */
+  readonly since: number;
+  /** 0 is none. */
+  timeoutMs: number;
 }
 
 /** Sees every command that really starts and ends, whoever knows of it. */
@@ -33,6 +37,8 @@ export interface Commands {
   start(request: RunRequest): Command;
   /** TERM, and KILL after `graceMs`. */
   stop(command: Command, cause: StopCause, graceMs: number): void;
+  /** Replaces the timeout, which still counts from the start. */
+  retime(command: Command, timeoutMs: number): void;
   /** From now on each ends within a moment, as it would have; those that are left alone do not. */
   hurry(isLeft: (id: TaskId) => boolean): void;
   /** Ends all at once; nobody is told. */
@@ -87,11 +93,20 @@ export function createCommands(deps: CommandsDeps): Commands {
     endAfter(command, isKilled ? graceMs : obeysMs, () => ({ signal }));
   }
 
+  function limitTime(command: Command): void {
+    const { timeoutMs, since, request } = command;
+    if (timeoutMs === 0) return;
+    const machine = parent();
+    timeline.after(Math.max(0, timeoutMs - (timeline.now() - since)), () =>
+      machine.enter(() => {
+        if (command.timeoutMs === timeoutMs) stop(command, "timedout", request.killGraceMs);
+      }),
+    );
+  }
+
   return {
     running: () => [...running],
     start(request) {
-      const machine = parent();
-      const { timeoutMs, killGraceMs } = request;
       pids += 1;
       const command: Command = {
         request,
@@ -100,18 +115,21 @@ export function createCommands(deps: CommandsDeps): Commands {
         end: undefined,
         stopCause: undefined,
         spare() {},
+        since: timeline.now(),
+        timeoutMs: request.timeoutMs,
       };
       running.add(command);
       witness.started(request);
       endBySelf(command, isHurried ? chance.float() * 20 : programOf(request).runMs);
-      if (timeoutMs > 0) {
-        timeline.after(timeoutMs, () =>
-          machine.enter(() => stop(command, "timedout", killGraceMs)),
-        );
-      }
+      limitTime(command);
       return command;
     },
     stop,
+    retime(command, timeoutMs) {
+      if (command.timeoutMs === timeoutMs) return;
+      command.timeoutMs = timeoutMs;
+      limitTime(command);
+    },
     hurry(isLeft) {
       isHurried = true;
       for (const command of running) {

@@ -23,6 +23,7 @@ export interface SimKeeper {
   start(request: RunRequest): void;
   withdraw(): void;
   stop(id: TaskId, attempt: number, graceMs: number): void;
+  retime(id: TaskId, attempt: number, timeoutMs: number): void;
   /** It may live until then, on the machine's steady clock. */
   extend(id: TaskId, attempt: number, untilMs: number): void;
   /** One that is not known never starts from now on. */
@@ -180,6 +181,10 @@ export function createSimKeeper(deps: SimKeeperDeps): SimKeeper {
       if (queue.remove({ id, attempt })) return refuseQueued({ id, attempt });
       const run = runs.get(runKey(id, attempt));
       if (run !== undefined) commands.stop(run.command, "stopped", graceMs);
+    },
+    retime(id, attempt, timeoutMs) {
+      const run = runs.get(runKey(id, attempt));
+      if (run !== undefined) commands.retime(run.command, timeoutMs);
     },
     extend(id, attempt, untilMs) {
       const run = runs.get(runKey(id, attempt));

@@ -58,6 +58,7 @@ export function connectRunner(
       });
     },
     stop: (id, attempt, graceMs) => say(() => keeper.stop(id, attempt, graceMs)),
+    retime: (id, attempt, timeoutMs) => say(() => keeper.retime(id, attempt, timeoutMs)),
     extend(id, attempt, leaseMs) {
       const untilMs = leaseMs === 0 ? Number.NEGATIVE_INFINITY : clock.monotonic() + leaseMs;
       say(() => keeper.extend(id, attempt, untilMs));

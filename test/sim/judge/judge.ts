@@ -8,6 +8,7 @@ import type { StoreOperation } from "../../../src/ports/store.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { acceptanceFault } from "./acceptance.ts";
+import { createAmendJudge } from "./amend-rules.ts";
 import { answerFault, saysNever } from "./answer-rules.ts";
 import { createCleanupJudge } from "./cleanup-judge.ts";
 import { hasKeyOrName, isUnreadable } from "./copies.ts";
@@ -45,6 +46,8 @@ export interface Judge {
   accepted(asked: Asked, task: TaskView, order: string): void;
   /** 200 for an edit that leaves this mark in the task's environment. */
   edited(machine: Machine, task: TaskView, mark: string): void;
+  /** 200 for an edit that adds this label, and changes nothing that decides what runs. */
+  amended(machine: Machine, task: TaskView, label: string): void;
   /** The edit with this mark was refused. */
   editRefused(machine: Machine, id: string, mark: string, error: unknown): void;
   /** 200 for a pause, and nobody has resumed it since that was asked for. */
@@ -63,10 +66,11 @@ interface Asked {
 export function createJudge(cluster: Cluster): Judge {
   const tasks = createTaskBook();
   const votes = createVotes();
-  const schedules = createScheduleBook(cluster, votes.isForgotten);
+  const schedules = createScheduleBook(cluster, votes.isForgotten, votes.isClosed);
   const groups = createGroupJudge(tasks, votes);
   const pools = createPoolJudge(cluster, tasks, votes);
   const cleanups = createCleanupJudge(tasks, votes);
+  const amendments = createAmendJudge(votes);
   /** Ids of started tasks by submission, and how many there may be. */
   const startedFor = new Map<string, Set<string>>();
   const grantedFor = new Map<string, number>();
@@ -145,7 +149,8 @@ export function createJudge(cluster: Cluster): Judge {
             each.table === "task" && each.kind !== "delete"
               ? (schedules.stored(each.value) ??
                 groups.stored(each.value) ??
-                cleanups.stored(each.value))
+                cleanups.stored(each.value) ??
+                amendments.stored(each.value))
               : undefined,
           )
           .find((fault) => fault !== undefined);
@@ -183,6 +188,13 @@ export function createJudge(cluster: Cluster): Judge {
       const facts = tasks.of(id);
       facts.edits.push({ mark, revision, attempt });
       holdEdits(machine, facts);
+    },
+    amended(machine, { id, revision }, label) {
+      const record = machine.disk().get("task", id);
+      hold(
+        `${machine.name} has amended ${id}`,
+        () => record && amendments.acknowledged(record, revision, label),
+      );
     },
     editRefused(machine, id, mark, error) {
       if (!saysUnchanged(error)) return;

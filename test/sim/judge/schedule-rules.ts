@@ -4,7 +4,7 @@ import { valueIn } from "../../../src/core/named/named.ts";
 import { alarmReceipt } from "../../../src/core/notify/alarms.ts";
 import { deliveryState, receiptOf } from "../../../src/core/notify/receipt.ts";
 import { runId } from "../../../src/core/schedule/runs.ts";
-import type { Schedule } from "../../../src/core/schedule/schedule.ts";
+import { isAlways, type Schedule } from "../../../src/core/schedule/schedule.ts";
 import { firstTicks, ticksOf, timingOf } from "../../../src/core/schedule/ticks.ts";
 import { finishedAt } from "../../../src/core/task/leaves-at.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
@@ -42,6 +42,7 @@ interface Change {
 export function createScheduleBook(
   cluster: Cluster,
   isForgotten: (id: TaskId) => boolean,
+  isClosed: (id: TaskId) => boolean,
 ): ScheduleBook {
   const revisions = new Map<string, TaskRecord>();
   const runs = new Map<TaskId, TaskId>();
@@ -67,6 +68,26 @@ export function createScheduleBook(
       // A backfill cannot see a run that no node can read.
       if (first !== id && !isUnreadable(cluster, first))
         return `the runs ${first} and ${id} are for one tick (I17)`;
+    }
+    return undefined;
+  }
+
+  /** The node of each `@always` run, by schedule. */
+  const keptRuns = new Map<TaskId, Map<TaskId, string | undefined>>();
+
+  function secondRun({ id, decided }: TaskRecord, { definition, outbox }: Schedule) {
+    if (!isAlways(definition) || outbox === undefined || outbox.failure !== undefined)
+      return undefined;
+    const known = keptRuns.get(id) ?? new Map<TaskId, string | undefined>();
+    keptRuns.set(id, known);
+    for (const run of outbox.runs) {
+      const next = runId(sha256, outbox, run);
+      for (const [other, node] of known) {
+        const isEarlier = other !== next && decidedIn.get(other)! < decided.value.rev;
+        if (!known.has(next) && isEarlier && node === run.node && !isClosed(other))
+          return `the run ${next} was decided before ${other} had ended (I36)`;
+      }
+      known.set(next, run.node);
     }
     return undefined;
   }
@@ -97,7 +118,7 @@ export function createScheduleBook(
       const fault =
         changeFault(named.name, revisions.get(keyOf(rev - 1)), record) ??
         changeFault(named.name, record, revisions.get(keyOf(rev + 1))) ??
-        (schedule && doubledTick(record, schedule));
+        (schedule && (doubledTick(record, schedule) ?? secondRun(record, schedule)));
       if (isForgotten(record.id)) return undefined;
       return fault && `revision ${rev} of the schedule ${named.name}: ${fault}`;
     },

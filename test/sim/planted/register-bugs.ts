@@ -2,6 +2,17 @@ import type { Bugs } from "./bug.ts";
 
 /** Flaws in how voters agree on one value. */
 export const registerBugs: Bugs = {
+  "amend-any-revision": {
+    story: "rival-amendments",
+    what: "an amendment replaces a spec that its proposer has not seen (F70)",
+    changes: [
+      {
+        file: "src/core/register/commands.ts",
+        text: "value.n !== n || value.rev !== rev) return undefined;",
+        fault: "value.n !== n) return undefined;",
+      },
+    ],
+  },
   "fast-by-view": {
     what: "any node that believes it ranks first may use the fast ballot (F1)",
     changes: [

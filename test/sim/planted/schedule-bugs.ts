@@ -1,6 +1,7 @@
 import type { Bugs } from "./bug.ts";
 
 const advance = "src/engine/schedules/advance.ts";
+const restarts = "src/engine/schedules/restarts.ts";
 
 /** Flaws in deciding the ticks of schedules. */
 export const scheduleBugs: Bugs = {
@@ -16,6 +17,19 @@ export const scheduleBugs: Bugs = {
             await namedRecords.propose(result.record, "schedule", next, now);
           }`,
       },
+    ],
+  },
+  "restart-on-silence": {
+    what: "an @always run on a lost node counts as ended (F69)",
+    story: "always-on-lost-node",
+    changes: [
+      {
+        file: restarts,
+        text: "return row.record?.forced ? 0 : undefined;",
+        fault: `return deps.runHistory.unfinished(row.details.schedule.name)
+          .some((run) => run.id === id) ? undefined : 0;`,
+      },
+      { file: restarts, text: "runHistory.unended(name)", fault: "runHistory.unfinished(name)" },
     ],
   },
   "alarm-once": {

@@ -193,7 +193,8 @@ export const taskBugs: Bugs = {
       {
         file: "src/engine/tasks/edit.ts",
         text: "const decided = decide(deps, task, { command, content }, change.action);",
-        fault: `const [seq, rev, specHash] = [value.seq + 1, value.rev + 1, content.hash];
+        fault: `const { value } = draft;
+    const [seq, rev, specHash] = [value.seq + 1, value.rev + 1, content.hash];
     const edited = { epoch: 0, value: { ...value, seq, rev, specHash }, spec: content.spec };
     const record = { ...task.working, decided: edited };
     const decided = deps.replica.commit(task, record).then(() => ({ applied: true, record }));`,

@@ -143,7 +143,32 @@ const stoppedTwice: Story = {
   },
 };
 
+/** The node of an `@always` run is away for long enough to count as lost, and the run goes on. */
+const alwaysOnLostNode: Story = {
+  machines: 3,
+  async tell(scene) {
+    const { chance } = scene.world;
+    const machines = await begin(scene);
+    const definition = definitionOf("a", { when: "@always", runMs: 20_000 });
+    await set(scene, chance.pick(machines), definition);
+    await scene.pass(25_000 + chance.below(5_000));
+    const isRunning = (machine: Machine): boolean => machine.keeper().running() > 0;
+    await scene.pass(5_000, () => machines.some(isRunning));
+    const owner = machines.find(isRunning);
+    if (owner === undefined)
+      return scene.world.judge.find(new Finding("liveness", "no run goes on"));
+    const endDisturbance = scene.world.history.disturbances.begin([owner.name]);
+    owner.killDaemon();
+    await scene.pass(45_000);
+    owner.startDaemon();
+    endDisturbance();
+    await scene.pass(15_000);
+    await removeAndRest(scene, owner);
+  },
+};
+
 export const scheduleStories = {
+  "always-on-lost-node": alwaysOnLostNode,
   "stopped-twice": stoppedTwice,
   "edited-at-tick": editedAtTick,
   "disputed-zone": disputedZoneData,

@@ -1,5 +1,6 @@
 import { createScene } from "../scene.ts";
 import { witness, type Life } from "../simulate.ts";
+import { amendStories } from "./amend-stories.ts";
 import { backlogStories } from "./backlog-stories.ts";
 import { changeStories } from "./change-stories.ts";
 import { clockStories } from "./clock-stories.ts";
@@ -33,6 +34,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...resourceStories,
   ...gangStories,
   ...backlogStories,
+  ...amendStories,
 };
 
 /** Leads the cluster of a seed through a story; chance decides how long everything takes. */

@@ -4,6 +4,7 @@ import type { Control } from "../../../src/ports/control/control.ts";
 import type { Machine } from "../host/machine.ts";
 import { simTypes } from "../types.ts";
 import type { World } from "../world.ts";
+import { amendRunning } from "./amendments.ts";
 import { createClient, type Client } from "./client.ts";
 import { createOperator, type Operator } from "./operator.ts";
 import { createSubmissions, type Submissions, type Variation } from "./submissions.ts";
@@ -68,6 +69,7 @@ export function createUsers(world: World, vary?: Variation, types = simTypes): U
     client,
     operator,
     act() {
+      if (world.hasAmendments && world.chance.holds(0.3)) amendRunning(world, client);
       let left = world.chance.below(weights);
       for (const [weight, act] of actions) {
         left -= weight;

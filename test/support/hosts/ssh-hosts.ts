@@ -6,7 +6,7 @@ import { gzipSync } from "node:zlib";
 import { type Ended, launcher } from "../cli.ts";
 import { eventually } from "../eventually.ts";
 import { testTool } from "../test-tools.ts";
-import { startHostNetwork } from "./network.ts";
+import { type Host, startHostNetwork } from "./network.ts";
 
 /** Gives a host its own processes, accounts and files, with no Node.js, and starts sshd there. */
 const bareMachine = `
@@ -22,15 +22,12 @@ LD_LIBRARY_PATH=$(echo "$tools"/usr/lib/*-gnu) "$tools/usr/sbin/sshd" -D -e -f /
   -o AuthorizedKeysFile=/etc/keys -o StrictModes=no &
 wait`;
 
-/**
- * The machine `rabbit` runs this checkout's node. It can log in to the others as `ada` and `root`.
- */
-export async function startSshHosts(directory: string, names: readonly string[]) {
-  const [network, tools] = [await startHostNetwork(["rabbit", ...names]), await testTool("sshd")];
-  const [rabbit, ...others] = network.hosts;
+/** Makes the hosts bare machines. Returns the ssh command that reaches them by their names. */
+export async function startSshd(directory: string, hosts: readonly Host[]): Promise<string[]> {
+  const tools = await testTool("sshd");
   const key = join(directory, "key");
   execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", key]);
-  for (const { name, enter } of others) {
+  for (const { name, enter } of hosts) {
     const cwd = join(directory, name);
     mkdirSync(cwd);
     const own = ["unshare", "--mount", "--pid", "--fork", "--mount-proc"];
@@ -39,10 +36,19 @@ export async function startSshHosts(directory: string, names: readonly string[])
       stdio: "ignore",
     });
   }
-  const aliases = others.map(({ name, address }) => `Host ${name}\nHostName ${address}\n`);
+  const aliases = hosts.map(({ name, address }) => `Host ${name}\nHostName ${address}\n`);
   const options = `User ada\nIdentityFile ${key}\nStrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel error`;
   writeFileSync(join(directory, "ssh"), `${aliases.join("")}Host *\n${options}\n`);
-  const ssh = ["ssh", "-F", join(directory, "ssh")];
+  return ["ssh", "-F", join(directory, "ssh")];
+}
+
+/**
+ * The machine `rabbit` runs this checkout's node. It can log in to the others as `ada` and `root`.
+ */
+export async function startSshHosts(directory: string, names: readonly string[]) {
+  const network = await startHostNetwork(["rabbit", ...names]);
+  const [rabbit, ...others] = network.hosts;
+  const ssh = await startSshd(directory, others);
   const env = { ...process.env, BLANKET_DATA: join(directory, "data"), BLANKET_LISTEN: "" };
   spawn("nsenter", [...rabbit.enter, launcher, "node"], { env, cwd: directory, stdio: "ignore" });
 

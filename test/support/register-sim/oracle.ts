@@ -16,6 +16,8 @@ export interface Counts {
   readonly decided: number;
   readonly starts: number;
   readonly moves: number;
+  /** Decisions that gave a claimed attempt another revision. */
+  readonly amendments: number;
   /** The same for two lives only where every vote reached the same disk in the same order. */
   readonly trace: number;
 }
@@ -59,6 +61,7 @@ export function createOracle(isUnsafe: (id: TaskId) => boolean): Oracle {
   const closed = new Set<TaskId>();
   let decided = 0;
   let moves = 0;
+  let amendments = 0;
   let trace = 0;
 
   function voted({ id, epoch, fast, acceptedBallot, accepted }: RegisterState): void {
@@ -94,6 +97,8 @@ export function createOracle(isUnsafe: (id: TaskId) => boolean): Oracle {
     const earlier = decisions.get(place) ?? [];
     for (const other of earlier) checkOrder(place, other, { ballot, value });
     decisions.set(place, [...earlier, { ballot, value }]);
+    const last = earlier.at(-1)?.value;
+    if (last?.phase === "CLAIMED" && last.n === value.n && last.rev < value.rev) amendments += 1;
     histories.set(id, [...valuesOf(id), value.phase === "MOVED" ? value.carry : value]);
     if (value.phase === "CLAIMED") {
       const attempt = `${id}/${value.n}`;
@@ -131,13 +136,14 @@ export function createOracle(isUnsafe: (id: TaskId) => boolean): Oracle {
     counts: () => ({
       decided,
       moves,
+      amendments,
       trace,
       starts: [...starts.values()].reduce((sum, names) => sum + names.length, 0),
     }),
   };
 }
 
-/** Decided values form one chain: with ballots rises seq, and nothing follows an end. */
+/** Decisions form one chain: seq rises, no revision is replaced, and nothing follows an end. */
 function checkOrder(place: string, one: Decision, other: Decision): void {
   const [first, second] =
     compareBallots(one.ballot, other.ballot) < 0 ? [one, other] : [other, one];
@@ -147,6 +153,9 @@ function checkOrder(place: string, one: Decision, other: Decision): void {
     fail(`decided after ${phase}`, place, first, second);
   }
   if (second.value.seq <= seq) fail("two histories", place, first, second);
+  const { rev, specHash } = first.value;
+  const isKept = second.value.rev === rev && second.value.specHash === specHash;
+  if (second.value.rev <= rev && !isKept) fail("a revision was lost", place, first, second);
 }
 
 /** FNV-1a, over text. */

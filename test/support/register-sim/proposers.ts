@@ -24,7 +24,7 @@ export function change(
   const epoch = record.chain.length - 1;
   const { voters = [], init = record.decided.value } = record.chain[epoch] ?? {};
   const hashes = [record.decided.value.specHash, init.specHash];
-  if (command.kind === "edit") hashes.push(command.specHash);
+  if (command.kind === "edit" || command.kind === "amend") hashes.push(command.specHash);
   const [state, effects] = parts.startProposal({
     id,
     epoch,

@@ -118,8 +118,9 @@ function goOn(world: World, node: SimNode, { id, decided }: TaskRecord): void {
   }
 }
 
-function editOf(world: World, id: TaskId, { rev }: Value): Command {
+function editOf(world: World, id: TaskId, { phase, n, rev }: Value): Command {
   const hash = newContent(world, id, world.unsafe.has(id));
+  if (phase === "CLAIMED") return { kind: "amend", op: hash, n, rev, specHash: hash };
   return { kind: "edit", op: hash, rev, specHash: hash, paused: false };
 }
 

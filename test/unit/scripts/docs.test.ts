@@ -71,6 +71,7 @@ describe("docs/config.md", () => {
     tls_cert: "cert.pem",
     tls_key: "key.pem",
     stop_tasks: "1",
+    allow_exec: "0",
     enforcement: "off",
     cgroup_delegated: "1",
   };

@@ -35,9 +35,9 @@ async function install() {
   write("it's é/dist/cli/entry.js", "console.log(process.env.WHICH, ...process.argv.slice(2));");
   write("tools/node", working("system"));
   write("tools/readlink", `#!/bin/sh\n[ $# = 1 ] && exec ${readlink} "$1"\n`);
-  const run = (program = "it's é/bin/blanket", variables = {}) => {
+  const run = (program = "it's é/bin/blanket", variables = {}, words = ["a b"]) => {
     const env = { PATH: at("tools"), ...variables };
-    const ended = spawnSync("/bin/sh", [program, "a b"], { cwd: top, env, encoding: "utf8" });
+    const ended = spawnSync("/bin/sh", [program, ...words], { cwd: top, env, encoding: "utf8" });
     return { code: ended.status, out: ended.stdout, err: ended.stderr };
   };
   return { at, write, run };
@@ -54,6 +54,13 @@ test("follows relative and absolute links, also through linked directories", asy
   for (const program of ["bin/first", "third", "linked/blanket"]) {
     expect(run(program), program).toEqual({ code: 0, out: "bundled a b\n", err: "" });
   }
+});
+
+test.each(["bundled", "system"])("the %s Node leaves --env-file to Blanket", async (which) => {
+  const { write, run } = await install();
+  if (which === "bundled") write(bundled, working(which));
+  const { out } = run(undefined, {}, ["run", "--env-file", "missing"]);
+  expect(out).toBe(`${which} run --env-file missing\n`);
 });
 
 test.each(Object.entries(broken))("uses the system's Node if its own %s", async (_, text) => {

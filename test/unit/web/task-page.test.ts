@@ -14,7 +14,12 @@ const task = (fields) => ({
 
 it("offers the forced actions only for a held task", () => {
   expect(allowedActions(task({ state: "HELD" }))).toContain("forceRetry");
-  expect(allowedActions(task({ state: "RUNNING" }))).toEqual(["cancel", "runAgain", "remove"]);
+  expect(allowedActions(task({ state: "RUNNING" }))).toEqual([
+    "edit",
+    "cancel",
+    "runAgain",
+    "remove",
+  ]);
 });
 
 it("retries a member through its group, once that has ended", () => {

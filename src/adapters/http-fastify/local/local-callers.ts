@@ -64,6 +64,7 @@ function needsUser({ mode }: LocalPolicy, request: FastifyRequest): boolean {
   const { method, headers, routeOptions } = request;
   const { scope = "admin", isForTasks, isOpen, isHealthCheck } = routeOptions.config.contract ?? {};
   if (isOpen === true || isHealthCheck === true) return false;
+  if (routeOptions.config.contract?.isWebSocket === true) return true;
   const isAudited = method !== "GET" && method !== "HEAD" && isForTasks !== true;
   if (mode === "all") return isAudited && scope === "admin";
   const hasToken = /^bearer +\S+ *$/i.test(headers.authorization ?? "");

@@ -1,7 +1,8 @@
 import type { FastifyInstance } from "fastify";
 import { Type } from "typebox";
 
-import { findMissingBlobs, putBlob, Uploads } from "../../../contract/routes/blobs.ts";
+import { parseUserFields } from "../../../contract/rest/user-fields.ts";
+import { copyBlobs, findMissingBlobs, putBlob, Uploads } from "../../../contract/routes/blobs.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { createUploadPaths } from "../../../core/input/upload-path.ts";
 import { limits } from "../../../core/limits.ts";
@@ -13,14 +14,24 @@ import { serve, type RouteDeps } from "../serve.ts";
 import { checkLength, storeUpload } from "../upload.ts";
 import { createBodyCheck } from "../validation.ts";
 
-type Deps = RouteDeps<Pick<SubmitControl, "upload" | "findUploads">>;
+type Deps = RouteDeps<
+  Pick<SubmitControl, "upload" | "receivedBytes" | "findUploads" | "copyUploads">
+>;
 
 export async function serveBlobs(app: FastifyInstance, deps: Deps): Promise<void> {
   serve(app, findMissingBlobs, async (request) => {
     const { blobs } = request.body;
-    const sizes = await controlFor(request, deps.control).findUploads(blobs);
+    const control = controlFor(request, deps.control);
+    const sizes = await control.findUploads(blobs);
     const missing = [...new Set(blobs)].filter((sha256) => !sizes.has(sha256));
-    return { missing, bytesMax: deps.uploadBytesMax };
+    const begun = missing.map((sha256) => [sha256, control.receivedBytes(sha256)] as const);
+    const received = Object.fromEntries(begun.filter(([, bytes]) => bytes > 0));
+    return { missing, bytesMax: deps.uploadBytesMax, received };
+  });
+  serve(app, copyBlobs, (request) => {
+    const { blobs, type, tags = [], ...fields } = request.body;
+    const task = type === undefined ? undefined : { ...parseUserFields(fields), type, tags };
+    return controlFor(request, deps.control).copyUploads({ blobs, task });
   });
   await serveRawBodies(app, (scope) => {
     serve(scope, putBlob, async (request) => {
@@ -28,9 +39,18 @@ export async function serveBlobs(app: FastifyInstance, deps: Deps): Promise<void
       if (!/^[0-9a-f]{64}$/.test(expected)) {
         throw invalid("the path must end in a SHA-256 of 64 lower-case hexadecimal digits.");
       }
-      checkLength(request, expected, deps.uploadBytesMax);
-      // Wrong content is stored under its real hash, so it is harmless until it is pruned.
-      const { sha256, sizeBytes } = await storeUpload(request, expected, rawBody(request), deps);
+      checkLength(request, expected, deps);
+      const { offset = 0 } = request.query;
+      const length = offset + Number(request.headers["content-length"]);
+      const large = { sha256: expected, offset, sizeBytes: length || undefined };
+      const resumable = offset > 0 || length >= limits.largeBytes ? large : undefined;
+      const { sha256, sizeBytes } = await storeUpload(
+        request,
+        expected,
+        rawBody(request),
+        deps,
+        resumable,
+      );
       if (sha256 === expected) return { sha256, sizeBytes };
       throw invalid(
         `the body has the SHA-256 ${sha256}, not ${expected}; check whether the file changed, and send it as the whole body.`,
@@ -65,7 +85,7 @@ export async function allUploads(
     else paths.add(path);
   }
   const sizes = await control.findUploads(uploads.map(({ sha256 }) => sha256));
-  const listed = uploads.map(({ path, sha256, unpack, executable }): FileReference => {
+  const listed = uploads.map(({ path, sha256, unpack, executable, ...upload }): FileReference => {
     const sizeBytes = sizes.get(sha256);
     if (sizeBytes === undefined) {
       throw invalid(`the content of ${path} has not been uploaded; PUT it to /blob/${sha256}.`);
@@ -79,6 +99,7 @@ export async function allUploads(
       sizeBytes,
       ...(unpack && { unpack }),
       ...(executable && { executable }),
+      ...(upload.private && { private: true }),
     };
   });
   return [...listed, ...parts];

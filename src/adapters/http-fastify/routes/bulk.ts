@@ -1,9 +1,9 @@
 import type { FastifyInstance } from "fastify";
 
+import type { AnswerOf, PartOf } from "../../../contract/rest/route.ts";
 import { mapInPages, parseTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
 import { changeTasks, listFailures } from "../../../contract/routes/bulk.ts";
-import type { AnswerOf, PartOf } from "../../../contract/routes/route.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";

@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyReply } from "fastify";
 
+import type { Route } from "../../../contract/rest/route.ts";
 import { showOpenapi, showReference } from "../../../contract/routes/description.ts";
-import type { Route } from "../../../contract/routes/route.ts";
 import { version } from "../../../core/version.ts";
 import { pathPrefix } from "../incoming/path-prefix.ts";
 import { serve } from "../serve.ts";

@@ -77,7 +77,7 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
       // `forgetContentType` has removed every type except multipart.
       if (request.headers["content-type"] !== undefined) throw formInPlaceOfFile();
       const path = checkUploadPath(request.params["*"]);
-      checkLength(request, path, deps.uploadBytesMax);
+      checkLength(request, path, deps);
       const file = await storeUpload(request, path, rawBody(request), deps);
       return edit(request, reply, request.params.id, { files: [file] });
     });

@@ -1,5 +1,6 @@
 import type { FastifyInstance } from "fastify";
 
+import type { PartOf } from "../../../contract/rest/route.ts";
 import {
   addResult,
   addToLog,
@@ -7,7 +8,6 @@ import {
   finishTask,
   runTask,
 } from "../../../contract/routes/external.ts";
-import type { PartOf } from "../../../contract/routes/route.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { checkUploadPath } from "../../../core/input/upload-path.ts";
 import type { ReportedOutcome, ExternalControl } from "../../../ports/control/external-workers.ts";
@@ -52,7 +52,7 @@ export async function serveExternalWorkers(
     serve(scope, addResult, async (request, reply) => {
       const { params, query } = request;
       const path = checkUploadPath(params["*"]);
-      checkLength(request, path, deps.uploadBytesMax);
+      checkLength(request, path, deps);
       await control.addResult(params.id, query.attempt, path, rawBody(request));
       return reply.code(204).send();
     });

@@ -53,7 +53,9 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
   serve(app, packResults, async ({ params, query }, reply) => {
     const hold = deps.holds.hold(reply);
     try {
-      const { id, bytes, tarBytes } = await control.archive(params.id, query.attempt, hold.signal);
+      const { attempt, have, ...rest } = query;
+      const part = { ...rest, ...(have && { have: have.split(",") }) };
+      const { id, bytes, tarBytes } = await control.archive(params.id, attempt, hold.signal, part);
       if (tarBytes !== undefined) reply.header("x-blanket-tar-bytes", tarBytes);
       return sendArchive(reply, hold, { name: `${id}.tar.gz`, bytes });
     } catch (error) {

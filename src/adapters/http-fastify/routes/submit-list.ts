@@ -1,7 +1,7 @@
 import type { FastifyReply } from "fastify";
 
+import type { AnswerOf, Sent } from "../../../contract/rest/route.ts";
 import { parseSubmission } from "../../../contract/rest/submission.ts";
-import type { AnswerOf, Sent } from "../../../contract/routes/route.ts";
 import type { submitTask } from "../../../contract/routes/submit.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { findDependency, type DependencyRequest } from "../../../core/group/dependency.ts";

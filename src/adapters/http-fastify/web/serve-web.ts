@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { servedDirectory } from "../../../config/web-files.ts";
-import type { Route } from "../../../contract/routes/route.ts";
+import type { Route } from "../../../contract/rest/route.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { takesGzip } from "../compress.ts";
 import { pathPrefix } from "../incoming/path-prefix.ts";

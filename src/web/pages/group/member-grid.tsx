@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 
 import type { GroupCounts, MemberView } from "../../../core/group/view.ts";
-import type { TaskState } from "../../../core/task/state.ts";
+import { statedReason, type TaskState } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { link } from "../../api/urls.ts";
 import { onTask, useQuery } from "../../api/use-query.ts";
@@ -14,8 +14,9 @@ export function memberLabel({ index, item }: Pick<TaskView, "index" | "item">): 
   return item === null || item === String(index) ? `#${index}` : `#${index} ${item}`;
 }
 
-/** A command that fails by itself has an exit code or a signal instead of a reason. */
-export function reasonOf({ reason, exitCode, signal }: TaskView): string | undefined {
+export function reasonOf(task: TaskView): string | undefined {
+  const { exitCode, signal } = task;
+  const reason = statedReason(task);
   if (reason !== null) return reason;
   if (signal !== null) return `killed by ${signal}`;
   return exitCode ? `exited with code ${exitCode}` : undefined;

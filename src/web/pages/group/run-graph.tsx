@@ -4,7 +4,7 @@ import { useRef } from "preact/hooks";
 
 import { endpoint } from "../../../client/api/endpoint.ts";
 import type { StepView } from "../../../core/group/view.ts";
-import { hasFailed, isFinal } from "../../../core/task/state.ts";
+import { hasFailed, isFinal, statedReason } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { open } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
@@ -76,7 +76,7 @@ function StepDetails({ run, step }: { readonly run: TaskView; readonly step: Ste
     task !== null && hasFailed(state) ? { id: task } : undefined,
     { everyMs: Infinity },
   );
-  const reason = failed ? reasonOf(failed) : step.reason;
+  const reason = failed ? reasonOf(failed) : statedReason(step);
   return (
     <section class="card stack" aria-label={`Step ${name}`}>
       <div class="row">

@@ -67,8 +67,8 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
           ) : (
             <>
               <p class="muted">
-                It takes no new tasks, and its running tasks continue until they end. This page
-                shows when you can stop it.
+                It takes no new tasks, and its running tasks continue until they end. The runs of
+                @always schedules are stopped. This page shows when you can stop it.
               </p>
               <label class="check">
                 <input type="checkbox" name="evacuate" />

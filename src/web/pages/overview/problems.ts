@@ -1,5 +1,6 @@
 import type { Finding } from "../../../core/health/finding.ts";
 import type { CurrentStatsView } from "../../../core/stats/view.ts";
+import { statedReason } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { counted } from "../../../present/count.ts";
 import { restoreFindings } from "../../../present/health/cluster.ts";
@@ -116,6 +117,6 @@ function failureProblems(failures: Failures | undefined): readonly Problem[] {
 }
 
 function describe(task: TaskView): string {
-  const why = task.reason ?? (task.exitCode === null ? null : `exit code ${task.exitCode}`);
+  const why = statedReason(task) ?? (task.exitCode === null ? null : `exit code ${task.exitCode}`);
   return why === null ? taskName(task) : `${taskName(task)}: ${why}`;
 }

@@ -1,6 +1,7 @@
 import { useLocation } from "preact-iso";
 import { useState } from "preact/hooks";
 
+import { isAlways } from "../../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
 import { api } from "../../api/request.ts";
@@ -30,31 +31,39 @@ export function ScheduleActions({ schedule }: { readonly schedule: ScheduleView 
     return `Deleted ${name}.`;
   }
 
+  const isTimed = !isAlways(schedule);
+  const runsContinue = "Its current runs continue until you cancel them, but are not restarted.";
   const pausing = {
     title: `Pause ${name}?`,
-    text: `This drops ${counted(queued, "queued tick")}. Existing runs continue.`,
+    text: isTimed
+      ? `This drops ${counted(queued, "queued tick")}. Existing runs continue.`
+      : runsContinue,
     verb: "Pause",
   };
+  const effect = isTimed ? "It starts no more runs." : runsContinue;
+  const comeback = source === null ? "" : ` Applying ${source} again brings it back.`;
   const deleting = {
     title: `Delete ${name}?`,
-    text: `It starts no more runs. Its past runs remain.${source === null ? "" : ` Applying ${source} again brings it back.`}`,
+    text: `${effect} Its past runs remain.${comeback}`,
     verb: "Delete",
     isDangerous: true,
   };
   return (
     <>
-      <Action label="Run now" icon="play" look="primary" scope="submit" run={runNow} />
+      {isTimed && <Action label="Run now" icon="play" look="primary" scope="submit" run={runNow} />}
       <Action
         label={paused ? "Resume" : "Pause"}
         icon={paused ? "play" : "pause"}
         scope="submit"
         run={togglePause}
-        {...(!paused && queued > 0 && { confirm: pausing })}
+        {...(!paused && (queued > 0 || !isTimed) && { confirm: pausing })}
       />
-      <button type="button" class="button" onClick={() => setBackfilling(true)}>
-        <Icon name="retry" />
-        Backfill
-      </button>
+      {isTimed && (
+        <button type="button" class="button" onClick={() => setBackfilling(true)}>
+          <Icon name="retry" />
+          Backfill
+        </button>
+      )}
       <a class="button" href={link("schedules", name, "edit")}>
         <Icon name="edit" />
         Edit

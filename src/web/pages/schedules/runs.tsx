@@ -1,4 +1,4 @@
-import { hasFailed } from "../../../core/task/state.ts";
+import { hasFailed, statedReason } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { counted } from "../../../present/count.ts";
 import { shortDuration } from "../../../present/times.ts";
@@ -41,8 +41,8 @@ export function RunTable({ runs }: RunsProps) {
                     Retry
                   </Badge>
                 )}
-                {run.state !== "SUCCESS" && run.reason && (
-                  <span class="muted" title={run.reason}>
+                {run.state !== "SUCCESS" && statedReason(run) && (
+                  <span class="muted" title={run.reason ?? undefined}>
                     {run.reason}
                   </span>
                 )}

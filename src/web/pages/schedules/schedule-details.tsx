@@ -1,4 +1,5 @@
 import { formatDuration } from "../../../core/duration.ts";
+import { isAlways } from "../../../core/schedule/schedule.ts";
 import type { ScheduleView, SkippedView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
 import { dependsOnZone, templateText } from "../../../present/schedule.ts";
@@ -150,7 +151,7 @@ function Timing({ schedule }: { readonly schedule: ScheduleView }) {
       <Facts
         rows={[
           ["Expression", <code>{when}</code>],
-          ["Next runs", ticks.length > 0 && ticks],
+          [isAlways(schedule) ? "Restarts" : "Next runs", ticks.length > 0 && ticks],
           ["Queued", queued > 0 && counted(queued, "tick")],
           ["Start", startAt && tickText(startAt)],
           ["End", endAt && tickText(endAt)],
@@ -212,13 +213,17 @@ function Policies({ schedule }: { readonly schedule: ScheduleView }) {
     <Card title="Policies">
       <Facts
         rows={[
-          ["Overlap", overlapLabels[overlap]],
-          ["Missed ticks", catchUpLabels[catchUp] + (catchUp === "none" ? "" : `, ${window}`)],
+          ["Overlap", !isAlways(schedule) && overlapLabels[overlap]],
+          [
+            "Missed ticks",
+            !isAlways(schedule) &&
+              catchUpLabels[catchUp] + (catchUp === "none" ? "" : `, ${window}`),
+          ],
           ["Jitter", jitter > 0 && `Up to ${seconds(jitter)}`],
           ["Runs on", nodes !== null && (nodes === "all" ? "Every node" : counted(nodes, "node"))],
           ["Keeps", counted(keepRuns, "run")],
           [
-            "Ticks fired by",
+            isAlways(schedule) ? "Restarted by" : "Ticks fired by",
             voters.length > 1 ? `${voters.join(", ")} (a majority must be up)` : voters[0],
           ],
         ]}

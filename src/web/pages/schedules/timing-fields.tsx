@@ -1,4 +1,4 @@
-import { atBoot } from "../../../core/schedule/schedule.ts";
+import { always, hasTicks } from "../../../core/schedule/schedule.ts";
 import type { PreviewView } from "../../../core/schedule/upcoming.ts";
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { api, messageOf } from "../../api/request.ts";
@@ -17,6 +17,7 @@ const examples = {
   Nightly: "30 2 * * *",
   Weekdays: "0 9 * * mon-fri",
   Monthly: "0 0 1 * *",
+  "Always running": always,
 };
 
 const zones = ["UTC", ...Intl.supportedValuesOf("timeZone")];
@@ -41,7 +42,7 @@ export function TimingFields(
             label="Expression"
             required
             isCode
-            hint="Cron fields, @every 90s, @at TIME or @reboot."
+            hint="Cron fields, @every 90s, @at TIME, @reboot or @always."
             {...bind("when")}
           />
           <Field label="Time zone" list="schedules-zones" placeholder="UTC" {...bind("timezone")} />
@@ -108,7 +109,7 @@ export function Preview({
           </p>
         )}
         {data && <p class="schedules-words">{capitalized(data.description)}</p>}
-        {data?.next.length === 0 && form.when.trim().toLowerCase() !== atBoot && (
+        {data?.next.length === 0 && hasTicks({ when: form.when.trim().toLowerCase() }) && (
           <p class="notice" data-tone="warning">
             No tick lies ahead. Check the expression and the end time.
           </p>

@@ -46,5 +46,7 @@ function actionsOfState({ state, group, checkpoint }: TaskView): readonly Action
   if (state === "HELD") return ["cancel", "forceRetry", "forceCancel", "forceRemove"];
   if (state === "PAUSED") return ["resume", "edit", "cancel", "remove"];
   const hasStarted = group === null && (state === "CLAIMED" || state === "RUNNING");
-  return hasStarted ? ["cancel", "runAgain", "remove"] : ["edit", "pause", "cancel", "remove"];
+  return hasStarted
+    ? ["edit", "cancel", "runAgain", "remove"]
+    : ["edit", "pause", "cancel", "remove"];
 }

@@ -12,6 +12,7 @@ import { Icon } from "../../ui/icon.tsx";
 import { Card, Facts } from "../../ui/page.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
 import { download, DownloadButton } from "./download.tsx";
+import { Enter } from "./enter.tsx";
 import { NodeLink, PoolLink, TaskLink } from "./links.tsx";
 import { TimelineCard } from "./timeline-card.tsx";
 
@@ -33,6 +34,7 @@ export function Details({ task }: Props) {
           {(task.notifications.length > 0 || task.notify) && <Notifications task={task} />}
         </div>
         <div class="stack">
+          <Enter task={task} />
           <About task={task} />
           <Options task={task} />
         </div>
@@ -290,6 +292,8 @@ function Options({ task }: Props) {
           ["Key", codeOf(task.key)],
           ["Runs in", codeOf(task.cwd)],
           ["Stdin", codeOf(task.stdin)],
+          ["Terminal", task.tty && "yes"],
+          ["Ports", codeOf(task.ports.join(", "))],
           ["Outputs", codeOf(task.outputs.join(", "))],
         ]}
       />

@@ -13,7 +13,7 @@ import { optionProblems } from "../../task-form/texts.ts";
 import { VariableRows } from "../../task-form/variable-rows.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { toast } from "../../ui/overlays.tsx";
-import { changesOf, describeChanges, draftOf, editableOptions } from "./edit.ts";
+import { changesOf, describeChanges, draftOf, editableOptions, isUnderWay } from "./edit.ts";
 
 /** @throws TASK_CHANGED if the task is no longer at this revision */
 export function patchTask(
@@ -65,7 +65,7 @@ export function EditDialog(props: { readonly task: TaskView; readonly onClose: (
     <Dialog title="Edit the task" verb="Save" onClose={props.onClose} onSubmit={() => void save()}>
       {/* The first field is a variable's name, which a stray key must not change. */}
       <div ref={form} class="stack task-form task-edit" tabIndex={-1} autofocus>
-        {seen.group === null && (
+        {seen.group === null && !isUnderWay(seen) && (
           <VariableRows
             rows={draft.variables}
             onChange={(variables) => setDraft((last) => ({ ...last, variables }))}

@@ -28,8 +28,14 @@ export function draftOf(task: TaskView): Draft {
   return { variables: rowsOf(task.defaultEnv), options: textsOf(task, editOptions) };
 }
 
-export function editableOptions({ group }: TaskView, isRestricted: boolean): OptionName[] {
+export function isUnderWay({ group, state }: TaskView): boolean {
+  return group === null && (state === "CLAIMED" || state === "RUNNING");
+}
+
+export function editableOptions(task: TaskView, isRestricted: boolean): OptionName[] {
+  const { group } = task;
   return editOptions
+    .filter((name) => !isUnderWay(task) || ["name", "labels", "timeout"].includes(name))
     .filter((name) => group === null || groupEditable.includes(options[name].inside ?? name))
     .filter((name) => !isRestricted || !refusedIfRestricted.includes(name));
 }

@@ -3,7 +3,7 @@ import { useLayoutEffect } from "preact/hooks";
 
 import { describeCounts } from "../../../core/group/counts.ts";
 import { shortIdDigits } from "../../../core/ids.ts";
-import { hasFailed, isFinal } from "../../../core/task/state.ts";
+import { hasFailed, isFinal, statedReason } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { waitsForApproval } from "../../../present/approvals.ts";
 import { counted } from "../../../present/count.ts";
@@ -167,7 +167,7 @@ function Reason({ task }: { readonly task: TaskView }) {
   const end = signal
     ? `The command was killed by ${signal}.`
     : exitCode && `The command exited with code ${exitCode}.`;
-  const reason = task.reason || (state === "ERROR" && end);
+  const reason = statedReason(task) || (state === "ERROR" && end);
   if (!reason || (group && reason === describeCounts(group))) return null;
   // `Approvals` shows the questions.
   if (waitsForApproval(task)) return null;

@@ -1,4 +1,4 @@
-import { isFinal } from "../../../core/task/state.ts";
+import { isFinal, statedReason } from "../../../core/task/state.ts";
 import type { AttemptView, TaskView } from "../../../core/task/task-view.ts";
 
 export interface Outcome {
@@ -15,7 +15,8 @@ export interface Phase extends Outcome {
 }
 
 export function outcomeOf(attempt: AttemptView, task: TaskView): Outcome {
-  const { exitCode, signal, reason, finishedAt } = attempt;
+  const { exitCode, signal, finishedAt } = attempt;
+  const reason = statedReason(attempt);
   const isLatest = attempt.attempt === task.attempt;
   if (finishedAt === null && reason === null && !isFinal(task.state)) {
     return task.state === "HELD"

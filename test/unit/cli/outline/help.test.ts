@@ -21,6 +21,7 @@ test("the overview has a description, three examples, and every command in one g
   const groups = rest.slice(0, -1).map((group) => group.split("\n"));
   expect(groups.map(([heading]) => heading)).toEqual([
     "RUN TASKS",
+    "WORK INSIDE A TASK",
     "INSPECT",
     "MANAGE THE CLUSTER",
   ]);
@@ -64,6 +65,7 @@ ARGUMENTS
 EXAMPLES
   blanket get 0e4f
   blanket get last results/frogs
+  blanket get last out --changed
   blanket get 0e4f frogs.tar.gz
   blanket get 0e4f - | tar tz
   blanket get last --file out/report.csv -o -

@@ -54,6 +54,7 @@ const keeperHello = {
   controls: false,
   queues: false,
   spares: false,
+  streams: false,
 } as const;
 
 const keeperLines: readonly KeeperLine[] = [
@@ -70,6 +71,7 @@ const keeperLines: readonly KeeperLine[] = [
     controls: true,
     queues: true,
     spares: true,
+    streams: true,
   },
   { ...keeperHello, leases: false },
   { kind: "started", ...name, pid: 8, at: 4 },
@@ -167,6 +169,7 @@ function brokenOf(lines: readonly object[]): string[] {
             "controls",
             "queues",
             "spares",
+            "streams",
             "masked",
             "users",
             "user",

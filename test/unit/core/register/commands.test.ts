@@ -21,6 +21,7 @@ const commands: readonly Command[] = [
   { kind: "retry", n: 2, outcome: failure },
   { kind: "cancel" },
   { kind: "edit", op: "two", rev: 3, specHash: "second", paused: true },
+  { kind: "amend", op: "two", n: 2, rev: 3, specHash: "second" },
   { kind: "expire", rev: 3 },
   { kind: "giveup", n: 2, why: "lost" },
   { kind: "move", to: [ben, cyd] },
@@ -33,7 +34,7 @@ const accepted: readonly (readonly [string, Value | undefined, readonly string[]
   ["EMPTY", undefined, ["create"]],
   ["OPEN", open(), ["claim", "cancel", "edit", "expire", "move"]],
   ["OPEN, paused", open({ paused: true }), ["cancel", "edit", "expire", "move"]],
-  ["CLAIMED", claimed(), ["release", "finish", "retry", "cancel", "giveup", "move"]],
+  ["CLAIMED", claimed(), ["release", "finish", "retry", "cancel", "amend", "giveup", "move"]],
   ["CLOSED", closed(), []],
   ["MOVED", moved, []],
 ];
@@ -58,6 +59,19 @@ describe("which commands a phase takes", () => {
       }),
     );
     expect(new Set(steps)).toEqual(new Set([1]));
+  });
+});
+
+describe("amend", () => {
+  const amend = { kind: "amend", op: "two", n: 2, rev: 3, specHash: "second" } as const;
+
+  it("changes the spec, and keeps the attempt and its owner", () => {
+    const changed = { seq: 8, rev: 4, specHash: "second", ops: ["one", "two"] };
+    expect(apply(claimed(), amend)).toEqual(claimed(changed));
+  });
+
+  it.each([{ n: 3 }, { rev: 4 }, { stop: true }])("is rejected with %o", (fields) => {
+    expect(apply(claimed(fields), amend)).toBeUndefined();
   });
 });
 

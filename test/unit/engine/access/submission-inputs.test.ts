@@ -70,6 +70,10 @@ const fields: Record<keyof UserFields, unknown> = {
   retries: 1,
   cwd: "/tmp",
   stdin: "run.sh",
+  tty: true,
+  interactive: true,
+  here: true,
+  ports: ["web"],
   notify: { on: ["failure"], to: ["ops"] },
   outputs: ["*"],
   resources: { cpus: 2_000 },
@@ -186,7 +190,8 @@ describe.each(Object.entries(shapes))("in %s", (_shape, shape) => {
   it("retries only what it could have submitted", async () => {
     // No caller can submit these in this cluster.
     const invalid = /^(stdin|notify|outputs|pool|driver|image)|over the items/;
-    const rows = all.filter(([name]) => !invalid.test(name));
+    const notInGroups = isWorkflow || "array" in shape ? ["interactive", "here"] : [];
+    const rows = all.filter(([name]) => !invalid.test(name) && !notInGroups.includes(name));
     const found = await outcomes(rows, async (world, input) =>
       world.retry(await world.cancelled({ ...shape, ...input })),
     );

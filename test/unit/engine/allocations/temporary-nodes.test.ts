@@ -129,7 +129,9 @@ test("a task that fails while the node stops is lost, and a cancelled one is not
   for (const { id } of [failing, cancelled]) await cluster.reaches("rabbit", id, "RUNNING");
   await cluster.ask("spot", async () => cluster.machines.spot.temporary().terminate());
   await cluster.ask("rabbit", (control) => control.cancel(cancelled.id));
-  expect((await cluster.reaches("rabbit", cancelled.id, "STOPPED")).reason).toBeNull();
+  expect((await cluster.reaches("rabbit", cancelled.id, "STOPPED")).reason).toBe(
+    "it was cancelled",
+  );
   expect((await cluster.reaches("rabbit", failing.id, "LOST")).reason).toContain("asked to stop");
 });
 

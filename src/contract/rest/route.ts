@@ -19,6 +19,8 @@ export interface Route {
   readonly scope?: Scope;
   /** Needs no access token, because it reveals nothing about the cluster. */
   readonly isOpen?: true;
+  /** A GET that opens a WebSocket. It is admitted and audited as a change. */
+  readonly isWebSocket?: true;
   /** A page for browsers: other sites may link to it, and the API reference omits it. */
   readonly isPage?: true;
   /** Callers on the node's machine need no token, whatever `local_access` is. */

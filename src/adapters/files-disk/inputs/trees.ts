@@ -1,24 +1,24 @@
 import { rm } from "node:fs/promises";
 import { join, posix } from "node:path";
 
-import { readTar, type TarEntry, type TarFile } from "../../archive/read-tar.ts";
-import { innerPath, unpackEntries } from "../../archive/unpack.ts";
-import { BlanketError } from "../../core/errors.ts";
-import { shownName } from "../../core/file-name.ts";
-import { isReservedPath } from "../../core/input/upload-path.ts";
-import { limits } from "../../core/limits.ts";
-import type { TreeEntry } from "../../core/output/match-tree.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import type { TreeFile } from "../../ports/files.ts";
-import type { Blobs } from "./blobs.ts";
+import { readTar, type TarEntry, type TarFile } from "../../../archive/read-tar.ts";
+import { innerPath, unpackEntries } from "../../../archive/unpack.ts";
+import { BlanketError } from "../../../core/errors.ts";
+import { shownName } from "../../../core/file-name.ts";
+import { isReservedPath } from "../../../core/input/upload-path.ts";
+import { limits } from "../../../core/limits.ts";
+import type { TreeEntry } from "../../../core/output/match-tree.ts";
+import type { FileReference } from "../../../core/task/file-reference.ts";
+import type { TreeFile } from "../../../ports/files.ts";
+import type { Blobs } from "../blobs/blobs.ts";
 
-type Source = Pick<Blobs, "read" | "has">;
+type Source = Pick<Blobs, "readBlob" | "hasBlob">;
 type NamedEntry = Exclude<TarEntry, { kind: "omissions" }>;
 
 /**
  * Unpacks the tree parts among `uploads` into a task's directory, which contains only the regular
  * files `placed`. The parts are untrusted. All of them are unpacked in one pass, so that no link
- * exists until the last file is written.
+ * exists until the last file is written. Returns the upload that provides each file.
  * @throws UPLOAD_INVALID if any entry cannot be placed, FILE_UNKNOWN
  */
 export async function unpackTrees(
@@ -26,19 +26,25 @@ export async function unpackTrees(
   uploads: readonly FileReference[],
   placed: ReadonlySet<string>,
   blobs: Source,
-): Promise<void> {
-  const entries = winningEntries(directory, uploads, placed, blobs);
+): Promise<ReadonlyMap<string, FileReference>> {
+  const providers = new Map<string, FileReference>();
+  const entries = winningEntries(directory, { uploads, placed, providers }, blobs);
   await unpackEntries(entries, directory, { isStrict: true });
+  return providers;
+}
+
+interface Placing {
+  readonly uploads: readonly FileReference[];
+  readonly placed: ReadonlySet<string>;
+  readonly providers: Map<string, FileReference>;
 }
 
 /** Visits the uploads from last to first, because the last one that provides a file wins. */
 async function* winningEntries(
   directory: string,
-  uploads: readonly FileReference[],
-  placed: ReadonlySet<string>,
+  { uploads, placed, providers }: Placing,
   blobs: Source,
 ): AsyncGenerator<NamedEntry> {
-  const providers = new Map<string, FileReference>();
   let count = 0;
   for (const upload of uploads.toReversed()) {
     if (!upload.unpack) {
@@ -67,13 +73,13 @@ async function* winningEntries(
 
 /** A part's entries, named relative to the task's directory. */
 async function* entriesOf(part: FileReference, blobs: Source): AsyncGenerator<NamedEntry> {
-  if (!(await blobs.has(part.sha256))) {
+  if (!(await blobs.hasBlob(part.sha256))) {
     const message = `the directory ${part.path} is no longer on this node; submit the task with it again.`;
     throw new BlanketError("FILE_UNKNOWN", message, { path: part.path });
   }
   // An empty tree has no entry that would create its root.
   yield { kind: "directory", name: part.path };
-  for await (const entry of readPart(blobs.read(part.sha256))) {
+  for await (const entry of readPart(blobs.readBlob(part.sha256))) {
     const inner = innerPath(entry.name);
     if (inner === undefined) throw refused(entry.name, "is outside the directory");
     const name = posix.join(part.path, inner);

@@ -2,11 +2,20 @@ import { constants } from "node:fs";
 import { chmod, copyFile, mkdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
-import { contained, matchIncludes, type Placement } from "../../config/task-type/match-includes.ts";
-import { BlanketError, errnoOf } from "../../core/errors.ts";
-import type { DirectoryPlan } from "../../ports/files.ts";
-import type { Blobs } from "./blobs.ts";
-import { diskFault, isAbsence } from "./fault.ts";
+import {
+  contained,
+  matchIncludes,
+  type Placement,
+} from "../../../config/task-type/match-includes.ts";
+import { BlanketError, errnoOf } from "../../../core/errors.ts";
+import { limits } from "../../../core/limits.ts";
+import { bytesOfAll } from "../../../core/output/large-files.ts";
+import type { FileReference } from "../../../core/task/file-reference.ts";
+import type { DirectoryPlan } from "../../../ports/files.ts";
+import type { Blobs } from "../blobs/blobs.ts";
+import { diskFault, isAbsence } from "../fault.ts";
+import { systemError } from "../other-user.ts";
+import { roomAt } from "../room.ts";
 
 /** Matches the four threads of libuv's pool. */
 const copiesAtOnce = 4;
@@ -14,13 +23,18 @@ const copiesAtOnce = 4;
 /**
  * Copies includes and uploads into `directory`. The directory must be new and empty, so that no
  * link can redirect a write. Files are copied, not linked, because a task may modify them. An
- * upload overrides an include or an earlier upload with the same name.
+ * upload overrides an include or an earlier upload with the same name. Returns the hash of the
+ * upload that provides each file.
  */
 export async function placeFiles(
   directory: string,
   plan: DirectoryPlan,
-  blobs: Pick<Blobs, "pathOf" | "read" | "has">,
-): Promise<void> {
+  blobs: Pick<Blobs, "pathOf" | "readBlob" | "hasBlob">,
+): Promise<ReadonlyMap<string, string>> {
+  // The same error as for a disk that fills up, after which the attempt waits for space.
+  const sizeBytes = bytesOfAll(plan.files);
+  if (sizeBytes >= limits.largeBytes && sizeBytes > roomAt(directory))
+    throw diskFault(systemError("ENOSPC"), directory);
   const placement = await findIncludes(plan.includeFrom, plan.include);
   const singles = plan.files.filter(({ unpack }) => !unpack);
   for (const { path, sha256 } of singles) placement.set(contained(path), blobs.pathOf(sha256));
@@ -29,13 +43,16 @@ export async function placeFiles(
     const group = entries.slice(next, next + copiesAtOnce);
     await Promise.all(group.map(([path, source]) => copy(source, directory, path)));
   }
-  for (const { path, executable } of singles) {
-    if (executable) await makeExecutable(join(directory, path));
+  let providers: ReadonlyMap<string, FileReference> = new Map(
+    singles.map((one) => [one.path, one]),
+  );
+  for (const file of providers.values()) await setMode(join(directory, file.path), file);
+  if (singles.length < plan.files.length) {
+    // Trees come last, because they may contain links.
+    const { unpackTrees } = await import("./trees.ts");
+    providers = await unpackTrees(directory, plan.files, new Set(placement.keys()), blobs);
   }
-  if (singles.length === plan.files.length) return;
-  // Trees come last, because they may contain links.
-  const { unpackTrees } = await import("./trees.ts");
-  await unpackTrees(directory, plan.files, new Set(placement.keys()), blobs);
+  return new Map([...providers].map(([path, { sha256 }]) => [path, sha256]));
 }
 
 export function findIncludes(from: string, patterns: DirectoryPlan["include"]): Promise<Placement> {
@@ -44,10 +61,11 @@ export function findIncludes(from: string, patterns: DirectoryPlan["include"]): 
   );
 }
 
-/** Lets everyone who may read the file execute it. */
-async function makeExecutable(path: string): Promise<void> {
-  const { mode } = await stat(path);
-  await chmod(path, mode | ((mode & 0o444) >> 2));
+/** Everyone who may read an executable file may run it. */
+async function setMode(path: string, file: FileReference): Promise<void> {
+  if (!file.executable && !file.private) return;
+  const mode = (await stat(path)).mode & (file.private ? 0o700 : 0o777);
+  await chmod(path, file.executable ? mode | ((mode & 0o444) >> 2) : mode);
 }
 
 /** Copies an upload into the directory of a running task. */

@@ -1,0 +1,97 @@
+// The list of what was placed in an attempt's directory before its command started. It tells which
+// inputs are unchanged without reading them. It is only a cache: without it, all count as changed.
+
+import type { Stats } from "node:fs";
+import { lstat, lutimes, open, readdir, rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { bytesOf, nameOf } from "../../../archive/name-bytes.ts";
+import { mapConcurrent } from "../../../core/map-concurrent.ts";
+import { inputListPath } from "../live-files.ts";
+
+export interface Input {
+  /** The hash of the upload that provided it. Empty for an include or a directory. */
+  readonly upload: string;
+  readonly stamp: string;
+}
+
+/**
+ * A `shared` list ignores change times, which a new hard link moves. The inputs of an `entered`
+ * directory are never shared.
+ */
+type Stage = "placed" | "shared" | "entered";
+
+export interface InputList {
+  readonly inputs: ReadonlyMap<string, Input>;
+  readonly stage: Stage;
+  /** Returns the input at `path` if that is still what was placed there. */
+  unchanged(path: string, found: Stats): Input | undefined;
+}
+
+/** File times are coarse, so the command's first write could otherwise leave them as they are. */
+const backdateMs = 1_000;
+const looksAtOnce = 8;
+
+export function stampOf(found: Stats, mtimeMs = found.mtimeMs): string {
+  if (found.isDirectory()) return "directory";
+  return [found.ino, found.size, found.mode, Math.round(mtimeMs)].join(" ");
+}
+
+/** Lists a directory that has just been filled. `uploads` names the upload of each file. */
+export async function listInputs(
+  directory: string,
+  uploads: ReadonlyMap<string, string>,
+): Promise<ReadonlyMap<string, Input>> {
+  const inputs = new Map<string, Input>();
+  const prefixes = [""];
+  for (const prefix of prefixes) {
+    const names = await readdir(bytesOf(join(directory, prefix)), "buffer");
+    await mapConcurrent(names, looksAtOnce, async (name) => {
+      const path = prefix + nameOf(name);
+      const place = bytesOf(join(directory, path));
+      const found = await lstat(place);
+      // All files move by the same amount, so `make` sees them in the same order.
+      const time = new Date(found.mtimeMs - backdateMs);
+      if (found.isDirectory()) prefixes.push(`${path}/`);
+      else await lutimes(place, time, time);
+      inputs.set(path, { upload: uploads.get(path) ?? "", stamp: stampOf(found, time.getTime()) });
+    });
+  }
+  return inputs;
+}
+
+export async function saveInputs(
+  directory: string,
+  inputs: ReadonlyMap<string, Input>,
+  stage: Stage = "placed",
+): Promise<void> {
+  const [path, text] = [inputListPath(directory), JSON.stringify([stage, [...inputs]])];
+  if (stage === "placed") return writeFile(path, text, { mode: 0o600 });
+  await writeFile(`${path}.new`, text, { mode: 0o600 });
+  await rename(`${path}.new`, path);
+}
+
+export async function readInputs(directory: string): Promise<InputList | undefined> {
+  const handle = await open(inputListPath(directory)).catch(() => undefined);
+  if (handle === undefined) return undefined;
+  try {
+    const text = await handle.readFile("utf8");
+    const [stage, entries] = JSON.parse(text) as [Stage, [string, Input][]];
+    const inputs = new Map(entries);
+    // A program can restore a file's modification time, but not its change time.
+    const listedAt = stage === "shared" ? Infinity : (await handle.stat()).mtimeMs;
+    return {
+      inputs,
+      stage,
+      unchanged(path, found) {
+        const input = inputs.get(path);
+        const isUntouched = found.isDirectory() || found.ctimeMs <= listedAt;
+        return isUntouched && input?.stamp === stampOf(found) ? input : undefined;
+      },
+    };
+  } catch {
+    return undefined;
+  } finally {
+    await handle.close();
+  }
+}

@@ -1,0 +1,139 @@
+// The caller's side of a stream into a task: its input, its output and its terminal.
+
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { constants } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { freeBuffers } from "../../archive/free-buffers.ts";
+import { BlanketError, errnoOf } from "../../core/errors.ts";
+import type { Frame, Link, OpenFrame, TerminalSize } from "../../core/stream/frames.ts";
+import { defaultSize } from "../../core/stream/request.ts";
+import { say } from "../terminal/terminal.ts";
+import { createKeyFilter } from "./detach-keys.ts";
+
+export interface Console {
+  /** Aborts with an error if the input cannot be read, and otherwise when the user detaches. */
+  readonly left: AbortSignal;
+  /** Sends the input to this link from now on. Without one, input waits. */
+  connect(link: Link | undefined): void;
+  /** Makes a full-screen program draw itself again. */
+  redraw(): Promise<void>;
+  show(frame: Extract<Frame, { bytes: unknown }>): Promise<void>;
+  /** Writes a line of Blanket's own. */
+  note(text: string): void;
+  /** Restores the terminal. */
+  close(): void;
+}
+
+export function hasTerminal(): boolean {
+  return process.stdin.isTTY && process.stdout.isTTY;
+}
+
+export function ownTerminal(): Pick<OpenFrame, "terminal" | "environment"> {
+  const { TERM } = process.env;
+  return { terminal: ownSize(), environment: TERM ? { TERM } : {} };
+}
+
+function ownSize(): TerminalSize {
+  const { columns, rows } = process.stdout;
+  return columns > 0 && rows > 0 ? { columns, rows } : defaultSize;
+}
+
+/** Ends the mouse reports, bracketed paste, application keys and colours, and shows the cursor. */
+const resetModes = "\u001B[?1000;1002;1003;1004;1006;2004;1l\u001B>\u001B[m\u001B[?25h";
+const alternateScreen = "\u001B[?1049";
+
+interface ConsoleOptions {
+  /** The task has a terminal. */
+  readonly isTerminal: boolean;
+  /** What the end of the input sends. */
+  readonly atEnd: Frame;
+}
+
+/** It takes over the input at the first link, so that Ctrl-C works until then. */
+export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
+  const { stdin, stdout } = process;
+  const isRaw = isTerminal && hasTerminal();
+  const left = new AbortController();
+  let current = Promise.withResolvers<Link>();
+  let [isStarted, isConnected, isAlternate] = [false, false, false];
+  const send = async (frame: Frame): Promise<void> => (await current.promise).send(frame);
+  const resize = (): void => void send({ kind: "resize", ...ownSize() });
+
+  function start(): void {
+    isStarted = true;
+    for (const stream of [stdout, process.stderr]) stream.prependListener("error", endAsCommand);
+    if (isRaw) makeRaw();
+    if (isRaw) stdout.on("resize", resize);
+    void sendInput(send, isRaw ? left : undefined).then(
+      () => send(atEnd),
+      (error: unknown) => left.abort(unreadable(error)),
+    );
+  }
+
+  return {
+    left: left.signal,
+    connect(link) {
+      if (isConnected) current = Promise.withResolvers();
+      isConnected = link !== undefined;
+      if (link === undefined) return;
+      current.resolve(link);
+      if (!isStarted) start();
+      if (isRaw) resize();
+    },
+    async redraw() {
+      if (!isRaw) return;
+      await send({ kind: "resize", ...ownSize(), rows: ownSize().rows + 1 });
+      await sleep(50);
+      resize();
+    },
+    async show({ kind, bytes }) {
+      const text = isRaw ? Buffer.from(bytes).toString("latin1") : "";
+      const at = text.lastIndexOf(alternateScreen);
+      if (at >= 0) isAlternate = text[at + alternateScreen.length] === "h";
+      const to = kind === "data" ? stdout : process.stderr;
+      freeBuffers(bytes);
+      if (!to.write(bytes)) await once(to, "drain").catch(() => undefined);
+    },
+    note: (text) =>
+      isRaw && isStarted
+        ? void stdout.write(`\r\n[blanket: ${text}]\r\n`)
+        : say(`blanket: ${text}.`),
+    close() {
+      if (isRaw && isStarted) {
+        stdout
+          .off("resize", resize)
+          .write(`${isAlternate ? `${alternateScreen}l` : ""}${resetModes}`);
+        stdin.setRawMode(false);
+      }
+      stdin.destroy();
+    },
+  };
+}
+
+/** Exits when the reader has gone, which stops the command. */
+function endAsCommand(error: unknown): void {
+  if (errnoOf(error) === "EPIPE") process.exit(128 + constants.signals.SIGPIPE);
+}
+
+/** Node.js leaves output processing on, which turns a program's cursor movements into new lines. */
+function makeRaw(): void {
+  process.stdin.setRawMode(true);
+  spawnSync("stty", ["-opost"], { stdio: ["inherit", "ignore", "ignore"] });
+}
+
+/** Keys never wait for the link, so that the user can always detach. */
+async function sendInput(send: (frame: Frame) => Promise<void>, left?: AbortController) {
+  const filter = left && createKeyFilter(() => left.abort());
+  for await (const chunk of process.stdin) {
+    freeBuffers(chunk);
+    const sent = send({ kind: "data", bytes: filter?.(chunk) ?? chunk });
+    if (filter === undefined) await sent;
+  }
+}
+
+function unreadable(error: unknown): BlanketError {
+  const message = `cannot read the standard input (${errnoOf(error)}); redirect it from a file or /dev/null.`;
+  return new BlanketError("COMMAND_INVALID", message, {}, error);
+}

@@ -1,0 +1,6 @@
+import { wordArgument } from "../flags/word-argument.ts";
+
+export const taskArgument = wordArgument({
+  required: true,
+  description: "Task id, or a unique prefix, name or key. `last` is the newest task.",
+});

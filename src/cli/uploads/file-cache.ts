@@ -1,0 +1,50 @@
+// Remembers what was learned by reading local files, for as long as they are not touched. Each fact
+// is a symbolic link in the user's cache directory. Any failure only means that they are read
+// again.
+
+import { hash } from "node:crypto";
+import { lstatSync, mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
+import { join, resolve } from "node:path";
+
+import { orUndefined } from "../../core/errors.ts";
+import type { LocalFile } from "./local-file.ts";
+
+/** Less than this is read as fast as it is looked up. */
+const bytesMin = 256 * 1024;
+const keptMs = 30 * 24 * 3_600_000;
+
+/** Returns the result of `read`, which must depend only on `question` and the files' content. */
+export async function cached(
+  question: string,
+  files: readonly LocalFile[],
+  read: () => Promise<string>,
+): Promise<string> {
+  const { XDG_CACHE_HOME, HOME } = process.env;
+  const cache = XDG_CACHE_HOME || (HOME ? `${HOME}/.cache` : "");
+  const sizeBytes = files.reduce((sum, { seen }) => sum + seen.size, 0);
+  if (!cache.startsWith("/") || sizeBytes < bytesMin) return read();
+  const stamps = files.map(({ path, seen }) => [resolve(path), seen]);
+  const directory = join(cache, "blanket/files");
+  const entry = join(directory, hash("sha256", JSON.stringify([question, stamps])));
+  const known = orUndefined(() => readlinkSync(entry));
+  if (known !== undefined) return known;
+  const isSettled = files.every(({ seen }) => Date.now() - seen.ctimeMs > tickMs(seen.ctimeMs));
+  const answer = await read();
+  if (isSettled) orUndefined(() => remember(directory, entry, answer));
+  return answer;
+}
+
+/** A file can change again within one tick of its file system's clock, and keep its times. */
+function tickMs(ctimeMs: number): number {
+  return ctimeMs % 1_000 === 0 ? 2_000 : 20;
+}
+
+function remember(directory: string, entry: string, answer: string): void {
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  symlinkSync(answer, entry);
+  // One entry in 256 cleans up.
+  for (const name of entry.endsWith("00") ? readdirSync(directory) : []) {
+    const path = join(directory, name);
+    if (Date.now() - lstatSync(path).mtimeMs > keptMs) rmSync(path);
+  }
+}

@@ -1,0 +1,103 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
+import type { CopyPlan, NewBlob } from "../../client/blobs.ts";
+import type { Client } from "../../client/client.ts";
+import { limits } from "../../core/limits.ts";
+import { mapConcurrent } from "../../core/map-concurrent.ts";
+import { bytesOfAll } from "../../core/output/large-files.ts";
+import { harmless } from "../../present/harmless.ts";
+import { createPatience } from "../actions/patience.ts";
+import { createMeter } from "../actions/transfer-progress.ts";
+import { hasCode } from "../connect/failures.ts";
+import type { Progress } from "../terminal/progress.ts";
+
+/** The link stays busy while the node syncs one of them. */
+const sendsAtOnce = 3;
+const pollMs = 100;
+/** After that, the submission itself finds nodes for the copies. */
+const failedCopiesMax = 3;
+
+/** Sends these blobs unless the cluster has them. `task` says which node should get a copy. */
+export async function sendLargeBlobs(
+  client: Client,
+  blobs: readonly NewBlob[],
+  task: Omit<CopyPlan, "blobs">,
+  progress: Progress,
+): Promise<void> {
+  const { missing, received } = await client.missingBlobs(blobs.map(({ sha256 }) => sha256));
+  const plan = { ...task, blobs: blobs.map(({ sha256, sizeBytes }) => ({ sha256, sizeBytes })) };
+  // This refuses what would not fit.
+  let copy = await client.copyBlobs(plan);
+  const wanted = blobs.filter(({ sha256 }) => missing.includes(sha256));
+  const positions = new Map<NewBlob, number>();
+  const showSent = createMeter(progress, "sending", bytesOfAll(wanted));
+  const over = new AbortController();
+  const sent = mapConcurrent(wanted, sendsAtOnce, (blob) =>
+    sendBlob(client, blob, received?.[blob.sha256] ?? 0, (position) => {
+      positions.set(blob, position);
+      showSent([...positions.values()].reduce((sum, bytes) => sum + bytes));
+    }),
+  ).finally(() => over.abort());
+  sent.catch(() => undefined);
+  while (copy.state !== "done" && wanted.length > 0) {
+    await sleep(pollMs, undefined, over).catch(() => undefined);
+    if (over.signal.aborted) break;
+    // The upload reports what is wrong.
+    copy = await client.copyBlobs(plan).catch(() => copy);
+  }
+  await sent;
+  if (copy.state !== "done") await awaitCopy(client, plan, progress);
+}
+
+async function awaitCopy(client: Client, plan: CopyPlan, progress: Progress): Promise<void> {
+  const patience = createPatience("the upload");
+  const meters = new Map<string, (bytes: number) => void>();
+  for (let failures = 0, position = 0; failures < failedCopiesMax;) {
+    const copy = await client.copyBlobs(plan).catch((error: unknown) => patience(error, position));
+    if (copy === undefined) continue;
+    const { state, node, copiedBytes, totalBytes } = copy;
+    if (state === "done" || node === null) return;
+    const show =
+      meters.get(node) ?? createMeter(progress, `copying to ${harmless(node)}`, totalBytes);
+    meters.set(node, show);
+    show((position = copiedBytes));
+    if (state !== "stalled") continue;
+    failures += 1;
+    await sleep(10 * pollMs);
+  }
+}
+
+/** Sends one blob from `offset`, and continues it after a broken connection. */
+export async function sendBlob(
+  client: Client,
+  blob: NewBlob,
+  offset: number,
+  onPosition: (position: number) => void = () => undefined,
+): Promise<void> {
+  const { sha256 } = blob;
+  const patience = createPatience("the upload");
+  async function* read(start = 0): AsyncGenerator<Uint8Array> {
+    let position = start;
+    for await (const chunk of blob.read(start)) {
+      onPosition((position += chunk.length));
+      yield chunk;
+    }
+  }
+  for (let start = offset, isKnown = true, mayRestart = true; ; isKnown = false) {
+    try {
+      if (!isKnown) {
+        const { missing, received } = await client.missingBlobs([sha256]);
+        if (missing.length === 0) return;
+        start = received?.[sha256] ?? 0;
+      }
+      return await client.putBlob(
+        { ...blob, read },
+        blob.sizeBytes < limits.largeBytes ? undefined : start,
+      );
+    } catch (error) {
+      // The node drops a beginning that turns out to be damaged.
+      if (start > 0 && mayRestart && hasCode(error, "UPLOAD_INVALID")) mayRestart = false;
+      else await patience(error, start);
+    }
+  }
+}

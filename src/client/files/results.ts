@@ -1,0 +1,62 @@
+import { BlanketError } from "../../core/errors.ts";
+import { encodedName } from "../../core/file-name.ts";
+import type { ArchivePart } from "../../core/task/results.ts";
+import { endpoint } from "../api/endpoint.ts";
+import type { Http } from "../http.ts";
+
+/** All files of a task as a tar.gz. */
+export interface FetchedArchive {
+  /** Iteration throws if the node cannot read the files. */
+  readonly bytes: AsyncIterable<Uint8Array>;
+  /** Approximate uncompressed size, if the node reports it. */
+  readonly tarBytes: number | undefined;
+}
+
+export interface FetchedFile extends AsyncIterable<Uint8Array> {
+  readonly sizeBytes: number;
+  /** Downloads the same version from `offset`. @throws TASK_CHANGED if the file has changed */
+  rest(offset: number): Promise<AsyncIterable<Uint8Array>>;
+}
+
+export interface ResultRequests {
+  /** @throws FEATURE_UNSUPPORTED if the node is too old to send a `part` */
+  archive(id: string, attempt?: number, part?: ArchivePart): Promise<FetchedArchive>;
+  /** Streams one file from a task's directory. Returns undefined if `path` is a directory. */
+  resultFile(id: string, path: string, attempt?: number): Promise<FetchedFile | undefined>;
+}
+
+/** To continue a tarball, the node packs its beginning again without sending it. */
+const packedBytesPerMs = 10_000;
+
+export function resultRequests(http: Http): ResultRequests {
+  return {
+    async resultFile(id, path, attempt) {
+      const encoded = path.split("/").map(encodedName).join("/");
+      const request = endpoint("GET /results/:id/*", { id, "*": encoded, attempt });
+      const answer = await http.open(request);
+      const { etag = "", "content-length": length, "content-disposition": isFile } = answer.headers;
+      // A listing is JSON, but so are some files. Only files have a disposition.
+      if (isFile === undefined) return void answer.destroy();
+      const rest = (offset: number) =>
+        http.open({ ...request, headers: { range: `bytes=${offset}-`, "if-match": etag } });
+      return Object.assign(answer, { sizeBytes: Number(length), rest });
+    },
+    async archive(id, attempt, { changed, have = [], offset = 0 } = {}) {
+      const part = {
+        ...(changed && { changed }),
+        ...(have.length > 0 && { have }),
+        ...(offset > 0 && { offset }),
+      };
+      const request = endpoint("GET /task/:id/archive.tar.gz", { id, attempt, ...part });
+      const timeout = offset > 0 && { timeoutMs: 60_000 + Math.ceil(offset / packedBytesPerMs) };
+      const bytes = await http.open({ ...request, ...timeout }).catch((error: unknown) => {
+        const isRefused = error instanceof BlanketError && error.code === "QUERY_INVALID";
+        if (!isRefused || Object.keys(part).length === 0) throw error;
+        const message =
+          "the node is too old to send a part of a task's files; upgrade it, or download all of them.";
+        throw new BlanketError("FEATURE_UNSUPPORTED", message, {}, error);
+      });
+      return { bytes, tarBytes: Number(bytes.headers["x-blanket-tar-bytes"]) || undefined };
+    },
+  };
+}

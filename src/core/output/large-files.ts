@@ -1,0 +1,29 @@
+import { bytesText } from "../bytes.ts";
+import { BlanketError } from "../errors.ts";
+import { limits } from "../limits.ts";
+import type { FileReference } from "../task/file-reference.ts";
+
+export type Blob = Pick<FileReference, "sha256" | "sizeBytes" | "slice">;
+
+export function bytesOfAll(files: readonly Pick<Blob, "sizeBytes">[]): number {
+  return files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
+
+/**
+ * The distinct blobs that are needed whole, largest first. Empty unless they are large together.
+ */
+export function largeBlobs(files: readonly Blob[]): readonly Blob[] {
+  if (bytesOfAll(files) < limits.largeBytes) return [];
+  const whole = files.filter(({ slice }) => slice === undefined);
+  const blobs = [...new Map(whole.map((file) => [file.sha256, file])).values()];
+  if (bytesOfAll(blobs) < limits.largeBytes) return [];
+  return blobs.toSorted((a, b) => b.sizeBytes - a.sizeBytes);
+}
+
+export function noRoom(node: string, sizeBytes: number, freeBytes: number): BlanketError {
+  return new BlanketError(
+    "UPLOAD_TOO_LARGE",
+    `the files need ${bytesText(sizeBytes)} on the disk of ${node}, which has only ${bytesText(freeBytes)} to spare; free some space there.`,
+    { sizeBytes, freeBytes },
+  );
+}

@@ -1,0 +1,41 @@
+import { tableOf } from "../driver/choice.ts";
+import { keeperDriverName } from "../driver/names.ts";
+import { BlanketError } from "../errors.ts";
+import { changeUserFields, type UserFields } from "../task/user-fields.ts";
+import { fixedPorts, isPortResource, portResources } from "./ports.ts";
+
+type Spec = UserFields & { readonly retry: { readonly attempts: number } };
+
+/** Applies `tty`, `interactive`, `here` and `ports` to the rest of a spec. @throws FIELD_INVALID */
+export function withStreamOptions<T extends Spec>(given: T): T {
+  const stale = Object.keys(given.resources ?? {}).filter(isPortResource);
+  const spec = changeUserFields(given, {
+    tty: given.tty || null,
+    interactive: given.interactive || given.here || null,
+    here: given.here || null,
+    ports: given.ports?.length ? given.ports : null,
+    resources: {
+      ...Object.fromEntries(stale.map((name) => [name, null])),
+      ...portResources(fixedPorts(given.ports)),
+    },
+  });
+  const field = (["tty", "interactive", "ports"] as const).find((name) => spec[name]);
+  if (field === undefined) return spec;
+  // An external worker takes only tasks without a driver.
+  const { driver = keeperDriverName } = spec;
+  if (driver !== keeperDriverName && tableOf(driver) !== "container")
+    throw refused(field, `${field} is not supported with the driver ${driver}; remove one of them`);
+  return { ...spec, driver, ...(spec.interactive && interactiveFields(spec)) };
+}
+
+function interactiveFields({ retries, stdin, retry, timeoutMs = 0 }: Spec) {
+  if (retries)
+    throw refused("retries", "an interactive task cannot read its input twice; remove retries");
+  if (stdin !== undefined)
+    throw refused("stdin", "an interactive task reads its input from its client; remove stdin");
+  return { timeoutMs, retry: { ...retry, attempts: 1 } };
+}
+
+function refused(field: string, problem: string): BlanketError {
+  return new BlanketError("FIELD_INVALID", `${problem}.`, { field });
+}

@@ -1,0 +1,74 @@
+// A task's ports: `web` asks for any free one, and `web=8888` for that one. A port that is taken
+// counts as a resource of which every node has one.
+
+import { limits } from "../limits.ts";
+
+type Numbers = Readonly<Record<string, number>>;
+
+const portPattern = /^([A-Za-z][\w-]{0,31})(?:=([1-9]\d{0,4}))?$/;
+const resourcePrefix = "port:";
+/** Below the ports that Linux gives to outgoing connections. */
+const freePorts = { first: 20_000, count: 10_000 };
+
+export function portsProblem(ports: readonly string[]): string | undefined {
+  if (ports.length > limits.portsMax) return `a task can have at most ${limits.portsMax} ports`;
+  const seen = new Set<string | number>();
+  for (const port of ports) {
+    const [name, number] = partsOf(port);
+    if (!portPattern.test(port) || number > 0xff_ff) {
+      return `the port ${JSON.stringify(port.slice(0, 80))} is not valid; use a name such as web, or a name and a number such as web=8888`;
+    }
+    if (seen.has(variableOf(name)) || seen.has(number)) return `the port ${port} is listed twice`;
+    seen.add(variableOf(name)).add(number || "");
+  }
+  return undefined;
+}
+
+function partsOf(port: string): readonly [name: string, fixed: number] {
+  const [name = "", fixed = 0] = port.split("=");
+  return [name, Number(fixed)];
+}
+
+function variableOf(name: string): string {
+  return `PORT_${name.toUpperCase().replaceAll("-", "_")}`;
+}
+
+export function portVariables(ports: Numbers = {}): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(ports).map(([name, number]) => [variableOf(name), String(number)]),
+  );
+}
+
+export function isPortResource(name: string): boolean {
+  return name.startsWith(resourcePrefix);
+}
+
+export function portResources(numbers: readonly number[]): Numbers {
+  return Object.fromEntries(numbers.map((number) => [`${resourcePrefix}${number}`, 1]));
+}
+
+export function fixedPorts(ports: readonly string[] = []): readonly number[] {
+  return ports.map((port) => partsOf(port)[1]).filter((number) => number > 0);
+}
+
+/** The numbers by name. `used` is what the node's tasks have, and `listening` what others have. */
+export function choosePorts(
+  ports: readonly string[],
+  { used, listening }: { readonly used: Numbers; readonly listening: readonly number[] },
+  random01: number,
+): Numbers {
+  const taken = { ...used, ...portResources([...listening, ...fixedPorts(ports)]) };
+  const start = Math.floor(random01 * freePorts.count);
+  let tries = 0;
+  function next(): number {
+    const number = freePorts.first + ((start + tries) % freePorts.count);
+    tries += 1;
+    return number;
+  }
+  function free(): number {
+    let number = next();
+    while (`${resourcePrefix}${number}` in taken && tries < freePorts.count) number = next();
+    return number;
+  }
+  return Object.fromEntries(ports.map(partsOf).map(([name, fixed]) => [name, fixed || free()]));
+}

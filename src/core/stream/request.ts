@@ -1,0 +1,25 @@
+import type { TaskId } from "../ids.ts";
+import type { TerminalSize } from "./frames.ts";
+
+export const streamVerbs = ["attach", "exec", "forward", "signal"] as const;
+export type StreamVerb = (typeof streamVerbs)[number];
+
+/** What a node asks of a task's node, once it has admitted the caller. */
+export interface StreamRequest {
+  readonly verb: StreamVerb;
+  readonly id: TaskId;
+  readonly isAdmin: boolean;
+}
+
+/** The standard streams of a run that clients can reach. */
+export interface RunIo {
+  /** Without it, the run has pipes. */
+  readonly terminal?: TerminalSize;
+  /** Its output waits for the first client. With pipes, it stops when that client leaves. */
+  readonly isInteractive?: true;
+}
+
+/** A run of `exec` belongs to no task in the keeper. It has no logs and takes no slot. */
+export const execPrefix = "exec-";
+
+export const defaultSize: TerminalSize = { columns: 80, rows: 24 };

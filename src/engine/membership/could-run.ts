@@ -1,0 +1,29 @@
+import { supports } from "../../core/features.ts";
+import { fenceInForce } from "../../core/health/status.ts";
+import { isAlive } from "../../core/membership/precedence.ts";
+import type { SeenMember } from "../../core/membership/view.ts";
+import { hasTags, type Needs } from "../../core/placement/eligible.ts";
+import { memberGroups } from "../../core/placement/node-groups.ts";
+import type { WorkerGroup } from "../../core/placement/why.ts";
+import { fitOf } from "../../core/resources/room.ts";
+
+export function couldRun(seen: SeenMember, needs: Needs, also?: "syncing"): boolean {
+  const { member } = seen;
+  const { type } = needs;
+  if (!isAlive(seen) || member.cordoned || (member.syncing && !also)) return false;
+  if (member.types[type] === undefined || !supports(needs, member.features)) return false;
+  return groupsFor(seen, needs).some(({ room }) => fitOf(needs.resources, room) !== "never");
+}
+
+/** A fence is about the node's own machine, so it does not apply to a driver that is not local. */
+export function isFenced(seen: SeenMember | undefined, { type, driver }: Needs): boolean {
+  const { fences, drivers = [] } = seen?.member ?? {};
+  const isRemote = drivers.some(({ name, jobs }) => name === driver && jobs !== undefined);
+  return !isRemote && fenceInForce(fences, type) !== undefined;
+}
+
+export function groupsFor(seen: SeenMember, { tags, driver }: Needs): readonly WorkerGroup[] {
+  return memberGroups(seen, { driver }).filter(
+    (group) => group.total > 0 && hasTags(tags, group.tags),
+  );
+}

@@ -1,0 +1,71 @@
+// An interactive task waits before its start for a client, whose terminal and variables it gets.
+
+import { formatDuration } from "../../core/duration.ts";
+import { limits } from "../../core/limits.ts";
+import type { OpenFrame } from "../../core/stream/frames.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { defaultVariables } from "../execution/run-plan.ts";
+import type { Run, Runs } from "../execution/runs.ts";
+import type { Prepared, StartHooks, StartingAttempt } from "../execution/start-hooks.ts";
+
+export interface ArrivalsDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly runs: Runs;
+  readonly startHooks: StartHooks;
+}
+
+/** Adds the start hook. Returns the function to call when a client attaches. */
+export function awaitClients(deps: ArrivalsDeps): (run: Run, open: OpenFrame) => void {
+  const arrivals = new WeakMap<Run, PromiseWithResolvers<OpenFrame | undefined>>();
+
+  function arrivalOf(run: Run) {
+    const arrival = arrivals.get(run) ?? Promise.withResolvers<OpenFrame | undefined>();
+    arrivals.set(run, arrival);
+    return arrival;
+  }
+
+  async function wait(starting: StartingAttempt): Promise<Prepared> {
+    const run = deps.runs
+      .ofTask(starting.task.id)
+      .find(({ attempt }) => attempt === starting.attempt);
+    const signal = starting.signal();
+    if (run === undefined || signal.aborted) return { kind: "unstarted" };
+    const { promise, resolve } = arrivalOf(run);
+    const giveUp = (): void => resolve(undefined);
+    signal.addEventListener("abort", giveUp);
+    const cancel = deps.ports.clock.after(limits.attachWithinMs, giveUp);
+    const open = await promise.finally(cancel);
+    arrivals.delete(run);
+    if (open !== undefined) return readyFor(deps, starting, open);
+    const reason = `it is interactive, and no client attached within ${formatDuration(limits.attachWithinMs)}`;
+    return signal.aborted ? { kind: "unstarted" } : { kind: "failed", reason };
+  }
+
+  deps.startHooks.add((starting) =>
+    starting.task.working.decided.spec.interactive ? wait(starting) : undefined,
+  );
+  return (run, open) => arrivalOf(run).resolve(open);
+}
+
+/** The client's variables replace only those of the node, and Blanket's defaults. */
+function readyFor(
+  { options }: ArrivalsDeps,
+  { task, request }: StartingAttempt,
+  { terminal, environment = {} }: OpenFrame,
+): Prepared {
+  const { spec } = task.working.decided;
+  const weak: Record<string, string> = { ...defaultVariables(spec), ...options.baseEnvironment };
+  const given = Object.entries(environment).filter(
+    ([name]) =>
+      (spec.here === true || name === "TERM") &&
+      !/^BLANKET_|=|^$/.test(name) &&
+      !Object.hasOwn(spec.environment, name) &&
+      request.environment[name] === weak[name],
+  );
+  return {
+    kind: "ready",
+    environment: Object.fromEntries(given),
+    ...(spec.tty && terminal && { io: { terminal, isInteractive: true } }),
+  };
+}

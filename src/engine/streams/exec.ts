@@ -1,0 +1,118 @@
+// Builds the run of an `exec` or a `signal` from the plan of the task's own attempt.
+
+import { BlanketError } from "../../core/errors.ts";
+import { hexOf, type TaskId } from "../../core/ids.ts";
+import type { OpenFrame } from "../../core/stream/frames.ts";
+import { execPrefix } from "../../core/stream/request.ts";
+import { readSignal, signalScript } from "../../core/stream/signals.ts";
+import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { Driver, DriverRequest } from "../../ports/driver.ts";
+import type { RunStream } from "../../ports/runner.ts";
+import type { Secrets } from "../access/secrets.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { errorMessage, type Session } from "../base/session.ts";
+import { planRun } from "../execution/run-plan.ts";
+import type { Run } from "../execution/runs.ts";
+import { refused } from "./refusals.ts";
+
+export interface ExecDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly secrets: Secrets;
+}
+
+/** The task that a stream leads into. */
+export interface Target {
+  readonly record: TaskRecord;
+  readonly driver: Driver;
+  /** Undefined if it has ended. */
+  readonly run: Run | undefined;
+  readonly open: OpenFrame;
+  readonly signal: AbortSignal;
+}
+
+/** The time that a command has to end after its client has gone. */
+const killGraceMs = 2_000;
+
+export async function execStream(deps: ExecDeps, target: Target): Promise<RunStream> {
+  const { files } = deps.ports;
+  const { id, decided } = target.record;
+  const { command, terminal, environment: { TERM } = {} } = target.open;
+  if (!command)
+    throw new BlanketError("FIELD_INVALID", "exec needs a command.", { field: "command" });
+  if ((await files.open(id, "")) === undefined)
+    throw new BlanketError("FILE_UNKNOWN", `the directory of ${id} was removed.`, { id });
+  await files.unshareInputs(id, decided.value.n);
+  const own = ownRequest(deps, target);
+  const { cwd } = decided.spec;
+  return entered(target, {
+    ...own,
+    argv: withStdinAndCwd(argvOf("bash", command), { ...(cwd && { cwd }), interactive: true }),
+    environment: { ...own.environment, ...(terminal && { TERM: TERM ?? "xterm-256color" }) },
+    io: { isInteractive: true, ...(terminal && { terminal }) },
+  });
+}
+
+export async function signalStream(deps: ExecDeps, target: Target): Promise<RunStream> {
+  const { record, driver, open } = target;
+  const { id, started, decided } = record;
+  const pid = driver.isIsolated ? 1 : (started[decided.value.n]?.pid ?? 0);
+  if (pid <= 0) throw refused(`the process of ${id} is unknown; cancel the task instead.`);
+  const numbers = [readSignal(open.signal ?? "").number, pid].map(String);
+  const { limits: _limits, masked: _masked, ...own } = ownRequest(deps, target);
+  // The task's own variables could change what the script runs.
+  const request: DriverRequest = {
+    ...own,
+    argv: ["/bin/sh", "-c", signalScript, "signal", ...numbers],
+    environment: driver.isIsolated
+      ? {}
+      : { PATH: deps.options.baseEnvironment["PATH"] ?? "/usr/bin:/bin" },
+    io: { isInteractive: true },
+  };
+  if (driver.isIsolated) return entered(target, request);
+  const { input: _input, ...start } = { ...request, directory: "/" };
+  return { id: start.id, attempt: 1, start };
+}
+
+/** An ended task has no GPUs. */
+function ownRequest(deps: ExecDeps, { record, driver, run }: Target): DriverRequest {
+  const { ports, options, session } = deps;
+  const { spec, value } = record.decided;
+  const entry = ports.types.lookup(spec.type, spec.typeVersion);
+  const hadGpus = spec.resources && options.capacity?.gpus.length;
+  const reserved = run ? run.journal.reserved : hadGpus ? { amounts: {}, gpus: [] } : undefined;
+  const attempt = { record, attempt: value.n, traits: driver.traits, reserved };
+  const plan =
+    entry?.type &&
+    session.served &&
+    planRun(deps, session.served, { ...attempt, entry, type: entry.type });
+  if (plan?.kind !== "ready") {
+    const why = plan?.reason ?? `${options.name} no longer has its task type ${spec.type}.`;
+    throw refused(`cannot enter ${record.id}: ${why}`);
+  }
+  const { input, ...request } = plan.request;
+  const { requiresBash: _requiresBash, ports: _ports, ...rest } = input ?? {};
+  const id = `${execPrefix}${hexOf(ports.random.bytes(8))}` as TaskId;
+  return {
+    ...request,
+    id,
+    attempt: 1,
+    timeoutMs: 0,
+    killGraceMs,
+    ...(input && { input: rest as typeof input }),
+  };
+}
+
+async function entered(
+  { driver, run, signal }: Target,
+  request: DriverRequest,
+): Promise<RunStream> {
+  const { id, attempt } = run ?? request;
+  if (driver.enter === undefined) return { id, attempt, start: request };
+  const start = await driver.enter(request, run, signal).catch((error: unknown) => {
+    throw refused(`cannot enter the container: ${errorMessage(error)}`);
+  });
+  return { id: request.id, attempt: 1, start };
+}

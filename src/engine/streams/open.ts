@@ -1,0 +1,127 @@
+// The node that a client calls. It passes the frames to and from the task's node unchanged.
+
+import { BlanketError } from "../../core/errors.ts";
+import { streamsFeature } from "../../core/features.ts";
+import { isGroup } from "../../core/group/plan.ts";
+import { type NodeId, shortIdDigits } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import type { BulkRequest } from "../../core/peer/bulk.ts";
+import { bytesOfFrames, type Frame, framesOf } from "../../core/stream/frames.ts";
+import type { StreamRequest, StreamVerb } from "../../core/stream/request.ts";
+import { readSignal } from "../../core/stream/signals.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { ownState } from "../../core/task/state.ts";
+import type { StreamCall, StreamControl } from "../../ports/control/streams.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { nodeAway } from "../membership/call-node.ts";
+import type { Members } from "../membership/members.ts";
+import type { Lookup } from "../replication/lookup.ts";
+import { assertAllowed, refused } from "./refusals.ts";
+import type { StreamServer } from "./serve.ts";
+
+interface StreamApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+  readonly lookup: Lookup;
+  readonly serveStream: StreamServer;
+}
+
+export function createStreamApi(deps: StreamApiDeps): StreamControl {
+  const { ports, options, members, lookup } = deps;
+  const open = new Set<{ readonly by: string; readonly node: NodeId }>();
+
+  function count({ by, signal }: StreamCall, node: NodeId): void {
+    const isFull = (max: number, is: (other: typeof own) => boolean) =>
+      [...open].filter(is).length >= max;
+    const own = { by, node };
+    if (isFull(limits.callerStreamsMax, (other) => other.by === by))
+      throw tooMany(`${by} has ${limits.callerStreamsMax} streams into tasks`);
+    if (node !== options.nodeId && isFull(limits.peerStreamsMax, (other) => other.node === node))
+      throw tooMany(
+        `${options.name} has ${limits.peerStreamsMax} streams to ${members.nameOf(node)}`,
+      );
+    if (!signal.aborted) open.add(own);
+    signal.addEventListener("abort", () => open.delete(own));
+  }
+
+  async function route(call: StreamCall) {
+    const { verb, isAdmin, signal } = call;
+    assertAllowed(options);
+    const record = await lookup.record(await lookup.id(call.idOrPrefix));
+    const request: StreamRequest = { verb, id: record.id, isAdmin };
+    const node = nodeOf(record, verb);
+    const isHere = node === options.nodeId;
+    if (!isHere) assertReachable(deps, node);
+    count(call, node);
+    async function* remote(input: AsyncIterable<Frame>): AsyncGenerator<Frame> {
+      const head: BulkRequest = { kind: "stream", ...request };
+      const { body } = await ports.network.request(node, head, signal, bytesOfFrames(input));
+      yield* framesOf(body);
+    }
+    const local = (input: AsyncIterable<Frame>) => deps.serveStream(request, input, signal);
+    return { id: record.id, node, connect: isHere ? local : remote };
+  }
+
+  return {
+    openStream: async (call) => (await route(call)).connect,
+    async signalTask(call, given) {
+      const { name } = readSignal(given);
+      const { id, node, connect } = await route({ ...call, verb: "signal" });
+      async function* input(): AsyncGenerator<Frame> {
+        yield { kind: "open", signal: name };
+      }
+      let stderr = "";
+      for await (const frame of connect(input())) {
+        if (frame.kind === "error") throw new BlanketError(frame.code, frame.message);
+        if (frame.kind === "stderr") stderr += new TextDecoder().decode(frame.bytes);
+        if (frame.kind !== "exit") continue;
+        if (frame.exitCode === 0) return { id, signal: name };
+        const why = (frame.reason ?? stderr).trim().split("\n").at(-1)?.slice(0, 200);
+        throw refused(`could not send ${name} to ${id} (${why}); check that it is still running.`);
+      }
+      throw nodeAway(deps, node, true);
+    },
+  };
+}
+
+/** Only `exec` can enter an ended task, on the node that has its directory. */
+function nodeOf(record: TaskRecord, verb: StreamVerb): NodeId {
+  const { value, spec } = record.decided;
+  const id = record.id.slice(0, shortIdDigits);
+  if (isGroup(spec))
+    throw refused(
+      `${id} is a group; name one of its members, which \`blanket ps --group ${id}\` lists.`,
+    );
+  if (value.phase === "CLAIMED") return value.owner;
+  const started = record.started[value.n];
+  if (verb === "exec" && value.phase === "CLOSED" && started && !record.imported)
+    return started.node;
+  const state = ownState(record);
+  const why =
+    value.phase === "OPEN"
+      ? "wait until it runs"
+      : verb === "exec"
+        ? "it never ran on a node of this cluster"
+        : `see \`blanket logs ${id}\``;
+  throw new BlanketError("TRANSITION_ILLEGAL", `${id} is ${state}; ${why}.`, {
+    id: record.id,
+    state,
+  });
+}
+
+function assertReachable(deps: StreamApiDeps, node: NodeId): void {
+  const { members } = deps;
+  if (!members.isAlive(node)) throw nodeAway(deps, node, true);
+  if (members.find(node)?.member.features?.includes(streamsFeature)) return;
+  const name = members.nameOf(node);
+  throw new BlanketError(
+    "FEATURE_UNSUPPORTED",
+    `entering a task is not supported on ${name}, which runs an older version; upgrade it.`,
+    { features: [streamsFeature], nodes: [name] },
+  );
+}
+
+function tooMany(problem: string): BlanketError {
+  return new BlanketError("STREAMS_TOO_MANY", `${problem}, which is the limit; close one.`);
+}

@@ -1,0 +1,184 @@
+// The task's node. It connects a stream to the keeper, or to a port of the task.
+
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import { isClaimedBy } from "../../core/register/value.ts";
+import { sleep } from "../../core/sleep.ts";
+import type { Frame, Link, OpenFrame } from "../../core/stream/frames.ts";
+import type { StreamRequest } from "../../core/stream/request.ts";
+import { typeToRun } from "../../core/task-type/run-variables.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { Clock } from "../../ports/clock.ts";
+import type { Driver } from "../../ports/driver.ts";
+import { assertReady } from "../base/session.ts";
+import type { Drivers } from "../drivers/drivers.ts";
+import type { Run } from "../execution/runs.ts";
+import type { Replica } from "../replica/replica.ts";
+import { type ArrivalsDeps, awaitClients } from "./arrivals.ts";
+import { type ExecDeps, execStream, signalStream, type Target } from "./exec.ts";
+import { assertAllowed, refused } from "./refusals.ts";
+
+interface StreamServerDeps extends ExecDeps, ArrivalsDeps {
+  readonly replica: Replica;
+  readonly drivers: Drivers;
+}
+
+interface State extends StreamServerDeps {
+  readonly arrived: (run: Run, open: OpenFrame) => void;
+}
+
+/** Takes the client's frames, and returns those for the client. A refusal is a frame too. */
+export type StreamServer = (
+  request: StreamRequest,
+  input: AsyncIterable<Frame>,
+  signal: AbortSignal,
+) => AsyncIterable<Frame>;
+
+export function createStreamServer(deps: StreamServerDeps): StreamServer {
+  const state: State = { ...deps, arrived: awaitClients(deps) };
+  return (...stream) => withPings(deps.ports.clock, serve(state, ...stream));
+}
+
+async function* serve(
+  state: State,
+  request: StreamRequest,
+  input: AsyncIterable<Frame>,
+  signal: AbortSignal,
+): AsyncGenerator<Frame> {
+  const frames = input[Symbol.asyncIterator]();
+  let link: Link;
+  try {
+    const { value: open } = (await frames.next()) as IteratorResult<Frame, undefined>;
+    if (open?.kind !== "open")
+      throw new BlanketError("BODY_MALFORMED", 'the first frame must have the kind "open".');
+    link = await linkTo(state, request, await findTarget(state, request, open, signal));
+  } catch (error) {
+    if (!(error instanceof BlanketError)) throw error;
+    return yield { kind: "error", code: error.code, message: error.message };
+  }
+  // Input that breaks off aborts `signal`.
+  pass(frames, link).catch(() => undefined);
+  yield* link.frames;
+}
+
+async function pass(frames: AsyncIterator<Frame>, link: Link): Promise<void> {
+  for (let next = await frames.next(); next.done !== true; next = await frames.next())
+    await link.send(next.value);
+}
+
+async function* withPings(clock: Clock, source: AsyncIterator<Frame>): AsyncGenerator<Frame> {
+  for (let pending = source.next(); ;) {
+    const { promise, resolve, reject } = Promise.withResolvers<IteratorResult<Frame> | undefined>();
+    const cancel = clock.after(limits.streamPingMs, () => resolve(undefined));
+    pending.then(resolve, reject);
+    const next = await promise.finally(cancel);
+    if (next?.done === true) return;
+    yield next?.value ?? { kind: "ping" };
+    if (next !== undefined) pending = source.next();
+  }
+}
+
+const pollMs = { first: 2, max: 50 };
+
+/** Waits until a claimed task has started or ended. */
+async function findTarget(
+  state: State,
+  request: StreamRequest,
+  open: OpenFrame,
+  signal: AbortSignal,
+): Promise<Target> {
+  const { ports, options, runs, drivers } = state;
+  const { id, verb } = request;
+  assertAllowed(options);
+  // A client that has started the task must reach the keeper, which then sees that it has left.
+  let hasStartedIt = false;
+  for (let pauseMs = pollMs.first; ; pauseMs = Math.min(2 * pauseMs, pollMs.max)) {
+    assertReady(state);
+    const record = await recordFor(state, request, signal.aborted && !hasStartedIt);
+    const { value } = record.decided;
+    const run = runs.ofTask(id).find(({ attempt }) => attempt === value.n);
+    const driver = drivers.of(run?.journal ?? record.decided.spec);
+    assertLocal(driver, verb);
+    assertPermitted(state, request, record);
+    if (verb === "attach" && arrive(state, record, run, open)) hasStartedIt = true;
+    if (value.phase === "CLOSED" || (run && record.started[run.attempt]))
+      return { record, driver, run, open, signal };
+    await sleep(ports.clock, pauseMs);
+  }
+}
+
+async function recordFor(
+  { replica, options }: State,
+  { id, verb }: StreamRequest,
+  hasLeft: boolean,
+) {
+  const record = replica.live(id)?.working ?? (await replica.fetch(id));
+  const value = record?.decided.value;
+  const isEnded = verb === "exec" && value?.phase === "CLOSED";
+  if (record && !hasLeft && (isEnded || isClaimedBy(value, options.nodeId))) return record;
+  throw new BlanketError("TRANSITION_ILLEGAL", `${id} is no longer running on ${options.name}.`);
+}
+
+function assertLocal({ name, traits }: Driver, verb: string): void {
+  if (traits.isLocal) return;
+  const message = `${verb} is not supported with the driver ${name}, whose tasks do not run on the node.`;
+  throw new BlanketError("FEATURE_UNSUPPORTED", message);
+}
+
+/** A shell could print the task's secrets, and set the variables that its type forbids. */
+function assertPermitted({ ports, options }: State, request: StreamRequest, record: TaskRecord) {
+  const { spec } = record.decided;
+  const own = ports.types.lookup(spec.type, spec.typeVersion)?.type;
+  const type = own && typeToRun(own, spec);
+  const isStrict = options.strictEnvironment === true || own?.isStrict === true;
+  if (request.isAdmin || (!isStrict && type?.secrets.length === 0)) return;
+  throw new BlanketError(
+    "SCOPE_EXCEEDED",
+    `${request.verb} needs scope admin for this task, because it ${isStrict ? "has a strict environment" : "may have secrets"}; use such a token.`,
+  );
+}
+
+/** Returns whether the task was waiting for a client. */
+function arrive(state: State, { id, decided }: TaskRecord, run: Run | undefined, open: OpenFrame) {
+  const { tty, interactive, here } = decided.spec;
+  if (!tty && !interactive)
+    throw refused(
+      `${id} has no terminal; use \`blanket shell\` or \`blanket logs -f\`, or start it with --tty.`,
+    );
+  if (run === undefined || run.launched || !interactive) return false;
+  if (here && open.environment?.["PATH"] === undefined)
+    throw refused(
+      `${id} waits for the environment of \`blanket run --here\`; run that command again.`,
+    );
+  state.arrived(run, open);
+  return true;
+}
+
+async function linkTo(state: State, { verb, id }: StreamRequest, target: Target): Promise<Link> {
+  if (verb === "forward") return forward(state, target);
+  const { record, open, signal } = target;
+  const stream =
+    verb === "attach"
+      ? { id, attempt: record.decided.value.n, offset: open.offset }
+      : await (verb === "exec" ? execStream : signalStream)(state, target);
+  const link = await state.ports.runner.open?.(stream, signal);
+  if (link === undefined) throw refused(`${verb} is not supported on ${state.options.name}.`);
+  return link;
+}
+
+async function forward({ ports }: State, { record, driver, open, signal }: Target): Promise<Link> {
+  const { id, started, decided } = record;
+  const { pid = 0, ports: declared = {} } = started[decided.value.n] ?? {};
+  const port = Object.entries(declared).find(([name]) => name === open.port)?.[1];
+  if (port === undefined) {
+    const names =
+      Object.keys(declared).join(", ") || "none, because it was started without --expose";
+    throw new BlanketError("FIELD_INVALID", `${id} has no such port; it has ${names}.`);
+  }
+  const isPublished = driver.isIsolated === true;
+  const link = await ports.sockets?.connect({ id, pid, port, isPublished }, signal);
+  if (link !== undefined) return link;
+  throw refused(
+    `no process of ${id} listens on its port ${open.port} (${port}); start the server there.`,
+  );
+}

@@ -1,0 +1,113 @@
+import type { Socket } from "node:net";
+
+import { limits } from "../../core/limits.ts";
+import { type ExitFrame, type Frame, withLength } from "../../core/stream/frames.ts";
+
+/** The clients that receive a run's output. */
+export interface Viewers {
+  /** Sends the recent output from `offset`, or all of it, and then what follows. */
+  add(socket: Socket, offset: number | undefined): void;
+  send(frame: Extract<Frame, { bytes: unknown }>): void;
+  /** Whether the run should wait for one of them. */
+  isBusy(): boolean;
+  pauseInput(isPaused: boolean): void;
+  end(frame: ExitFrame): void;
+}
+
+interface Viewer {
+  timer?: NodeJS.Timeout | undefined;
+  /** Set while the run no longer waits for it: the offset that it has reached. */
+  leftAt?: number | undefined;
+}
+
+/** A task's terminal does not stop because somebody has closed a laptop. */
+const patienceMs = 2_000;
+
+/** A terminal would answer these again: its attributes, status, modes and colours. */
+const escape = "\u001B";
+const queries = new RegExp(
+  String.raw`${escape}(?:\[[?>=]?[\d;]*(?:[cn]|\$p)|\][\d;]+\?(?:\x07|${escape}\\))`,
+  "g",
+);
+
+/** Only with `canReturn` is recent output kept, and can a client miss any. */
+export function createViewers(canReturn: boolean, changed: () => void): Viewers {
+  const viewers = new Map<Socket, Viewer>();
+  const recent = createRecent();
+
+  function replay(socket: Socket, from: number | undefined): void {
+    const kept = recent.since(from ?? 0);
+    const bytes =
+      from === undefined
+        ? Buffer.from(kept.toString("latin1").replace(queries, ""), "latin1")
+        : kept;
+    socket.write(withLength({ kind: "ready", offset: recent.end() - bytes.length }));
+    if (bytes.length > 0) socket.write(withLength({ kind: "data", bytes }));
+  }
+
+  function catchUp(socket: Socket, viewer: Viewer): void {
+    clearTimeout(viewer.timer);
+    if (viewer.leftAt !== undefined) replay(socket, viewer.leftAt);
+    viewer.timer = viewer.leftAt = undefined;
+  }
+
+  function leaveBehind(viewer: Viewer): void {
+    viewer.leftAt = recent.end();
+    changed();
+  }
+
+  return {
+    add(socket, offset) {
+      const viewer: Viewer = {};
+      viewers.set(socket, viewer);
+      socket.on("drain", () => catchUp(socket, viewer)).on("drain", changed);
+      socket.on("close", () => viewers.delete(socket) && changed());
+      replay(socket, offset);
+    },
+    send(frame) {
+      if (canReturn) recent.add(frame.bytes);
+      for (const [socket, viewer] of viewers) {
+        if (viewer.leftAt !== undefined || socket.write(withLength(frame)) || !canReturn) continue;
+        viewer.timer ??= setTimeout(leaveBehind, patienceMs, viewer);
+      }
+    },
+    isBusy: () =>
+      [...viewers].some(
+        ([socket, { timer, leftAt }]) =>
+          socket.writableNeedDrain && leftAt === undefined && (timer !== undefined || !canReturn),
+      ),
+    pauseInput(isPaused) {
+      for (const socket of viewers.keys()) socket[isPaused ? "pause" : "resume"]();
+    },
+    end(frame) {
+      for (const [socket, viewer] of viewers) {
+        catchUp(socket, viewer);
+        socket.resume().end(withLength(frame));
+      }
+      viewers.clear();
+    },
+  };
+}
+
+/** The last bytes of a stream. */
+function createRecent() {
+  const bytesMax = limits.recentOutputBytes;
+  let buffer: Buffer | undefined;
+  let [filled, end] = [0, 0];
+  return {
+    end: () => end,
+    add(added: Uint8Array): void {
+      buffer ??= Buffer.allocUnsafeSlow(2 * bytesMax);
+      const bytes = added.subarray(-bytesMax);
+      if (filled + bytes.length > buffer.length)
+        filled = buffer.copy(buffer, 0, filled - bytesMax, filled);
+      buffer.set(bytes, filled);
+      filled += bytes.length;
+      end += added.length;
+    },
+    since(offset: number): Buffer {
+      const count = Math.max(0, Math.min(end - offset, filled, bytesMax));
+      return buffer?.subarray(filled - count, filled) ?? Buffer.alloc(0);
+    },
+  };
+}

@@ -1,0 +1,26 @@
+import type { Frame } from "../../core/stream/frames.ts";
+import type { StreamVerb } from "../../core/stream/request.ts";
+
+export interface StreamCall {
+  readonly verb: StreamVerb;
+  readonly idOrPrefix: string;
+  /** The caller's name, by which its streams are counted. */
+  readonly by: string;
+  readonly isAdmin: boolean;
+  readonly signal: AbortSignal;
+}
+
+export interface StreamControl {
+  /**
+   * Returns a function that takes the client's frames, and returns those for the client. Later
+   * errors arrive as frames. The stream is counted until `signal` aborts.
+   * @throws TASK_UNKNOWN, TRANSITION_ILLEGAL, STREAM_REFUSED, STREAMS_TOO_MANY, NODE_AWAY,
+   * FEATURE_UNSUPPORTED
+   */
+  openStream(call: StreamCall): Promise<(input: AsyncIterable<Frame>) => AsyncIterable<Frame>>;
+  /** Returns the task's id and the signal's name. @throws the same, and FIELD_INVALID */
+  signalTask(
+    call: Omit<StreamCall, "verb">,
+    signal: string,
+  ): Promise<{ readonly id: string; readonly signal: string }>;
+}

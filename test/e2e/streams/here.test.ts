@@ -1,0 +1,100 @@
+/**
+ * Goal: `run --here` stands in for a local command, and leaves nothing behind.
+ * @module-tag smoke
+ */
+import { spawn, spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import type { TaskView } from "../../../src/core/task/task-view.ts";
+import { launcher } from "../../support/cli.ts";
+import { eventually } from "../../support/eventually.ts";
+import { needs } from "../../support/needs.ts";
+import { markedSleep, usePair } from "./pair.ts";
+
+const { pair } = usePair();
+const here = `'${launcher}' run --here -t node:otter`;
+
+/** A command line in a process group of its own, like a job of a shell. */
+function start(line: string, variables: Readonly<Record<string, string>> = {}) {
+  const env = { ...process.env, BLANKET_URL: pair.entry.url, ...variables };
+  const child = spawn("sh", ["-c", line], { cwd: pair.directory, env, detached: true });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  const all = Promise.all([text(child.stdout), text(child.stderr), once(child, "close")]);
+  return { child, ended: all.then(([out, err, [code]]) => ({ out, err, code })) };
+}
+
+const exist = (...names: readonly string[]) =>
+  eventually(`${names.join(", ")} exist`, () =>
+    names.every((name) => existsSync(join(pair.directory, name))),
+  );
+const tasks = async () => (await (await pair.entry.request("GET", "/task/")).json()) as TaskView[];
+const allEnd = () =>
+  eventually("all tasks have ended", async () =>
+    (await tasks()).every(({ state }) => ["SUCCESS", "ERROR", "STOPPED"].includes(state)),
+  );
+
+test("it has the caller's directory, input and environment, which is never stored", async () => {
+  const KEY = randomUUID();
+  const command = `cat; pwd; echo \${#KEY} $OWN \${BLANKET_MINE-unset}; echo oops >&2; exit 9`;
+  const line = `echo in | ${here} -e OWN=task -- '${command}'`;
+  const { ended } = start(line, { KEY, OWN: "caller", BLANKET_MINE: "1" });
+  const out = `in\n${pair.directory}\n36 task unset\n`;
+  expect(await ended).toEqual({ out, err: "oops\n", code: 9 });
+  const { entry, host } = pair;
+  expect(JSON.stringify(await tasks()) + entry.output() + host.output()).not.toContain(KEY);
+  const grep = (word: string) =>
+    spawnSync("grep", ["-rlF", "-D", "skip", word, entry.dataDirectory, host.dataDirectory]);
+  expect(grep("oops").stdout.toString()).not.toBe("");
+  expect(grep(KEY).stdout.toString()).toBe("");
+});
+
+test("`| head -1` ends it quietly, with the code of SIGPIPE", async () => {
+  const { sleep, areGone } = markedSleep();
+  const { ended } = start(`{ ${here} -- yes '${sleep}'; echo $? >&2; } | head -1`);
+  expect(await ended).toEqual({ out: `${sleep}\n`, err: "141\n", code: 0 });
+  await areGone();
+  await allEnd();
+});
+
+test.each([
+  ["SIGINT", 130],
+  ["SIGTERM", 143],
+  ["SIGKILL", null],
+] as const)("%s leaves nothing running", async (signal, code) => {
+  const { sleep, areGone } = markedSleep();
+  // The command signals its own client, which may not even be connected to it yet.
+  const command = `setsid ${sleep} & kill -${signal} $CLIENT; ${sleep}`;
+  const { ended } = start(`CLIENT=$$ exec ${here} -- '${command}'`);
+  expect(await ended).toEqual({ out: "", err: "", code });
+  await areGone();
+  await allEnd();
+});
+
+test("`make -j4` builds through it, and leaves nothing when it is interrupted", async () => {
+  needs("make");
+  const { sleep, areGone } = markedSleep();
+  const script = `#!/bin/sh\nexec ${here} -- sh "$@"\n`;
+  writeFileSync(join(pair.directory, "remote-sh"), script, { mode: 0o755 });
+  const rules = [
+    "all: a.o b.o c.o d.o\n\tcat $^ > $@",
+    "%.o:\n\ttest $$BLANKET_TASK_ID && echo '$*' > $@",
+    `%.slow:\n\ttouch $*.began; ${sleep}`,
+  ];
+  writeFileSync(join(pair.directory, "Makefile"), `${rules.join("\n")}\n`);
+  const make = "exec make -s -j4 SHELL=./remote-sh";
+  expect(await start(make).ended).toEqual({ out: "", err: "", code: 0 });
+  expect(readFileSync(join(pair.directory, "all"), "utf8")).toBe("a\nb\nc\nd\n");
+
+  const { child, ended } = start(`${make} a.slow b.slow c.slow`);
+  await exist("a.began", "b.began");
+  process.kill(-Number(child.pid), "SIGINT");
+  expect((await ended).code).not.toBe(0);
+  await areGone();
+  await allEnd();
+});

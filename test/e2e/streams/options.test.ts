@@ -1,0 +1,184 @@
+/**
+ * Goal: `tty` and `ports` work in every kind of task, and `forward` reaches only the task.
+ * @module-tag smoke
+ */
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+
+import type { TaskView } from "../../../src/core/task/task-view.ts";
+import { eventually } from "../../support/eventually.ts";
+import { freePort } from "../../support/node.ts";
+import { onHost, readAll, usePair } from "./pair.ts";
+
+const probe = "test -t 0 && test -t 1 && stty size; echo err >&2";
+const probed = "24 80\nerr\n";
+const { pair, submit, running, log, logs } = usePair({
+  flow: `[steps.one]\ntty = true\ntags = ["node:otter"]\ncommand = "${probe}"`,
+  leaky: `tty = true\nsecrets = ["PASSWORD", "LINES2"]\ncommand = 'echo "$PASSWORD $LINES2."'`,
+});
+
+const listed = async (query: string) =>
+  (await (await pair.entry.request("GET", `/task/?${query}`)).json()) as TaskView[];
+const members = async (id: string) => {
+  await pair.entry.reaches(id, "SUCCESS");
+  return Promise.all((await listed(`parent=${id}`)).map((member) => log(member.id)));
+};
+const logOfEnded = async (id: string) => log((await pair.entry.reaches(id, "SUCCESS")).id);
+
+describe("a task has a terminal, and its log has no CR", () => {
+  test("in an array", async () => {
+    const id = await submit(probe, { tty: true, array: { items: ["a", "b"] } });
+    expect(await members(id)).toEqual([probed, probed]);
+  });
+
+  test("in a step of a workflow", async () => {
+    expect(await members((await pair.entry.submit({ type: "flow" })).id)).toEqual([probed]);
+  });
+
+  test("in a schedule", async () => {
+    const add = ["schedule", "add", "yearly", "@yearly", "--tty", "-t", "node:otter"];
+    expect((await pair.cli.blanket(...add, "--", probe)).code).toBe(0);
+    const answer = await pair.entry.request("POST", "/schedule/yearly/run");
+    const runs = (await answer.json()) as TaskView[];
+    expect(await Promise.all(runs.map(({ id }) => logOfEnded(id)))).toEqual([probed]);
+  });
+
+  test("in a pool, and after a retry", async () => {
+    await pair.entry.request("PUT", "/pool/db/limit", { limit: 1 });
+    const id = await submit(`${probe}; exit 1`, { tty: true, pool: "db" });
+    await pair.entry.reaches(id, "ERROR");
+    const again = await pair.entry.reaches((await pair.client.retryTask(id)).id, "ERROR");
+    expect([await log(id), await log(again.id)]).toEqual([probed, probed]);
+  });
+
+  test("with secrets, which are masked even if they have several lines", async () => {
+    await pair.client.setSecret("LINES2", "first-line\nsecond-line");
+    await eventually("otter has it", async () =>
+      (await (await pair.host.request("GET", "/secret/")).text()).includes("LINES2"),
+    );
+    const { id } = await pair.entry.submit({ type: "leaky", ...onHost });
+    expect(await logOfEnded(id)).toBe("*** ***.\n");
+  });
+});
+
+const portOf = ({ addresses }: TaskView) => Number(addresses["web"]?.split(":").at(-1));
+
+describe("ports", () => {
+  test("each member of an array gets its own", async () => {
+    const more = { ports: ["web"], array: { items: ["a", "b"] } };
+    const id = await submit("echo $PORT_WEB; exec sleep 600", more);
+    const both = await eventually("both run", async () => {
+      const all = await listed(`parent=${id}`);
+      return all.filter(({ state }) => state === "RUNNING").length === 2 && all;
+    });
+    for (const member of both) await logs(member.id, `${portOf(member)}\n`);
+    expect(new Set(both.map(portOf)).size).toBe(2);
+    expect(both.map(portOf).join(" ")).toMatch(/^2\d{4} 2\d{4}$/);
+  });
+
+  test("a second task with the same fixed port waits, and `why` names the port", async () => {
+    const port = await freePort();
+    const first = await running(undefined, { ports: [`web=${port}`] });
+    const second = await submit("echo $PORT_API", { ports: [`api=${port}`] });
+    await eventually("why names it", async () =>
+      (await pair.cli.output("why", second)).includes(`port ${port}`),
+    );
+    expect(await pair.cli.output("show", first.id)).toContain(first.addresses["web"]);
+    expect((await pair.entry.task(second)).startedAt).toBeNull();
+    await pair.client.cancelTask(first.id);
+    expect(await logOfEnded(second)).toBe(`${port}\n`);
+    expect((await pair.entry.reaches(first.id, "STOPPED")).addresses).toEqual({});
+  });
+});
+
+describe("forward", () => {
+  /** Returns its input once that has ended. At "bye" it closes first, and at "cut" it resets. */
+  const server = `require("net").createServer({ allowHalfOpen: true }, (socket) => {
+  const chunks = [];
+  socket.on("error", () => {}).on("end", () => socket.end(Buffer.concat(chunks)));
+  socket.on("data", (chunk) => {
+    if (chunk.equals(Buffer.from("bye"))) socket.end("bye");
+    else if (chunk.equals(Buffer.from("cut"))) socket.resetAndDestroy();
+    else chunks.push(chunk);
+  });
+}).listen(process.env.PORT_WEB, "127.0.0.1", () => console.log("up"));`;
+  let serve: string;
+  beforeAll(() => {
+    writeFileSync(join(pair.directory, "server.cjs"), server);
+    serve = `'${process.execPath}' '${pair.directory}/server.cjs'`;
+  });
+
+  async function through(id: string) {
+    const link = await pair.client.openStream("forward", id, { port: "web" });
+    await link.send({ kind: "data", bytes: Buffer.from("hello") });
+    await link.send({ kind: "end" });
+    return (await readAll(link)).out;
+  }
+
+  // kubernetes/kubernetes#8766 and #67059, and kubernetes/kubectl#1249.
+  test("passes half-closes, resets and a large body, and ends with the task", async () => {
+    const { id } = await running(serve, { ports: ["web"] });
+    await logs(id, "up");
+    const { child, out, ended } = pair.cli.start(["forward", id]);
+    onTestFinished(() => void child.kill("SIGKILL"));
+    const port = Number(await eventually("it listens", () => /:(\d+) leads/.exec(out())?.[1]));
+    const open = () => connect({ host: "127.0.0.1", port, allowHalfOpen: true });
+
+    const [cut, closing] = [open(), open()];
+    cut.write("cut");
+    await expect(buffer(cut)).rejects.toMatchObject({ code: "ECONNRESET" });
+    closing.write("bye");
+    expect(String(await buffer(closing))).toBe("bye");
+    const body = randomBytes(20_000_000);
+    expect((await buffer(open().end(body))).equals(body)).toBe(true);
+
+    await pair.client.cancelTask(id);
+    expect(await ended).toMatchObject({ code: 5, err: expect.stringContaining("port is closed") });
+  });
+
+  test("follows the restarts of an @always schedule", async () => {
+    const add = ["schedule", "add", "echo", "@always", "--expose", "web", "--", serve];
+    await pair.cli.output(...add);
+    const first = await eventually("it runs", async () => (await listed("schedule=echo"))[0]);
+    const { child, out, ended } = pair.cli.start(["forward", first.id]);
+    onTestFinished(() => void child.kill("SIGKILL"));
+    const port = Number(await eventually("it listens", () => /:(\d+) leads/.exec(out())?.[1]));
+    await pair.client.cancelTask(first.id);
+    const answer = () => buffer(connect({ host: "127.0.0.1", port, allowHalfOpen: true }).end("x"));
+    await eventually(
+      "the next run answers",
+      async () => String(await answer().catch(() => "")) === "x",
+    );
+    await pair.cli.output("schedule", "rm", "echo");
+    for (const { id } of await listed("schedule=echo&states=RUNNING"))
+      await pair.client.cancelTask(id);
+    expect(await ended).toMatchObject({ code: 4 });
+  });
+
+  test("reaches a server that `exec` has started", async () => {
+    const { id } = await running(undefined, { ports: ["web"] });
+    await expect(through(id)).rejects.toMatchObject({ code: "STREAM_REFUSED" });
+    const stop = new AbortController();
+    onTestFinished(() => stop.abort());
+    await pair.client.openStream("exec", id, { command: serve }, stop.signal);
+    expect(await eventually("it answers", () => through(id))).toBe("hello");
+  });
+
+  test("refuses a declared port on which another process listens", async () => {
+    let connections = 0;
+    const other = createServer((socket) => socket.end(String((connections += 1))));
+    onTestFinished(() => void other.close());
+    await once(other.listen(0, "127.0.0.1"), "listening");
+    for (const port of [(other.address() as AddressInfo).port, pair.host.port, pair.entry.port]) {
+      const { id } = await running(undefined, { ports: [`web=${port}`] });
+      await expect(through(id)).rejects.toMatchObject({ code: "STREAM_REFUSED" });
+    }
+    expect(connections).toBe(0);
+  });
+});

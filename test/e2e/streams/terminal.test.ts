@@ -1,0 +1,179 @@
+/**
+ * Goal: a shell in a task behaves like a local one, lasts, and gives the terminal back.
+ * Method: two nodes, and a shell in a private tmux server, whose screen the tests read.
+ * @module-tag smoke
+ */
+import { execFileSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import { launcher } from "../../support/cli.ts";
+import { eventually } from "../../support/eventually.ts";
+import { needs } from "../../support/needs.ts";
+import { keeperPid } from "../../support/node.ts";
+import { onHost, usePair } from "./pair.ts";
+
+needs("tmux");
+
+const bash = "env PS1=far: HISTFILE= bash --norc";
+const patient = `tty = true\nkill_grace = "10m"\ncommand = "${bash}"`;
+const { pair, running, log } = usePair({ patient });
+
+const numberIn = (file: string, pattern: RegExp) =>
+  Number(pattern.exec(readFileSync(`/proc/${file}`, "utf8"))?.[1]);
+
+/** The local shell is dash or alike, which does not repair the terminal. It has no job control. */
+function openTerminal() {
+  const server = ["-u", "-S", join(pair.directory, randomUUID().slice(0, 8)), "-f", "/dev/null"];
+  const env = { ...process.env, BLANKET_URL: pair.entry.url, LC_ALL: "C.UTF-8" };
+  const tmux = (...args: string[]) =>
+    execFileSync("tmux", [...server, ...args], { env, encoding: "utf8" });
+  const ask = (format: string) => tmux("display-message", "-p", format).trim();
+  tmux("new-session", "-d", "-x", "100", "-y", "30", "env", "PS1=near:", "sh", "-i", "+m");
+  onTestFinished(() => void tmux("kill-server"));
+  const shows = (pattern: RegExp) =>
+    eventually(`the screen shows ${pattern}`, () => {
+      const screen = tmux("capture-pane", "-p", "-J").replaceAll(/ +$/gm, "").trimEnd();
+      const found = pattern.exec(screen);
+      if (found === null) throw new Error(screen);
+      return found;
+    });
+  const press = (...keys: string[]) => void tmux("send-keys", ...keys);
+  const enter = (line: string, pattern: RegExp) => (press(line, "Enter"), shows(pattern));
+  const modes = () => execFileSync("stty", ["-g", "-F", ask("#{pane_tty}")], { encoding: "utf8" });
+  const [before, shell] = [modes(), ask("#{pane_pid}")];
+  return {
+    tmux,
+    ask,
+    shows,
+    press,
+    enter,
+    blanket: (args: string, pattern: RegExp) =>
+      enter(`clear; '${launcher}' ${args}; echo code $?`, pattern),
+    client: () => numberIn(`${shell}/task/${shell}/children`, /(\d+)/),
+    async endsWith(code: number | string) {
+      await shows(new RegExp(`code ${code}\\nnear:$`));
+      expect([modes(), ask("#{alternate_on}#{cursor_flag}")]).toEqual([before, "01"]);
+    },
+  };
+}
+
+async function openShell() {
+  const terminal = openTerminal();
+  const run = `run -i -t node:otter -- 'stty size; ${bash}'`;
+  const [, id = ""] = await terminal.blanket(run, /(\w+) is starting[^]*far:$/);
+  onTestFinished(async () => void (await pair.client.cancelTask(id).catch(() => undefined)));
+  return { ...terminal, id };
+}
+
+// moby/moby#35407 and #25450.
+test("a shell has the right size from its start, and gets resizes and Ctrl-C", async () => {
+  const { tmux, shows, press, enter, endsWith } = await openShell();
+  await shows(/^30 100$/m);
+  tmux("resize-window", "-x", "90", "-y", "20");
+  await enter(`until [ "$(stty size)" = "20 90" ]; do sleep 0.05; done; echo fits`, /^fits$/m);
+  await enter("sh -c 'echo asleep; exec sleep 600'", /^asleep$/m);
+  press("C-c");
+  await shows(/\^C\nfar:$/);
+  await enter("echo got $?", /^got 130$/m);
+  press("exit 7", "Enter");
+  await endsWith(7);
+});
+
+test("vi survives SIGTERM to the client, which restores the terminal", async () => {
+  needs("vi");
+  const { id, blanket, client, shows, press, enter, endsWith } = await openShell();
+  await enter("HOME=$PWD vi note", /^~\n~$/m);
+  press("ihello");
+  await shows(/^hello$/m);
+  process.kill(client(), "SIGTERM");
+  await endsWith(143);
+  await blanket(`attach ${id}`, /^hello\n~$/m);
+  press("Escape", ":wq", "Enter");
+  await shows(/far:$/);
+  await enter("echo $(cat note) again", /^hello again$/m);
+  press("C-d");
+  await endsWith(0);
+});
+
+test("`attach` reaches Python's debugger in a task with --tty", async () => {
+  needs("python3");
+  const program = "x = 6; breakpoint(); print('x is', x)";
+  const { id } = await running(`python3 -c "${program}"`, { tty: true });
+  const { blanket, press, enter, endsWith } = openTerminal();
+  await blanket(`attach ${id}`, /\(Pdb\)$/);
+  await enter("p x * 7", /^42$/m);
+  press("c", "Enter");
+  await endsWith(0);
+  expect(await log(id)).toContain("42\n");
+});
+
+// moby/moby#19835.
+test("a detached shell goes on, and `attach` shows its recent screen", async () => {
+  const { id, blanket, press, enter, endsWith } = await openShell();
+  await enter("kept=frog; echo a $kept", /^a frog$/m);
+  press("C-]", "d");
+  await endsWith(0);
+  await blanket(`shell ${id}`, /[$#%]$/);
+  press("exit 4", "Enter");
+  await endsWith(4);
+  await blanket(`attach ${id}`, /^a frog\nfar:$/m);
+  await enter("echo same $kept", /^same frog$/m);
+});
+
+test("`cancel` does not wait for the grace of an interactive bash", async () => {
+  const { id } = await pair.entry.submit({ type: "patient", interactive: true, ...onHost });
+  const { blanket, endsWith } = openTerminal();
+  await blanket(`attach ${id}`, /far:$/);
+  await pair.client.cancelTask(id);
+  await endsWith("[1-9]\\d*");
+  expect((await pair.entry.task(id)).state).toBe("STOPPED");
+});
+
+test("`yes` with a stalled client grows no process, and Ctrl-C still works", async () => {
+  const { client, shows, press, enter } = await openShell();
+  const flood = `sh -c 'echo pid $$; read go; exec yes $(printf %01000d 0)'`;
+  const [, yes] = await enter(flood, /^pid (\d+)$/m);
+  await enter("", /0{50}/);
+  const stalled = client();
+  process.kill(stalled, "SIGSTOP");
+  const pids = [pair.entry.process.pid, pair.host.process.pid, keeperPid(pair.host.dataDirectory)];
+  async function megabytesAfter(moreBytes: number) {
+    const written = () => numberIn(`${yes}/io`, /wchar: (\d+)/);
+    const goal = written() + moreBytes;
+    await eventually("yes goes on", () => written() > goal, 60_000);
+    return pids.map((pid) => numberIn(`${pid}/status`, /RssAnon:\s+(\d+)/) / 1024);
+  }
+  try {
+    const [before, after] = [await megabytesAfter(40e6), await megabytesAfter(100e6)];
+    expect(Math.max(...after.map((size, at) => size - Number(before[at])))).toBeLessThan(50);
+  } finally {
+    process.kill(stalled, "SIGCONT");
+  }
+  press("C-c");
+  await shows(/far:$/);
+  await enter("echo got $?", /^got 130$/m);
+});
+
+// kubernetes/kubectl#1208.
+test("after a restart of either daemon a shell attaches again, and `exec` fails", async () => {
+  const { id, press, enter, shows, endsWith } = await openShell();
+  await enter("kept=frog; echo set", /^set$/m);
+  for (const [role, signal] of [
+    ["host", "SIGKILL"],
+    ["entry", "SIGTERM"],
+  ] as const) {
+    const exec = pair.cli.start(["exec", id, "--", "echo up; sleep 600"]);
+    await eventually("exec runs", () => exec.out() === "up\n");
+    await pair[role].kill(signal);
+    pair[role] = await pair[role].restart(pair.args);
+    await shows(/attaching again\](?:\s*far:)*$/);
+    await enter(`echo ${role} $kept`, new RegExp(`^${role} frog$`, "m"));
+    expect(await exec.ended).toMatchObject({ code: 3, err: expect.stringContaining("broke off") });
+  }
+  press("exit 5", "Enter");
+  await endsWith(5);
+});

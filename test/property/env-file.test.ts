@@ -1,0 +1,74 @@
+/**
+ * Goal: a dotenv file gives the values that were written, or an error with the line.
+ * Method: random variables in every accepted spelling, and lines that have no single meaning.
+ */
+import fc from "fast-check";
+import { expect, test } from "vitest";
+
+import { parseEnvFile } from "../../src/cli/flags/env-file.ts";
+
+const parse = (text: string, encoding: BufferEncoding = "utf8") =>
+  parseEnvFile(Buffer.from(text, encoding), "a.env");
+
+const text = fc.string({ unit: fc.constantFrom(..."an1é= \t\n#$'\"\\`".split(""), "${A}", "B=") });
+const spelled = fc.oneof(
+  fc.stringMatching(/^(?:[a=#$\\][a=#$'"\\]*(?: a)?)?$/).map((value) => [value, value]),
+  text.map((each) => each.replaceAll("'", "")).map((value) => [value, `'${value}'`]),
+  text.map((value) => [value, `"${value.replaceAll(/["\\$]/g, "\\$&")}"`]),
+  text.map((value) => [value, JSON.stringify(value).replaceAll(/\\./g, withTab)]),
+);
+const entry = fc.record({
+  before: fc.constantFrom("", "  ", "export ", "\n", "# it's A=\"\n"),
+  name: fc.constantFrom("A", "b_2", "export", "constructor"),
+  equals: fc.constantFrom("=", " ="),
+  spelled,
+  after: fc.constantFrom("", " \t", ' # a "note"'),
+});
+
+function withTab(escape: string): string {
+  return escape === "\\t" ? "\t" : escape;
+}
+
+test("every spelling gives the value back", () => {
+  const ending = fc.constantFrom("\n", "\r\n", "\r");
+  const saved = fc.constantFrom(["", "utf8"], ["\uFEFF", "utf8"], ["\uFEFF", "utf16le"]);
+  fc.assert(
+    fc.property(fc.array(entry), ending, saved, (entries, end, [mark, encoding]) => {
+      const lines = entries.map((e) => e.before + e.name + e.equals + e.spelled[1] + e.after);
+      expect(parse(mark + lines.join("\n").replaceAll("\n", end), encoding)).toEqual(
+        Object.fromEntries(entries.map((e) => [e.name, e.spelled[0]])),
+      );
+    }),
+  );
+});
+
+test("any text is read, or refused with a line", () => {
+  fc.assert(
+    fc.property(text, (value) => {
+      try {
+        parse(`A=${value}`);
+      } catch (error) {
+        expect(error.message).toMatch(/^line \d+ of a\.env /);
+      }
+    }),
+  );
+});
+
+test.each([
+  "hunter2",
+  "B: hunter2",
+  "hunter2-b=1",
+  "__proto__=hunter2",
+  'B="hunter2',
+  'B="hunter2\nC="x"',
+  "B='hunter2'x",
+  'B="hunter2\\d"',
+  'B="C:\\new\\nhunter2"',
+  "B=`hunter2`",
+  "B=“hunter2”",
+  "export B=hunter2 C=1",
+  "B=hunter2\0",
+])("%j is refused without its value", (line) => {
+  const read = () => parse(`A="1\n2"\n${line}\n`);
+  expect(read).toThrow(/^line 3 of a\.env (?!.*hunter2)/s);
+});
