@@ -8,6 +8,7 @@ import { runBench } from "../run-bench.ts";
 import { badNode } from "./bad-node.ts";
 import { five, serf, ten } from "./crowd.ts";
 import { cutCable } from "./cut-cable.ts";
+import { data, loopbackData } from "./data/data.ts";
 import { evacuation } from "./evacuation.ts";
 import { pools } from "./pools.ts";
 import { reconcile } from "./reconcile.ts";
@@ -16,6 +17,7 @@ import { manyNodes } from "./scale/nodes.ts";
 import { sharedAccepted } from "./shared-accepted.ts";
 import { sharedLatency } from "./shared-latency.ts";
 import { sharedWork } from "./shared-work.ts";
+import { streams } from "./streams.ts";
 
 await runBench([
   sharedWork,
@@ -24,6 +26,9 @@ await runBench([
   pools,
   five,
   cutCable,
+  data,
+  loopbackData,
+  streams,
   serf,
   ten,
   reconcile,
