@@ -9,7 +9,7 @@ import { aliases } from "./command-aliases.ts";
 import { commands, subcommands } from "./command-table.ts";
 import { reportFailure } from "./terminal/report-failure.ts";
 import { readScreen } from "./terminal/screen.ts";
-import { print } from "./terminal/terminal.ts";
+import { endWithoutReaders, print } from "./terminal/terminal.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -26,20 +26,11 @@ const noPlugins = { userPlugins: false, devPlugins: false };
 
 /** Runs one command line. Never throws: an error goes to stderr and sets the exit code. */
 export async function main(argv: readonly string[]): Promise<void> {
-  endQuietlyWhenNobodyReads();
+  endWithoutReaders();
   try {
     await dispatch(argv);
   } catch (error) {
     process.exitCode = reportFailure(error);
-  }
-}
-
-/** A closed pipe, as in `blanket ps | head` or `blanket logs 0e4f 2>&1 | head`, is not an error. */
-function endQuietlyWhenNobodyReads(): void {
-  for (const stream of [process.stdout, process.stderr]) {
-    stream.on("error", (error: NodeJS.ErrnoException) => {
-      process.exit(error.code === "EPIPE" ? undefined : reportFailure(error));
-    });
   }
 }
 

@@ -1,4 +1,3 @@
-import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Client } from "../../client/client.ts";
@@ -12,6 +11,7 @@ import type { GroupLogOptions } from "../groups/logs.ts";
 import { failureHint } from "../present/failure-hint.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
+import { shellCode } from "../terminal/exit-code.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { interruptedExitCode, interruption, say } from "../terminal/terminal.ts";
@@ -160,12 +160,5 @@ export function reportEnd(task: TaskView, pass: boolean): void {
   );
   const hint = failureHint(task);
   if (hint !== undefined) say(`${hint}.`);
-  process.exitCode = (pass ? ownCode(task) : undefined) ?? code;
-}
-
-/** Follows the shell convention: 128 plus the signal number. */
-function ownCode({ exitCode, signal }: TaskView): number | undefined {
-  if (signal === null) return exitCode || undefined;
-  const number = Object.entries(constants.signals).find(([name]) => name === signal)?.[1];
-  return number === undefined ? undefined : 128 + number;
+  process.exitCode = (pass && shellCode(task)) || code;
 }

@@ -6,11 +6,12 @@ import { resolveId } from "../actions/task-ids.ts";
 import { connect } from "../connect/connect.ts";
 import { attachTo } from "../enter/attach.ts";
 import { detachKeys } from "../enter/detach-keys.ts";
-import { exitAs, sayDetached, stopSignal } from "../enter/run-attached.ts";
+import { exitAs, sayDetached } from "../enter/run-attached.ts";
 import { taskArgument } from "../enter/task-argument.ts";
 import { connectionFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { shortId } from "../present/short-id.ts";
+import { stopSignal } from "../terminal/terminal.ts";
 
 export class Attach extends Command {
   static override summary = "Connect to the terminal of a running task.";

@@ -2,14 +2,13 @@
 
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { freeBuffers } from "../../archive/free-buffers.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import type { Frame, Link, OpenFrame, TerminalSize } from "../../core/stream/frames.ts";
 import { defaultSize } from "../../core/stream/request.ts";
-import { say } from "../terminal/terminal.ts";
+import { failWithoutReaders, say } from "../terminal/terminal.ts";
 import { createKeyFilter } from "./detach-keys.ts";
 
 export interface Console {
@@ -63,7 +62,7 @@ export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
 
   function start(): void {
     isStarted = true;
-    for (const stream of [stdout, process.stderr]) stream.prependListener("error", endAsCommand);
+    failWithoutReaders();
     if (isRaw) makeRaw();
     if (isRaw) stdout.on("resize", resize);
     void sendInput(send, isRaw ? left : undefined).then(
@@ -110,11 +109,6 @@ export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
       stdin.destroy();
     },
   };
-}
-
-/** Exits when the reader has gone, which stops the command. */
-function endAsCommand(error: unknown): void {
-  if (errnoOf(error) === "EPIPE") process.exit(128 + constants.signals.SIGPIPE);
 }
 
 /** Node.js leaves output processing on, which turns a program's cursor movements into new lines. */

@@ -1,12 +1,10 @@
-import { constants } from "node:os";
-
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { ExitFrame } from "../../core/stream/frames.ts";
 import { harmless } from "../../present/harmless.ts";
-import { say } from "../terminal/terminal.ts";
+import { shellCode } from "../terminal/exit-code.ts";
+import { say, stopSignal } from "../terminal/terminal.ts";
 import { createConsole, hasTerminal, ownTerminal } from "./console.ts";
-import { stopSignal } from "./run-attached.ts";
 
 /** Runs a command line in a task, and sets the exit code. The command ends with this process. */
 export async function execIn(client: Client, id: string, command: string, wantsTerminal: boolean) {
@@ -28,12 +26,7 @@ export async function execIn(client: Client, id: string, command: string, wantsT
   } finally {
     local.close();
   }
-  exitWith(exit ?? { kind: "exit" });
-}
-
-/** A command that the user has left gets SIGHUP. */
-function exitWith(exit: ExitFrame): void {
-  if (exit.reason !== undefined) say(`blanket: ${harmless(exit.reason)}`);
-  const killedBy = constants.signals[(exit.signal ?? "SIGHUP") as NodeJS.Signals];
-  process.exitCode ??= exit.exitCode ?? 128 + (killedBy ?? 0);
+  if (exit?.reason !== undefined) say(`blanket: ${harmless(exit.reason)}`);
+  // A command that the user has left gets SIGHUP.
+  process.exitCode ??= shellCode(exit ?? {}) ?? shellCode({ signal: "SIGHUP" });
 }

@@ -13,8 +13,7 @@ import { waitForTask } from "../actions/wait-for-task.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
-import { print, say } from "../terminal/terminal.ts";
-import { stopSignal } from "./run-attached.ts";
+import { print, say, stopSignal } from "../terminal/terminal.ts";
 
 const checkEveryMs = 2_000;
 

@@ -1,7 +1,5 @@
 // `run -i` and `run --here`, and how `attach` ends.
 
-import { constants } from "node:os";
-
 import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -9,22 +7,10 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { reportEnd } from "../actions/wait-for-task.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
-import { say } from "../terminal/terminal.ts";
+import { say, stopSignal } from "../terminal/terminal.ts";
 import { attachTo } from "./attach.ts";
 import { hasTerminal } from "./console.ts";
 import { detachKeys } from "./detach-keys.ts";
-
-/** Aborts at SIGINT, SIGTERM or SIGHUP, and then sets the exit code as a shell would. */
-export function stopSignal(): AbortSignal {
-  const stop = new AbortController();
-  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-    process.on(name, () => {
-      process.exitCode = 128 + constants.signals[name];
-      stop.abort();
-    });
-  }
-  return stop.signal;
-}
 
 interface Steps {
   submit(fields: Partial<NewTask>): Promise<TaskView>;

@@ -3,6 +3,7 @@ import { createInterface } from "node:readline/promises";
 
 import { BlanketError } from "../../core/errors.ts";
 import { escaped, escapedKeepingColour } from "../present/escape.ts";
+import { shellCode } from "./exit-code.ts";
 import { reportFailure } from "./report-failure.ts";
 
 /**
@@ -29,6 +30,23 @@ async function write(data: string | Uint8Array): Promise<void> {
   if (data.length === 0 || process.stdout.write(data)) return;
   // The stream's error listener handles a closed pipe.
   await once(process.stdout, "drain").catch(() => undefined);
+}
+
+let closedPipeCode: number | undefined;
+
+/** A closed pipe, as in `blanket ps | head`, ends the command quietly, with the code that it has set. */
+export function endWithoutReaders(): void {
+  for (const stream of [process.stdout, process.stderr]) {
+    stream.on("error", (error: NodeJS.ErrnoException) => {
+      if (error.code !== "EPIPE") process.exit(reportFailure(error));
+      process.exit(process.exitCode || closedPipeCode);
+    });
+  }
+}
+
+/** For a command that stands in for a local program, which a closed pipe would kill. */
+export function failWithoutReaders(): void {
+  closedPipeCode = shellCode({ signal: "SIGPIPE" });
 }
 
 /**
@@ -96,14 +114,26 @@ export function isInterrupted(): boolean {
   return hadSignal;
 }
 
-/** Returns a signal that aborts on SIGINT, SIGTERM or SIGHUP. */
+/** Returns a signal that aborts on SIGINT, SIGTERM or SIGHUP. A second Ctrl-C ends the process. */
 export function interruption(): AbortSignal {
+  return abortOnSignals("once", () => (hadSignal = true));
+}
+
+/**
+ * Like {@link interruption}, and sets the exit code as a shell would. It outlasts repeated signals,
+ * such as those of `timeout` and `make`, so that the command can still cancel its task.
+ */
+export function stopSignal(): AbortSignal {
+  return abortOnSignals("on", (signal) => (process.exitCode = shellCode({ signal })));
+}
+
+function abortOnSignals(listen: "on" | "once", note: (signal: string) => void): AbortSignal {
   const controller = new AbortController();
-  function abort(): void {
-    hadSignal = true;
+  function abort(signal: string): void {
+    note(signal);
     controller.abort();
   }
-  process.once("SIGINT", abort).once("SIGTERM", abort);
+  for (const signal of ["SIGINT", "SIGTERM"]) process[listen](signal, abort);
   // SIGHUP can arrive twice: from the terminal, and again from the shell.
   process.on("SIGHUP", abort);
   return controller.signal;
