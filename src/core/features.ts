@@ -17,6 +17,9 @@ export const checkpointFilesFeature = "checkpoint-files";
 /** The node compares member lists by digest, and reads probes in their compact form. */
 export const compactProbesFeature = "compact-probes";
 
+/** A fraction in `gpus`. */
+export const gpuSharesFeature = "gpu-shares";
+
 /**
  * Workflow runs with one version of their files, and the keys of type files that came with them.
  */
@@ -78,6 +81,7 @@ export const supportedFeatures: readonly string[] = [
   transfersFeature,
   streamsFeature,
   amendFeature,
+  gpuSharesFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -9,7 +9,7 @@ import { expect, it } from "vitest";
 import { createLedger, type Reservation } from "../../src/core/resources/ledger.ts";
 import { readResources } from "../../src/core/resources/parse-resources.ts";
 import { toResourcesView } from "../../src/core/resources/resources.ts";
-import { fitOf } from "../../src/core/resources/room.ts";
+import { fitOf, toRoomView } from "../../src/core/resources/room.ts";
 
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };
 const names = fc.constantFrom("cpus", "memory", "gpus", "pids", "tpus", "constructor", "__proto__");
@@ -24,12 +24,47 @@ it("reads or refuses every key, and reads its own view back", () => {
     fc.property(fc.dictionary(fc.oneof(names, fc.string()), amounts, { maxKeys: 4 }), (table) => {
       const refused: string[] = [];
       const read = readResources(table, "task", (key) => refused.push(key));
-      expect(Object.keys(read).length + refused.length).toBe(Object.keys(table).length);
+      expect(Object.keys(toResourcesView(read)).length + refused.length).toBe(
+        Object.keys(table).length,
+      );
       expect(Object.values(read).every((each) => Number.isSafeInteger(each) && each > 0)).toBe(
         true,
       );
       expect(readResources(toResourcesView(read), "task", expect.unreachable)).toEqual(read);
     }),
+    runs,
+  );
+});
+
+it("starts a share exactly if one GPU has room for it, and overfills none", () => {
+  const share = fc.oneof(fc.integer({ min: 10, max: 999 }), fc.constantFrom(100, 500, 1_000));
+  fc.assert(
+    fc.property(
+      fc.array(fc.oneof(fc.record({ share }), fc.nat(5)), { size: "medium" }),
+      (steps) => {
+        const ledger = createLedger({ amounts: { gpus: 2 }, gpus: ["a", "b"] });
+        const taken: { share: number; reserved: Reservation }[] = [];
+        const loadOf = (gpu: string) =>
+          taken.reduce(
+            (sum, each) => sum + (each.reserved.gpus?.join() === gpu ? each.share : 0),
+            0,
+          );
+        for (const step of steps) {
+          if (typeof step === "number") {
+            ledger.giveBack(taken.splice(step, 1)[0]?.reserved);
+            continue;
+          }
+          const needed = readResources({ gpus: step.share / 1_000 }, "task", expect.unreachable);
+          const hasRoom = Math.min(loadOf("a"), loadOf("b")) + step.share <= 1_000;
+          expect(fitOf(needed, ledger.room())).toBe(hasRoom ? "now" : "later");
+          if (hasRoom) taken.push({ ...step, reserved: ledger.plan(needed) });
+          ledger.take(taken.at(-1)?.reserved);
+          expect(Math.max(loadOf("a"), loadOf("b"))).toBeLessThanOrEqual(1_000);
+          const gpus = taken.reduce((sum, each) => sum + each.share, 0) / 1_000;
+          expect(toRoomView(ledger.room()).used).toEqual({ gpus });
+        }
+      },
+    ),
     runs,
   );
 });

@@ -15,7 +15,11 @@ export const resourceFlags = {
     value: "SIZE",
     summary: "Reserve this much memory, such as 2GB. The task fails if it uses more.",
   },
-  gpus: { kind: "text", value: "N", summary: "Reserve this many GPUs." },
+  gpus: {
+    kind: "text",
+    value: "N",
+    summary: "Reserve this many GPUs, or a share of one such as 0.25.",
+  },
   pids: { kind: "text", value: "N", summary: "Limit the task's processes and threads." },
   resource: {
     kind: "texts",

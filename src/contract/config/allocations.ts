@@ -12,7 +12,7 @@ import {
   wallTimeMsMin,
 } from "../../core/membership/temporary.ts";
 import { readResources } from "../../core/resources/parse-resources.ts";
-import { millicoresPerCpu, type Resources } from "../../core/resources/resources.ts";
+import { millicoresPerCpu, type Resources, sharesGpu } from "../../core/resources/resources.ts";
 import { relax } from "../schema/relax.ts";
 import { schemaProblems } from "../schema/schema-problems.ts";
 
@@ -117,7 +117,14 @@ function readRequest(given: Readonly<Record<string, unknown>>, refuse: Refuse): 
   if (other !== undefined) {
     refuse("resources", `a job cannot request ${other}; use ${requestable.join(", ")}.`);
   }
-  return readResources(given, "task", refuse);
+  const request = readResources(given, "task", refuse);
+  if (sharesGpu(request)) {
+    refuse(
+      "resources.gpus",
+      "a job cannot request a share of a GPU; request whole GPUs, which the node's tasks can then share.",
+    );
+  }
+  return request;
 }
 
 function readOptions(

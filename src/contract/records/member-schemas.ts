@@ -82,6 +82,7 @@ export const vitals = Type.Object({
   occupancy: Type.Optional(
     Type.Object({
       used: resources,
+      gpusFree: Type.Optional(Type.Immutable(Type.Array(count))),
       held: Type.Optional(resources),
       isSlotHeld: Type.Optional(Type.Boolean()),
     }),

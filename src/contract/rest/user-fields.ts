@@ -193,7 +193,7 @@ const restFields = {
       examples: [{ cpus: 1.5, memory: "2GB" }],
     }),
     description:
-      'What the task needs of its node: `cpus`, `memory` (bytes, or a size such as "2GB"), `gpus`, `pids` and named counts. Each key replaces the type\'s. In an edit, a null value removes the key.',
+      'What the task needs of its node: `cpus`, `memory` (bytes, or a size such as "2GB"), `gpus` (a whole number, or a share of one GPU such as 0.25), `pids` and named counts. Each key replaces the type\'s. In an edit, a null value removes the key.',
     onNull: "removes all of them",
     view: Type.Record(Type.String(), Type.Number(), {
       description: "What the task needs of its node. `memory` is in bytes.",

@@ -8,7 +8,7 @@ import { isGroupFile } from "../group/plan.ts";
 import { defaultEvents, type NotifyRule } from "../notify/rule.ts";
 import { resultFileName } from "../output/result.ts";
 import { readResources } from "../resources/parse-resources.ts";
-import { amountOf, type Resources } from "../resources/resources.ts";
+import { amountOf, gpuShareKey, type Resources } from "../resources/resources.ts";
 import { undeclaredVariables } from "../task-type/environment.ts";
 import { pathBelow } from "../task/spec.ts";
 import type { UserFieldChanges, UserFieldName } from "../task/user-fields.ts";
@@ -267,7 +267,9 @@ function assertResourcesKept(rules: InputRules, given: TaskInput["resources"]): 
         ([key, amount]) => !isWorkflow && (amount ?? 0) === amountOf(resources, key),
       )
     : Object.keys(resources).length === 0;
-  if (isKept) return;
+  const isShareKept =
+    given?.["gpus"] === undefined || given[gpuShareKey] === resources[gpuShareKey];
+  if (isKept && isShareKept) return;
   throw exceeded(
     `this token cannot choose other resources than those of ${name}; leave resources unset, or change [resources] in the type's file.`,
     { field: "resources" },

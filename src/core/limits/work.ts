@@ -105,6 +105,8 @@ export const workLimits = {
   cpusMax: 10_000,
   memoryBytesMax: 1e15,
   gpusMax: 256,
+  /** Each process needs its own context on a GPU, and few have memory for over a hundred. */
+  gpuThousandthsMin: 10,
   /** The kernel's PID_MAX_LIMIT. */
   pidsMax: 4_194_304,
   /** A named resource. Sums of these stay exact. */

@@ -1,6 +1,7 @@
 import { isPortResource, portResources } from "../stream/ports.ts";
 import type { RunLimits } from "./enforcement.ts";
-import { amountOf, type Resources } from "./resources.ts";
+import { chooseGpus, type GpusFree } from "./gpus.ts";
+import { amountOf, gpuShareKey, gpuShareOf, type Resources, wholeGpu } from "./resources.ts";
 import { type Capacity, isReserved, type Occupancy, type Room } from "./room.ts";
 
 /** One attempt's share of its node. It is in the start journal, so it survives a restart. */
@@ -12,7 +13,7 @@ export interface Reservation {
   readonly ports?: Resources;
 }
 
-export type Hold = Omit<Occupancy, "used">;
+export type Hold = Omit<Occupancy, "used" | "gpusFree">;
 
 /**
  * The reservations on this node. They are told apart by identity, so taking or returning the same
@@ -40,23 +41,26 @@ export function createLedger({ amounts: capacity, gpus }: Capacity): Ledger {
     const sums = Object.keys({ ...room.used, ...amounts }).map(
       (name) => [name, amountOf(room.used, name) + sign * amountOf(amounts, name)] as const,
     );
-    room = { ...room, used: Object.fromEntries(sums.filter(([, sum]) => sum > 0)) };
+    const used = Object.fromEntries(sums.filter(([, sum]) => sum > 0));
+    const { gpusFree: _before, ...rest } = room;
+    room = { ...rest, used, ...(gpuShareKey in used && { gpusFree: gpusLeft(gpus, taken) }) };
   }
 
-  function freeGpus(wanted: number): readonly string[] {
-    if (wanted === 0) return [];
-    const busy = new Set([...taken].flatMap((each) => each.gpus ?? []));
-    return gpus.filter((gpu) => !busy.has(gpu)).slice(0, wanted);
+  function gpusFor(needed: Resources): readonly string[] {
+    if (amountOf(needed, "gpus") === 0) return [];
+    return chooseGpus(needed, gpusLeft(gpus, taken)).flatMap((index) => gpus[index] ?? []);
   }
 
   return {
     room: () => room,
     plan(needed, ports) {
-      const amounts = Object.entries(needed).filter(([name]) => isReserved(name));
+      const amounts = Object.entries(needed).filter(
+        ([name]) => isReserved(name) || name === gpuShareKey,
+      );
       const isOnlyPorts = ports !== undefined && Object.keys(needed).every(isPortResource);
       return {
         amounts: { ...Object.fromEntries(amounts), ...portResources(Object.values(ports ?? {})) },
-        ...(gpus.length > 0 && !isOnlyPorts && { gpus: freeGpus(amountOf(needed, "gpus")) }),
+        ...(gpus.length > 0 && !isOnlyPorts && { gpus: gpusFor(needed) }),
         ...(ports && { ports }),
       };
     },
@@ -70,13 +74,25 @@ export function createLedger({ amounts: capacity, gpus }: Capacity): Ledger {
       if (reservation !== undefined && taken.delete(reservation)) count(reservation, -1);
     },
     hold(hold) {
-      room = { capacity, used: room.used, ...hold };
+      const { used, gpusFree } = room;
+      room = { capacity, used, ...(gpusFree && { gpusFree }), ...hold };
     },
     clear() {
       taken.clear();
       room = { capacity, used: {} };
     },
   };
+}
+
+function gpusLeft(gpus: readonly string[], taken: Iterable<Reservation>): GpusFree {
+  const left = new Map(gpus.map((gpu) => [gpu, wholeGpu]));
+  for (const { amounts, gpus: own = [] } of taken) {
+    for (const gpu of own) left.set(gpu, Math.max((left.get(gpu) ?? 0) - gpuShareOf(amounts), 0));
+  }
+  // An adopted attempt may be on a GPU that the node no longer lists. It counts against an idle one.
+  const idle = gpus.filter((gpu) => left.get(gpu) === wholeGpu);
+  for (const gpu of idle.toReversed().slice(0, left.size - gpus.length)) left.set(gpu, 0);
+  return gpus.map((gpu) => left.get(gpu) ?? 0);
 }
 
 /** Without `CUDA_DEVICE_ORDER`, CUDA may number the GPUs in another order than `nvidia-smi`. */

@@ -1,13 +1,21 @@
 import { didYouMean } from "../did-you-mean.ts";
 import { adviseOnSize, parseSize } from "../input/size.ts";
 import { limits } from "../limits.ts";
-import { builtInResources, millicoresPerCpu, quantityText, type Resources } from "./resources.ts";
+import {
+  builtInResources,
+  gpuShareKey,
+  millicoresPerCpu,
+  quantityText,
+  type Resources,
+  wholeGpu,
+} from "./resources.ts";
 
 /** A task needs a positive amount. A node may offer none, to hide what it would detect. */
 type Holder = "task" | "node";
 
 type Reading =
   | { readonly kind: "amount"; readonly amount: number }
+  | { readonly kind: "share"; readonly thousandths: number }
   | { readonly kind: "problem"; readonly problem: string };
 
 /** The words that other schedulers have for the built-in resources. */
@@ -41,7 +49,7 @@ export function readResources(
     note("resources", `resources has more than ${limits.resourcesMax} keys; remove some.`);
     return {};
   }
-  const amounts = entries.flatMap(([name, given]) => {
+  const amounts = entries.flatMap(([name, given]): [string, number][] => {
     const key = `resources.${name.slice(0, limits.valueCharactersMax)}`;
     const misnamed = resourceNameProblem(name, holder);
     if (misnamed !== undefined) {
@@ -49,7 +57,9 @@ export function readResources(
       return [];
     }
     const reading = readAmount(name, given, holder);
-    if (reading.kind === "amount") return [[name, reading.amount] as const];
+    if (reading.kind === "amount") return [[name, reading.amount]];
+    if (reading.kind === "share")
+      return Object.entries({ gpus: 1, [gpuShareKey]: reading.thousandths });
     note(key, `${key} is ${shown(given)}; ${reading.problem}.`);
     return [];
   });
@@ -79,7 +89,16 @@ export function readAmount(name: string, given: unknown, holder: Holder): Readin
   const [min, max] = rangeOf(name);
   if (amount !== undefined && amount >= min && amount <= max) return { kind: "amount", amount };
   if (amount === 0 && holder === "node") return { kind: "amount", amount };
+  if (name === "gpus" && holder === "task") return readGpuShare(text);
   return { kind: "problem", problem: adviseOnAmount(name, text) };
+}
+
+function readGpuShare(text: string): Reading {
+  const thousandths = parseCount(text, 3) ?? 0;
+  if (thousandths >= limits.gpuThousandthsMin && thousandths < wholeGpu)
+    return { kind: "share", thousandths };
+  const problem = `use a whole number from 1 to ${limits.gpusMax}, or a share of one GPU from ${limits.gpuThousandthsMin / wholeGpu} to 0.999 with at most three decimals, such as 0.25`;
+  return { kind: "problem", problem };
 }
 
 function adviseOnAmount(name: string, text: string): string {

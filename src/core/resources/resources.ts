@@ -7,16 +7,45 @@ import { isPortResource } from "../stream/ports.ts";
  */
 export type Resources = Readonly<Record<string, number>>;
 
-/** The same amounts as users write them and REST returns them: `cpus` is a decimal number. */
+/** The same amounts as users write them and REST returns them: `cpus` and `gpus` have decimals. */
 export type ResourcesView = Readonly<Record<string, number>>;
 
 export const builtInResources: readonly string[] = ["cpus", "memory", "gpus", "pids"];
 
 export const millicoresPerCpu = 1_000;
 
+/**
+ * A quarter of a GPU is `{ gpus: 1, "gpus:share": 250 }`, because older nodes decode only whole
+ * numbers. Users cannot write this name.
+ */
+export const gpuShareKey = "gpus:share";
+
+/** Shares are in thousandths, so that their sums are exact. */
+export const wholeGpu = 1_000;
+
 /** Users choose the names, so one can be `constructor`. */
 export function amountOf(resources: Resources | undefined, name: string): number {
   return resources !== undefined && Object.hasOwn(resources, name) ? (resources[name] ?? 0) : 0;
+}
+
+/** The thousandths that a task takes of each of its GPUs. */
+export function gpuShareOf(resources: Resources | undefined): number {
+  return resources?.[gpuShareKey] ?? wholeGpu;
+}
+
+export function sharesGpu(resources: Resources | undefined): boolean {
+  return gpuShareOf(resources) < wholeGpu;
+}
+
+/** A task's GPUs as users write them: 2, or 0.25. */
+export function gpuCountOf(resources: Resources | undefined): number {
+  const gpus = amountOf(resources, "gpus");
+  return sharesGpu(resources) ? (gpus * gpuShareOf(resources)) / wholeGpu : gpus;
+}
+
+export function withoutGpuShare(resources: Resources = {}): Resources {
+  const { [gpuShareKey]: _share, ...others } = resources;
+  return others;
 }
 
 /** The field of a spec or type, with the keys of `top` replacing those of `base`. */
@@ -24,7 +53,7 @@ export function mergeResources(
   base: Resources | undefined,
   top: Resources | undefined,
 ): { readonly resources?: Resources } {
-  const resources = { ...base, ...top };
+  const resources = { ...(top?.["gpus"] === undefined ? base : withoutGpuShare(base)), ...top };
   return Object.keys(resources).length === 0 ? {} : { resources };
 }
 
@@ -41,13 +70,13 @@ export function fromResourcesView(view: ResourcesView): Resources {
   return cpus === undefined ? view : { ...view, cpus: Math.round(cpus * millicoresPerCpu) };
 }
 
-/** The built-in resources first, then the others by name. */
+/** The built-in resources first, then the others by name. A share is a fraction in `gpus`. */
 export function inOrder(resources: Resources): readonly (readonly [string, number])[] {
   const names = Object.keys(resources).toSorted();
   return [
     ...builtInResources.filter((name) => names.includes(name)),
-    ...names.filter((name) => !builtInResources.includes(name)),
-  ].map((name) => [name, amountOf(resources, name)]);
+    ...names.filter((name) => !builtInResources.includes(name) && name !== gpuShareKey),
+  ].map((name) => [name, name === "gpus" ? gpuCountOf(resources) : amountOf(resources, name)]);
 }
 
 /** An amount without its name: `1.5`, `2 GB`. */

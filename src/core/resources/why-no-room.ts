@@ -1,5 +1,13 @@
-import { amountOf, amountText, inOrder, resourcesText, type Resources } from "./resources.ts";
-import { isReserved, namesWith, type Room, totalOf } from "./room.ts";
+import { countIdleGpus } from "./gpus.ts";
+import {
+  amountOf,
+  amountText,
+  inOrder,
+  resourcesText,
+  type Resources,
+  wholeGpu,
+} from "./resources.ts";
+import { gpusFreeIn, isReserved, namesWith, type Room, totalOf } from "./room.ts";
 
 // Phrases for `why`. A room is undefined for workers that take no task with resources.
 
@@ -46,12 +54,24 @@ export function whyNoRoom(needed: Resources | undefined, rooms: Rooms): string {
   const wanted = resourcesText(Object.fromEntries(lacking));
   const [name] = lacking.length === 1 ? (lacking[0] ?? []) : [];
   if (name === undefined) return `needs ${wanted}; not enough is free`;
+  if (name === "gpus" && known.some(({ gpusFree }) => gpusFree))
+    return `needs ${wanted}; ${describeFreeGpus(known)}`;
   const free = Math.max(
     ...known.map(({ capacity, used }) => totalOf(capacity, name) - amountOf(used, name)),
   );
   if (free <= 0) return `needs ${wanted}; none is free`;
   const texts = distinctTexts(name, amountOf(needed, name), free);
   return `needs ${texts[0]}; ${known.length > 1 ? "at most" : "only"} ${texts[1]} free`;
+}
+
+/** The sum of what is free would mislead, because a task cannot combine parts of GPUs. */
+function describeFreeGpus(rooms: readonly Room[]): string {
+  const free = rooms.map(gpusFreeIn);
+  const most = Math.max(0, ...free.flat());
+  if (most === 0) return "none is free";
+  if (most < wholeGpu) return `no GPU has more than ${most / wholeGpu} free`;
+  const idle = amountText("gpus", Math.max(...free.map(countIdleGpus)));
+  return `${rooms.length > 1 ? "at most" : "only"} ${idle} entirely free`;
 }
 
 /** Rounding must not produce "needs 32 GB; the largest node has 32 GB". */

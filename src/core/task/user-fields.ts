@@ -1,7 +1,12 @@
 import type { TaskDriver } from "../driver/choice.ts";
-import { streamsFeature } from "../features.ts";
+import { gpuSharesFeature, streamsFeature } from "../features.ts";
 import { featuresOfRule, type NotifyRule, toNotifyView } from "../notify/rule.ts";
-import { type Resources, toResourcesView } from "../resources/resources.ts";
+import {
+  type Resources,
+  sharesGpu,
+  toResourcesView,
+  withoutGpuShare,
+} from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
 
 // The options that a user sets on a task. The spec, the submission, the edit and the view are all
@@ -151,9 +156,11 @@ export function changeUserFields<T extends Partial<UserFields>>(
   changes: UserFieldChanges,
 ): T {
   const after: Record<string, unknown> = { ...before };
+  if (changes.resources?.["gpus"] !== undefined)
+    after["resources"] = withoutGpuShare(before.resources);
   for (const name of names) {
     if (changes[name] === undefined) continue;
-    after[name] = patched(rules[name].isWhole ? undefined : before[name], changes[name]);
+    after[name] = patched(rules[name].isWhole ? undefined : after[name], changes[name]);
     if (after[name] === undefined) delete after[name];
   }
   return after as T;
@@ -171,7 +178,17 @@ function patched(before: unknown, change: unknown): unknown {
 /** The features that the options set in `source` require. */
 export function featuresOfFields(source: Partial<UserFields>): readonly string[] {
   const given = names.filter((name) => source[name] !== undefined);
-  return [...given.flatMap((name) => rules[name].feature ?? []), ...featuresOfRule(source.notify)];
+  return [
+    ...given.flatMap((name) => rules[name].feature ?? []),
+    ...featuresOfRule(source.notify),
+    ...featuresOfResources(source),
+  ];
+}
+
+export function featuresOfResources({
+  resources,
+}: Pick<UserFields, "resources">): readonly string[] {
+  return sharesGpu(resources) ? [gpuSharesFeature] : [];
 }
 
 export function withoutTimes<T extends Partial<UserFields>>(source: T): T {

@@ -27,6 +27,7 @@ import { environmentError, undeclaredVariables } from "../../core/task-type/envi
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import { diffTypes } from "../../core/task-type/type-diff.ts";
 import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
+import { featuresOfResources } from "../../core/task/user-fields.ts";
 import type { ApplyControl, TypeUpdate } from "../../ports/control/task-types.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
@@ -105,6 +106,10 @@ async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Pr
 /** An older node would find the file invalid. */
 function featuresOfKeys(type: TaskType): readonly string[] {
   const steps = (type.steps ?? []).flatMap(({ work }) => (work.kind === "inline" ? work.type : []));
+  const overrides = (type.steps ?? []).flatMap(({ work }) =>
+    work.kind === "type" ? work.overrides : [],
+  );
+  const scheduled = (type.schedules ?? []).map(({ definition }) => definition.task);
   const hasShmSize = [type, ...steps].some((each) => each.driverTables?.container?.["shm_size"]);
   return [
     ...(type.hasPipelineKeys ? [pipelinesFeature] : []),
@@ -114,6 +119,7 @@ function featuresOfKeys(type: TaskType): readonly string[] {
       ? [streamsFeature]
       : []),
     ...rulesOf(type).flatMap(featuresOfRule),
+    ...[type, ...steps, ...overrides, ...scheduled].flatMap(featuresOfResources),
   ];
 }
 

@@ -1,6 +1,6 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { builtInResources } from "../../core/resources/resources.ts";
+import { builtInResources, gpuShareKey } from "../../core/resources/resources.ts";
 import { isPortResource } from "../../core/stream/ports.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { isRemoteDriver } from "./known-drivers.ts";
@@ -22,13 +22,19 @@ export function assertResourcesKnown(
   driver: string | undefined,
 ): void {
   if (names.every((name) => builtInResources.includes(name))) return;
-  if (isRemoteDriver({ members }, driver)) return;
+  if (isRemoteDriver({ members }, driver)) {
+    if (!names.includes(gpuShareKey)) return;
+    const message = `the driver ${driver} cannot share a GPU between jobs; ask for whole GPUs, or run the task on a node, such as one of an allocation.`;
+    throw new BlanketError("FIELD_INVALID", message, { field: "resources.gpus" });
+  }
   const offered = members
     .all()
     .filter(({ status, member }) => status !== "retired" && member.id !== options.nodeId)
     .flatMap(({ member }) => Object.keys(member.capacity ?? {}));
   const known = [...builtInResources, ...Object.keys(options.capacity?.amounts ?? {}), ...offered];
-  const name = names.find((each) => !known.includes(each) && !isPortResource(each));
+  const name = names.find(
+    (each) => !known.includes(each) && !isPortResource(each) && each !== gpuShareKey,
+  );
   if (name === undefined) return;
   const meant = didYouMean(name, known);
   const advice =

@@ -3,6 +3,7 @@ import type { Vitals } from "../../core/membership/member.ts";
 import type { MemberFacts } from "../../core/membership/state.ts";
 import { channelKinds } from "../../core/notify/channel.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
+import { toOccupancy } from "../../core/resources/room.ts";
 import { isTypeName } from "../../core/task-type/type-name.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { firstThatFit } from "../base/frame-size.ts";
@@ -77,7 +78,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
     vitals() {
       const { load, disk } = ports.host();
       const tokens = deps.tokens.digest();
-      const { capacity: _capacity, ...occupancy } = workers.ledger.room();
+      const occupancy = toOccupancy(workers.ledger.room());
       const jobs = workers.jobs();
       const isTaken = occupancy.held !== undefined || Object.keys(occupancy.used).length > 0;
       return {

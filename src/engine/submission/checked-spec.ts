@@ -4,9 +4,10 @@ import { isPlanFile } from "../../core/group/plan.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { type TaskSpec, withOptionsApplied } from "../../core/task/spec.ts";
 import type { CheckContext, PlainSubmission } from "../../core/task/submission.ts";
-import { pickUserFields } from "../../core/task/user-fields.ts";
+import { featuresOfResources, pickUserFields } from "../../core/task/user-fields.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { callNode, nodeAway } from "../membership/call-node.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { assertDriverRunsGangs, assertDriverSpelled } from "../membership/known-drivers.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
 import { checkingOnce } from "./check-once.ts";
@@ -31,6 +32,8 @@ export async function checkedSpec(
 ): Promise<TaskSpec> {
   const validator = nodeWithType(deps, submission.type);
   if (validator === undefined) return localSpec(deps, submission, submittedBy, context, checkStep);
+  // An older node would report a share as an unknown resource.
+  assertClusterSupports(deps, { requires: featuresOfResources(submission) });
   const request = { kind: "check", submission, submittedBy, ...(context && { context }) } as const;
   const { spec } = await callNode(deps, validator, request, "spec");
   const { unreachable } = await fetchFiles(deps, spec.files.filter(isPlanFile), [validator]);

@@ -99,7 +99,13 @@ const table = {
     inside: "resources",
     hint: "Such as 2GB. The task fails if it uses more.",
   },
-  gpus: { label: "GPUs", flag: "gpus", kind: "integer", inside: "resources" },
+  gpus: {
+    label: "GPUs",
+    flag: "gpus",
+    kind: "text",
+    inside: "resources",
+    hint: "Such as 2, or 0.25 to share one.",
+  },
   pids: {
     label: "Processes",
     flag: "pids",

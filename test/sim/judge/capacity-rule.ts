@@ -1,3 +1,4 @@
+import { gpuShareKey, type Resources } from "../../../src/core/resources/resources.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import { simCapacity } from "../host/machine.ts";
 
@@ -8,9 +9,21 @@ export function capacityFault(requests: readonly RunRequest[]): string | undefin
     requests.reduce((sum, { limits }) => sum + (limits?.[limit] ?? 0), 0);
   if (sumOf("milliCpus") > cpus) return "its node is over its capacity of CPUs (I26)";
   if (sumOf("memoryBytes") > memory) return "its node is over its capacity of memory (I26)";
-  const gpus = requests.flatMap(({ environment }) => {
-    const visible = environment["CUDA_VISIBLE_DEVICES"];
-    return visible ? visible.split(",") : [];
-  });
-  return new Set(gpus).size < gpus.length ? "another task has the same GPU (I26)" : undefined;
+  const loadOf = (gpu: string): number =>
+    requests
+      .filter(({ environment }) => environment["CUDA_VISIBLE_DEVICES"]?.split(",").includes(gpu))
+      .reduce((sum, { limits }) => sum + (limits?.pids ?? 1_000), 0);
+  if (simCapacity.gpus.some((gpu) => loadOf(gpu) > 1_000))
+    return "a GPU of its node is over its capacity (I26)";
+  const isMisplaced = requests.some(
+    ({ limits, environment }) =>
+      limits?.pids !== undefined &&
+      !simCapacity.gpus.includes(environment["CUDA_VISIBLE_DEVICES"] ?? ""),
+  );
+  return isMisplaced ? "a share is not on exactly one GPU (I26)" : undefined;
+}
+
+/** A run request does not have the share, so `pids` repeats it for the judge. */
+export function gpuShare(thousandths: number): Resources {
+  return { gpus: 1, [gpuShareKey]: thousandths, pids: thousandths };
 }

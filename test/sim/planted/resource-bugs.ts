@@ -34,6 +34,17 @@ export const resourceBugs: Bugs = {
       },
     ],
   },
+  "shares-not-summed": {
+    story: "shared-gpus",
+    what: "only the last share on a GPU counts (I26)",
+    changes: [
+      {
+        file: "src/core/resources/ledger.ts",
+        text: "(left.get(gpu) ?? 0) - gpuShareOf(amounts)",
+        fault: "wholeGpu - gpuShareOf(amounts)",
+      },
+    ],
+  },
   "queue-unbounded": {
     story: "claimed-ahead",
     what: "the keeper starts a queued attempt although all slots are busy (F61)",

@@ -1,4 +1,5 @@
 import type { Machine } from "../host/machine.ts";
+import { gpuShare } from "../judge/capacity-rule.ts";
 import { orderOf } from "../scene.ts";
 import { begin, type Story } from "./story.ts";
 
@@ -31,6 +32,37 @@ const restartedFullNode: Story = {
   },
 };
 
+/** Shares and whole GPUs compete for one machine, whose daemon restarts in between. */
+const sharedGpus: Story = {
+  machines: 3,
+  async tell(scene) {
+    const [machine] = (await begin(scene)) as [Machine];
+    const sizes = [
+      gpuShare(700),
+      gpuShare(400),
+      gpuShare(600),
+      gpuShare(400),
+      { gpus: 2 },
+      gpuShare(400),
+      { gpus: 1 },
+    ];
+    for (const [index, resources] of sizes.entries()) {
+      const submission = orderOf("plain", `gpu-${index}`, {
+        runMs: 30_000,
+        tags: [machine.name],
+        resources,
+      });
+      await scene.ask(machine, (control) => control.submit(submission, "user"));
+      await scene.pass(1_000);
+      machine.killDaemon();
+      machine.startDaemon();
+      await scene.pass(8_000);
+    }
+    await scene.rest();
+  },
+};
+
 export const resourceStories: Readonly<Record<string, Story>> = {
   "restarted-full-node": restartedFullNode,
+  "shared-gpus": sharedGpus,
 };

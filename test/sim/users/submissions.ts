@@ -2,6 +2,7 @@ import type { Submission } from "../../../src/core/task/submission.ts";
 import type { Chance } from "../../support/chance.ts";
 import { beginning } from "../host/host-clock.ts";
 import { environmentOf } from "../host/program.ts";
+import { gpuShare } from "../judge/capacity-rule.ts";
 import { typeOf, type SimType } from "../types.ts";
 import type { World } from "../world.ts";
 import { fileOf } from "./uploads.ts";
@@ -78,7 +79,8 @@ function sizeOf({ hasSizes, chance }: World): Pick<Submission, "resources"> {
     resources: {
       cpus: chance.pick([250, 500, 1_000, 2_000]),
       ...(chance.holds(0.3) && { memory: chance.pick([1e9, 3e9]) }),
-      ...(chance.holds(0.3) && { gpus: chance.pick([1, 1, 2]) }),
+      ...(chance.holds(0.3) &&
+        chance.pick([{ gpus: 1 }, gpuShare(400), gpuShare(700), { gpus: 2 }])),
     },
   };
 }

@@ -77,6 +77,7 @@ test.each([
   ["grace", { grace: "soon" }],
   ["max_nodes", { max_nodes: 0 }],
   ["resources", { resources: { license: 1 } }],
+  ["resources.gpus", { resources: { gpus: 0.5 } }],
   ["driver_options", { driver_options: { a: [] } }],
   ["walltime", { walltime: "1h" }],
 ])("a bad %s is refused", (key, table) => {

@@ -45,8 +45,9 @@ describe("a copy of a task", () => {
     [{ memory: 5e8, cpus: 1.5 }, { cpus: "1.5" }],
     [
       { memory: 2 ** 31, gpus: 1, license: 2 },
-      { memory: "2GiB", gpus: 1, license: "2" },
+      { memory: "2GiB", gpus: "1", license: "2" },
     ],
+    [{ gpus: 0.25 }, { gpus: "0.25" }],
     [{ memory: 123_456_789 }, { memory: "123456789" }],
   ])("keeps the resources %j exactly", (resources, sent) => {
     const body = bodyOf(submissionOf(copyOf({ resources }), type));
@@ -107,6 +108,7 @@ it.each([
   ["cpus", "-1"],
   ["memory", "2G"],
   ["gpus", "0"],
+  ["gpus", "1.5"],
   ["named", "license=many"],
   ["named", "memory=1GB"],
   ["cwd", "relative"],

@@ -12,6 +12,7 @@ import { outcomeOf, parseReport } from "../../../../src/adapters/driver-containe
 import type { ContainerRuntime } from "../../../../src/core/driver/container.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
 import type { RunEnd } from "../../../../src/core/journal.ts";
+import { readResources } from "../../../../src/core/resources/parse-resources.ts";
 import type { DriverRequest } from "../../../../src/ports/driver.ts";
 
 const request: DriverRequest = {
@@ -47,6 +48,13 @@ describe("the client's command", () => {
     expect(podman.environment["BLANKET_VALUE_0"]).toBe("0,1");
     expect(engineRequest(request, container("docker")).argv).toContain('--gpus="device=2,5"');
     expect(apptainerRequest(request, container("apptainer")).argv).toContain("--nv");
+  });
+
+  it("passes the whole GPU for a share of it", () => {
+    const resources = readResources({ gpus: 0.25 }, "task", expect.unreachable);
+    const input = { type: "t", options: {}, resources, inherited: [] };
+    const share = { ...request, input, environment: { CUDA_VISIBLE_DEVICES: "5" } };
+    expect(engineRequest(share, container("docker")).argv).toContain('--gpus="device=5"');
   });
 
   it("is configured by the node alone, whose secrets stay out of the journal", () => {

@@ -25,7 +25,10 @@ it.each([
   ["memory", 2, '"512MB"'],
   ["memory", "2G", '"2GB"'],
   ["memory", "2 bananas", '"512MB"'],
-  ["gpus", 0.5, "whole number"],
+  ["gpus", 1.5, "share of one GPU"],
+  ["gpus", 0.001, "from 0.01"],
+  ["gpus", 1 / 3, "three decimals"],
+  ["gpus:share", 250, "not a valid resource name"],
   ["license", true, "whole number"],
   ["cpu", 1, "did you mean cpus?"],
   ["mem", "2GB", "did you mean memory?"],
@@ -41,6 +44,19 @@ it("lets a node offer none of a resource, but no pids", () => {
     amounts: { gpus: 0 },
     problems: { "resources.pids": expect.any(String) },
   });
+});
+
+it("refuses a share as a node's capacity", () => {
+  expect(read({ gpus: 0.5 }, "node").amounts).toEqual({});
+});
+
+it("keeps a restricted token to the type's share of a GPU", () => {
+  const rules = inputRulesOf("train", { resources: { gpus: 0.25 } });
+  const ask = (gpus: number) => () =>
+    assertInputAllowed(rules, { resources: read({ gpus }).amounts });
+  expect(ask(0.25)).not.toThrow();
+  for (const gpus of [0.5, 1])
+    expect(ask(gpus)).toThrow(expect.objectContaining({ code: "SCOPE_EXCEEDED" }));
 });
 
 it("lets a restricted token neither change nor remove the type's amounts", () => {

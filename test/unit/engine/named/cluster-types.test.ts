@@ -143,12 +143,16 @@ test.each([
   `${table("a")}notify = { to = ["ops"], after_failures = 3 }`,
   '[notify]\nto = ["ops"]\non = ["output"]',
   '[container]\nimage = "a"\nshm_size = "1GB"',
+  "[resources]\ngpus = 0.5",
+  `${table("a")}resources = { gpus = 0.5 }`,
 ])("%j is refused while a node would not know it", async (keys) => {
   const { cluster, apply } = await start("rabbit", "otter");
   await apply(plain + keys, { isDryRun: true });
   const { otter } = cluster.machines;
   otter.killDaemon();
-  otter.install(otter.features().filter((name) => !["alerts", "shm-size"].includes(name)));
+  otter.install(
+    otter.features().filter((name) => !["alerts", "shm-size", "gpu-shares"].includes(name)),
+  );
   await cluster.start("otter");
   await cluster.pass(10_000);
   await expect(apply(plain + keys)).rejects.toMatchObject({ details: { nodes: ["otter"] } });
