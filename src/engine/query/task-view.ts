@@ -40,6 +40,7 @@ import { gangReason, type GangReasonDeps } from "./gang-reason.ts";
 import type { MemberStates } from "./member-states.ts";
 import { type NoticesDeps, showNotifications } from "./notifications.ts";
 import { whyNoPermit } from "./pool-reasons.ts";
+import { withPortHolders } from "./port-holders.ts";
 import type { Stalls } from "./stalls.ts";
 import type { StartGate } from "./start-gate.ts";
 
@@ -288,7 +289,7 @@ function whyUnclaimed(deps: PresenterDeps, record: TaskRecord): string | null {
   if (why === "") return null;
   const features = featuresSomeNodeLacks(deps, needs);
   return features.length === 0
-    ? why
+    ? withPortHolders(deps, spec, why)
     : `${why} (counting only nodes that support ${describeFeatures(features)})`;
 }
 

@@ -2,6 +2,9 @@
  * Goal: a node starts a task only if it fits, starves none, and says why one waits.
  * Method: a whole engine on doubles, whose runs end when the test says so.
  */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+
 import { afterEach, expect, it } from "vitest";
 
 import type { Resources } from "../../../../src/core/resources/resources.ts";
@@ -161,6 +164,23 @@ it.each([
     expect((await world.reaches(task.id, "RUNNING")).resources).toEqual({ memory: GB });
   },
 );
+
+it("names the task that has a fixed port", async () => {
+  await start();
+  await submit(undefined, { ports: ["web=888"] });
+  const holder = await submit(undefined, { ports: ["web=8888"] });
+  const { summary } = await world.engine.control.why(
+    await submit(undefined, { ports: ["a=8888"] }),
+  );
+  expect(summary).toBe(
+    `needs port 8888; none is free (task ${holder.slice(0, 8)} has 8888 on rabbit)`,
+  );
+  writeFileSync(join(world.types, "server.toml"), 'command = "true"\nports = ["web=8888"]');
+  world = await world.restart({ slots: 8, capacity });
+  expect(await reasonOf(await submit(undefined, { type: "server" }))).toContain(
+    "(a task of another type has",
+  );
+});
 
 it("gives an external worker only the tasks that declare nothing", async () => {
   await start(0);
