@@ -1,3 +1,4 @@
+import type { OwnerView } from "../core/access/owner.ts";
 import type { Scope } from "../core/access/scope.ts";
 import type { TokenView, TokenWork, UnconfirmedNodes } from "../core/access/token-view.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
@@ -8,6 +9,11 @@ export interface TokenOptions {
   /** Restricts the token to these task types. */
   readonly types?: readonly string[] | undefined;
   readonly name?: string | undefined;
+  /** The owner of its tasks. Defaults to its name. */
+  readonly user?: string | undefined;
+  /** It can change and enter only its owner's tasks and schedules. */
+  readonly own?: boolean | undefined;
+  readonly maxPriority?: number | undefined;
   /** Seconds, or a duration such as `30d`. */
   readonly expires?: string | undefined;
 }
@@ -18,6 +24,7 @@ export interface AccessRequests {
   createAccessToken(
     options: TokenOptions,
   ): Promise<TokenView & UnconfirmedNodes & { readonly token: string }>;
+  owners(): Promise<readonly OwnerView[]>;
   /** By name, id or unique prefix of an id. A node before 0.3.0 does not name the work. */
   removeAccessToken(
     nameOrId: string,
@@ -30,6 +37,7 @@ export function accessRequests(http: Http): AccessRequests {
   return {
     accessTokens: () => api("GET /token/"),
     createAccessToken: (options) => api("POST /token/", {}, options),
+    owners: () => api("GET /owner/"),
     removeAccessToken: (id, stop) =>
       api("DELETE /token/:id", { id, stop: stop || undefined }, undefined, stop ? noTimeout : {}),
   };

@@ -1,4 +1,5 @@
 import type { StatusView, VersionView } from "../contract/routes/operations.ts";
+import type { CallerView } from "../core/access/caller.ts";
 import type { HealthReport } from "../core/health/finding.ts";
 import { limits } from "../core/limits.ts";
 import type { NodeView, Rotation } from "../core/membership/node-view.ts";
@@ -42,6 +43,8 @@ export interface NodeRequests {
   status(): Promise<StatusView>;
   /** Runs the checks of `blanket doctor` on the node. It needs version 0.3.0. */
   healthReport(): Promise<HealthReport>;
+  /** The caller's name and permissions. */
+  whoami(): Promise<CallerView>;
   version(): Promise<VersionView>;
   /** The node's effective configuration, with secrets masked. */
   config(): Promise<Readonly<Record<string, unknown>>>;
@@ -77,6 +80,7 @@ export function nodeRequests(http: Http): NodeRequests {
     removeNode: (id) => api("DELETE /node/:id", { id }, undefined, noTimeout),
     status: () => api("GET /ops/status/"),
     healthReport: () => api("GET /health/report"),
+    whoami: () => api("GET /whoami"),
     version: () => api("GET /version"),
     config: () => api("GET /config/"),
     stats: ({ range = "hour", type } = {}) => api("GET /stats", { range, type }),

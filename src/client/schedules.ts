@@ -10,7 +10,7 @@ import type {
 import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf } from "./api/call.ts";
 import type { Http, HttpRequest } from "./http.ts";
-import { withGroupFields } from "./task-query.ts";
+import { withGroupFields, ifTooOld, type TaskQuery } from "./task-query.ts";
 
 /** A duration in seconds or as a string such as `10m`, or a time in RFC 3339 or unix seconds. */
 type Amount = string | number;
@@ -66,7 +66,7 @@ export interface UpcomingOptions {
 }
 
 export interface ScheduleRequests {
-  schedules(): Promise<readonly ScheduleView[]>;
+  schedules(filter?: Pick<TaskQuery, "owner" | "mine">): Promise<readonly ScheduleView[]>;
   schedule(name: string): Promise<ScheduleView>;
   /** Creates or replaces a schedule. With `replace: false`, a different one is SCHEDULE_EXISTS. */
   setSchedule(
@@ -99,7 +99,7 @@ export function scheduleRequests(http: Http): ScheduleRequests {
       }),
   });
   return {
-    schedules: () => api("GET /schedule/"),
+    schedules: (filter = {}) => api("GET /schedule/", filter).catch(ifTooOld("owners")),
     schedule: (name) => api("GET /schedule/:name", { name }),
     setSchedule: (name, schedule, { replace } = {}) =>
       api("PUT /schedule/:name", { name, replace }, schedule),

@@ -21,6 +21,9 @@ export interface TaskQuery {
   readonly until?: string | undefined;
   readonly node?: string | undefined;
   readonly nodes?: readonly string[] | undefined;
+  /** Comma-separated. */
+  readonly owner?: string | undefined;
+  readonly mine?: boolean | undefined;
   readonly name?: string | undefined;
   readonly schedule?: string | undefined;
   /** Only the members of this group: an id, or a unique prefix, name or key. */

@@ -20,6 +20,9 @@ export const compactProbesFeature = "compact-probes";
 /** A fraction in `gpus`. */
 export const gpuSharesFeature = "gpu-shares";
 
+/** Access tokens with a user, `own` or `maxPriority`. */
+export const ownersFeature = "owners";
+
 /**
  * Workflow runs with one version of their files, and the keys of type files that came with them.
  */
@@ -80,6 +83,7 @@ export const supportedFeatures: readonly string[] = [
   privateFilesFeature,
   transfersFeature,
   streamsFeature,
+  ownersFeature,
   amendFeature,
   gpuSharesFeature,
 ];

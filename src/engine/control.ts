@@ -8,6 +8,7 @@ import { createExportApi } from "./api/export-import.ts";
 import { createExternalWorkerApi } from "./api/external-workers.ts";
 import { createLogApi } from "./api/logs.ts";
 import { createNodeApi } from "./api/nodes.ts";
+import { createOwnerApi } from "./api/owners.ts";
 import { createPoolApi } from "./api/pools.ts";
 import { createRestrictedApi } from "./api/restricted.ts";
 import { createScheduleApi } from "./api/schedules.ts";
@@ -60,5 +61,9 @@ export function createControl(services: ScheduleServices, storeGuard: StoreGuard
     ...createStatsApi(services),
     ...createStatusApi(services),
   };
-  return { ...api, ...createRestrictedApi(services, api) };
+  return {
+    ...api,
+    ...createRestrictedApi(services, api),
+    ...createOwnerApi({ ...services, typeApi: api }),
+  };
 }

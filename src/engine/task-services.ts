@@ -4,6 +4,7 @@ import { type Copies, createCopies } from "./copies/copies.ts";
 import { createClaimAhead } from "./dispatch/claim-ahead.ts";
 import { createClaimer } from "./dispatch/claimer.ts";
 import { createCompleter } from "./dispatch/complete.ts";
+import { createFairShare } from "./dispatch/fair-share.ts";
 import { createLocalWorkers } from "./dispatch/local-workers.ts";
 import { type Picker, createPicker } from "./dispatch/picker.ts";
 import { createLogLimits } from "./execution/log-limits.ts";
@@ -112,6 +113,7 @@ function createDispatchServices(
     stalls: lifecycle.add(createStalls()),
     startGate,
     claimAhead,
+    fairShare: createFairShare(node),
     runs: lifecycle.add(runs),
   };
 

@@ -122,16 +122,10 @@ async function build(
     name,
     tags,
     ...slots,
-    fencing: config.fencing,
-    allowExec: config.allowExec,
+    ...engineSettings(config),
     capacity,
     baseEnvironment: baseEnvironment(environment, config.passEnvironment, users.taskUser),
     resultsDirectory: join(config.dataDirectory, "results"),
-    uploadBytesMax: config.uploadBytesMax,
-    logBytesMax: config.logBytesMax,
-    strictEnvironment: config.strictEnvironment,
-    acceptClusterTypes: config.acceptClusterTypes,
-    retention: config.retention,
     temporary: options.temporary,
     allocations: allocationsOf(config, detectedTags),
     channels: { ...config.channels, ...queues.channels },
@@ -342,5 +336,19 @@ function once(act: () => Promise<void>): () => Promise<void> {
   return () => {
     running ??= act();
     return running;
+  };
+}
+
+/** The settings that the engine takes as they are. */
+function engineSettings(config: NodeConfig) {
+  return {
+    fencing: config.fencing,
+    allowExec: config.allowExec,
+    fairShare: config.fairShare,
+    uploadBytesMax: config.uploadBytesMax,
+    logBytesMax: config.logBytesMax,
+    strictEnvironment: config.strictEnvironment,
+    acceptClusterTypes: config.acceptClusterTypes,
+    retention: config.retention,
   };
 }

@@ -22,6 +22,7 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   slots: fc.nat(1_024),
   fencing: fc.boolean(),
   allowExec: fc.boolean(),
+  fairShare: fc.boolean(),
   tags: texts,
   typeDirectories: texts,
   storeModule: fc.string(),

@@ -24,7 +24,7 @@ import { createTimeline } from "./timeline.ts";
 /** What a node of the cluster is, beside its name. */
 export interface VirtualMember extends Pick<
   MachineOptions,
-  "capacity" | "channels" | "courier" | "drivers" | "borrowing"
+  "capacity" | "channels" | "courier" | "drivers" | "borrowing" | "fairShare"
 > {
   /** The test starts it. */
   readonly isLate?: boolean;
@@ -108,6 +108,7 @@ export async function startVirtualCluster<Name extends string>(
           courier: members[name].courier,
           drivers: members[name].drivers,
           borrowing: members[name].borrowing,
+          fairShare: members[name].fairShare,
           seeds,
           aheadMs: 0,
           clockRate: 1,

@@ -191,7 +191,7 @@ function refuseOutOfScope(caller: Caller, { routeOptions, params, is404 }: Fasti
   }
 }
 
-function isReading({ method, routeOptions }: FastifyRequest): boolean {
+export function isReading({ method, routeOptions }: FastifyRequest): boolean {
   if (routeOptions.config.contract?.isWebSocket === true) return false;
   return method === "GET" || method === "HEAD" || method === "OPTIONS";
 }

@@ -13,6 +13,7 @@ import { createErrorHandler } from "./errors.ts";
 import { createGuard } from "./guard.ts";
 import { createHolds } from "./hold.ts";
 import { closeAnswered, guardRequests, timeAnswers } from "./hooks.ts";
+import { identifyActors } from "./incoming/actor.ts";
 import { deferContinue } from "./incoming/expect-continue.ts";
 import { prefixLinks } from "./incoming/path-prefix.ts";
 import { checkAttemptRevisions } from "./incoming/preconditions.ts";
@@ -164,6 +165,7 @@ async function build(
   guardRequests(app, createGuard(hostNames), stopping);
   admitCallers(app, deps, options);
   enforceRestrictions(app, deps.control);
+  identifyActors(app, deps.control);
   deferContinue(app, deps.control);
   checkAttemptRevisions(app, deps.control);
   auditChanges(app, deps.log);

@@ -1,11 +1,14 @@
 import type { Client } from "../../client/client.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
+import { namesOf } from "../../core/access/owner.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskIdPrefix } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { startedLast } from "../../core/task/bulk-action.ts";
 import { isNodeSubmitter } from "../../core/task/kind.ts";
 import type { TaskState } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { countsByOwner } from "../../present/owners.ts";
 import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -19,18 +22,22 @@ export const idsArgument = wordArgument({
   multiple: true,
   required: true,
   description:
-    "Task ids, or unique prefixes, names or keys. `last` is the newest task, `all` is every task, and - reads ids from stdin. The filter flags apply to `all` and -.",
+    "Task ids, or unique prefixes, names or keys. `last` is your newest task, `all` is every task, and - reads ids from stdin. The filter flags apply to `all` and -.",
 });
 
 export const idArgument = wordArgument({
   required: true,
-  description: "Task id, or a unique prefix, name or key. `last` is the newest task.",
+  description: "Task id, or a unique prefix, name or key. `last` is your newest task.",
 });
+
+/** Only a command that reads takes another owner's task for `last`. The default is `change`. */
+export type Use = "read" | "change";
 
 /** Defines what `all` selects for a command. */
 export interface AllOf {
   /** Used in the confirmation prompt: `Cancel 3 tasks?`. */
   readonly verb: string;
+  readonly use?: Use;
   /** Default states. `filter.states` overrides them. */
   readonly states?: readonly TaskState[];
   /** Also applies to ids from stdin. */
@@ -53,7 +60,7 @@ export function readAllFilter(
 }
 
 /**
- * Expands `-` (ids from stdin), `last` (the newest task) and `all` (tasks that match the filter).
+ * Expands `-` (ids from stdin), `last` and `all` (tasks that match the filter).
  *
  * @throws TASK_UNKNOWN for `last` if there are no tasks, COMMAND_INVALID for a usage error
  */
@@ -74,10 +81,11 @@ export async function resolveBatches(
   return startedLast(await select(client, words, all)).map((batch) => batch.map(({ id }) => id));
 }
 
-/** Only `all` reads the state. */
+/** Only `all` reads the state and the owner. */
 interface Selected {
   readonly id: string;
   readonly state?: TaskState;
+  readonly owner?: string;
 }
 
 async function select(
@@ -88,7 +96,7 @@ async function select(
   const lists: (readonly Selected[])[] = [];
   for (const word of words) {
     if (word === "-") lists.push((await stdinIds(client, all?.filter ?? {})).map((id) => ({ id })));
-    else if (word === "last") lists.push([{ id: await lastId(client) }]);
+    else if (word === "last") lists.push([{ id: await lastId(client, all?.use) }]);
     else if (word === "all") lists.push(await allTasks(client, all));
     else lists.push([{ id: word }]);
   }
@@ -96,8 +104,8 @@ async function select(
 }
 
 /** Resolves a name at once, because another task may take the same name while the command runs. */
-export async function resolveId(client: Client, word: string): Promise<string> {
-  if (word === "last") return lastId(client);
+export async function resolveId(client: Client, word: string, use?: Use): Promise<string> {
+  if (word === "last") return lastId(client, use);
   return word === "" || looksLikeId(word) ? word : (await client.task(word)).id;
 }
 
@@ -105,21 +113,33 @@ function looksLikeId(word: string): boolean {
   return isTaskIdPrefix(word.toLowerCase());
 }
 
+/** For `catch`: null if the node is too old for this filter. */
+function ifUnknown(field: keyof TaskQuery): (error: unknown) => null {
+  return (error) => {
+    if (error instanceof BlanketError && error.details["field"] === field) return null;
+    throw error;
+  };
+}
+
+async function lastId(client: Client, use: Use = "change"): Promise<string> {
+  const own = await newest(client, { mine: true }).catch(ifUnknown("mine"));
+  const task = own ?? (await newest(client, {}));
+  if (task && (own !== undefined || use === "read")) return task.id;
+  const reason = task
+    ? `you have no task; the newest one, ${task.id.slice(0, 8)}, belongs to ${task.owner}, so pass its id if you mean it`
+    : "no task has been submitted; submit one with `blanket submit TYPE`";
+  throw new BlanketError("TASK_UNKNOWN", `\`last\` matches nothing because ${reason}.`);
+}
+
 /** A schedule's tick counts only if no user has submitted a task, or if the node is older. */
-async function lastId(client: Client): Promise<string> {
-  const [submitted] = await client
-    .tasks({ automatic: false, limit: 1, reverseSort: true })
-    .catch((error: unknown) => {
-      if (error instanceof BlanketError && error.details["field"] === "automatic") return [];
-      throw error;
-    });
-  if (submitted !== undefined) return submitted.id;
-  for await (const { id, cleanupOf, submittedBy } of newestFirst(client, {}))
-    if (!cleanupOf && !isNodeSubmitter(submittedBy)) return id;
-  throw new BlanketError(
-    "TASK_UNKNOWN",
-    "`last` matches nothing because no task has been submitted; submit one with `blanket submit TYPE`.",
-  );
+async function newest(client: Client, query: TaskQuery): Promise<TaskView | undefined> {
+  const submitted = await client
+    .tasks({ ...query, automatic: false, limit: 1, reverseSort: true })
+    .catch(ifUnknown("automatic"));
+  if (submitted?.length) return submitted[0];
+  for await (const task of newestFirst(client, query))
+    if (!task.cleanupOf && !isNodeSubmitter(task.submittedBy)) return task;
+  return undefined;
 }
 
 async function stdinIds(client: Client, filter: Filter): Promise<readonly string[]> {
@@ -181,18 +201,35 @@ async function allTasks(client: Client, all: AllOf | undefined): Promise<readonl
   let retried = 0;
   for await (const task of newestFirst(client, { ...query, states })) {
     if (all.skipsRetried === true && task.retriedBy) retried += 1;
-    else if (found.push({ id: task.id, state: task.state }) === limit) break;
+    else if (found.push({ id: task.id, state: task.state, owner: task.owner }) === limit) break;
   }
   if (retried > 0) {
     say(`skipped ${taskCount(retried)} already retried; to retry one again, pass its id`);
   }
   // These filters take free text, so an empty result may be a typo.
-  const text = query.name ?? query.schedule ?? query.label ?? query.search;
+  const text = query.name ?? query.schedule ?? query.label ?? query.search ?? query.owner;
   if (found.length + retried === 0 && text !== undefined) {
     say("no task matches the filter");
   }
-  if (found.length > 0 && !all.yes) await confirm(`${all.verb} ${taskCount(found.length)}?`);
+  await confirmAll(client, all, found);
   return found.toReversed();
+}
+
+async function confirmAll(client: Client, all: AllOf, found: readonly Selected[]): Promise<void> {
+  // A node before 0.3.0 knows no owners.
+  if (all.use !== "read" && found[0]?.owner !== undefined) {
+    const caller = await client.whoami();
+    const mine = namesOf({ owner: caller.owner ?? caller.name, isLocal: caller.name === "local" });
+    const others = found.flatMap(({ owner = "" }) => (mine.includes(owner) ? [] : owner));
+    const counts = [...Map.groupBy(others, String)].map(([owner, { length }]) => ({
+      owner,
+      tasks: length,
+    }));
+    const belong = `${others.length} of ${taskCount(found.length)} ${others.length === 1 ? "belongs" : "belong"}`;
+    if (others.length > 0)
+      say(`${belong} to others (${countsByOwner(counts)}); --mine selects only yours`);
+  }
+  if (found.length > 0 && !all.yes) await confirm(`${all.verb} ${taskCount(found.length)}?`);
 }
 
 async function* newestFirst(client: Client, query: TaskQuery) {

@@ -30,7 +30,7 @@ export class Approve extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Approve);
     const client = connect(flags);
-    const id = await resolveRun(client, args.id);
+    const id = await resolveRun(client, args.id, "change");
     const run = await client.answerStep(id, this.answer, args.step);
     if (flags.json) return print(asJson(run));
     const verb = this.answer === "approve" ? "approved" : "rejected";

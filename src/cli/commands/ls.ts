@@ -34,6 +34,7 @@ import {
   renderTypes,
   renderWorkers,
 } from "../present/lists.ts";
+import { renderOwners } from "../present/owners.ts";
 import type { ListScreen } from "../present/table.ts";
 import { cutOff } from "../ps/ps-table.ts";
 import {
@@ -67,15 +68,16 @@ const kinds = [
   "workers",
   "nodes",
   "allocations",
+  "owners",
 ] as const;
 type Kind = (typeof kinds)[number];
 
 export class Ls extends Command {
   static override summary = "List tasks, types, schedules, pools, nodes and more.";
   static override description = [
-    "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls pools` shows each cluster-wide limit, its holders and how many tasks wait. `ls workers` shows the workers on all nodes and their current tasks.",
+    "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls pools` shows each cluster-wide limit, its holders and how many tasks wait. `ls workers` shows the workers on all nodes and their current tasks. `ls owners` shows what each person has running and waiting, and the CPU and GPU hours of their tasks.",
     "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its free disk space. `-o wide` and piped output add the state of replication. See docs/clusters.md#node-status for all columns.",
-    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --limit applies to every list, --requiredTags and --maxTags to all but pools, and the other filters only to tasks.",
+    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --limit applies to every list, --requiredTags and --maxTags to all but pools and owners, --mine and --owner also to schedules, and the other filters only to tasks.",
   ].join("\n\n");
   static override examples = [
     "blanket ls tasks -s WAITING",
@@ -85,7 +87,8 @@ export class Ls extends Command {
   static override args = {
     kind: wordArgument({
       required: true,
-      description: "tasks, types (or tasktypes), schedules, pools, workers, nodes or allocations.",
+      description:
+        "tasks, types (or tasktypes), schedules, pools, workers, nodes, allocations or owners.",
     }),
   };
   static override flags = oclifFlags(lsFlags);
@@ -131,8 +134,9 @@ const statesOf: Readonly<Partial<Record<Kind, readonly string[]>>> = {
 function readListFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilter {
   if (kind === "tasks") return readFilter(flags, readPastTime);
   const known = statesOf[kind];
-  const tags = kind === "pools" ? [] : ["requiredTags", "maxTags"];
-  const allowed = [...tags, "limit", ...(known === undefined ? [] : ["states"])];
+  const tags = kind === "pools" || kind === "owners" ? [] : ["requiredTags", "maxTags"];
+  const owners = kind === "schedules" ? ["mine", "owner"] : [];
+  const allowed = [...tags, ...owners, "limit", ...(known === undefined ? [] : ["states"])];
   const refused = [...filterNames.filter((name) => !allowed.includes(name)), "archived"];
   refuseFlags(flags, refused, `cannot be used when listing ${kind}`);
   const { states, ...others } = flags;
@@ -179,6 +183,7 @@ const lists: Readonly<Record<Kind, (client: Client, filter: ListFilter) => Promi
   workers: listWorkers,
   nodes: listNodes,
   allocations: listAllocations,
+  owners: listOwners,
 };
 
 async function listTasks(client: Client, filter: Filter): Promise<List> {
@@ -224,7 +229,7 @@ async function listTypes(client: Client, filter: Filter): Promise<List> {
 
 async function listSchedules(client: Client, filter: ListFilter): Promise<List> {
   const { renderSchedules } = await import("../schedule/render-list.ts");
-  const all = await client.schedules();
+  const all = await client.schedules({ mine: filter.mine, owner: filter.owner });
   const schedules = all.filter(({ state, task }) => fits({ state, tags: task.tags }, filter));
   return listOf(schedules, filter, ({ name }) => name, renderSchedules);
 }
@@ -250,6 +255,11 @@ async function listAllocations(client: Client, filter: Filter): Promise<List> {
   return listOf(all, filter, ({ name }) => name, renderAllocations);
 }
 
+async function listOwners(client: Client, filter: Filter): Promise<List> {
+  const owners = await client.owners().catch(explainOldNode(client, "owners"));
+  return listOf(owners, filter, ({ name }) => name, renderOwners);
+}
+
 function fits(
   { state, tags }: { readonly state: string; readonly tags: readonly string[] },
   filter: ListFilter,
@@ -264,7 +274,7 @@ function readKind(text: string): Kind {
   const close = didYouMean(wanted, kinds);
   const advice =
     close === undefined
-      ? "use tasks, types, schedules, pools, workers, nodes or allocations."
+      ? "use tasks, types, schedules, pools, workers, nodes, allocations or owners."
       : `did you mean ${close}?`;
   throw new BlanketError("COMMAND_INVALID", `\`blanket ls\` cannot list ${text}; ${advice}`);
 }

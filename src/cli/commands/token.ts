@@ -9,7 +9,7 @@ import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { invalidFlag, refuseFlags } from "../flags/read-flag.ts";
+import { invalidFlag, refuseFlags, readWholeNumber } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import {
   renderTokens,
@@ -46,6 +46,22 @@ const tokenFlags = {
     summary: "Name of the new token, shown in logs and in each task's submittedBy field.",
     fallback: "derived from its id",
   },
+  user: {
+    kind: "text",
+    value: "NAME",
+    summary: "Owner of the new token's tasks and schedules. Several tokens can have the same one.",
+    fallback: "its name",
+  },
+  own: {
+    kind: "switch",
+    summary: "Let the new token change and enter only its owner's tasks and schedules.",
+  },
+  "max-priority": {
+    kind: "text",
+    value: "N",
+    summary: "Highest priority that the new token can give a task.",
+    fallback: "no limit",
+  },
   stop: {
     kind: "switch",
     summary:
@@ -54,6 +70,8 @@ const tokenFlags = {
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
+
+const createFlags = ["scope", "types", "expires", "name", "user", "own", "max-priority"];
 
 type Flags = GivenFlags<typeof tokenFlags>;
 
@@ -72,6 +90,7 @@ export class Token extends Command {
     "blanket token rotate > join.token",
     "blanket token create --scope submit --name ci --expires 30d",
     "blanket token create --scope submit --types echo_task --name greeter",
+    "blanket token create --scope submit --user student --own --max-priority 0",
     "blanket token ls",
     "blanket token rm ci",
     "blanket token rm ci --stop",
@@ -88,7 +107,8 @@ export class Token extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Token);
     const [action, ...names] = args.action ?? [];
-    if (action !== "create") refuseCreateFlags(flags);
+    if (action !== "create")
+      refuseFlags(flags, createFlags, "applies only to `blanket token create`");
     if (action !== "rm") refuseFlags(flags, ["stop"], "applies only to `blanket token rm`");
     if (action !== "rm" && names.length > 0) throw misunderstood(names[0] ?? "");
     if (action === undefined) await showJoinToken(connect(flags), flags);
@@ -112,7 +132,11 @@ async function rotateSecret(client: Client, { json }: Flags): Promise<void> {
 }
 
 async function createToken(flags: Flags): Promise<void> {
-  const { name, expires } = flags;
+  const { name, expires, user, own, "max-priority": limit } = flags;
+  const maxPriority =
+    limit === undefined
+      ? undefined
+      : readWholeNumber("--max-priority", limit, -1_000_000, 1_000_000);
   const scope = scopes.find((known) => known === flags.scope);
   if (scope === undefined) {
     const advice = `use one of ${scopes.join(", ")}`;
@@ -122,7 +146,8 @@ async function createToken(flags: Flags): Promise<void> {
   const types = flags.types?.split(",").map((type) => type.trim());
   const client = connect(flags);
   const made = await client
-    .createAccessToken({ scope, types, name, expires })
+    .createAccessToken({ scope, types, name, expires, user, own, maxPriority })
+    .catch(explainOldNode(client, "owners", refusesOwner))
     .catch(explainOldNode(client, "restricted-tokens", refusesTypes));
   await print(flags.json === true ? asJson(made) : `${made.token}\n`);
   const restriction = types === undefined ? "" : `, restricted to ${types.join(", ")}`;
@@ -135,6 +160,9 @@ async function createToken(flags: Flags): Promise<void> {
 
 /** A 0.1.0 node rejects the field `types` as unknown. */
 const refusesTypes = ({ message }: Error): boolean => message.includes('no field "types"');
+
+const refusesOwner = ({ message }: Error): boolean =>
+  /field "(?:user|own|maxPriority)"/.test(message);
 
 /** Only a warning, because the type may be installed later. */
 async function warnOfUnknownTypes(client: Client, types: readonly string[]): Promise<void> {
@@ -171,14 +199,6 @@ async function removeTokens(
     if (removed.unstopped?.length) process.exitCode = 1;
     return json === true ? asJson(removed) : `${removed.name} was revoked\n`;
   });
-}
-
-function refuseCreateFlags({ scope, types, expires, name }: Flags): void {
-  if ([scope, types, expires, name].every((flag) => flag === undefined)) return;
-  throw new BlanketError(
-    "COMMAND_INVALID",
-    "--scope, --types, --expires and --name apply only to `blanket token create`.",
-  );
 }
 
 function misunderstood(word: string): BlanketError {

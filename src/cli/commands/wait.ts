@@ -43,6 +43,7 @@ export class Wait extends Command {
     const isBatch = filter.name !== undefined || filter.label !== undefined;
     const ids = await resolveIds(client, args.id, {
       verb: "Wait for",
+      use: "read",
       states: taskStates.filter((state) => isBatch || !isFinal(state)),
       filter,
       yes: true,

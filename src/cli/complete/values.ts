@@ -34,7 +34,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
   STATES: taskStates,
   SCOPE: scopes,
   EVENTS: eventNames,
-  KIND: ["tasks", "types", "schedules", "pools", "workers", "nodes", "allocations"],
+  KIND: ["tasks", "types", "schedules", "pools", "workers", "nodes", "allocations", "owners"],
   ACTION: ["rotate", "create", "ls", "rm"],
   OPERATION: ["set", "ls", "rm"],
   WORDS: ["ls", "show", "set", "reset"],

@@ -13,6 +13,7 @@ const purposes = {
   restore: "back up or restore a cluster",
   rotation: "rotate the cluster secret",
   "restricted-tokens": "restrict a token to task types",
+  owners: "know owners",
   "token-work": "stop a token's work",
 };
 

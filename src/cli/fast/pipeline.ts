@@ -1,3 +1,5 @@
+import { isTaskId } from "../../core/ids.ts";
+
 export interface Target {
   /** Plain `http:` only. */
   readonly url: URL;
@@ -51,7 +53,9 @@ function ask({ url, token }: Target, questions: readonly RpcRequest[]): void {
     }
   });
   const authorization = token === undefined ? "" : `authorization: Bearer ${token}\r\n`;
-  const head = `host: ${url.host}\r\naccept: application/json\r\n${authorization}`;
+  const task = process.env["BLANKET_TASK_ID"] ?? "";
+  const origin = isTaskId(task) ? `blanket-task: ${task}\r\n` : "";
+  const head = `host: ${url.host}\r\naccept: application/json\r\n${authorization}${origin}`;
   const requests = questions.map(({ path }, index) => {
     const isLast = index === questions.length - 1;
     return `GET ${path} HTTP/1.1\r\n${head}connection: ${isLast ? "close" : "keep-alive"}\r\n\r\n`;

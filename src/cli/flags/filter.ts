@@ -1,5 +1,5 @@
 import type { TaskQuery } from "../../client/task-query.ts";
-import { filterFlags, type GivenFlags } from "./flag-table.ts";
+import { filterFlags, type GivenFlags, type ownerFlags } from "./flag-table.ts";
 import { invalidFlag, readList, readNames, readStates, readWholeNumber } from "./read-flag.ts";
 
 export type Filter = Pick<
@@ -9,6 +9,8 @@ export type Filter = Pick<
   | "requiredTags"
   | "maxTags"
   | "name"
+  | "owner"
+  | "mine"
   | "schedule"
   | "label"
   | "search"
@@ -33,12 +35,21 @@ export function readFilter(given: GivenFlags<typeof filterFlags>, readTime: Time
       requiredTags === undefined ? undefined : readNames("--requiredTags", requiredTags),
     maxTags: maxTags === undefined ? undefined : readList(maxTags),
     ...readDetails(given),
+    ...readOwners(given),
     ...readTimes(given, readTime),
     limit:
       limit === undefined
         ? undefined
         : readWholeNumber("--limit", limit, 1, Number.MAX_SAFE_INTEGER),
   };
+}
+
+/** @throws COMMAND_INVALID */
+export function readOwners({
+  owner,
+  mine,
+}: GivenFlags<typeof ownerFlags>): Pick<Filter, "owner" | "mine"> {
+  return { owner: owner && readNames("--owner", owner).join(), mine: mine || undefined };
 }
 
 function readDetails(given: GivenFlags<typeof filterFlags>): Filter {

@@ -93,6 +93,11 @@ export const outputFlag = {
   },
 } as const satisfies FlagTable;
 
+export const ownerFlags = {
+  mine: { kind: "switch", summary: "Match only your own." },
+  owner: { kind: "texts", value: "OWNERS", summary: "Filter by these comma-separated owners." },
+} as const satisfies FlagTable;
+
 export const filterFlags = {
   states: {
     kind: "texts",
@@ -116,6 +121,7 @@ export const filterFlags = {
     value: "TAGS",
     summary: "Match only if every tag is in this comma-separated list.",
   },
+  ...ownerFlags,
   name: { kind: "text", value: "NAME", summary: "Filter by this exact task name." },
   schedule: { kind: "text", value: "SCHEDULE", summary: "Match only the runs of this schedule." },
   label: {

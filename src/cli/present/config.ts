@@ -20,6 +20,7 @@ const settings: Readonly<
   mdns: "mdns",
   slots: "slots",
   allow_exec: "allowExec",
+  fair_share: "fairShare",
   fencing: "fencing",
   tags: "tags",
   types: "typeDirectories",

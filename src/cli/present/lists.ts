@@ -19,6 +19,7 @@ import { typeDifference } from "../../present/type-difference.ts";
 import { colourOf } from "./colour.ts";
 import { fitNames } from "./fit-names.ts";
 import { isWorthShowing, reservedText } from "./node-resources.ts";
+import { ownerColumn } from "./owners.ts";
 import { shortId, shortIds } from "./short-id.ts";
 import { renderRows, renderTable, type ListScreen } from "./table.ts";
 import { taskDetail } from "./task-detail.ts";
@@ -41,6 +42,7 @@ export function renderTasks(
   const short = shortIds(tasks.map(({ id }) => id));
   const { columns } = screen;
   const isFitted = columns !== undefined;
+  const owner = ownerColumn(tasks, screen);
   const rows = tasks.toSorted(byStateAndTags).map((task) => [
     screen.isWide === true ? task.id : short(task.id),
     ...(isFitted ? [taskName(task)] : []),
@@ -50,12 +52,13 @@ export function renderTasks(
     },
     fit(tagText(task.tags), Math.floor((columns ?? Infinity) * tagsShare)),
     ...(isFitted ? [] : [task.type]),
+    ...owner(task.owner),
     ...ifWide(screen, task.node ?? "-", String(task.priority)),
     age(task.createdAt, screen.now),
     taskDetail(task, screen.now),
     ...(isFitted ? [] : [taskName(task)]),
   ]);
-  const last = [...ifWide(screen, "NODE", "PRIORITY"), "AGE", ""];
+  const last = [...owner("OWNER"), ...ifWide(screen, "NODE", "PRIORITY"), "AGE", ""];
   if (!isFitted) return renderTable(["ID", "STATE", "TAGS", "TYPE", ...last, "NAME"], rows, screen);
   return renderRows(fitNames([["ID", "NAME", "STATE", "TAGS", ...last], ...rows], columns), screen);
 }

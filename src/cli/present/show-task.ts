@@ -184,13 +184,18 @@ function scheduleRows({ schedule, scheduledAt }: Partial<TaskView>): readonly Ro
 
 function timeRows(task: TaskView, now: number): readonly Row[] {
   const { createdAt, startedAt, finishedAt, notBefore, expires, submittedBy } = task;
+  const { owner = submittedBy, actions = [] } = task as Partial<TaskView>;
   return [
+    ["owner", owner],
     ["created", `${age(createdAt, now)} ago by ${submittedBy} (${createdAt})`],
     ...(notBefore === null ? [] : [["not before", notBefore] as const]),
     ...(expires === null ? [] : [["expires", expires] as const]),
     ...(startedAt === null
       ? []
       : [["started", `${age(startedAt, now)} ago (${startedAt})`] as const]),
+    ...actions.map(
+      ({ action, by, at }) => [action, `${age(at, now)} ago by ${by} (${at})`] as const,
+    ),
     ...(finishedAt === null
       ? []
       : [

@@ -1,3 +1,4 @@
+import type { OwnerLimits } from "../../core/access/owner.ts";
 import type { TokenView, TokenWork, UnconfirmedNodes } from "../../core/access/token-view.ts";
 import type { Rotation } from "../../core/membership/node-view.ts";
 import { counted, countText } from "../../present/count.ts";
@@ -10,19 +11,38 @@ export function renderTokens(
   screen: Screen & { readonly now: number },
 ): string {
   const hasTypes = tokens.some(({ types }) => types !== undefined);
-  const rows = tokens.map(({ id, name, scope, types, createdAt, createdBy, expiresAt }) => [
-    name,
-    scope,
-    `${age(createdAt, screen.now)} ago by ${createdBy}`,
-    expiresAt === null ? "never" : expiryText(Date.parse(expiresAt) - screen.now),
-    id,
-    ...(hasTypes ? [types?.join(",") ?? "(all)"] : []),
-  ]);
+  const hasOwners = tokens.some(
+    (each) => (each.user ?? each.own ?? each.maxPriority) !== undefined,
+  );
+  const rows = tokens.map(
+    ({ id, name, scope, types, createdAt, createdBy, expiresAt, user, ...limits }) => [
+      name,
+      scope,
+      `${age(createdAt, screen.now)} ago by ${createdBy}`,
+      expiresAt === null ? "never" : expiryText(Date.parse(expiresAt) - screen.now),
+      id,
+      ...(hasTypes ? [types?.join(",") ?? "(all)"] : []),
+      ...(hasOwners ? [user ?? name, limitsText(limits)] : []),
+    ],
+  );
   return renderTable(
-    ["NAME", "SCOPE", "MADE", "EXPIRES", "ID", ...(hasTypes ? ["TYPES"] : [])],
+    [
+      "NAME",
+      "SCOPE",
+      "MADE",
+      "EXPIRES",
+      "ID",
+      ...(hasTypes ? ["TYPES"] : []),
+      ...(hasOwners ? ["OWNER", "LIMITS"] : []),
+    ],
     rows,
     screen,
   );
+}
+
+function limitsText({ own, maxPriority }: OwnerLimits): string {
+  const parts = [own && "own", maxPriority !== undefined && `max-priority=${maxPriority}`];
+  return parts.filter(Boolean).join() || "-";
 }
 
 function expiryText(leftMs: number): string {

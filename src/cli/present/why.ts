@@ -4,6 +4,7 @@ import { saysStranded } from "../../core/register/no-quorum.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
+import { describePlace } from "../../present/owners.ts";
 import { age } from "../../present/times.ts";
 import { shellLine } from "../flags/task-flags.ts";
 import { describeNotification } from "../notify/present.ts";
@@ -34,7 +35,8 @@ export function renderWhy(
     node.reason || "can run it",
   ]);
   const isStuck = isWaiting && nodes.length > 0 && nodes.every(({ reason }) => reason !== "");
-  const hope = isStuck ? "The task will start as soon as a node can run it.\n" : "";
+  const place = why.queue ? `${harmless(describePlace(why.queue))}\n` : "";
+  const hope = place + (isStuck ? "The task will start as soon as a node can run it.\n" : "");
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
   const waysOut = waysOutOf(task, group);
   return `${harmless(sentence)}\n${why.holders ? renderHolders(why.holders, screen) : renderRows(rows, screen) + hope}${advice}${waysOut}${moreMemory(task)}${cleanupLines(task)}${undelivered(task)}`;

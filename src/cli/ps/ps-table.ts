@@ -8,6 +8,7 @@ import { age, ranFor } from "../../present/times.ts";
 import type { Filter } from "../flags/filter.ts";
 import { colourOf } from "../present/colour.ts";
 import { fitNames } from "../present/fit-names.ts";
+import { ownerColumn } from "../present/owners.ts";
 import { shortIds } from "../present/short-id.ts";
 import { renderRows, type ListScreen } from "../present/table.ts";
 import { taskDetail } from "../present/task-detail.ts";
@@ -39,9 +40,11 @@ export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): 
   const { now, columns, isWide = false } = screen;
   const short = shortIds(tasks.map(({ id }) => id));
   const isFitted = columns !== undefined;
+  const owner = ownerColumn(tasks, screen);
   const rows = tasks.map((task) => [
     isWide ? task.id : short(task.id),
     isFitted ? rowName(task) : task.type,
+    ...owner(task.owner),
     { text: task.state, colour: colourOf(task.state) },
     fit(task.node ?? "-", isFitted ? nodeColumnsMax : Infinity),
     age(task.createdAt, now),
@@ -49,7 +52,7 @@ export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): 
     task.foldedRuns ? `and ${counted(task.foldedRuns, "earlier run")}` : taskDetail(task, now),
     ...(isFitted ? [] : [rowName(task)]),
   ]);
-  const middle = ["STATE", "NODE", "AGE", "RAN", ""];
+  const middle = [...owner("OWNER"), "STATE", "NODE", "AGE", "RAN", ""];
   if (!isFitted) return renderRows([["ID", "TYPE", ...middle, "NAME"], ...rows], screen);
   return renderRows(fitNames([["ID", "NAME", ...middle], ...rows], columns), screen);
 }

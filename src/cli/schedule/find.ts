@@ -2,7 +2,7 @@ import type { Client } from "../../client/client.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { isTaskId, isTaskIdPrefix } from "../../core/ids.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
-import { resolveId } from "../actions/task-ids.ts";
+import { resolveId, type Use } from "../actions/task-ids.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
@@ -12,7 +12,7 @@ import { lastRunOf } from "./describe.ts";
 export const runArgument = wordArgument({
   required: true,
   description:
-    "Task id, or a unique prefix, name or key. `last` is the newest task, and a schedule's name is its newest run.",
+    "Task id, or a unique prefix, name or key. `last` is your newest task, and a schedule's name is its newest run.",
 });
 
 /** The node may be too old for schedules, and a restricted token cannot read them. */
@@ -27,8 +27,9 @@ const ifNoSchedule = undefinedIf(
 export async function findTaskOrSchedule(
   client: Client,
   word: string,
+  use: Use = "read",
 ): Promise<string | ScheduleView> {
-  if (word === "last" || isTaskId(word.toLowerCase())) return resolveId(client, word);
+  if (word === "last" || isTaskId(word.toLowerCase())) return resolveId(client, word, use);
   const schedule = () => client.schedule(word).catch(ifNoSchedule);
   try {
     const task = await client.task(word);
@@ -44,8 +45,8 @@ export async function findTaskOrSchedule(
 }
 
 /** Like `resolveId`, but a schedule's name means its newest run. @throws TASK_UNKNOWN */
-export async function resolveRun(client: Client, word: string): Promise<string> {
-  const found = await findTaskOrSchedule(client, word);
+export async function resolveRun(client: Client, word: string, use?: Use): Promise<string> {
+  const found = await findTaskOrSchedule(client, word, use);
   if (typeof found === "string") return found;
   const newest = lastRunOf(found);
   if (newest === undefined) {

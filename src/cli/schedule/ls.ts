@@ -2,7 +2,8 @@ import { Command } from "@oclif/core/command";
 
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
-import { connectionFlags, jsonFlag, outputFlag } from "../flags/flag-table.ts";
+import { readOwners } from "../flags/filter.ts";
+import { connectionFlags, jsonFlag, outputFlag, ownerFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readOutputForm, screenFor } from "../flags/output-form.ts";
 import { readScreen } from "../terminal/screen.ts";
@@ -17,6 +18,7 @@ export class ScheduleLs extends Command {
   static override usage = "schedule ls";
   static override examples = ["blanket schedule ls", "blanket schedule ls --json"];
   static override flags = oclifFlags({
+    ...ownerFlags,
     ...outputFlag,
     ...quietFlag,
     ...connectionFlags,
@@ -26,7 +28,7 @@ export class ScheduleLs extends Command {
   async run(): Promise<void> {
     const { flags } = await this.parse(ScheduleLs);
     const form = readOutputForm(flags);
-    const schedules = await connect(flags).schedules();
+    const schedules = await connect(flags).schedules(readOwners(flags));
     if (flags.json || form === "json") return print(asJson(schedules));
     if (flags.quiet || form === "name") {
       return print(schedules.map(({ name }) => `${name}\n`).join(""));

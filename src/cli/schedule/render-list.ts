@@ -3,14 +3,18 @@ import { hasFailed, isFinal } from "../../core/task/state.ts";
 import { dependsOnZone, templateText } from "../../present/schedule.ts";
 import { age, shortDuration } from "../../present/times.ts";
 import { colourOf } from "../present/colour.ts";
+import { ownerColumn } from "../present/owners.ts";
 import { renderTable, type Cell, type ListScreen } from "../present/table.ts";
 import { lastRunOf } from "./describe.ts";
 
 const headings = ["NAME", "WHEN", "STATE", "LAST", "NEXT", "RECENT", "TAKES", "TASK"];
 
 export function renderSchedules(schedules: readonly ScheduleView[], screen: ListScreen): string {
-  const rows = schedules.map((schedule) => scheduleCells(schedule, screen.now));
-  return renderTable(headings, rows, screen);
+  const owner = ownerColumn(schedules, screen);
+  const rows = schedules.map((schedule) =>
+    scheduleCells(schedule, screen.now).toSpliced(1, 0, ...owner(schedule.owner)),
+  );
+  return renderTable(headings.toSpliced(1, 0, ...owner("OWNER")), rows, screen);
 }
 
 export function scheduleCells(schedule: ScheduleView, now: number): readonly (Cell | string)[] {

@@ -30,6 +30,7 @@ export function renderSchedule(schedule: ScheduleView, screen: ListScreen): stri
     ...policyRows(schedule),
     ["voters", schedule.voters.join(", ")],
     ["source", schedule.source],
+    ["owner", schedule.owner ?? schedule.updatedBy],
     ["changed", `${age(updatedAt, now)} ago by ${schedule.updatedBy}`],
     ["last success", lastSuccessAt && `${age(lastSuccessAt, now)} ago (${lastSuccessAt})`],
     ["last failure", schedule.lastFailure && runText(schedule.lastFailure, now)],

@@ -83,6 +83,11 @@ export const configFileSchema = Type.Object(
         "Allow [`attach`, `exec`, `signal` and `forward`](interactive.md), through this node and into its tasks.",
       unset: "`true`",
     }),
+    fair_share: truth({
+      description:
+        "Give a free slot to the [owner with the fewest running tasks](sharing.md#fair-share). Set it alike on all nodes.",
+      unset: "`true`",
+    }),
     fencing: truth({
       description: "Stop taking a task type that [fails only on this node](bad-nodes.md).",
       unset: "`true`",

@@ -35,6 +35,7 @@ export interface NodeConfig extends BatchConfigs {
   /** Stop taking a task type that fails only on this node. */
   readonly fencing: boolean;
   readonly allowExec: boolean;
+  readonly fairShare: boolean;
   /** Tags beside those that are detected. */
   readonly tags: readonly string[];
   /** Absolute paths, the first one of a type's name wins. */

@@ -74,6 +74,7 @@ const schedule = Type.Object({
   anchor: milliseconds,
   createdAt: milliseconds,
   ...changed,
+  owner: Type.Optional(text),
   changedBy: Type.Optional(texts),
   cursor: Type.Object({ wall: milliseconds, isRepeat: flag }),
   queue: listOf(milliseconds),

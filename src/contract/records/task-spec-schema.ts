@@ -58,6 +58,7 @@ export const taskSpec = Type.Object({
     }),
   ),
   submittedBy: text,
+  owner: Type.Optional(text),
   changedBy: Type.Optional(texts),
   schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),
   isManualRun: Type.Optional(Type.Literal(true)),

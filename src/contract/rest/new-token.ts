@@ -1,5 +1,6 @@
 import type { Static } from "typebox";
 
+import { reservedNames } from "../../core/access/caller.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
@@ -16,6 +17,7 @@ export function parseNewToken({
   types,
   name,
   expires,
+  ...owner
 }: Static<typeof NewTokenBody>): NewToken {
   if (name !== undefined && !namePattern.test(name)) {
     throw invalid(
@@ -33,10 +35,34 @@ export function parseNewToken({
   }
   return {
     scope,
+    ...parseOwner({ scope, ...owner }),
     ...(types === undefined ? {} : { types: parseTypes(scope, types) }),
     ...(name === undefined ? {} : { name }),
     ...(lifeMs === undefined ? {} : { lifeMs }),
   };
+}
+
+function parseOwner({
+  scope,
+  user,
+  own,
+  maxPriority,
+}: Static<typeof NewTokenBody>): Partial<NewToken> {
+  if (user !== undefined && (!namePattern.test(user) || reservedNames.includes(user))) {
+    throw invalid(
+      "user",
+      `user must have 1 to 64 letters, digits, dots, dashes and @, and cannot be ${reservedNames.join(" or ")}.`,
+    );
+  }
+  const limited = { ...(own && { own }), ...(maxPriority !== undefined && { maxPriority }) };
+  const [field] = Object.keys(limited);
+  if (scope === "admin" && field !== undefined) {
+    throw invalid(
+      field,
+      `${field} cannot limit an admin token, which can create others; use scope submit.`,
+    );
+  }
+  return { ...(user && { user }), ...limited };
 }
 
 function parseTypes(scope: NewToken["scope"], given: readonly string[]): readonly string[] {

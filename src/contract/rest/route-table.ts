@@ -13,7 +13,8 @@ import type * as nodes from "../routes/nodes.ts";
 import type * as operations from "../routes/operations.ts";
 import type * as output from "../routes/output.ts";
 import type * as pools from "../routes/pools.ts";
-import type * as schedules from "../routes/schedules.ts";
+import type * as calendar from "../routes/schedules/calendar.ts";
+import type * as schedules from "../routes/schedules/schedules.ts";
 import type * as secrets from "../routes/secrets.ts";
 import type * as stats from "../routes/stats.ts";
 import type * as streams from "../routes/streams.ts";
@@ -40,6 +41,7 @@ type Modules =
   | typeof output
   | typeof pools
   | typeof schedules
+  | typeof calendar
   | typeof secrets
   | typeof stats
   | typeof streams

@@ -14,12 +14,8 @@ import {
   type TaskTemplate,
 } from "../../core/schedule/schedule.ts";
 import type { PreviewRequest, UpcomingRequest } from "../../core/schedule/upcoming.ts";
-import {
-  type BackfillBody,
-  type previewSchedule,
-  ScheduleFields,
-  type upcomingTicks,
-} from "../routes/schedules.ts";
+import type { previewSchedule, upcomingTicks } from "../routes/schedules/calendar.ts";
+import { type BackfillBody, ScheduleFields } from "../routes/schedules/schedules.ts";
 import { lazyValidator } from "../schema/compiled-once.ts";
 import { relaxChoices } from "../schema/relax.ts";
 import { invalid } from "../schema/text-checks.ts";

@@ -49,6 +49,7 @@ export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTas
       ...parseTimes(query),
       ...(nodes === undefined ? {} : { nodes }),
       ...parseDetails(query),
+      ...parseOwners(query),
       ...parseMembership(query),
       ...(search === undefined || search === "" ? {} : { search }),
     },
@@ -68,6 +69,13 @@ export function parseUsageIds(text: string): readonly TaskId[] {
   if (length > 0 && length <= limits.usageTasksMax) return parseIds(text);
   const message = `ids has ${length} ids; give from 1 to ${limits.usageTasksMax}.`;
   throw new BlanketError("QUERY_INVALID", message, { field: "ids" });
+}
+
+/** @throws QUERY_INVALID */
+export function parseOwners({ owner, mine }: Static<typeof listTasks.query>): TaskFilter {
+  const owners = list(owner);
+  if (owner !== undefined && owners === undefined) throw emptyParameter("owner", "a name");
+  return { ...(owners && { owners }), ...(mine && { mine }) };
 }
 
 function parseIds(text: string): readonly TaskId[] {

@@ -9,6 +9,21 @@ const ScopeChoice = Type.Enum([...scopes] as Scope[], {
     "`read` allows reading, `submit` also allows submitting and changing tasks, and `admin` allows everything.",
 });
 
+const ownDescription = "The token can change and enter only its owner's tasks and schedules.";
+
+const ownerFields = {
+  user: Type.Optional(
+    Type.String({ description: "The owner of the token's tasks. Default: its name." }),
+  ),
+  maxPriority: Type.Optional(
+    Type.Integer({
+      minimum: -1_000_000,
+      maximum: 1_000_000,
+      description: "The highest priority that the token can give a task. Default: no limit.",
+    }),
+  ),
+};
+
 /** Mirrors `TokenView` in core. */
 const AccessToken = Type.Object(
   {
@@ -25,6 +40,8 @@ const AccessToken = Type.Object(
         examples: [["render"]],
       }),
     ),
+    ...ownerFields,
+    own: Type.Optional(Type.Literal(true, { description: ownDescription })),
     createdAt: Rfc3339,
     createdBy: Type.String({ examples: ["local"] }),
     expiresAt: Type.Union([Rfc3339, Type.Null()], {
@@ -68,6 +85,8 @@ export const NewTokenBody = Type.Object(
       }),
     ),
     name: Type.Optional(Type.String({ description: "Default: derived from the token's id." })),
+    ...ownerFields,
+    own: Type.Optional(Type.Boolean({ description: ownDescription })),
     expires: Type.Optional(
       Type.Union([Type.Number(), Type.String()], {
         description:
@@ -148,6 +167,9 @@ const Caller = Type.Object(
     types: Type.Union([Type.Array(Type.String()), Type.Null()], {
       description: "The task types that the token is restricted to, or null.",
     }),
+    owner: Type.String({ description: "The owner that the caller's tasks get.", examples: ["ci"] }),
+    own: Type.Boolean({ description: ownDescription }),
+    maxPriority: Type.Union([Type.Integer(), Type.Null()]),
     node: Type.String({ description: "The node that responded.", examples: ["rabbit"] }),
   },
   { title: "Caller" },

@@ -80,6 +80,11 @@ export const changeTasks = {
   answers: {
     200: Type.Object({
       matched: Type.Integer({ description: "The number of matching tasks, ignoring `limit`." }),
+      others: Type.Optional(
+        Type.Integer({
+          description: "How many of them belong to other owners. Absent if none do.",
+        }),
+      ),
       done: Type.Integer({ description: "The number of tasks changed." }),
       skipped: Type.Optional(
         Type.Integer({

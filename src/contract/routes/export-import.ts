@@ -10,6 +10,7 @@ import {
   plainBody,
   RangeHeader,
   TimeText,
+  ownerFilters,
 } from "./shared.ts";
 import { Task } from "./task.ts";
 import { TaskQuery } from "./tasks.ts";
@@ -95,6 +96,7 @@ export const listArchived = {
       members,
       label,
       search,
+      ...ownerFilters,
       reverseSort: Type.Optional(
         Type.Boolean({
           description: "Sort by creation time, newest first. This reads the whole archive.",

@@ -103,3 +103,10 @@ export const Enforcement = Type.Object(
   },
   { description: "How the node enforces each limit of a task." },
 );
+
+export const ownerFilters = {
+  owner: Type.Optional(
+    Type.String({ description: "Only those of these comma-separated owners.", examples: ["root"] }),
+  ),
+  mine: Type.Optional(Type.Boolean({ description: "Only the caller's own." })),
+};

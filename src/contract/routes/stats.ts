@@ -95,6 +95,29 @@ const Queue = Type.Object(
   { title: "Queue" },
 );
 
+export const listOwners = {
+  method: "GET",
+  path: "/owner/",
+  scope: "read",
+  summary: "List the owners of the tasks that are kept, with their use of the cluster.",
+  answers: {
+    200: Type.Array(
+      Type.Object(
+        {
+          name: Type.String({ examples: ["root"] }),
+          running: Type.Integer({ description: "Tasks that a node has claimed." }),
+          waiting: Type.Integer({
+            description: "Other unfinished tasks, and the remaining items of arrays.",
+          }),
+          cpuHours: Type.Number({ description: "Run time times requested CPUs, by default 1." }),
+          gpuHours: Type.Number({ description: "Run time times requested GPUs." }),
+        },
+        { title: "Owner" },
+      ),
+    ),
+  },
+} as const satisfies Route;
+
 export const showCurrentStats = {
   method: "GET",
   path: "/stats/current",

@@ -4,7 +4,7 @@ import type { Definitions } from "../../core/task-type/applied.ts";
 import type { Route } from "../rest/route.ts";
 import { Uploads } from "./blobs.ts";
 import { exportUpload } from "./export-import.ts";
-import { Definition } from "./schedules.ts";
+import { Definition } from "./schedules/schedules.ts";
 import { UnixSeconds } from "./shared.ts";
 
 const digest = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 
 import { deliveryStates } from "../../core/notify/receipt.ts";
+import { type UserAction, userActions } from "../../core/task/actions.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { viewProperties } from "../rest/user-fields.ts";
 import { groupProperties } from "./group.ts";
@@ -182,6 +183,18 @@ export const Task = Type.Object(
         "The nodes that vote on changes to the task. A majority of them must be reachable.",
     }),
     submittedBy: Type.String({ examples: ["local"] }),
+    owner: Type.String({
+      description: "The user or name of the submitter's token, or a local submitter's Unix user.",
+      examples: ["root"],
+    }),
+    actions: Type.Array(
+      Type.Object({
+        action: Type.Enum([...userActions] as UserAction[]),
+        by: Type.String(),
+        at: Rfc3339,
+      }),
+      { description: "Who last took each action on the task, oldest first.", examples: [[]] },
+    ),
     schedule: maybeText("The schedule, if this task is one of its runs."),
     scheduledAt: maybeText("The time of the tick that this run is for, in RFC 3339."),
     ...groupProperties,

@@ -13,6 +13,7 @@ import {
   revisionTag,
   Rfc3339,
   TimeText,
+  ownerFilters,
 } from "./shared.ts";
 import { Task } from "./task.ts";
 
@@ -59,6 +60,7 @@ export const sharedFilters = {
       examples: ["make"],
     }),
   ),
+  ...ownerFilters,
   retried: Type.Optional(
     Type.Boolean({ description: "Only tasks that have (true) or lack (false) a `retriedBy`." }),
   ),
@@ -187,6 +189,15 @@ export const WhyAnswer = Type.Object({
   ),
   holders: Type.Optional(
     Type.Array(PoolTask, { description: "The tasks that hold the permits that it waits for." }),
+  ),
+  queue: Type.Optional(
+    Type.Object(
+      {
+        place: Type.Integer({ description: "1 if the task is next." }),
+        ahead: Type.Array(Type.Object({ owner: Type.String(), tasks: Type.Integer() })),
+      },
+      { description: "Its estimated place among the tasks that wait for the same nodes." },
+    ),
   ),
   transfer: Type.Optional(
     Type.Object(

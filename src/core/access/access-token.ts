@@ -1,12 +1,15 @@
 import { compareData } from "../compare.ts";
+import type { OwnerLimits } from "./owner.ts";
 import type { Scope } from "./scope.ts";
 
 /** An access token as every node stores it. Only the token's holder knows the secret. */
-export interface AccessToken {
+export interface AccessToken extends OwnerLimits {
   /** Sixteen hexadecimal digits. */
   readonly id: string;
   /** Identifies the holder in tasks and in the log. */
   readonly name: string;
+  /** The owner of its tasks. Defaults to `name`. */
+  readonly user?: string;
   readonly scope: Scope;
   /** The task types that it is restricted to, sorted. Absent if it is unrestricted. */
   readonly types?: readonly string[];

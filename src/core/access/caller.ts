@@ -1,15 +1,10 @@
 import type { TaskId } from "../ids.ts";
+import type { Actor } from "./owner.ts";
 import type { Scope } from "./scope.ts";
 
 /** The identity that a credential proves. */
 export type Bearer =
-  | {
-      readonly kind: "token";
-      readonly name: string;
-      readonly scope: Scope;
-      /** The task types that the token is restricted to, if any. */
-      readonly types?: readonly string[];
-    }
+  | ({ readonly kind: "token"; readonly name: string; readonly scope: Scope } & Actor)
   /** A running attempt, which may only make requests about its own task. */
   | { readonly kind: "task"; readonly id: TaskId };
 
@@ -59,6 +54,10 @@ export function restrictionOf(caller: Caller | undefined): readonly string[] | u
 export interface CallerView {
   /** The name that their tasks get as `submittedBy`. */
   readonly name: string;
+  /** The owner that their tasks get. */
+  readonly owner: string;
+  readonly own: boolean;
+  readonly maxPriority: number | null;
   /** `read` on a read-only node, whatever the token allows. */
   readonly scope: Scope;
   /** The task types that their token is restricted to, if any. */

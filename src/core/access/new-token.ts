@@ -1,7 +1,10 @@
+import type { OwnerLimits } from "./owner.ts";
 import type { Scope } from "./scope.ts";
 
 /** A request to create an access token. */
-export interface NewToken {
+export interface NewToken extends OwnerLimits {
+  /** The owner of its tasks. Defaults to `name`. */
+  readonly user?: string;
   readonly scope: Scope;
   /** Restricts the token to these task types. Sorted and not empty. */
   readonly types?: readonly string[];

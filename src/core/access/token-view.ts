@@ -1,9 +1,12 @@
+import type { OwnerLimits } from "./owner.ts";
 import type { Scope } from "./scope.ts";
 
 /** An access token as users see it, without its secret or hash. */
-export interface TokenView {
+export interface TokenView extends OwnerLimits {
   readonly id: string;
   readonly name: string;
+  /** The owner of its tasks. Defaults to `name`. */
+  readonly user?: string;
   readonly scope: Scope;
   /** The task types that it is restricted to. Absent if it is unrestricted. */
   readonly types?: readonly string[];

@@ -5,7 +5,7 @@ import type { NodeId, TaskId } from "../ids.ts";
 import { comparePick, type WaitingTask } from "../placement/ready-queue.ts";
 
 /** A gang that waits to start. */
-export interface Contender extends WaitingTask {
+export interface Contender extends Omit<WaitingTask, "owner"> {
   readonly size: number;
   /** Gangs of one pool compete for its permits, even on different nodes. */
   readonly pool: string | undefined;

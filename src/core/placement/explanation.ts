@@ -1,6 +1,7 @@
 import type { NodeView } from "../membership/node-view.ts";
 import type { PoolTaskView } from "../pool/view.ts";
 import type { TaskView } from "../task/task-view.ts";
+import type { QueuePlace } from "./fair-share.ts";
 
 /** Explains why one node is not running a task. */
 export interface NodeWhy {
@@ -27,6 +28,8 @@ export interface Why {
   readonly nodes: readonly NodeWhy[];
   /** The tasks that hold the permits that it waits for. Absent if there are none. */
   readonly holders?: readonly PoolTaskView[];
+  /** Present while the task, or the next member of a group, waits for a node that can run it. */
+  readonly queue?: QueuePlace;
   /** Present while the task's node fetches its large files. */
   readonly transfer?: Transfer;
   /** The subset of its tags with which the task could run; null if tags are not the problem. */

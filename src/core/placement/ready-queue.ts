@@ -9,6 +9,7 @@ export interface WaitingTask {
   /** Unix milliseconds. */
   readonly createdAt: number;
   readonly needs: Needs;
+  readonly owner: string;
   /** The node that the origin chose for the first claim. */
   readonly fast?: NodeId;
 }
@@ -25,16 +26,16 @@ export interface QueueSummary {
 }
 
 /**
- * The claimable tasks, in one queue per distinct `Needs`. A pick inspects only the front of each
- * queue, however many tasks are waiting.
+ * The claimable tasks, in one queue per owner and distinct `Needs`. A pick inspects only the front
+ * of each queue, however many tasks are waiting.
  */
 export interface ReadyQueues {
   add(task: WaitingTask): void;
   /** Returns whether the task was queued. */
   remove(task: WaitingTask): boolean;
   /**
-   * Returns the next task to claim from the queues that `accepts` allows. Orders by priority, then
-   * prefers tasks whose turn is `first`, then orders by age (docs/protocol.md).
+   * Returns the next task to claim from the queues that `accepts` allows. Orders by priority and
+   * fair share, then prefers tasks whose turn is `first`, then orders by age (docs/protocol.md).
    */
   first(
     accepts: (needs: Needs, front: WaitingTask) => boolean,
@@ -45,17 +46,31 @@ export interface ReadyQueues {
   size(): number;
   /** Whether any waiting task declares resources. */
   hasSized(): boolean;
-  sizeOf(needs: Needs): number;
+  /** The length of the task's queue. */
+  sizeOf(task: WaitingTask): number;
+  /** Each queue, in the order of `comparePick`. */
+  lists(): readonly (readonly WaitingTask[])[];
+  /** One for each distinct `Needs`. */
   summaries(): readonly QueueSummary[];
   clear(): void;
 }
 
+type Ranked = Pick<WaitingTask, "id" | "priority" | "createdAt">;
+
 /** A total order: higher priority first, then older, then lower id. */
-export function comparePick(a: WaitingTask, b: WaitingTask): number {
+export function comparePick(a: Ranked, b: Ranked): number {
   if (a.priority !== b.priority) return b.priority - a.priority;
   if (a.createdAt !== b.createdAt) return a.createdAt - b.createdAt;
   if (a.id === b.id) return 0;
   return a.id < b.id ? -1 : 1;
+}
+
+/** Negative if it is the turn of `a`'s owner before that of `b`'s, and 0 if age decides. */
+export type CompareShares = (a: WaitingTask, b: WaitingTask) => number;
+
+/** Like `comparePick`, with fair share between priority and age. */
+export function compareFairly(shares: CompareShares, a: WaitingTask, b: WaitingTask): number {
+  return b.priority - a.priority || shares(a, b) || comparePick(a, b);
 }
 
 /**
@@ -67,20 +82,23 @@ const scanDepthMax = 64;
 const scatterDepthMax = 256;
 const scatterDueMin = 128;
 
-export function createReadyQueues(): ReadyQueues {
+const queueKey = ({ needs, owner }: WaitingTask): string => needsKey(needs) + owner;
+
+export function createReadyQueues(shares: CompareShares = () => 0): ReadyQueues {
   const queues = new Map<
     string,
     { readonly needs: Needs; readonly list: SortedList<WaitingTask> }
   >();
   let size = 0;
   let sized = 0;
+  const lists = () => Array.from(queues.values(), ({ list }) => list.items);
 
   return {
     add(task) {
-      const key = needsKey(task.needs);
+      const key = queueKey(task);
       let queue = queues.get(key);
       if (queue === undefined) {
-        queue = { needs: task.needs, list: createSortedList(comparePick) };
+        queue = { needs: task.needs, list: createSortedList<WaitingTask>(comparePick) };
         queues.set(key, queue);
       }
       queue.list.insert(task);
@@ -88,7 +106,7 @@ export function createReadyQueues(): ReadyQueues {
       if (task.needs.resources) sized += 1;
     },
     remove(task) {
-      const key = needsKey(task.needs);
+      const key = queueKey(task);
       const queue = queues.get(key);
       if (queue === undefined || !queue.list.remove(task)) return false;
       if (queue.list.items.length === 0) queues.delete(key);
@@ -100,28 +118,36 @@ export function createReadyQueues(): ReadyQueues {
       let best: Candidate | undefined;
       for (const { needs, list } of queues.values()) {
         const head = list.items[0];
-        if (head === undefined || (best !== undefined && head.priority < best.task.priority)) {
-          continue;
-        }
+        if (head === undefined || !isBetter(shares, { task: head, isFirst: true }, best)) continue;
         if (!accepts(needs, head)) continue;
         const found = bestOf(list.items, turnOf, scatter);
-        if (found !== undefined && (best === undefined || isBetter(found, best))) best = found;
+        if (found !== undefined && isBetter(shares, found, best)) best = found;
       }
       return best?.isContested === true ? undefined : best?.task;
     },
     size: () => size,
     hasSized: () => sized > 0,
-    sizeOf: (needs) => queues.get(needsKey(needs))?.list.items.length ?? 0,
-    summaries: () =>
-      [...queues.values()].flatMap(({ list: { items } }) =>
-        items[0] === undefined ? [] : { front: items[0], size: items.length },
-      ),
+    sizeOf: (task) => queues.get(queueKey(task))?.list.items.length ?? 0,
+    lists,
+    summaries: () => summarize(lists(), shares),
     clear() {
       queues.clear();
       size = 0;
       sized = 0;
     },
   };
+}
+
+function summarize(lists: ReturnType<ReadyQueues["lists"]>, shares: CompareShares): QueueSummary[] {
+  const byNeeds = new Map<string, QueueSummary>();
+  for (const { 0: head, length } of lists) {
+    if (head === undefined) continue;
+    const key = needsKey(head.needs);
+    const { front = head, size = 0 } = byNeeds.get(key) ?? {};
+    const isAhead = compareFairly(shares, head, front) < 0;
+    byNeeds.set(key, { front: isAhead ? head : front, size: size + length });
+  }
+  return [...byNeeds.values()];
 }
 
 interface Candidate {
@@ -131,8 +157,10 @@ interface Candidate {
   readonly isContested?: boolean;
 }
 
-function isBetter(a: Candidate, b: Candidate): boolean {
-  if (a.task.priority !== b.task.priority) return a.task.priority > b.task.priority;
+function isBetter(shares: CompareShares, a: Candidate, b: Candidate | undefined): boolean {
+  if (b === undefined) return true;
+  const order = b.task.priority - a.task.priority || shares(a.task, b.task);
+  if (order !== 0) return order < 0;
   if (a.isFirst !== b.isFirst) return a.isFirst;
   return comparePick(a.task, b.task) < 0;
 }

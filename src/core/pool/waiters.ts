@@ -1,7 +1,12 @@
 import type { TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import { type Needs, needsKey } from "../placement/eligible.ts";
-import { comparePick, type WaitingTask } from "../placement/ready-queue.ts";
+import {
+  comparePick,
+  type WaitingTask,
+  compareFairly,
+  type CompareShares,
+} from "../placement/ready-queue.ts";
 import { createSortedList, type SortedList } from "../sorted-list.ts";
 import { type Pool, shortageOf, useOf } from "./pool.ts";
 import type { Applicant } from "./step.ts";
@@ -23,7 +28,7 @@ export interface Waiters {
   first(count: number): readonly Waiter[];
 }
 
-/** The tasks that have the same needs. */
+/** The tasks that have the same needs and owner. */
 interface Queue {
   readonly needs: Needs;
   readonly lanes: Map<string, SortedList<Waiter>>;
@@ -31,7 +36,7 @@ interface Queue {
   readonly heads: SortedList<Waiter>;
 }
 
-export function createWaiters(): Waiters {
+export function createWaiters(shares: CompareShares = () => 0): Waiters {
   const byId = new Map<TaskId, Waiter>();
   const queues = new Map<string, Queue>();
 
@@ -67,7 +72,7 @@ export function createWaiters(): Waiters {
     next: (pool, accepts) =>
       [...queues.values()]
         .flatMap((queue) => (accepts(queue.needs) ? nextIn(queue, pool) : []))
-        .toSorted(comparePick),
+        .toSorted((a, b) => compareFairly(shares, a, b)),
     first: (count) =>
       [...queues.values()]
         .flatMap(({ heads, lanes }) =>
@@ -81,8 +86,8 @@ export function createWaiters(): Waiters {
 }
 
 /** A task without a limit waits for `pool set`, and must not hide those behind it. */
-function queueKey({ needs, rule }: Waiter): string {
-  return `${(rule.limit ?? rule.rate) === undefined ? "?" : ""}${needsKey(needs)}`;
+function queueKey({ needs, rule, owner }: Waiter): string {
+  return `${(rule.limit ?? rule.rate) === undefined ? "?" : ""}${needsKey(needs)}${owner}`;
 }
 
 function newQueue(needs: Needs): Queue {

@@ -13,6 +13,7 @@ import {
   type Schedule,
   type ScheduleDefinition,
   type TimeRange,
+  scheduleOwner,
 } from "./schedule.ts";
 import { cursorAheadMsMax, skipRange, skipTicks } from "./step.ts";
 import { firstTicks, ticksOf, timingOf } from "./ticks.ts";
@@ -31,6 +32,8 @@ export interface ChangeFacts {
 export interface ScheduleSettings {
   readonly definition: ScheduleDefinition;
   readonly paused?: boolean;
+  /** Used only for a new schedule. */
+  readonly owner?: string | undefined;
   /** Skips the queued ticks even if the schedule was already paused, which ends a backfill. */
   readonly dropsQueue?: true;
 }
@@ -69,13 +72,20 @@ function changedSchedule(
   assertSize(definition);
   const { now, by } = facts;
   const changed = { definition, paused, updatedAt: now, updatedBy: by };
-  if (before === undefined) {
-    const empty = { queue: [], lastRuns: [], skipped: [], createdAt: now };
-    return { ...empty, ...changed, ...newTiming(definition, now, facts) };
-  }
+  if (before === undefined) return { ...newSchedule(settings, facts), ...changed };
   const { isRestored: _mark, ...kept } = dropsQueue ? withoutQueue(before) : before;
-  const after = { ...kept, ...changed, ...(isRestored && { isRestored }) };
+  const after = {
+    ...kept,
+    ...changed,
+    owner: scheduleOwner(before),
+    ...(isRestored && { isRestored }),
+  };
   return withMovedCursor(before, withChanger(after, before.updatedBy), facts);
+}
+
+function newSchedule({ definition, owner }: ScheduleSettings, facts: ChangeFacts) {
+  const empty = { queue: [], lastRuns: [], skipped: [], createdAt: facts.now };
+  return { ...empty, owner: owner ?? facts.by, ...newTiming(definition, facts.now, facts) };
 }
 
 function isQueueDropped({ paused, queue }: Schedule, settings: ScheduleSettings): boolean {

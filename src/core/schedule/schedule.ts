@@ -136,6 +136,8 @@ export interface Schedule {
   readonly createdAt: number;
   readonly updatedAt: number;
   readonly updatedBy: string;
+  /** See `scheduleOwner`. */
+  readonly owner?: string;
   /** The names of the access tokens that made or changed it before its last change. */
   readonly changedBy?: readonly string[];
   /** Every tick up to this time has been run, queued or skipped. */
@@ -164,4 +166,9 @@ export interface Schedule {
   readonly boots?: Readonly<Record<string, string>>;
   /** For `@always`. */
   readonly instances?: readonly Instance[];
+}
+
+/** Its creator. A release before 0.3.0 has recorded only who changed it last. */
+export function scheduleOwner({ owner, updatedBy }: Schedule): string {
+  return owner ?? updatedBy;
 }

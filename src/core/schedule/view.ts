@@ -4,7 +4,13 @@ import { rfc3339 } from "../rfc3339.ts";
 import { maskSecrets } from "../task-type/mask.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import type { TaskView } from "../task/task-view.ts";
-import type { Schedule, ScheduleDefinition, SkippedTicks, TaskTemplate } from "./schedule.ts";
+import {
+  type Schedule,
+  type ScheduleDefinition,
+  type SkippedTicks,
+  type TaskTemplate,
+  scheduleOwner,
+} from "./schedule.ts";
 import type { Trouble } from "./trouble.ts";
 
 export const scheduleStates = ["ACTIVE", "PAUSED", "HELD", "FINISHED"] as const;
@@ -77,6 +83,7 @@ export interface ScheduleView extends DefinitionView, ScheduleStatus {
   readonly skipped: readonly SkippedView[];
   readonly createdAt: string;
   readonly updatedAt: string;
+  readonly owner: string;
   readonly updatedBy: string;
 }
 
@@ -109,6 +116,7 @@ export function toScheduleView(
     skipped: schedule.skipped.map(toSkippedView).toReversed(),
     createdAt: rfc3339(schedule.createdAt),
     updatedAt: rfc3339(schedule.updatedAt),
+    owner: scheduleOwner(schedule),
     updatedBy: schedule.updatedBy,
   };
 }

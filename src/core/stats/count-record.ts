@@ -103,7 +103,7 @@ function endKindOf(state: TaskState): EndKind {
 }
 
 /** The items of a group's arrays that have no task yet. */
-function unlaunched({ decided: { value, spec }, removed }: TaskRecord): number {
+export function unlaunched({ decided: { value, spec }, removed }: TaskRecord): number {
   const { array, workflow, progress } = spec;
   // The members of an array of workflow runs are groups.
   if (value.phase === "CLOSED" || removed || (array && workflow)) return 0;

@@ -1,5 +1,6 @@
 import { compareData } from "../compare.ts";
 import { isReceiptField } from "../notify/receipt.ts";
+import { isActionField } from "./actions.ts";
 import { isHoldingField } from "./holder.ts";
 import type { TaskRecord } from "./record.ts";
 
@@ -53,7 +54,8 @@ export function extensionFields(record: TaskRecord): ExtensionFields {
 /** Whether the record has a field from a newer Blanket that this version does not understand. */
 export function isNewer(record: TaskRecord): boolean {
   return Object.keys(extensionFields(record)).some(
-    (name) => !known.has(name) && !isHoldingField(name) && !isReceiptField(name),
+    (name) =>
+      !known.has(name) && !isHoldingField(name) && !isReceiptField(name) && !isActionField(name),
   );
 }
 

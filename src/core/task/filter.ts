@@ -10,6 +10,9 @@ export interface TaskFilter {
   readonly ids?: readonly TaskId[];
   readonly states?: readonly TaskState[];
   readonly types?: readonly string[];
+  readonly owners?: readonly string[];
+  /** The task belongs to the caller. `actingAs` turns this into `owners`. */
+  readonly mine?: boolean;
   /** The task has all of these tags. */
   readonly requiredTags?: readonly string[];
   /** The task has no tags other than these. */
@@ -99,7 +102,7 @@ export interface TaskSummary {
   readonly details: Pick<TaskRecord["decided"]["spec"], "name" | "labels" | "schedule"> | undefined;
 }
 
-/** Applies every field except `ids`, `states`, `nodes`, `retried`, `automatic` and `search`. */
+/** Ignores `ids`, `states`, `nodes`, `owners`, `retried`, `automatic` and `search`. */
 export function summaryMatches(task: TaskSummary, filter: TaskFilter): boolean {
   if (filter.types !== undefined && !filter.types.includes(task.type)) return false;
   return detailsMatch(task, filter) && timesMatch(task, filter) && tagsMatch(task.tags, filter);

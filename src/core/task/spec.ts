@@ -96,6 +96,11 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly retention?: Retention;
   /** The name of the submitter's access token, or `local`. */
   readonly submittedBy: string;
+  /**
+   * Defaults to `submittedBy`. Members and cleanups belong to the owner of their group or task.
+   * They do not store that, because nodes of every version must compute the same first record.
+   */
+  readonly owner?: string;
   /** The names of the access tokens that have edited the task, or retried it under its own id. */
   readonly changedBy?: readonly string[];
   /** Set in a schedule's run: the schedule, and the time of the tick in Unix milliseconds. */

@@ -20,8 +20,11 @@ export interface Submission extends Partial<UserFields>, Requirements {
   readonly inherits?: readonly string[];
 }
 
-/** A submission from a queue plug-in. `publishTo` is not part of what its key compares. */
-export type QueuedSubmission = Submission & { readonly publishTo?: string };
+/** A submission with the fields that the node adds. Its key does not compare those. */
+export type QueuedSubmission = Submission & {
+  readonly publishTo?: string;
+  readonly owner?: string;
+};
 
 /** The part of a submission that is checked against its task type. */
 export type PlainSubmission = Omit<Submission, "after" | "array" | "inherits">;

@@ -2,6 +2,7 @@ import type { JobStatus } from "../driver/job.ts";
 import type { GroupFieldsView } from "../group/view.ts";
 import type { NotificationView } from "../notify/view.ts";
 import type { Usage } from "../resources/usage.ts";
+import type { ActionView } from "./actions.ts";
 import type { FileReference } from "./file-reference.ts";
 import type { TaskState } from "./state.ts";
 import type { UserFieldsView } from "./user-fields.ts";
@@ -79,6 +80,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView {
   readonly files: readonly FileReference[];
   readonly voters: readonly string[];
   readonly submittedBy: string;
+  readonly owner: string;
+  readonly actions: readonly ActionView[];
   /** For a run of a schedule: its name, and the time of the tick. */
   readonly schedule: string | null;
   readonly scheduledAt: string | null;

@@ -7,6 +7,7 @@ import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
 import { maskVariables } from "../task-type/run-variables.ts";
+import { actionsOf } from "./actions.ts";
 import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "./holder.ts";
 import type { Started, TaskRecord } from "./record.ts";
 import { impliedReason, isFinal, outcomeState, type TaskState } from "./state.ts";
@@ -23,6 +24,7 @@ export interface Progress {
 /** Inputs to a task's view that are not in its record. */
 export interface ViewFacts {
   readonly state: TaskState;
+  readonly owner: string;
   /** Why the task is waiting or held, or null. */
   readonly reason: string | null;
   readonly progress: Progress | undefined;
@@ -79,6 +81,8 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     files: context.group ? spec.files.filter((file) => !isGroupFile(file)) : spec.files,
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
     submittedBy: spec.submittedBy,
+    owner: context.owner,
+    actions: actionsOf(record),
     ...scheduleFields(record),
     ...groupFields(record, context, shown),
     result: outcome?.result ?? null,

@@ -2,9 +2,11 @@ import { isValid, type AccessToken } from "../../core/access/access-token.ts";
 import { reservedNames, type Bearer } from "../../core/access/caller.ts";
 import { credentialText, isSameSecret, readCredential } from "../../core/access/credential.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
+import { ownerLimitsOf } from "../../core/access/owner.ts";
 import type { TokenView } from "../../core/access/token-view.ts";
 import { canonicalText } from "../../core/canonical.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { ownersFeature } from "../../core/features.ts";
 import { hexOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
@@ -42,6 +44,9 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
       if (requested.types !== undefined) {
         assertClusterSupports(deps, { requires: ["restricted-tokens"] }, "a restricted token");
       }
+      if ((requested.user ?? requested.own ?? requested.maxPriority) !== undefined) {
+        assertClusterSupports(deps, { requires: [ownersFeature] }, "this token");
+      }
       const { token, secret } = newToken(deps, requested, createdBy);
       await tokens.merge([token]);
       const untold = await broadcastToken(deps, token);
@@ -73,10 +78,10 @@ function bearerOf(deps: AccessApiDeps, text: string): Bearer | undefined {
     if (session.isSyncing) throw stillSyncing(deps);
     return undefined;
   }
-  const { name, scope, types } = token;
-  const secretMatches = isSameSecret(hashOf(deps, credential.secret, types), token.hash);
+  const { name, scope, types, user: owner = name } = token;
+  const secretMatches = isSameSecret(hashOf(deps, credential.secret, token), token.hash);
   if (!secretMatches || !isValid(token, ports.clock.now())) return undefined;
-  return { kind: "token", name, scope, ...(types && { types }) };
+  return { kind: "token", name, scope, owner, ...(types && { types }), ...ownerLimitsOf(token) };
 }
 
 function stillSyncing({ options }: AccessApiDeps): BlanketError {
@@ -87,16 +92,17 @@ function stillSyncing({ options }: AccessApiDeps): BlanketError {
 }
 
 /**
- * The hash covers the restriction. Version 0.1.0 ignores `types`, so it computes another hash and
- * rejects the token instead of granting it every type.
+ * The hash covers the token's limits. A version that ignores one of them computes another hash, and
+ * rejects the token instead of granting it too much.
  */
-function hashOf({ ports }: AccessApiDeps, secret: string, types: AccessToken["types"]): string {
-  return ports.hash(canonicalText(["access token", secret, ...(types ?? [])]));
+function hashOf({ ports }: AccessApiDeps, secret: string, token: NewToken): string {
+  const limited = [...(token.types ?? []), ...Object.entries(ownerLimitsOf(token))];
+  return ports.hash(canonicalText(["access token", secret, ...limited]));
 }
 
 function newToken(
   deps: AccessApiDeps,
-  { scope, types, name, lifeMs }: NewToken,
+  { name, lifeMs, ...rights }: NewToken,
   createdBy: string,
 ): { readonly token: AccessToken; readonly secret: string } {
   const { ports, tokens } = deps;
@@ -106,9 +112,8 @@ function newToken(
   const token = {
     id,
     name: name ?? `token-${id.slice(0, 8)}`,
-    scope,
-    ...(types && { types }),
-    hash: hashOf(deps, secret, types),
+    ...rights,
+    hash: hashOf(deps, secret, rights),
     createdAt,
     createdBy,
     ...(lifeMs === undefined ? {} : { expiresAt: createdAt + lifeMs }),
@@ -169,12 +174,14 @@ function findToken(
 }
 
 function toView(token: AccessToken): TokenView {
-  const { id, name, scope, types, createdAt, createdBy, expiresAt } = token;
+  const { id, name, scope, types, user, createdAt, createdBy, expiresAt } = token;
   return {
     id,
     name,
     scope,
     ...(types && { types }),
+    ...(user && { user }),
+    ...ownerLimitsOf(token),
     createdAt: rfc3339(createdAt),
     createdBy,
     expiresAt: expiresAt === undefined ? null : rfc3339(expiresAt),

@@ -49,7 +49,7 @@ interface ApplyApiDeps extends TypeSchedulesDeps {
 
 export function createApplyApi(deps: ApplyApiDeps): ApplyControl {
   return {
-    applyType: (update, by) => applyType(deps, update, by),
+    applyType: (...request) => applyType(deps, ...request),
     removeType: (name, isDryRun = false) => removeType(deps, name, isDryRun),
     appliedTypes: () => deps.named.all("type").map(({ name }) => name),
     definitions: () => definitions(deps),
@@ -64,7 +64,12 @@ export function createApplyApi(deps: ApplyApiDeps): ApplyControl {
   };
 }
 
-async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Promise<AppliedType> {
+async function applyType(
+  deps: ApplyApiDeps,
+  update: TypeUpdate,
+  by: string,
+  owner?: string,
+): Promise<AppliedType> {
   const { ports, named, namedRecords } = deps;
   const { name, toml, includes = [], isDryRun = false, withSchedules = true, moving } = update;
   assertReady(deps);
@@ -74,7 +79,7 @@ async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Pr
   assertClusterSupports(deps, { requires: featuresOfKeys(type) }, `the type ${name}`);
   const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
   assertSpecSize(namedSpec("type", name, value));
-  const wanted = { type: name, schedules: type.schedules ?? [], by, moving };
+  const wanted = { type: name, schedules: type.schedules ?? [], by, owner, moving };
   const planned = withSchedules ? await syncSchedules(deps, wanted, true) : [];
 
   const isSame = (stored?: StoredType) =>

@@ -7,6 +7,7 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
+import { placeAmong } from "../../core/placement/fair-share.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import { whyNotHere } from "../../core/placement/why-not-here.ts";
 import { tagsToRun, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
@@ -16,6 +17,8 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import type { FairShare } from "../dispatch/fair-share.ts";
+import type { Picker } from "../dispatch/picker.ts";
 import { typeFault } from "../execution/attempt-plan.ts";
 import { whyOutlastsNode } from "../execution/wall-time.ts";
 import { clusterTypeFault, driverNeeds, workerGroups } from "../execution/worker-groups.ts";
@@ -28,7 +31,9 @@ import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 
-interface ExplainDeps {
+export interface ExplainDeps {
+  readonly picker: Picker;
+  readonly fairShare: FairShare;
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -50,7 +55,28 @@ export async function explainTask(deps: ExplainDeps, record: TaskRecord): Promis
     return { task, summary, nodes: [], tagsToRun: null, ...files };
   }
   const nodes = (await deps.nodeApi.nodes()).map((node) => nodeWhy(deps, record, node));
-  return { task, summary, nodes, tagsToRun: isWaiting ? tagsFor(deps, record) : null };
+  return {
+    task,
+    summary,
+    nodes,
+    tagsToRun: isWaiting ? tagsFor(deps, record) : null,
+    ...queueOf(deps, record),
+  };
+}
+
+/** Only tasks that could take one of the same nodes count. */
+function queueOf(
+  { picker, replica, members, fairShare }: ExplainDeps,
+  { id }: TaskRecord,
+): Pick<Why, "queue"> {
+  const [member] = replica.rows.membersOf(id).filter((row) => row.bucket === "open");
+  const task = picker.entryOf(member?.id ?? id);
+  const nodes = task ? members.eligible(task.needs) : [];
+  if (task === undefined || nodes.length === 0) return {};
+  const queues = picker
+    .lists()
+    .filter(([{ needs } = task]) => members.eligible(needs).some((node) => nodes.includes(node)));
+  return { queue: placeAmong(queues, task, fairShare.shares()) };
 }
 
 /** Asks the task's node how far it is with the task's large files. */

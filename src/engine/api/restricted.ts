@@ -83,9 +83,11 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
     archived: (filter, page, signal) => api.archived(narrowed(filter), page, signal),
     find: async (idOrPrefix) => deps.presenter.show(await deps.lookup.record(idOrPrefix, types)),
     async why(idOrPrefix) {
-      const { holders = [], ...why } = await api.why(
-        (await deps.lookup.record(idOrPrefix, types)).id,
-      );
+      const {
+        holders = [],
+        queue: _others,
+        ...why
+      } = await api.why((await deps.lookup.record(idOrPrefix, types)).id);
       const shown = holders.filter(({ type }) => type !== null && types.includes(type));
       return { ...why, ...(shown.length > 0 && { holders: shown }) };
     },

@@ -18,7 +18,7 @@ import {
   withSettings,
 } from "../../core/schedule/change.ts";
 import { runSpec } from "../../core/schedule/runs.ts";
-import { isAlways, type Schedule } from "../../core/schedule/schedule.ts";
+import { isAlways, type Schedule, scheduleOwner } from "../../core/schedule/schedule.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
 import { previewOf, upcomingOf } from "../../core/schedule/upcoming.ts";
 import {
@@ -72,11 +72,11 @@ export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
     timetable: deps.ports.calendar.timetable,
   });
   return {
-    async schedules() {
+    async schedules({ owners } = {}) {
       assertLoaded(deps);
-      return mapConcurrent(named.all("schedule"), readsMax, ({ name, value }) =>
-        show(deps, name, value),
-      );
+      const all = named.all("schedule");
+      const selected = all.filter(({ value }) => owners?.includes(scheduleOwner(value)) ?? true);
+      return mapConcurrent(selected, readsMax, ({ name, value }) => show(deps, name, value));
     },
     schedule: async (name) => show(deps, name, find(deps, name)),
     setSchedule: (name, settings, by, { replace = true } = {}) =>
@@ -267,7 +267,13 @@ async function runNow(
   }
   const runs = nodes?.map((node) => ({ scheduledAt, node })) ?? [{ scheduledAt }];
   const accepted = await Promise.all(
-    runs.map((run) => submitter.submitSpec({ ...runSpec(spec, name, run), isManualRun: true })),
+    runs.map((run) =>
+      submitter.submitSpec({
+        ...runSpec(spec, name, run),
+        owner: scheduleOwner(schedule),
+        isManualRun: true,
+      }),
+    ),
   );
   return presenter.showAll(accepted.map(({ record }) => record));
 }

@@ -45,11 +45,17 @@ import { assertRevisionOf } from "../tasks/change-task.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { Editor } from "../tasks/edit.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
-import { explainTask } from "./explain.ts";
+import { explainTask, type ExplainDeps } from "./explain.ts";
 import { assertDeclared, isStrict } from "./input-rules.ts";
 
 interface TaskApiDeps
-  extends RemoveOnFullDiskDeps, RetryGroupDeps, StepViewsDeps, PoolViewDeps, AnswerDeps {
+  extends
+    RemoveOnFullDiskDeps,
+    RetryGroupDeps,
+    StepViewsDeps,
+    PoolViewDeps,
+    AnswerDeps,
+    ExplainDeps {
   readonly cascade: Cascade;
   readonly health: Health;
   readonly ports: EnginePorts;

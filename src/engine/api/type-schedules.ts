@@ -23,6 +23,7 @@ interface Wanted {
   readonly type: string;
   readonly schedules: readonly TypeSchedule[];
   readonly by: string;
+  readonly owner?: string | undefined;
   readonly moving?: readonly string[] | undefined;
 }
 
@@ -79,7 +80,7 @@ function updatesFor(
 
 function nextOf(
   { ports, scheduleClock }: TypeSchedulesDeps,
-  { type, by, moving = [] }: Wanted,
+  { type, by, owner, moving = [] }: Wanted,
   { name, definition }: TypeSchedule,
   current: Schedule | undefined,
 ): Schedule {
@@ -96,7 +97,7 @@ function nextOf(
   }
   try {
     const facts = { name, by, now: scheduleClock.now(), timetable: ports.calendar.timetable };
-    return withSettings(current, { definition }, facts);
+    return withSettings(current, { definition, owner }, facts);
   } catch (error) {
     if (!(error instanceof BlanketError) || error.code !== "FIELD_INVALID") throw error;
     const message = `the schedule ${name} of the task type ${type} is invalid: ${error.message}`;

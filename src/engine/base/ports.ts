@@ -68,6 +68,8 @@ export interface EngineOptions {
   readonly fencing?: boolean;
   /** If false, the node opens no streams into tasks. */
   readonly allowExec?: boolean;
+  /** If false, owners do not affect the order of tasks. */
+  readonly fairShare?: boolean;
   /** The features that this node supports (see core/features.ts). */
   readonly features: readonly string[];
   /** Peer addresses to dial in addition to those in the address book. */

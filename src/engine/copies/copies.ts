@@ -110,7 +110,7 @@ export function createCopies(deps: SendDeps): Copies {
       const { size } = new Set([...queues.flatMap((queue) => queue.keys()), ...receiver.ids()]);
       if (state.cancelScan === undefined && state.isStarted) return size;
       // The scan has not queued everything yet, so estimate from the tasks that ran here.
-      const ran = rowsWhere(deps, ({ owner }) => owner === deps.options.nodeId).length;
+      const ran = rowsWhere(deps, ({ node }) => node === deps.options.nodeId).length;
       return size > 0 ? size : Math.max(1, ran);
     },
     problem() {
@@ -237,7 +237,7 @@ async function scan(state: State): Promise<boolean> {
 function mayNeed({ options, session }: SendDeps, row: Row | undefined): boolean {
   if (row === undefined) return false;
   if (session.isLeaving || (options.retention.copies ?? 1) > 1) return true;
-  const isUsual = row.bucket === "SUCCESS" && row.owner === options.nodeId;
+  const isUsual = row.bucket === "SUCCESS" && row.node === options.nodeId;
   return !isUsual || row.details?.hasCopies === true;
 }
 

@@ -3,7 +3,7 @@ import type { Needs } from "../../core/placement/eligible.ts";
 import { rankOf } from "../../core/placement/rank.ts";
 import {
   type ClaimTurn,
-  comparePick,
+  compareFairly,
   type ReadyQueues,
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
@@ -12,16 +12,19 @@ import { fitOf, namesWith } from "../../core/resources/room.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { SlotGroup, Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
+import type { FairShare } from "./fair-share.ts";
 
 interface HoldBackDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly members: Members;
   readonly workers: Workers;
+  readonly fairShare: FairShare;
 }
 
 interface Waiting {
   readonly queues: ReadyQueues;
+  has(task: WaitingTask): boolean;
   turnOf(task: WaitingTask): ClaimTurn;
   /** Whether the group's workers could run such a task, resources aside. */
   matches(group: SlotGroup, needs: Needs): boolean;
@@ -51,6 +54,11 @@ interface State {
   readonly deps: HoldBackDeps;
   readonly waiting: Waiting;
   favoured: WaitingTask | undefined;
+  /**
+   * The task for which another was last kept from starting. It keeps its turn against other owners,
+   * whose share falls as the node drains, and who would otherwise fill the node again.
+   */
+  drainingFor?: WaitingTask;
   /** The groups whose free slot only the favoured task, or one ahead of it, may take. */
   keptGroups: readonly SlotGroup[];
   /** The first task with resources that this node could run, and the monotonic time since when. */
@@ -66,7 +74,11 @@ export function createHoldBack(deps: HoldBackDeps, waiting: Waiting): HoldBack {
       const fit = fitOf(resources, deps.workers.roomOf(group));
       if (fit === "never" || fit === "later") return false;
       if (favoured === undefined || (fit === "now" && !keptGroups.includes(group))) return true;
-      return task !== undefined && comparePick(task, favoured) <= 0;
+      const isAhead =
+        task !== undefined && compareFairly(deps.fairShare.compare, task, favoured) <= 0;
+      if (isAhead && !keepsTurn(state, task)) return true;
+      state.drainingFor = favoured;
+      return false;
     },
     task: () => state.favoured?.id,
     clear() {
@@ -76,8 +88,13 @@ export function createHoldBack(deps: HoldBackDeps, waiting: Waiting): HoldBack {
   };
 }
 
+function keepsTurn({ deps, favoured, drainingFor }: State, rival: WaitingTask): boolean {
+  if (favoured === undefined || favoured !== drainingFor) return false;
+  return rival.priority === favoured.priority && deps.fairShare.compare(rival, favoured) !== 0;
+}
+
 function update(state: State): void {
-  const { queues, turnOf } = state.waiting;
+  const { queues, turnOf, has } = state.waiting;
   if (!queues.hasSized()) {
     if (state.favoured !== undefined) favour(state, undefined);
     return;
@@ -85,6 +102,9 @@ function update(state: State): void {
   const couldRun = (needs: Needs): boolean =>
     needs.resources !== undefined && groupsFor(state, needs).length > 0;
   const first = queues.first(couldRun);
+  const { favoured } = state;
+  if (first && favoured && keepsTurn(state, first) && has(favoured) && couldRun(favoured.needs))
+    return favour(state, favoured);
   if (first === undefined || turnOf(first) === "first" || isOverdue(state, first)) {
     return favour(state, first);
   }

@@ -24,6 +24,7 @@ import type { StartGate } from "../query/start-gate.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { ClaimAhead } from "./claim-ahead.ts";
 import { createClaimOrder, type ClaimOrder } from "./claim-order.ts";
+import type { FairShare } from "./fair-share.ts";
 import { createHoldBack, type HoldBack } from "./hold-back.ts";
 import { sensorNodes } from "./sensor-nodes.ts";
 
@@ -37,6 +38,7 @@ interface PickerDeps {
   readonly health: Health;
   readonly startGate: StartGate;
   readonly claimAhead: ClaimAhead;
+  readonly fairShare: FairShare;
 }
 
 /** Matches claimable tasks with free workers. */
@@ -55,6 +57,9 @@ export interface Picker {
   freeWorkerFor(needs: Needs): Worker | undefined;
   waiting(): number;
   queues(): readonly QueueSummary[];
+  readonly lists: ReadyQueues["lists"];
+  /** Undefined if the task is in no queue. */
+  entryOf(id: TaskId): WaitingTask | undefined;
   reset(): void;
 }
 
@@ -87,7 +92,7 @@ interface State {
 }
 
 export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Picker {
-  const queues = createReadyQueues();
+  const queues = createReadyQueues(deps.fairShare.compare);
   const claimOrder = createClaimOrder(deps);
   const state: State = {
     deps,
@@ -100,6 +105,7 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
     holdBack: createHoldBack(deps, {
       queues,
       turnOf: claimOrder.turnOf,
+      has: (task) => state.waiting.get(task.id) === task,
       matches: (group, needs) => matches(state, group, needs),
     }),
     cancelTypePoll: undefined,
@@ -122,20 +128,24 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
     freeWorkerFor: (needs) => freeWorkerFor(state, needs),
     waiting: () => state.waiting.size,
     queues: state.queues.summaries,
-    reset() {
-      state.queues.clear();
-      state.waiting.clear();
-      state.held.clear();
-      state.timers.clear();
-      state.claimOrder.clear();
-      deps.claimAhead.reset();
-      state.holdBack.clear();
-      state.cancelTypePoll?.();
-      state.cancelTurn?.();
-      state.cancelTypePoll = undefined;
-      state.cancelTurn = undefined;
-    },
+    lists: queues.lists,
+    entryOf: (id) => state.waiting.get(id),
+    reset: () => reset(state),
   };
+}
+
+function reset(state: State): void {
+  state.queues.clear();
+  state.waiting.clear();
+  state.held.clear();
+  state.timers.clear();
+  state.claimOrder.clear();
+  state.deps.claimAhead.reset();
+  state.holdBack.clear();
+  state.cancelTypePoll?.();
+  state.cancelTurn?.();
+  state.cancelTypePoll = undefined;
+  state.cancelTurn = undefined;
 }
 
 function reconsider(state: State, id: TaskId): void {
@@ -148,7 +158,7 @@ function reconsider(state: State, id: TaskId): void {
   watchExpiry(state, task);
   if (leavesToOthers(deps, working)) return void state.held.add(id);
   if (waiting.has(id)) return;
-  const entry = waitingTask(working);
+  const entry = waitingTask(working, deps.replica.rows.ownerOf(working));
   waiting.set(id, entry);
   queues.add(entry);
   pick(state);
@@ -223,6 +233,7 @@ function pick(state: State): void {
   deps.claimAhead.assignSlots();
   if (startsFrom(deps.session) === undefined || !deps.members.mayClaim()) return;
   claimOrder.reset();
+  deps.fairShare.recount();
   while (pickOnce(state));
   pickAhead(state);
   const nextMs = claimOrder.nextIn();
@@ -247,9 +258,9 @@ function pickAhead(state: State): void {
   // Slots go to these claims first, which would bypass the resources kept for a waiting task.
   if (state.queues.hasSized()) return;
   for (const group of workers.groups()) {
-    const workerFor = ({ id, needs }: WaitingTask): Worker | undefined =>
-      claimAhead.allows(needs, state.queues.sizeOf(needs))
-        ? claimAhead.standIn(group, id)
+    const workerFor = (task: WaitingTask): Worker | undefined =>
+      claimAhead.allows(task.needs, state.queues.sizeOf(task))
+        ? claimAhead.standIn(group, task.id)
         : undefined;
     while (claimAhead.hasRoom(group) && pickFor(state, group, workerFor));
   }
@@ -303,7 +314,10 @@ function pickFor(
   for (let waiting = next(); waiting; waiting = next()) {
     const worker = workerFor(waiting);
     if (worker === undefined) break;
-    if (take(waiting, worker)) return true;
+    if (take(waiting, worker)) {
+      deps.fairShare.tookTurn(waiting.owner);
+      return true;
+    }
     worker.standIn?.release();
   }
   return false;
@@ -347,8 +361,15 @@ function freeWorkerFor(state: State, needs: Needs): Worker | undefined {
   return undefined;
 }
 
-function waitingTask({ id, createdAt, fast, decided }: TaskRecord): WaitingTask {
+function waitingTask({ id, createdAt, fast, decided }: TaskRecord, owner: string): WaitingTask {
   const { priority } = decided.spec;
   const isNamed = fast !== undefined && decided.value.n === 0;
-  return { id, priority, createdAt, needs: needsOf(decided.spec), ...(isNamed ? { fast } : {}) };
+  return {
+    id,
+    priority,
+    createdAt,
+    owner,
+    needs: needsOf(decided.spec),
+    ...(isNamed ? { fast } : {}),
+  };
 }

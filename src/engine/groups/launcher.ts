@@ -149,7 +149,7 @@ async function launchOf(
   deps.session.seq += positions.length;
   const replaces = indexes.map((each) => ready.earlier.get(each)?.id ?? "");
   const host = ready.followed.find((other) => other.of.number === of.step.sameNodeAs);
-  const owner = host?.rowAt(index)?.owner;
+  const owner = host?.rowAt(index)?.node;
   const node = owner === undefined ? ready.node : deps.members.nameOf(owner);
   const isPinned = node !== undefined || of.step.items?.kind === "nodes";
   const fast = isPinned ? undefined : runnerFor(deps, of, seq);

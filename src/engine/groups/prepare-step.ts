@@ -166,7 +166,7 @@ function ownerOf(replica: Replica, host: StepOf): NodeId | undefined {
   const { steps = "", problems = {}, round = 0 } = host.group.decided.spec.progress ?? {};
   const row = successfulRows(replica, host)[0] ?? currentRows(replica, host)[0];
   const hasFailed = steps[host.number] === stepCodes.failed && problems[host.number] === undefined;
-  const isHere = row !== undefined && roundOf(row) === round && (row.owner ?? row.finishedAt) !== 0;
+  const isHere = row !== undefined && roundOf(row) === round && (row.node ?? row.finishedAt) !== 0;
   if (hasFailed && !isHere) throw lagging(`the end of ${host.step.name}`);
-  return row?.owner;
+  return row?.node;
 }

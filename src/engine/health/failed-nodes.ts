@@ -20,7 +20,7 @@ export function createFailedNodes({ replica }: { readonly replica: Replica }): F
 
   function ofOriginal(retryOf: TaskId | undefined): NodeId | undefined {
     const row = retryOf === undefined ? undefined : replica.rows.get(retryOf);
-    return row?.bucket === "ERROR" || row?.bucket === "TIMEDOUT" ? row.owner : undefined;
+    return row?.bucket === "ERROR" || row?.bucket === "TIMEDOUT" ? row.node : undefined;
   }
 
   return {

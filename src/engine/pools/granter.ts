@@ -140,7 +140,7 @@ async function create({ deps, turns }: State, { id, name }: ActivePool): Promise
 function hasAbandonedAttempt({ replica, options }: GranterDeps, { permits }: Pool): boolean {
   return permits.some(([id]) => {
     const row = replica.rows.get(id);
-    return row?.bucket === "SKIPPED" && row.owner === options.nodeId;
+    return row?.bucket === "SKIPPED" && row.node === options.nodeId;
   });
 }
 

@@ -4,6 +4,7 @@ import { laneOf, permitRule } from "../../core/pool/membership.ts";
 import { createWaiters, type Waiter, type Waiters } from "../../core/pool/waiters.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
+import type { FairShare } from "../dispatch/fair-share.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import type { Replica } from "../replica/replica.ts";
 
@@ -11,6 +12,7 @@ interface PoolQueuesDeps {
   readonly ports: Pick<EnginePorts, "hash">;
   readonly replica: Replica;
   readonly startGate: StartGate;
+  readonly fairShare: FairShare;
 }
 
 /**
@@ -50,7 +52,7 @@ export function createPoolQueues(deps: PoolQueuesDeps): PoolQueues {
       if (pools.get(before)?.size() === 0) pools.delete(before);
       if (waiter === undefined) continue;
       const { pool } = waiter.rule;
-      const waiters = pools.get(pool) ?? createWaiters();
+      const waiters = pools.get(pool) ?? createWaiters(deps.fairShare.compare);
       waiters.add(waiter);
       pools.set(pool, waiters);
       poolOf.set(id, pool);
@@ -92,6 +94,7 @@ function waiterOf({ ports, replica, startGate }: PoolQueuesDeps, id: TaskId): Wa
       id,
       priority: spec.priority,
       createdAt: record.createdAt,
+      owner: replica.rows.ownerOf(record),
       needs: needsOf(spec),
       attempt: value.n + 1,
       revision: value.rev,

@@ -108,14 +108,14 @@ function showTask({ replica, startGate, members }: PoolViewDeps, id: TaskId): Po
   const row = replica.rows.get(id);
   if (row === undefined)
     return { id, type: null, name: null, state: null, node: null, value: null };
-  const { record, bucket, owner } = row;
+  const { record, bucket, node } = row;
   const closedState = bucket === "open" || bucket === "claimed" ? null : bucket;
   return {
     id,
     type: row.type,
     name: row.details?.name ?? null,
     state: record === undefined ? closedState : startGate.stateOf(record),
-    node: owner === undefined ? null : members.nameOf(owner),
+    node: node === undefined ? null : members.nameOf(node),
     value: record === undefined ? null : shownValue(record),
   };
 }

@@ -44,6 +44,7 @@ function matches(task: ExportedTask, filter: TaskFilter): boolean {
   const { type, tags, state, node, record } = task;
   if (filter.states?.includes(state) === false) return false;
   if (filter.nodes?.includes(node ?? "") === false) return false;
+  if (filter.owners?.includes(viewOf(task).owner) === false) return false;
   if (filter.search !== undefined && !containsText(record, filter.search)) return false;
   if (!membershipMatches(record.decided.spec.member, filter)) return false;
   const times = { createdAt: record.createdAt, finishedAt: finishedAt(record) };
@@ -104,8 +105,9 @@ async function newestCreated(
 }
 
 function viewOf({ record: _record, nodes: _nodes, plan: _plan, ...task }: ExportedTask): TaskView {
-  // Version 0.1.0 archived tasks without `retriedBy`. All copies left with the task.
-  return { ...task, retriedBy: (task as Partial<TaskView>).retriedBy ?? null, copies: null };
+  // Older versions archived tasks without these fields. All copies left with the task.
+  const { retriedBy = null, owner = task.submittedBy, actions = [] } = task as Partial<TaskView>;
+  return { ...task, retriedBy, owner, actions, copies: null };
 }
 
 /** The id alone is not unique: all tasks that one idempotency key creates share it. */

@@ -205,14 +205,14 @@ function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
   if (filter.automatic === !row.details?.isAutomatic) return false;
   if (filter.step !== undefined && filter.step !== row.details?.member?.step) return false;
   if (filter.retried !== undefined && isRetried(deps, row, filter) !== filter.retried) return false;
-  if (filter.nodes !== undefined) {
-    const { owner } = row;
-    if (owner === undefined) return false;
-    // Match by name too: the node may have had another id when it ran the task.
-    const named = deps.nameOf(owner);
-    if (!filter.nodes.some((node) => node === named || node === owner)) return false;
-  }
-  return stateMatches(deps, row, filter);
+  if (filter.owners?.includes(deps.replica.rows.ownerOf(row)) === false) return false;
+  return nodeMatches(deps, row, filter) && stateMatches(deps, row, filter);
+}
+
+/** Matches by name too: the node may have had another id when it ran the task. */
+function nodeMatches(deps: ListingDeps, { node }: Row, { nodes }: TaskFilter): boolean {
+  if (nodes === undefined) return true;
+  return node !== undefined && (nodes.includes(node) || nodes.includes(deps.nameOf(node)));
 }
 
 /** A retry also replaces the members of a step that then runs with fewer items, or not at all. */

@@ -99,6 +99,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     isUnstarted: group !== undefined && isUnstarted(deps, record, group),
     reason: reasonWithCleanup(deps, record, state, group),
     progress: deps.runs.progress.get(record.id),
+    owner: deps.replica.rows.ownerOf(record),
     retriedBy: deps.replica.rows.retriedBy(record.id),
     cleanups: showCleanups(deps, record, deps.startGate.stateOf),
     notifications: showNotifications(deps, record),
@@ -133,10 +134,10 @@ function isUnstarted(deps: PresenterDeps, { id, decided }: TaskRecord, group: Gr
   if (group.cancelled === 0 && value.phase !== "CLOSED") {
     return deps.memberStates.isIdle(spec.progress);
   }
-  // The counts do not say whether a cancelled member ran. A member that is a group has no owner.
+  // The counts do not say whether a cancelled member ran. A member that is a group has no node.
   const members = deps.replica.rows.membersOf(id);
   const isComplete = spec.workflow === undefined && members.length >= group.cancelled;
-  return group.total > 0 && isComplete && !members.findLast(({ owner }) => owner !== undefined);
+  return group.total > 0 && isComplete && !members.findLast(({ node }) => node !== undefined);
 }
 
 /** The digest of a type that this node lacks, taken from a live node that has it. */

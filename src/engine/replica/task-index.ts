@@ -30,6 +30,8 @@ export interface TaskIndex {
   cleanupsOf(id: TaskId): readonly Row[];
   /** The newest task that is a manual retry of this one. */
   retriedBy(id: TaskId): TaskId | undefined;
+  /** A member belongs to the owner of its group, and a cleanup to that of its task. */
+  ownerOf(task: Row | TaskRecord): string;
   bucket(bucket: Bucket): RowList;
   /** Like `bucket`, without the members of groups. */
   topLevel(bucket: Bucket): RowList;
@@ -103,6 +105,7 @@ export function createTaskIndex(): TaskIndex {
     bySchedule: (name) => rowsOf(state.schedules.get(name)),
     cleanupsOf: (id) => rowsOf(state.cleanups.get(id)),
     retriedBy: (id) => retriedBy(state, id),
+    ownerOf: (task) => ownerOf(state, task),
     bucket: (bucket) => state.buckets.get(bucket) ?? noRows,
     topLevel: (bucket) => state.topLevel.get(bucket) ?? noRows,
     membersOf: (group) => state.members.get(group) ?? noRows,
@@ -142,6 +145,15 @@ function emptyState(): State {
 function get({ columns }: State, id: TaskId): Row | undefined {
   const slot = columns.ids.find(id);
   return slot < 0 ? undefined : columns.rowAt(slot);
+}
+
+function ownerOf(state: State, task: Row | TaskRecord): string {
+  const links = "decided" in task ? task.decided.spec : task.details;
+  const id = links?.member?.group ?? links?.cleanupOf?.id;
+  const parent = id && get(state, id);
+  if (parent) return ownerOf(state, parent);
+  if (!("decided" in task)) return task.specOwner;
+  return task.decided.spec.owner ?? task.decided.spec.submittedBy;
 }
 
 function put(state: State, record: TaskRecord): void {

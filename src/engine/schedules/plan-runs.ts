@@ -10,6 +10,7 @@ import {
   type Outbox,
   type PlannedRun,
   type Schedule,
+  scheduleOwner,
 } from "../../core/schedule/schedule.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { requiring, type TaskSpec } from "../../core/task/spec.ts";
@@ -87,7 +88,7 @@ async function plan(
 ): Promise<Outbox | undefined> {
   const { options, session } = deps;
   const checked = await check(deps, schedule);
-  const { spec } = checked;
+  const spec = { ...checked.spec, owner: scheduleOwner(schedule) };
   const pinned = only ?? nodesFor(deps, schedule, spec, ticks[0] ?? now);
   const failure = checked.failure ?? pinningFailure(deps, spec, pinned?.length);
   const nodes =

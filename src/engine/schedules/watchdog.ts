@@ -114,7 +114,7 @@ function alarmOf(
   // The runs on its other nodes do not show that a schedule for several nodes works.
   const ends = value.definition.nodes
     ? [runHistory.lastSuccessAt(name), value.lastSuccessAt ?? 0]
-    : runHistory.runs(name).flatMap((run) => (run.owner === undefined ? [] : run.finishedAt));
+    : runHistory.runs(name).flatMap((run) => (run.node === undefined ? [] : run.finishedAt));
   const workedAt = ends.reduce(
     (last, at) => (at < now + cursorAheadMsMax ? Math.max(last, at) : last),
     0,

@@ -98,14 +98,14 @@ export function createSubmitter(deps: SubmitterDeps): Submitter {
 
 async function submit(
   deps: SubmitterDeps,
-  { publishTo, ...submission }: QueuedSubmission,
+  { publishTo, owner, ...submission }: QueuedSubmission,
   submittedBy: string,
 ): Promise<Accepted> {
   const { ports } = deps;
   assertQueueNotFull(deps);
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
-  const linked = await linkedSpec(deps, submission, submittedBy);
+  const linked = { ...(await linkedSpec(deps, submission, submittedBy)), ...(owner && { owner }) };
   const spec =
     publishTo === undefined
       ? linked
@@ -169,7 +169,8 @@ async function copyOf(
   const after =
     spec.after && (await Promise.all(spec.after.map((each) => latestOf(deps.replica, each))));
   const times = timesToKeep(original, deps.ports.clock.now());
-  return { ...rest, ...times, ...(after && { after }), submittedBy };
+  const owner = deps.replica.rows.ownerOf(original);
+  return { ...rest, ...times, ...(after && { after }), submittedBy, owner };
 }
 
 /** A retry waits for the cleanup of the original, as a further attempt would. */

@@ -28,6 +28,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     slots: Math.min(machine.cpuCount, limits.slotsMax),
     fencing: true,
     allowExec: true,
+    fairShare: true,
     tags: [],
     typeDirectories: [join(machine.currentDirectory, "task-types"), shippedTypes],
     storeModule: "level",

@@ -50,6 +50,7 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     slots: given(file.slots, (value) => readSlots(String(value), named("slots"))),
     fencing: file.fencing,
     allowExec: file.allow_exec,
+    fairShare: file.fair_share,
     tags: given(file.tags, (tags) => readTags(tags, named("tags"))),
     typeDirectories: file.types?.map((value) => readPath(value, named("types"), directory)),
     storeModule: given(file.store_module, (name) =>

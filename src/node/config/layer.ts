@@ -52,6 +52,7 @@ export function mergeLayers(layers: Layers): Settings & Pick<NodeConfig, "source
     mdns: pick("mdns"),
     ...slotRange(pick("slots"), layers.default.slots),
     allowExec: pick("allowExec"),
+    fairShare: pick("fairShare"),
     fencing: pick("fencing"),
     tags: pick("tags"),
     typeDirectories: [...new Set([...pick("typeDirectories"), ...layers.default.typeDirectories])],

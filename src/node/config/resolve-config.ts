@@ -122,6 +122,7 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     mdns: read("BLANKET_MDNS", readSwitch),
     slots: read("BLANKET_SLOTS", readSlots),
     allowExec: read("BLANKET_ALLOW_EXEC", readSwitch),
+    fairShare: read("BLANKET_FAIR_SHARE", readSwitch),
     fencing: read("BLANKET_FENCING", readSwitch),
     tags: read("BLANKET_TAGS", readTags),
     typeDirectories: read("BLANKET_TYPES", (text, named) =>

@@ -6,6 +6,7 @@ import type { ExportControl } from "./export-import.ts";
 import type { ExternalControl } from "./external-workers.ts";
 import type { LogControl } from "./logs.ts";
 import type { NodeControl } from "./nodes.ts";
+import type { OwnerControl } from "./owners.ts";
 import type { PoolControl } from "./pools.ts";
 import type { RestrictionControl } from "./restricted.ts";
 import type { ScheduleControl } from "./schedules.ts";
@@ -42,6 +43,7 @@ export interface Control
     ScheduleControl,
     PoolControl,
     ChannelControl,
+    OwnerControl,
     RestrictionControl,
     StatsControl,
     StatusControl {}

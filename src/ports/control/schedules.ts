@@ -7,6 +7,7 @@ import type {
   UpcomingView,
 } from "../../core/schedule/upcoming.ts";
 import type { BackfillView, ScheduleView } from "../../core/schedule/view.ts";
+import type { TaskFilter } from "../../core/task/filter.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 
 export interface SavedSchedule {
@@ -22,7 +23,7 @@ export interface SavedSchedule {
  */
 export interface ScheduleControl {
   /** Sorted by name. */
-  schedules(): Promise<readonly ScheduleView[]>;
+  schedules(filter?: Pick<TaskFilter, "owners" | "mine">): Promise<readonly ScheduleView[]>;
   schedule(name: string): Promise<ScheduleView>;
   /**
    * Creates or replaces a schedule.

@@ -1,3 +1,4 @@
+import type { OwnerView } from "../../core/access/owner.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { CurrentStatsView, StatsQuery, StatsView } from "../../core/stats/view.ts";
@@ -7,6 +8,8 @@ export interface StatsControl {
   /** @throws QUERY_INVALID */
   stats(query: StatsQuery): StatsView;
   currentStats(): CurrentStatsView;
+  /** Sorted by name. */
+  owners(): readonly OwnerView[];
   /** Asks the nodes that run these tasks. Other ids are ignored. */
   usage(ids: readonly TaskId[]): Promise<UsageView>;
 }

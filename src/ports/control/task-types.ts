@@ -39,7 +39,7 @@ export interface ApplyControl {
    * Stores a type and its schedules, after checking all of them. Repeating an interrupted call
    * finishes it. @throws TYPE_INVALID, SCHEDULE_EXISTS, SPEC_TOO_LARGE, TASK_CHANGED
    */
-  applyType(update: TypeUpdate, by: string): Promise<AppliedType>;
+  applyType(update: TypeUpdate, by: string, owner?: string): Promise<AppliedType>;
   /** Also removes the schedules of its `[[schedule]]` tables. @throws TYPE_NOT_FOUND */
   removeType(name: string, isDryRun?: boolean): Promise<RemovedType>;
   /** The names of the cluster types, sorted. */

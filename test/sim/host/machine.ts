@@ -119,6 +119,7 @@ export interface MachineOptions {
   readonly types: readonly SimType[];
   readonly tags: readonly string[];
   readonly slots: number;
+  readonly fairShare?: boolean;
   readonly capacity?: Capacity | undefined;
   readonly retention?: NodeRetention;
   readonly channels?: Readonly<Record<string, ChannelConfig>>;
@@ -221,6 +222,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       retention,
       channels,
       capacity,
+      fairShare: options.fairShare,
       ...options.borrowing,
     });
     const life: Daemon = { process, store, engine, servesFrom: undefined, endReason: undefined };

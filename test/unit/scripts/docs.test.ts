@@ -72,6 +72,7 @@ describe("docs/config.md", () => {
     tls_key: "key.pem",
     stop_tasks: "1",
     allow_exec: "0",
+    fair_share: "0",
     enforcement: "off",
     cgroup_delegated: "1",
   };

@@ -46,6 +46,9 @@ export function enforceRestrictions(app: FastifyInstance, control: RestrictionCo
 }
 
 /** The API as this request's caller may use it. */
-export function controlFor<Api extends object>({ restricted }: FastifyRequest, control: Api): Api {
-  return restricted === undefined ? control : { ...control, ...restricted };
+export function controlFor<Api extends object>(
+  { callerControl }: FastifyRequest,
+  control: Api,
+): Api {
+  return Object.assign(Object.create(control), callerControl);
 }

@@ -57,8 +57,8 @@ function connectionOf(socket: Socket): Connection {
 }
 
 /**
- * A lookup reads a table of all TCP sockets, so it is made only to admit or to audit a request.
- * With `all`, only changes that need the scope `admin` are worth that time.
+ * A lookup reads a table of all TCP sockets, so it is made only to admit or to audit a request, or
+ * to find its owner.
  */
 function needsUser({ mode }: LocalPolicy, request: FastifyRequest): boolean {
   const { method, headers, routeOptions } = request;
@@ -66,9 +66,13 @@ function needsUser({ mode }: LocalPolicy, request: FastifyRequest): boolean {
   if (isOpen === true || isHealthCheck === true) return false;
   if (routeOptions.config.contract?.isWebSocket === true) return true;
   const isAudited = method !== "GET" && method !== "HEAD" && isForTasks !== true;
-  if (mode === "all") return isAudited && scope === "admin";
   const hasToken = /^bearer +\S+ *$/i.test(headers.authorization ?? "");
-  return isAudited || (mode === "owner" && !hasToken);
+  if (isAudited) return mode !== "all" || scope === "admin" || !hasToken;
+  return (mode === "owner" && !hasToken) || readsOwner(request);
+}
+
+function readsOwner({ routeOptions, query }: FastifyRequest): boolean {
+  return routeOptions.url === "/whoami" || Object.hasOwn(query ?? {}, "mine");
 }
 
 /** Whether a local caller has full rights without a token. An unknown user does not. */

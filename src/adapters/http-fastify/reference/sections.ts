@@ -11,7 +11,7 @@ const patterns: Readonly<Record<string, RegExp>> = {
   "Progress and checkpoints": / \/task\/\{id\}\/(?:progress|checkpoint)$/,
   Schedules: / \/(?:schedule|calendar)/,
   "Task types": / \/task_type/,
-  "Events and statistics": / \/(?:events|stats|usage)/,
+  "Events and statistics": / \/(?:events|stats|usage|owner)/,
   Nodes: / \/(?:node|cluster)\//,
   Workers: / \/worker\//,
   "External workers": /^(?:PUT|POST) \/(?:results\/|task\/(?:claim\/|\{id\}\/(?:run|finish|log)$))/,

@@ -34,12 +34,15 @@ export function serveCaller(
   { readOnly }: Pick<CallerOptions, "readOnly">,
 ): void {
   serve(app, showCaller, (request) => {
-    const { caller } = request;
+    const { caller, actor } = request;
     const granted = caller?.kind === "token" ? caller.scope : "admin";
     return {
       name: submitterOf(request),
       scope: readOnly ? "read" : granted,
       types: restrictionOf(caller) ?? null,
+      owner: actor.owner,
+      own: actor.own ?? false,
+      maxPriority: actor.maxPriority ?? null,
       node: control.status().node,
     } satisfies CallerView;
   });

@@ -33,7 +33,9 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
     const skipsRetried = action === "retry" && asked.retried === undefined;
     const filter = skipsRetried ? { ...asked, retried: false } : asked;
     const skipped = skipsRetried ? await control.count({ ...asked, retried: true }) : 0;
-    const counts = { matched: await control.count(filter), ...(skipped > 0 ? { skipped } : {}) };
+    const matched = await control.count(filter);
+    const others = matched - (await control.count({ ...filter, mine: true }));
+    const counts = { matched, ...(skipped > 0 && { skipped }), ...(others > 0 && { others }) };
     if (dryRun) return { ...counts, done: 0, failures: [] };
     const tasks = await mapTasks(control, filter, page, ({ id, state }) => ({ id, state }));
     const failures: Failure[] = [];
@@ -89,6 +91,7 @@ function readFilter(action: BulkAction, given: PartOf<typeof changeTasks, "body"
     automatic,
     folded,
     members,
+    mine = false,
     ...fields
   } = given;
   const texts = Object.fromEntries(
@@ -105,6 +108,7 @@ function readFilter(action: BulkAction, given: PartOf<typeof changeTasks, "body"
     ...(automatic === undefined ? {} : { automatic }),
     ...(folded === undefined ? {} : { folded }),
     ...(members === undefined ? {} : { members }),
+    mine,
     limit,
     reverseSort,
   });

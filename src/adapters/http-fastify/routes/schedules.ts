@@ -9,23 +9,24 @@ import {
   parseUpcoming,
   withNotifyInTask,
 } from "../../../contract/rest/schedule.ts";
+import { parseOwners } from "../../../contract/rest/task-query.ts";
+import { previewSchedule, upcomingTicks } from "../../../contract/routes/schedules/calendar.ts";
 import {
   backfillSchedule,
   editSchedule,
   getSchedule,
   listSchedules,
-  previewSchedule,
   removeSchedule,
   runSchedule,
   setSchedule,
-  upcomingTicks,
-} from "../../../contract/routes/schedules.ts";
+} from "../../../contract/routes/schedules/schedules.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
 import { toDefinitionView } from "../../../core/schedule/view.ts";
 import type { ScheduleControl } from "../../../ports/control/schedules.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { allUploads } from "./blobs.ts";
 
@@ -40,12 +41,14 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
     return { definition: { ...definition, task: { ...task, files } }, ...paused };
   }
 
-  serve(app, listSchedules, () => control.schedules());
+  serve(app, listSchedules, (request) =>
+    controlFor(request, control).schedules(parseOwners(request.query)),
+  );
   serve(app, getSchedule, (request) => control.schedule(request.params.name));
   serve(app, setSchedule, async (request, reply) => {
     const name = checkScheduleName(request.params.name);
     const settings = await settingsOf(readJsonBody(request, example));
-    const { schedule, ...saved } = await control.setSchedule(
+    const { schedule, ...saved } = await controlFor(request, control).setSchedule(
       name,
       settings,
       submitterOf(request),
@@ -55,21 +58,32 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
   });
   serve(app, editSchedule, async (request) => {
     const patch = withNotifyInTask(readJsonBody(request, '{"paused": true}'));
-    const { schedule, ...saved } = await control.editSchedule(
+    const { schedule, ...saved } = await controlFor(request, control).editSchedule(
       request.params.name,
       (before) => settingsOf(mergePatch(toDefinitionView(before), patch)),
       submitterOf(request),
     );
     return { ...schedule, ...saved };
   });
-  serve(app, removeSchedule, (request) => control.removeSchedule(request.params.name));
+  serve(app, removeSchedule, (request) =>
+    controlFor(request, control).removeSchedule(request.params.name),
+  );
   serve(app, runSchedule, async (request, reply) =>
-    reply.code(201).send(await control.runSchedule(request.params.name, submitterOf(request))),
+    reply
+      .code(201)
+      .send(
+        await controlFor(request, control).runSchedule(request.params.name, submitterOf(request)),
+      ),
   );
   serve(app, backfillSchedule, (request) => {
     const { params, query, body } = request;
     const by = submitterOf(request);
-    return control.backfillSchedule(params.name, parseBackfill(body), query.dryRun, by);
+    return controlFor(request, control).backfillSchedule(
+      params.name,
+      parseBackfill(body),
+      query.dryRun,
+      by,
+    );
   });
   serve(app, previewSchedule, (request) => control.previewSchedule(parsePreview(request.query)));
   serve(app, upcomingTicks, (request) => control.upcomingTicks(parseUpcoming(request.query)));

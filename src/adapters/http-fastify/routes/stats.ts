@@ -1,7 +1,12 @@
 import type { FastifyInstance } from "fastify";
 
 import { parseUsageIds } from "../../../contract/rest/task-query.ts";
-import { showCurrentStats, showStats, showUsage } from "../../../contract/routes/stats.ts";
+import {
+  showCurrentStats,
+  showStats,
+  showUsage,
+  listOwners,
+} from "../../../contract/routes/stats.ts";
 import type { StatsControl } from "../../../ports/control/stats.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import { type RouteDeps, serve } from "../serve.ts";
@@ -9,6 +14,7 @@ import { type RouteDeps, serve } from "../serve.ts";
 export function serveStats(app: FastifyInstance, { control }: RouteDeps<StatsControl>): void {
   serve(app, showStats, ({ query }) => control.stats(query));
   serve(app, showCurrentStats, () => control.currentStats());
+  serve(app, listOwners, () => control.owners());
   serve(app, showUsage, (request) =>
     controlFor(request, control).usage(parseUsageIds(request.query.ids)),
   );

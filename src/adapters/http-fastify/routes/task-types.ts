@@ -48,7 +48,10 @@ export function serveTaskTypes(app: FastifyInstance, { control }: Deps): void {
     const update = { name, toml, includes, isDryRun, withSchedules, moving: moving?.split(",") };
     const mustBeNew = request.headers["if-none-match"]?.trim() === "*";
     const condition = { revisions: revisionsOf(request), mustBeNew };
-    const applied = await control.applyType({ ...update, ...condition }, submitterOf(request));
+    const applied = await controlFor(request, control).applyType(
+      { ...update, ...condition },
+      submitterOf(request),
+    );
     return reply.code(applied.result === "created" && !isDryRun ? 201 : 200).send(applied);
   });
   serve(app, removeTaskType, ({ params, query }) => control.removeType(params.name, query.dryRun));

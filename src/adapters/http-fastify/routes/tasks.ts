@@ -59,10 +59,16 @@ export function serveTasks(
     );
   }
   serve(app, pauseTask, async (request, reply) =>
-    withRevision(reply, await control.pause(request.params.id, revisionsOf(request))),
+    withRevision(
+      reply,
+      await controlFor(request, control).pause(request.params.id, revisionsOf(request)),
+    ),
   );
   serve(app, resumeTask, async (request, reply) =>
-    withRevision(reply, await control.resume(request.params.id, revisionsOf(request))),
+    withRevision(
+      reply,
+      await controlFor(request, control).resume(request.params.id, revisionsOf(request)),
+    ),
   );
   serve(app, retryTask, async (request, reply) => {
     const { params, query } = request;
@@ -94,8 +100,8 @@ function serveCancel(app: FastifyInstance, control: TaskControl): void {
       throw new BlanketError("QUERY_INVALID", message, { field: "teardown" });
     }
     const task = teardown
-      ? await control.teardown(id, revisionsOf(request))
-      : await control.cancel(id, force, revisionsOf(request));
+      ? await controlFor(request, control).teardown(id, revisionsOf(request))
+      : await controlFor(request, control).cancel(id, force, revisionsOf(request));
     // A task that is still HELD ends when its node is reachable again.
     const isPending = teardown ? !isFinal(task.state) : task.state === "HELD";
     return reply.code(isPending ? 202 : 200).send(withRevision(reply, task));

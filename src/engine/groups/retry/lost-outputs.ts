@@ -22,7 +22,7 @@ export async function lostOutputs(
   if (of.step.spec.outputs === undefined && !isGroup(of.step.spec)) return [];
   const lost: number[] = [];
   for (const row of successfulRows(replica, of)) {
-    if (row.owner !== undefined && !isAway(row.owner)) continue;
+    if (row.node !== undefined && !isAway(row.node)) continue;
     try {
       const { files } = await inputsFromMember(deps, row.id);
       for (const file of files) await requireBlob(deps, file, file.path);

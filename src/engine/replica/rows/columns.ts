@@ -12,7 +12,7 @@ import { parseShape, type Row, type RowFacts, type Shape } from "./row.ts";
 const sharedShapesMax = 1_000;
 
 /** The places of a slot's values in `numbers`. */
-const [createdAt, finishedAt, leavesAt, memberIndex, width] = [0, 1, 2, 3, 4];
+const [createdAt, finishedAt, leavesAt, memberIndex, cpuMs, gpuMs, width] = [0, 1, 2, 3, 4, 5, 6];
 
 /** The rows of all tasks, stored by column, so that an ended task needs no object of its own. */
 export class Columns {
@@ -30,6 +30,8 @@ export class Columns {
     this.#numbers[at + finishedAt] = facts.finishedAt;
     this.#numbers[at + leavesAt] = facts.leavesAt;
     this.#numbers[at + memberIndex] = facts.memberIndex;
+    this.#numbers[at + cpuMs] = facts.cpuMs;
+    this.#numbers[at + gpuMs] = facts.gpuMs;
     this.#shapes[slot] = this.#shared.get(facts.shape) ?? this.#share(facts.shape);
   }
 
@@ -93,6 +95,8 @@ class Snapshot implements Row {
   readonly createdAt: number;
   readonly finishedAt: number;
   readonly leavesAt: number;
+  readonly cpuMs: number;
+  readonly gpuMs: number;
   readonly record: TaskRecord | undefined;
   readonly #memberIndex: number;
   readonly #shape: Shape;
@@ -109,6 +113,8 @@ class Snapshot implements Row {
     this.createdAt = numbers[at + createdAt] ?? 0;
     this.finishedAt = numbers[at + finishedAt] ?? 0;
     this.leavesAt = numbers[at + leavesAt] ?? 0;
+    this.cpuMs = numbers[at + cpuMs] ?? 0;
+    this.gpuMs = numbers[at + gpuMs] ?? 0;
     this.record = record;
     this.#memberIndex = numbers[at + memberIndex] ?? 0;
     this.#shape = shape;
@@ -140,8 +146,12 @@ class Snapshot implements Row {
     return this.#shape.tags;
   }
 
-  get owner(): Row["owner"] {
-    return this.#shape.owner;
+  get node(): Row["node"] {
+    return this.#shape.node;
+  }
+
+  get specOwner(): string {
+    return this.#shape.specOwner;
   }
 
   get blobs(): readonly string[] {

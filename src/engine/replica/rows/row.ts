@@ -5,6 +5,7 @@ import type { Membership } from "../../../core/group/progress.ts";
 import type { NodeId, TaskId } from "../../../core/ids.ts";
 import { referencedFiles } from "../../../core/output/referenced-files.ts";
 import type { Value } from "../../../core/register/value.ts";
+import { type ReservedTime, reservedTime } from "../../../core/stats/reserved-time.ts";
 import { hasHoldings } from "../../../core/task/holder.ts";
 import { isAutomatic } from "../../../core/task/kind.ts";
 import { finishedAt, leavesAt } from "../../../core/task/leaves-at.ts";
@@ -19,7 +20,7 @@ export type Bucket = "open" | "claimed" | TaskState;
  * A snapshot of a task's entry in the index. `record` is set only for live or recently closed
  * tasks. Its fields are getters, so a row cannot be copied by spreading.
  */
-export interface Row {
+export interface Row extends ReservedTime {
   readonly id: TaskId;
   readonly createdAt: number;
   /** Unix milliseconds, or 0 if the task is not closed. */
@@ -29,7 +30,10 @@ export interface Row {
   readonly bucket: Bucket;
   readonly type: string;
   readonly tags: readonly string[];
-  readonly owner: NodeId | undefined;
+  /** The node of its current or last claim. */
+  readonly node: NodeId | undefined;
+  /** As its spec has it. See `TaskIndex.ownerOf`. */
+  readonly specOwner: string;
   /** Hashes of the task's uploads and outputs, which are kept as long as the task is. */
   readonly blobs: readonly string[];
   readonly details: RowDetails | undefined;
@@ -55,14 +59,14 @@ interface RowDetails {
 /** The part of a row that many tasks have in common. It lacks a member's `index`. */
 export interface Shape extends Pick<
   Row,
-  "bucket" | "type" | "tags" | "owner" | "blobs" | "details"
+  "bucket" | "type" | "tags" | "node" | "specOwner" | "blobs" | "details"
 > {
   /** Those of `blobs` that are file lists. */
   readonly lists: readonly string[];
 }
 
 /** All that the index keeps of a record. Summaries store it: see `summaryFormat` to change it. */
-export interface RowFacts extends Pick<Row, "createdAt" | "finishedAt" | "leavesAt"> {
+export interface RowFacts extends ReservedTime, Pick<Row, "createdAt" | "finishedAt" | "leavesAt"> {
   /** -1 if the task has none. */
   readonly memberIndex: number;
   /** A `Shape` as JSON. Parsing it also detaches its strings from the decoded record. */
@@ -76,7 +80,8 @@ export function rowFactsOf(record: TaskRecord): RowFacts {
     bucket: bucketOf(value, record),
     type: spec.type,
     tags: userTags(spec.tags),
-    owner: value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined,
+    specOwner: spec.owner ?? spec.submittedBy,
+    node: value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined,
     blobs: files.map(({ sha256 }) => sha256),
     lists: files.filter(({ isList }) => isList).map(({ sha256 }) => sha256),
     details: detailsOf(record),
@@ -85,6 +90,7 @@ export function rowFactsOf(record: TaskRecord): RowFacts {
     createdAt: record.createdAt,
     finishedAt: finishedAt(record),
     leavesAt: leavesAt(record),
+    ...reservedTime(record),
     memberIndex: spec.member?.index ?? -1,
     shape: JSON.stringify(shape),
   };
@@ -94,12 +100,13 @@ const none: readonly string[] = [];
 const shared = (list: readonly string[]) => (list.length === 0 ? none : list);
 
 export function parseShape(text: string): Shape {
-  const { bucket, type, tags, owner, blobs, lists, details } = JSON.parse(text) as Shape;
+  const { bucket, type, tags, node, specOwner, blobs, lists, details } = JSON.parse(text) as Shape;
   return {
     bucket,
     type,
     tags: shared(tags),
-    owner,
+    node,
+    specOwner,
     blobs: shared(blobs),
     lists: shared(lists),
     details,

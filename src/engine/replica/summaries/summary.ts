@@ -11,7 +11,7 @@ import type { TaskRecord } from "../../../core/task/record.ts";
 import { type RowFacts, rowFactsOf } from "../rows/row.ts";
 
 /** Raise it when a summary's contents or their meaning change. Nodes then rebuild theirs. */
-export const summaryFormat = 2;
+export const summaryFormat = 3;
 
 /** All that a start takes from the record of an ordinary ended task. */
 export interface Summary {
@@ -42,6 +42,7 @@ export function packBlock(summaries: readonly Summary[]): SummaryBlock {
   for (const { type, digest, row, times } of summaries) {
     numbers.push(row.createdAt, placeOf(type), digest.high, digest.low);
     numbers.push(row.finishedAt, row.leavesAt, row.memberIndex, placeOf(row.shape));
+    numbers.push(row.cpuMs, row.gpuMs);
     numbers.push(times.dueAt, times.leftAt, times.waitedUntil, times.ranFrom, times.endedAt);
     numbers.push(placeOf(times.end ?? ""));
   }
@@ -64,6 +65,8 @@ export function unpackBlock({ ids, texts, numbers }: SummaryBlock): readonly Sum
         leavesAt: next(),
         memberIndex: next(),
         shape: nextText(),
+        cpuMs: next(),
+        gpuMs: next(),
       },
       times: {
         createdAt,

@@ -1,16 +1,16 @@
 import { Type, type Static } from "typebox";
 
-import { limits } from "../../core/limits.ts";
-import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
-import { troubleCauses } from "../../core/schedule/trouble.ts";
-import { scheduleStates, type TemplateView } from "../../core/schedule/view.ts";
-import type { JsonSchema } from "../openapi/json-schema.ts";
-import type { Route } from "../rest/route.ts";
-import type { MergePatch } from "../schema/merge-patch.ts";
-import { notifySchema } from "../schema/notify.ts";
-import { exampleId, Rfc3339, taskFaults } from "./shared.ts";
-import { SubmitBody } from "./submit.ts";
-import { Task } from "./task.ts";
+import { limits } from "../../../core/limits.ts";
+import { catchUpPolicies, overlapPolicies } from "../../../core/schedule/schedule.ts";
+import { troubleCauses } from "../../../core/schedule/trouble.ts";
+import { scheduleStates, type TemplateView } from "../../../core/schedule/view.ts";
+import type { JsonSchema } from "../../openapi/json-schema.ts";
+import type { Route } from "../../rest/route.ts";
+import type { MergePatch } from "../../schema/merge-patch.ts";
+import { notifySchema } from "../../schema/notify.ts";
+import { exampleId, Rfc3339, taskFaults, ownerFilters } from "../shared.ts";
+import { SubmitBody } from "../submit.ts";
+import { Task } from "../task.ts";
 
 const closed = { additionalProperties: false } as const;
 const orNull = <T extends Type.TSchema>(schema: T, description: string) =>
@@ -26,12 +26,12 @@ const time = (description: string) =>
     examples: ["2026-11-24T10:00:00Z"],
   });
 
-const when = Type.String({
+export const when = Type.String({
   description:
     "A cron expression, `@daily`, `@every 90s`, `@at TIME`, `@reboot`, `@always` or ISO 8601.",
   examples: ["30 2 * * *"],
 });
-const timezone = Type.String({
+export const timezone = Type.String({
   description: "An IANA time zone. Default: UTC.",
   examples: ["Europe/Berlin"],
 });
@@ -175,7 +175,7 @@ export const Definition = Type.Object({
 });
 
 /** Mirrors `ScheduleView` in core. */
-const Schedule = Type.Object(
+export const Schedule = Type.Object(
   {
     ...Definition.properties,
     paused: Type.Boolean(),
@@ -201,6 +201,7 @@ const Schedule = Type.Object(
     voters: Type.Array(Type.String(), { description: "The nodes that decide its ticks." }),
     createdAt: Rfc3339,
     updatedAt: Rfc3339,
+    owner: Type.String({ description: "Its creator, who also owns its runs.", examples: ["root"] }),
     updatedBy: Type.String({ examples: ["local"] }),
   },
   { title: "Schedule" },
@@ -226,6 +227,7 @@ const changeFaults = ["FEATURE_UNSUPPORTED", "TASK_UNDECIDED"] as const;
 export const listSchedules = {
   method: "GET",
   path: "/schedule/",
+  query: Type.Object(ownerFilters, closed),
   scope: "read",
   summary: "List schedules, sorted by name.",
   answers: { 200: Type.Array(Schedule) },
@@ -335,65 +337,4 @@ export const backfillSchedule = {
     }),
   },
   errors: ["SCHEDULE_UNKNOWN", "QUEUE_FULL", ...changeFaults],
-} as const satisfies Route;
-
-const text = (description: string, example: string) =>
-  Type.Optional(Type.String({ description, examples: [example] }));
-const amount = (description: string) =>
-  Type.Optional(Type.Integer({ minimum: 1, maximum: limits.calendarItemsMax, description }));
-
-export const previewSchedule = {
-  method: "GET",
-  path: "/calendar/preview",
-  scope: "read",
-  summary: "Get an expression in words, with its next ticks. Stores nothing.",
-  query: Type.Object(
-    {
-      when,
-      timezone: Type.Optional(timezone),
-      name: text("The schedule's name, from which `H` and `?` get their values.", "backup"),
-      startAt: text("No tick is due before this time.", "2026-11-24T10:00:00Z"),
-      endAt: text("No tick is due after this time.", "2036-11-24T10:00:00Z"),
-      count: amount("How many ticks to list. Default: 5."),
-    },
-    closed,
-  ),
-  answers: {
-    200: Type.Object({
-      description: Schedule.properties.description,
-      next: Type.Array(Rfc3339, { description: "Empty if no tick lies ahead." }),
-    }),
-  },
-  errors: ["FIELD_INVALID"],
-} as const satisfies Route;
-
-const UpcomingTicks = Type.Object({
-  name: Schedule.properties.name,
-  ticks: Type.Array(Rfc3339, { description: "The first tick of each step." }),
-  isDense: Type.Boolean({ description: "Whether some step has more than one tick." }),
-});
-
-export const upcomingTicks = {
-  method: "GET",
-  path: "/calendar/upcoming",
-  scope: "read",
-  summary: "List the coming ticks of the schedules that are not paused.",
-  query: Type.Object(
-    {
-      within: text("How far to look ahead. Default: 24h.", "24h"),
-      step: text("A schedule lists one tick for each step. Default: `within` / 96.", "15m"),
-      limit: amount("How many schedules to list. Default: 50."),
-    },
-    closed,
-  ),
-  answers: {
-    200: Type.Object({
-      from: Rfc3339,
-      to: Rfc3339,
-      step: Type.Number({ description: "In seconds. Steps begin at its multiples in Unix time." }),
-      total: Type.Integer({ description: "How many schedules have a tick in the period." }),
-      schedules: Type.Array(UpcomingTicks, { description: "The soonest first." }),
-    }),
-  },
-  errors: ["FIELD_INVALID"],
 } as const satisfies Route;

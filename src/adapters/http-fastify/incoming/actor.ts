@@ -1,0 +1,53 @@
+import { callbackify } from "node:util";
+
+import type { FastifyInstance, FastifyRequest } from "fastify";
+
+import { type Actor, assertMayChange } from "../../../core/access/owner.ts";
+import type { ActorControl, OwnerControl } from "../../../ports/control/owners.ts";
+import type { TaskControl } from "../../../ports/control/tasks.ts";
+import { isReading, submitterOf } from "../callers.ts";
+import { taskIdOf } from "./preconditions.ts";
+
+declare module "fastify" {
+  interface FastifyRequest {
+    actor: Actor;
+    /** The methods that differ for this caller. Use `controlFor`. */
+    callerControl: ActorControl;
+  }
+}
+
+type Control = OwnerControl & ActorControl & Pick<TaskControl, "find">;
+
+/**
+ * Sets `actor`, and keeps an `own` token from changing or entering another owner's task in the
+ * path, whatever the route. Register it after `enforceRestrictions`.
+ */
+export function identifyActors(app: FastifyInstance, control: Control): void {
+  async function requireOwn(request: FastifyRequest, reference: string): Promise<void> {
+    const { id, owner } = await control.find(reference);
+    assertMayChange(request.actor, id, owner);
+    Object.assign(request.params as object, { id });
+  }
+
+  app.decorateRequest("actor");
+  app.decorateRequest("callerControl");
+  app.addHook("onRequest", (request, _reply, done) => {
+    const { restricted } = request;
+    const actor = actorOf(control, request);
+    const acting = control.actingAs(actor, restricted ? { ...control, ...restricted } : control);
+    request.actor = actor;
+    request.callerControl = restricted ? { ...restricted, ...acting } : acting;
+    const reference = actor.own && !isReading(request) ? taskIdOf(request) : undefined;
+    if (reference === undefined) done();
+    else callbackify(requireOwn)(request, reference, done);
+  });
+}
+
+/** A client inside a task names that task. It has every right anyway, so that needs no proof. */
+function actorOf(control: OwnerControl, request: FastifyRequest): Actor {
+  const { caller, unixUser, headers } = request;
+  if (caller?.kind === "token") return caller;
+  const inherited = control.ownerOf(String(headers["blanket-task"]));
+  if (inherited !== undefined) return { owner: inherited };
+  return { owner: unixUser?.name ?? submitterOf(request), isLocal: caller?.kind === "local" };
+}

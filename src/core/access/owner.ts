@@ -1,0 +1,50 @@
+import { BlanketError } from "../errors.ts";
+
+/** The limits of an access token that is meant for one of several people. */
+export interface OwnerLimits {
+  /** It can change and enter only its owner's tasks and schedules. */
+  readonly own?: true;
+  readonly maxPriority?: number;
+}
+
+export function ownerLimitsOf({ own, maxPriority }: OwnerLimits): OwnerLimits {
+  return { ...(own && { own }), ...(maxPriority !== undefined && { maxPriority }) };
+}
+
+/** The person on whose behalf a request is made. */
+export interface Actor extends OwnerLimits {
+  readonly owner: string;
+  /** The task types that their token is restricted to. */
+  readonly types?: readonly string[];
+  /** They call from the node's machine, without a token. */
+  readonly isLocal?: boolean;
+}
+
+/** The owners that `mine` selects. Nodes before 0.3.0 record every Unix user as `local`. */
+export function namesOf({ owner, isLocal }: Actor): readonly string[] {
+  return isLocal ? [owner, "local"] : [owner];
+}
+
+/** @throws SCOPE_EXCEEDED */
+export function assertMayChange(actor: Actor, what: string, owner: string): void {
+  if (!actor.own || owner === actor.owner) return;
+  const message = `${what} belongs to ${owner}, and this token can change only the work of ${actor.owner}; ask ${owner} or an admin.`;
+  throw new BlanketError("SCOPE_EXCEEDED", message, { owner });
+}
+
+/** @throws SCOPE_EXCEEDED */
+export function assertPriority({ maxPriority = Infinity }: Actor, priority: number): void {
+  if (priority <= maxPriority) return;
+  const message = `the priority ${priority} is above this token's limit; use --priority ${maxPriority} or less.`;
+  throw new BlanketError("SCOPE_EXCEEDED", message, { field: "priority", maxPriority });
+}
+
+/** One owner's share of the cluster. Members count, and their groups do not. */
+export interface OwnerView {
+  readonly name: string;
+  readonly running: number;
+  /** All other unfinished tasks, and the items of arrays that have no task yet. */
+  readonly waiting: number;
+  readonly cpuHours: number;
+  readonly gpuHours: number;
+}

@@ -1,0 +1,71 @@
+// @see docs/protocol.md#fair-share
+import { firstPassing } from "../sorted-list.ts";
+import { addCount } from "../stats/histogram.ts";
+import { comparePick, type WaitingTask } from "./ready-queue.ts";
+
+/** By owner. */
+export interface Shares {
+  readonly running: ReadonlyMap<string, number>;
+  /** Greater for a more recent claim. */
+  readonly lastTurn: ReadonlyMap<string, number>;
+}
+
+/** A gang holds slots while it waits for the rest, so its members must not fall behind for that. */
+function goesByAge({ needs }: WaitingTask): boolean {
+  return needs.requires?.includes("gangs") === true;
+}
+
+/**
+ * The owner with fewer running tasks goes first. Equal owners take turns: on a single slot, none
+ * has a running task when it is free, and age would give it to the same one every time.
+ */
+export function compareShares(
+  { running, lastTurn }: Shares,
+  a: WaitingTask,
+  b: WaitingTask,
+): number {
+  if (goesByAge(a) || goesByAge(b)) return 0;
+  const more = (running.get(a.owner) ?? 0) - (running.get(b.owner) ?? 0);
+  return more || (lastTurn.get(a.owner) ?? 0) - (lastTurn.get(b.owner) ?? 0);
+}
+
+export interface QueuePlace {
+  /** 1 if the task is next. */
+  readonly place: number;
+  /** Most tasks first. */
+  readonly ahead: readonly { readonly owner: string; readonly tasks: number }[];
+}
+
+/**
+ * Estimates the task's place among these sorted queues. With `shares`, it assumes that owners take
+ * turns, which they do if their tasks take equally long.
+ */
+export function placeAmong(
+  queues: readonly (readonly WaitingTask[])[],
+  task: WaitingTask,
+  shares: Shares | undefined,
+): QueuePlace {
+  const ahead = new Map<string, number>();
+  const rivals = new Map<string, { readonly head: WaitingTask; readonly count: number }>();
+  let turns = 0;
+  for (const queue of queues) {
+    const countUntil = (isPast: (other: WaitingTask) => boolean) =>
+      firstPassing(0, queue.length, (index) => isPast(queue[index] ?? task));
+    const [head = task] = queue;
+    const urgent = countUntil(({ priority }) => priority <= task.priority);
+    const older = countUntil((other) => comparePick(other, task) >= 0);
+    const isRival = shares !== undefined && head.owner !== task.owner;
+    addCount(ahead, head.owner, isRival ? urgent : older);
+    const equal = countUntil(({ priority }) => priority < task.priority) - urgent;
+    if (isRival)
+      rivals.set(head.owner, { head, count: equal + (rivals.get(head.owner)?.count ?? 0) });
+    else turns += older - urgent;
+  }
+  for (const [owner, { head, count }] of rivals) {
+    const order = (shares && compareShares(shares, head, task)) || comparePick(head, task);
+    addCount(ahead, owner, Math.min(count, turns + Number(order < 0)));
+  }
+  const owners = [...ahead].flatMap(([owner, tasks]) => (tasks > 0 ? { owner, tasks } : []));
+  const place = owners.reduce((sum, { tasks }) => sum + tasks, 1);
+  return { place, ahead: owners.toSorted((a, b) => b.tasks - a.tasks) };
+}

@@ -1,0 +1,159 @@
+import { type Actor, assertMayChange, assertPriority, namesOf } from "../../core/access/owner.ts";
+import { sameData } from "../../core/compare.ts";
+import { isTaskId, type TaskId } from "../../core/ids.ts";
+import type { ScheduleSettings } from "../../core/schedule/change.ts";
+import { scheduleOwner } from "../../core/schedule/schedule.ts";
+import { actionsOf, type UserAction, withAction } from "../../core/task/actions.ts";
+import type { TaskFilter } from "../../core/task/filter.ts";
+import type { Submission } from "../../core/task/submission.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import type { ActorControl, OwnerControl } from "../../ports/control/owners.ts";
+import type { TypeControl } from "../../ports/control/task-types.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Lookup } from "../replication/lookup.ts";
+
+interface OwnerApiDeps {
+  readonly ports: Pick<EnginePorts, "clock" | "log" | "types">;
+  readonly replica: Replica;
+  readonly named: NamedIndex;
+  readonly lookup: Lookup;
+  readonly typeApi: Pick<TypeControl, "types">;
+}
+
+export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
+  const { rows } = deps.replica;
+  return {
+    actingAs: (actor, api) => ({
+      list: (filter, page) => api.list(withMine(actor, filter), page),
+      count: (filter) => api.count(withMine(actor, filter)),
+      archived: (filter, ...rest) => api.archived(withMine(actor, filter), ...rest),
+      schedules: (filter = {}) => api.schedules(withMine(actor, filter)),
+      applyType: (update, by) => api.applyType(update, by, actor.owner),
+      submit: async (submission, by) =>
+        api.submit({ ...(await capped(deps, actor, submission)), owner: actor.owner }, by),
+      ...changingTasks(deps, actor, api),
+      ...changingSchedules(deps, actor, api),
+    }),
+    ownerOf(id) {
+      const row = isTaskId(id) ? rows.get(id) : undefined;
+      return row && rows.ownerOf(row);
+    },
+  };
+}
+
+function withMine(actor: Actor, { mine, ...filter }: TaskFilter): TaskFilter {
+  if (!mine) return filter;
+  const owners = namesOf(actor).filter((name) => filter.owners?.includes(name) ?? true);
+  return { ...filter, owners };
+}
+
+/** Refuses a priority above the actor's limit, and lowers one that comes from the task's type. */
+async function capped<Task extends Pick<Submission, "type" | "priority">>(
+  { ports, typeApi }: OwnerApiDeps,
+  actor: Actor,
+  task: Task,
+): Promise<Task> {
+  const { maxPriority } = actor;
+  if (task.priority !== undefined) assertPriority(actor, task.priority);
+  if (task.priority !== undefined || maxPriority === undefined) return task;
+  const entry =
+    ports.types.lookup(task.type) ?? (await typeApi.types()).find(({ name }) => name === task.type);
+  const usual = Number(entry?.document?.["priority"] ?? 0);
+  return usual > maxPriority ? { ...task, priority: maxPriority } : task;
+}
+
+type TaskChanges = Pick<
+  ActorControl,
+  "cancel" | "teardown" | "remove" | "edit" | "pause" | "resume" | "retry"
+>;
+
+function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): TaskChanges {
+  /** Returns the id, because a name could mean another task a moment later. */
+  async function own(reference: string): Promise<string> {
+    if (!actor.own) return reference;
+    const record = await deps.lookup.record(reference);
+    assertMayChange(actor, record.id, deps.replica.rows.ownerOf(record));
+    return record.id;
+  }
+  function recorded<Rest extends unknown[]>(
+    action: UserAction,
+    change: (id: string, ...rest: Rest) => Promise<TaskView>,
+  ) {
+    return async (id: string, ...rest: Rest): Promise<TaskView> => {
+      const task = await change(await own(id), ...rest);
+      return { ...task, ...(await note(deps, actor, task.id, action)) };
+    };
+  }
+  return {
+    cancel: recorded("cancelled", api.cancel),
+    teardown: recorded("cancelled", api.teardown),
+    pause: recorded("paused", api.pause),
+    resume: recorded("resumed", api.resume),
+    remove: async (id, ...rest) => api.remove(await own(id), ...rest),
+    async edit(id, edit, ...rest) {
+      if (edit.priority !== undefined) assertPriority(actor, edit.priority ?? 0);
+      return recorded("edited", api.edit)(id, edit, ...rest);
+    },
+    async retry(reference, by, isForced, revisions, options = {}) {
+      const { id, decided } = await deps.lookup.record(await own(reference));
+      assertPriority(actor, options.edit?.priority ?? decided.spec.priority);
+      const task = await api.retry(id, by, isForced, revisions, options);
+      const noted = !options.isDryRun && (await note(deps, actor, id, "retried"));
+      return { ...task, ...(task.id === id && noted) };
+    },
+  };
+}
+
+/** The action has taken effect, so a failure here must not make the caller repeat it. */
+async function note(
+  { ports, replica }: OwnerApiDeps,
+  { owner }: Actor,
+  id: string,
+  action: UserAction,
+): Promise<Partial<Pick<TaskView, "actions">>> {
+  try {
+    return await replica.hold(id as TaskId, async () => {
+      const task = await replica.load(id as TaskId);
+      if (task?.published === undefined) return {};
+      const record = withAction(task.working, action, owner, ports.clock.now());
+      await replica.commit(task, record);
+      return { actions: actionsOf(record) };
+    });
+  } catch (error) {
+    ports.log.warn("could not record who changed a task", { task: id, action, by: owner, error });
+    return {};
+  }
+}
+
+type ScheduleChanges = Pick<ActorControl, keyof ActorControl & `${string}Schedule`>;
+
+function changingSchedules(deps: OwnerApiDeps, actor: Actor, api: ActorControl): ScheduleChanges {
+  const taskOf = (name: string) => deps.named.get("schedule", name)?.definition.task;
+  function own(name: string): string {
+    const schedule = deps.named.get("schedule", name);
+    if (schedule) assertMayChange(actor, `the schedule ${name}`, scheduleOwner(schedule));
+    return name;
+  }
+  function runnable(name: string): string {
+    assertPriority(actor, taskOf(own(name))?.priority ?? -Infinity);
+    return name;
+  }
+  async function allowed(name: string, settings: ScheduleSettings): Promise<ScheduleSettings> {
+    const { definition } = settings;
+    // A token can pause a schedule whose priority it could not have set.
+    if (sameData(definition.task, taskOf(name))) return settings;
+    const task = await capped(deps, actor, definition.task);
+    return { ...settings, definition: { ...definition, task }, owner: actor.owner };
+  }
+  return {
+    setSchedule: async (name, settings, ...rest) =>
+      api.setSchedule(own(name), await allowed(name, settings), ...rest),
+    editSchedule: async (name, edit, by) =>
+      api.editSchedule(own(name), async (before) => allowed(own(name), await edit(before)), by),
+    removeSchedule: async (name) => api.removeSchedule(own(name)),
+    runSchedule: async (name, by) => api.runSchedule(runnable(name), by),
+    backfillSchedule: async (name, ...rest) => api.backfillSchedule(runnable(name), ...rest),
+  };
+}

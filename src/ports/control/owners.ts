@@ -1,0 +1,26 @@
+import type { Actor } from "../../core/access/owner.ts";
+import type { ExportControl } from "./export-import.ts";
+import type { ScheduleControl } from "./schedules.ts";
+import type { SubmitControl } from "./submit.ts";
+import type { ApplyControl } from "./task-types.ts";
+import type { TaskControl } from "./tasks.ts";
+
+/** The methods that depend on who calls them. */
+export type ActorControl = Pick<SubmitControl, "submit"> &
+  Pick<
+    TaskControl,
+    "list" | "count" | "cancel" | "teardown" | "remove" | "edit" | "pause" | "resume" | "retry"
+  > &
+  Pick<ExportControl, "archived"> &
+  Pick<ApplyControl, "applyType"> &
+  Omit<ScheduleControl, "schedule" | "previewSchedule" | "upcomingTicks">;
+
+export interface OwnerControl {
+  /**
+   * Wraps `api`, so that new work belongs to the actor, `mine` means theirs, and tasks record their
+   * changes. The methods throw SCOPE_EXCEEDED for a change beyond the actor's limits.
+   */
+  actingAs(actor: Actor, api: ActorControl): ActorControl;
+  /** Undefined if this node has no task with that full id. */
+  ownerOf(id: string): string | undefined;
+}

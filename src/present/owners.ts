@@ -1,0 +1,23 @@
+import type { QueuePlace } from "../core/placement/fair-share.ts";
+import { countText } from "./count.ts";
+
+/** A list shows owners only if it has more than one. Nodes before 0.3.0 send none. */
+export function hasSeveralOwners(rows: readonly { readonly owner?: string }[]): boolean {
+  return rows.some(({ owner }) => owner !== rows[0]?.owner);
+}
+
+const namedMax = 5;
+
+/** Such as `3 of ci, 1 of root`. */
+export function countsByOwner(counts: QueuePlace["ahead"]): string {
+  const named = counts
+    .slice(0, namedMax)
+    .map(({ owner, tasks }) => `${countText(tasks)} of ${owner}`);
+  const rest = counts.slice(namedMax).reduce((sum, { tasks }) => sum + tasks, 0);
+  return [...named, ...(rest > 0 ? [`${countText(rest)} of others`] : [])].join(", ");
+}
+
+export function describePlace({ place, ahead }: QueuePlace): string {
+  if (place === 1) return "It is first in the queue.";
+  return `It is number ${countText(place)} in the queue. Tasks ahead: ${countsByOwner(ahead)}.`;
+}

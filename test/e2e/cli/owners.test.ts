@@ -1,0 +1,106 @@
+/**
+ * Goal: two people share a node without touching each other's work by accident.
+ * @module-tag smoke
+ */
+import { userInfo } from "node:os";
+
+import { execa } from "execa";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { createClient } from "../../../src/client/client.ts";
+import { createCli } from "../../support/cli.ts";
+import { needs, skipUnless } from "../../support/needs.ts";
+import { startTestNode } from "../../support/node.ts";
+
+let node, cli;
+beforeAll(async () => {
+  node = await startTestNode();
+  cli = createCli(node.url);
+});
+afterAll(() => node.dispose());
+
+const waiting = { type: "echo_task", tags: ["nowhere"] };
+const refused = { code: "SCOPE_EXCEEDED" };
+
+async function person(user, ...flags) {
+  const token = (
+    await cli.blanket("token", "create", "--scope", "submit", "--user", user, ...flags)
+  ).out.trim();
+  const client = createClient({ url: node.url, token });
+  return {
+    token,
+    client,
+    submit: async (fields = waiting) => (await client.submit(fields)).task.id,
+    blanket: (...args) => cli.blanket(...args, "--token", token),
+  };
+}
+
+it("keeps `last` to the caller's tasks, and says whose tasks `all` takes", async () => {
+  const [one, two] = [await person("one"), await person("two", "--types", "echo_task")];
+  const mine = await one.submit();
+  expect((await two.blanket("show", "last")).out).toContain(mine);
+  for (const command of ["cancel", "approve", "shell"])
+    expect((await two.blanket(command, "last")).err).toContain("belongs to one");
+  const theirs = await two.submit();
+  expect((await one.blanket("cancel", "last", "-q")).out).toBe(`${mine}\n`);
+  expect((await two.blanket("ps", "--mine", "-q")).out).toBe(`${theirs}\n`);
+  expect(await cli.output("ls", "tasks", "--owner", "one", "-q")).toBe(`${mine}\n`);
+  expect(await cli.output("ls", "owners")).toMatch(/^two +0 +1 /m);
+  expect((await one.blanket("cancel", "all", "-y")).err).toContain("belongs to others (1 of two)");
+  expect(await cli.output("show", theirs)).toMatch(/owner +two\n[^]*cancelled .* by one /);
+});
+
+it("keeps an --own token from the tasks and schedules of others", async () => {
+  const { client, token, submit } = await person("student", "--own", "--max-priority", "0");
+  const { id } = await node.submit({ ...waiting, labels: { set: "own" } });
+  const schedule = { when: "@daily", task: waiting };
+  await node.request("PUT", "/schedule/theirs", schedule);
+  const send = async (method, path, body = {}) => {
+    const headers = { authorization: `Bearer ${token}` };
+    const request = { method, headers, body: JSON.stringify(body) };
+    return (await fetch(node.url + path, request)).json();
+  };
+  const { paths } = await (await node.request("GET", "/openapi.json")).json();
+  const changes = Object.entries(paths)
+    .filter(([path]) => path.startsWith("/task/{id}"))
+    .flatMap(([path, methods]) =>
+      Object.keys(methods).map((method) => [method.toUpperCase(), path]),
+    )
+    .filter(([method]) => method !== "GET");
+  expect(changes.length).toBeGreaterThan(10);
+  for (const [method, path] of changes)
+    expect(await send(method, path.replace("{id}", id))).toMatchObject(refused);
+  for (const act of [
+    () => client.openStream("exec", id, { command: "true" }),
+    () => client.setSchedule("theirs", schedule),
+    () => client.editSchedule("theirs", { paused: true }),
+    () => client.runSchedule("theirs"),
+    () => client.removeSchedule("theirs"),
+    () => client.setSchedule("urgent", { ...schedule, task: { ...waiting, priority: 1 } }),
+  ])
+    await expect(act()).rejects.toMatchObject(refused);
+  await submit({ ...waiting, labels: { set: "own" } });
+  const bulk = await send("POST", "/task/bulk", { action: "remove", filter: { label: "set=own" } });
+  expect(bulk).toMatchObject({ matched: 2, others: 1, done: 1, failures: [{ id, ...refused }] });
+});
+
+describe("local callers", () => {
+  needs("curl");
+  skipUnless(process.getuid() === 0, "needs root");
+
+  it("own their tasks by their Unix user", async () => {
+    const curl = async (path, ...args) =>
+      JSON.parse(
+        (
+          await execa("curl", ["-s", "--noproxy", "*", node.url + path, ...args], {
+            uid: 65_534,
+            cwd: "/",
+          })
+        ).stdout,
+      );
+    const task = await curl("/task/", "-d", JSON.stringify(waiting));
+    expect(task).toMatchObject({ owner: "nobody", submittedBy: "local" });
+    expect((await node.submit(waiting)).owner).toBe(userInfo().username);
+    expect(await curl("/task/?mine=true")).toMatchObject([{ id: task.id }]);
+  });
+});

@@ -1,0 +1,96 @@
+/** Goal: work keeps its owner, and records who changed it. Method: three nodes in virtual time. */
+import { expect, it } from "vitest";
+
+import { range, startGroupCluster } from "../../../support/group-cluster.ts";
+
+async function start() {
+  const cluster = await startGroupCluster();
+  const as = (actor, act, node?) =>
+    cluster.at((control) => act(control.actingAs(actor, control)), node);
+  return { ...cluster, as };
+}
+
+const plain = { type: "plain", environment: {}, tags: [], files: [] };
+
+it("gives nested members, cleanups and retries the owner of the submission", async () => {
+  const { as, apply, workflow, job, script, ended, list, restartAll } = await start();
+  script.fail = { exits: [1] };
+  await apply("tidy", 'command = "fail"\n[cleanup]\ncommand = "sweep"');
+  const run = await workflow('[steps.x]\ntype = "tidy"', { owner: "one", ...range(2) });
+  for (const task of [run, await job("fail", { owner: "one" })]) {
+    await ended(task);
+    await ended(await as({ owner: "two" }, (api) => api.retry(task.id, "laptop")));
+  }
+  await restartAll();
+  const all = await list({ members: true }, "otter");
+  expect(all.filter(({ cleanupOf }) => cleanupOf)).toHaveLength(4);
+  expect(new Set(all.map(({ owner }) => owner))).toEqual(new Set(["one"]));
+  expect(await list({ members: true, owners: ["one"] })).toHaveLength(all.length);
+  expect(await list({ members: true, owners: ["test", "two"] })).toEqual([]);
+  const retried = { action: "retried", by: "two" };
+  expect(all.flatMap(({ actions }) => actions)).toMatchObject([retried, retried]);
+});
+
+it("records the last caller of each action on every node, and no refused one", async () => {
+  const { as, job, find, pass } = await start();
+  const { id } = await job("a", { tags: ["nowhere"] });
+  await as({ owner: "one" }, (api) => api.edit(id, { name: "b" }));
+  await as({ owner: "one" }, (api) => api.pause(id));
+  await pass(1_000);
+  await as({ owner: "two" }, (api) => api.edit(id, { name: "c" }), "otter");
+  await as({ owner: "two" }, (api) => api.cancel(id), "otter");
+  await pass(1_000);
+  await expect(as({ owner: "one" }, (api) => api.cancel(id))).rejects.toMatchObject({
+    code: "TRANSITION_ILLEGAL",
+  });
+  await pass(1_000);
+  const { actions } = await find({ id }, "badger");
+  expect(actions.map(({ action, by }) => `${action} ${by}`)).toEqual([
+    "paused one",
+    "edited two",
+    "cancelled two",
+  ]);
+});
+
+it("takes the submitter of an older task for its owner, and `local` for any local caller", async () => {
+  const { as, at } = await start();
+  const { task } = await at((control) => control.submit(plain, "local"));
+  expect(task.owner).toBe("local");
+  expect(await as({ owner: "root", isLocal: true }, (api) => api.count({ mine: true }))).toBe(1);
+  expect(await as({ owner: "root" }, (api) => api.count({ mine: true }))).toBe(0);
+});
+
+it("holds a token to its priority in submissions, types, edits and retries", async () => {
+  const { as, apply, job, ended } = await start();
+  const limited = (act) => as({ owner: "one", maxPriority: 0 }, act);
+  await apply("urgent", 'command = "x"\npriority = 9');
+  const { task } = await limited((api) =>
+    api.submit({ ...plain, type: "urgent", tags: ["nowhere"] }, "one"),
+  );
+  expect(task.priority).toBe(0);
+  const { id } = await ended(await job("a", { priority: 1 }));
+  for (const act of [
+    (api) => api.submit({ ...plain, priority: 1 }, "one"),
+    (api) => api.edit(task.id, { priority: 1 }),
+    (api) => api.retry(id, "one"),
+  ])
+    await expect(limited(act)).rejects.toMatchObject({ code: "SCOPE_EXCEEDED" });
+  const lowered = await limited((api) =>
+    api.retry(id, "one", false, undefined, { edit: { priority: 0 } }),
+  );
+  expect(lowered.priority).toBe(0);
+});
+
+it("sums up what each owner runs, has waiting and has used", async () => {
+  const { at, job, script, ended, pass, restartAll } = await start();
+  script.a = { runMs: 18_000, exits: [1, 0] };
+  script.b = { runMs: 600_000 };
+  await ended(await job("a", { owner: "one", retries: 1 }));
+  await restartAll();
+  await job("b", { owner: "two", ...range(500) });
+  await pass(36_000);
+  expect(await at((control) => control.owners())).toEqual([
+    { name: "one", running: 0, waiting: 0, cpuHours: expect.closeTo(0.01, 3), gpuHours: 0 },
+    { name: "two", running: 6, waiting: 494, cpuHours: expect.closeTo(0.06, 2), gpuHours: 0 },
+  ]);
+});
