@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 
 import type { DaemonLine, KeeperLine, StartLine } from "../contract/keeper/protocol.ts";
+import { msPerTick } from "../contract/proc/stat.ts";
 import { createControls } from "./control/controls.ts";
 import type { Helpers } from "./control/helpers.ts";
 import { createDeadlines } from "./deadlines.ts";
@@ -12,7 +13,6 @@ import { createLimiter } from "./limits/limiter.ts";
 import { createMonitor } from "./monitor.ts";
 import { createNonces } from "./nonces.ts";
 import { createOutputs, type Pipes } from "./output/outputs.ts";
-import { msPerTick } from "./process/proc-stat.ts";
 import { createProcessScan, isInGroup } from "./process/process-scan.ts";
 import { readProcess } from "./process/processes.ts";
 import type { Spawner } from "./process/spawner.ts";

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
 import { type KeeperHello, keeperProtocol } from "../contract/keeper/protocol.ts";
+import { isLive } from "../contract/proc/stat.ts";
 import { version } from "../core/version.ts";
 import { createHelpers } from "./control/helpers.ts";
 import { createIdleGc } from "./idle-gc.ts";
@@ -12,7 +13,6 @@ import { openJournal, readJournal } from "./journal.ts";
 import { createKeeper } from "./keeper.ts";
 import { closeInheritedFiles } from "./process/inherited-files.ts";
 import { loadNative } from "./process/load-native.ts";
-import { isLive } from "./process/proc-stat.ts";
 import { readProcess } from "./process/processes.ts";
 import { createKeeperServer } from "./server.ts";
 import { setLongTimeout } from "./timer.ts";

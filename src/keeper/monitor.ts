@@ -1,5 +1,5 @@
+import type { ProcessStat } from "../contract/proc/stat.ts";
 import type { LiveUsage } from "../core/resources/usage.ts";
-import type { ProcessStat } from "./process/proc-stat.ts";
 import type { Run } from "./run.ts";
 import { setLongTimeout } from "./timer.ts";
 import { addCounters, addSample, liveUsageOf } from "./usage/meter.ts";

@@ -7,10 +7,10 @@ import {
   extendedLease,
   type StartLine,
 } from "../contract/keeper/protocol.ts";
+import { msPerTick } from "../contract/proc/stat.ts";
 import type { RunFacts } from "../core/journal.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
-import { msPerTick } from "./process/proc-stat.ts";
 import { forget, forgetOthers, repeat } from "./report.ts";
 import { factsOf, leaseLine, type Run, startLine, startTicksOf } from "./run.ts";
 import { refuse, start, voidRun } from "./start.ts";

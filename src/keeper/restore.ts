@@ -1,7 +1,7 @@
+import { isLive } from "../contract/proc/stat.ts";
 import type { Past } from "./journal-lines.ts";
 import { recoverLogs } from "./output/log-files.ts";
 import type { Outputs } from "./output/outputs.ts";
-import { isLive } from "./process/proc-stat.ts";
 import { listProcesses, nonceOf } from "./process/processes.ts";
 import type { RunTable } from "./run-table.ts";
 import { type Run, runFromPast } from "./run.ts";

@@ -1,6 +1,6 @@
+import { isLive, type ProcessStat } from "../contract/proc/stat.ts";
 import { limits } from "../core/limits.ts";
 import type { Controls } from "./control/controls.ts";
-import { isLive, type ProcessStat } from "./process/proc-stat.ts";
 import { isInGroup, type ProcessScan } from "./process/process-scan.ts";
 import { nameOf, readProcess, signal } from "./process/processes.ts";
 import { isSparing, startTicksOf, type Run } from "./run.ts";

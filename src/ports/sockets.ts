@@ -18,6 +18,7 @@ export interface Sockets {
   /**
    * The link stays open until `signal` aborts. Undefined unless the task's own processes, and no
    * others, listen on the port.
+   * @throws STREAM_REFUSED if they listen, but the connection fails
    */
   connect(port: TaskPort, signal: AbortSignal): Promise<Link | undefined>;
 }

@@ -2,54 +2,90 @@ import { once } from "node:events";
 import { createConnection, type Socket } from "node:net";
 
 import { freeBuffers } from "../../archive/free-buffers.ts";
+import type { TcpSocket } from "../../contract/proc/tcp-table.ts";
+import { BlanketError, errnoOf } from "../../core/errors.ts";
 import type { Frame, Link } from "../../core/stream/frames.ts";
 import type { Sockets, TaskPort } from "../../ports/sockets.ts";
-import { listenersOf, processesOf, socketsOf } from "./listeners.ts";
+import { heldBy, hostOf, isMarked, listenersOf, listeningPorts, processesOf } from "./listeners.ts";
 
-const knownMax = 1_000;
+/** The result of a search, which holds while the same sockets listen. */
+interface Finding {
+  /** A process in each network namespace of a container. */
+  readonly networks: readonly number[];
+  readonly inodes?: string;
+  /** Set if the task listens. */
+  readonly host?: string | undefined;
+}
+
+const nothing: Finding = { networks: [] };
+/** Findings outlive their tasks. A forgotten one costs only a search. */
+const findingsMax = 1_000;
 
 export function createProcSockets(): Sockets {
-  /** Sockets that were found to be a task's, because the search reads every process. */
-  const known = new Set<string>();
+  const findings = new Map<string, Promise<Finding>>();
 
-  function hostOf(target: TaskPort): string | undefined {
-    const onPort = (pid: number | "self") =>
-      listenersOf(pid).filter(({ port }) => port === target.port);
-    const keyOf = (name: string): string => `${target.id} ${name}`;
-    const here = onPort("self");
-    const isOwn = (): boolean =>
-      here.length > 0 && here.every(({ name }) => known.has(keyOf(name)));
-    if (isOwn()) return here[0]?.host;
-    if (known.size > knownMax) known.clear();
-    let isInside = false;
-    for (const pid of processesOf(target)) {
-      const sockets = socketsOf(pid);
-      for (const { name } of target.isPublished ? onPort(pid) : here) {
-        if (!sockets.includes(name)) continue;
-        known.add(keyOf(name));
-        isInside ||= !here.some((listener) => listener.name === name);
-      }
-    }
-    if (isOwn()) return here[0]?.host;
-    // A runtime does not start a container whose port it cannot take.
-    const own = isInside ? socketsOf(process.pid) : [];
-    return isInside && !here.some(({ name }) => own.includes(name)) ? "127.0.0.1" : undefined;
+  /** The connections to a port take turns, so that a burst shares one search. */
+  function find(target: TaskPort): Promise<Finding> {
+    const key = `${target.id} ${target.port}`;
+    const last = findings.get(key)?.catch(() => nothing) ?? Promise.resolve(nothing);
+    const next = last.then((finding) => refresh(target, finding));
+    if (findings.size > findingsMax) findings.clear();
+    findings.set(key, next);
+    return next;
   }
 
   return {
-    listening: () => listenersOf("self").map(({ port }) => port),
+    listening: listeningPorts,
     async connect(target, signal) {
-      const host = hostOf(target);
-      if (host === undefined) return undefined;
-      const { port } = target;
-      const socket = createConnection({ host, port, signal, allowHalfOpen: true, noDelay: true });
-      socket.on("error", () => undefined);
-      return once(socket, "connect").then(
-        () => linkOf(socket),
-        () => undefined,
-      );
+      const { id, port } = target;
+      try {
+        const { host } = await find(target);
+        if (host === undefined) return undefined;
+        const socket = createConnection({ host, port, signal, allowHalfOpen: true, noDelay: true });
+        socket.on("error", () => undefined);
+        await once(socket, "connect");
+        return linkOf(socket);
+      } catch (error) {
+        const errno = errnoOf(error);
+        const message = `the node of ${id} cannot connect to the task's port ${port} (${errno}); check the server and that machine's firewall.`;
+        throw new BlanketError("STREAM_REFUSED", message, { errno }, error);
+      }
     },
   };
+}
+
+function inodesOf(...lists: readonly (readonly TcpSocket[])[]): string {
+  return lists.flatMap((list) => list.map(({ inode }) => inode)).join();
+}
+
+async function refresh(target: TaskPort, last: Finding): Promise<Finding> {
+  const { id, port, isPublished } = target;
+  const { networks } = last;
+  const here = await listenersOf([process.pid], port);
+  const inside = await listenersOf(networks, port);
+  if (last.host !== undefined && last.inodes === inodesOf(here, inside)) return last;
+  if (!isPublished) return here.length === 0 ? nothing : search(target);
+  const marks = await Promise.all(networks.map((pid) => isMarked(pid, id)));
+  const isSameContainer = marks.length > 0 && !marks.includes(false);
+  return isSameContainer && inside.length === 0 ? { networks } : search(target);
+}
+
+async function search(target: TaskPort): Promise<Finding> {
+  const processes = await processesOf(target);
+  const isTasks = await heldBy(processes.all);
+  const networks = target.isPublished ? processes.networks : [];
+  // Read after the slow part, so that little time passes before the connection.
+  const here = await listenersOf([process.pid], target.port);
+  const inside = await listenersOf(networks, target.port);
+  const found = { networks, inodes: inodesOf(here, inside) };
+  if (here[0] && here.every(isTasks)) return { ...found, host: hostOf(here[0]) };
+  const isInside = inside.some(
+    (one) => isTasks(one) && !here.some(({ inode }) => inode === one.inode),
+  );
+  // A runtime does not start a container whose port it cannot take.
+  return isInside && !here.some(await heldBy([process.pid]))
+    ? { ...found, host: "127.0.0.1" }
+    : found;
 }
 
 function linkOf(socket: Socket): Link {

@@ -1,9 +1,9 @@
 import { dirname, join } from "node:path";
 
 import type { CgroupPaths } from "../../contract/keeper/own-cgroups.ts";
+import type { ProcessStat } from "../../contract/proc/stat.ts";
 import type { Enforcement, EnforcementMode, RunLimits } from "../../core/resources/enforcement.ts";
 import { errorCode } from "../error-code.ts";
-import type { ProcessStat } from "../process/proc-stat.ts";
 import { readProc } from "../process/processes.ts";
 import type { Run } from "../run.ts";
 import { createV1Guard } from "./cgroup-v1.ts";

@@ -1,6 +1,6 @@
+import type { ProcessStat } from "../../contract/proc/stat.ts";
 import { outOfMemory } from "../../core/resources/breach.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
-import type { ProcessStat } from "../process/proc-stat.ts";
 import { residentBytes, unreclaimableBytes } from "../usage/process-memory.ts";
 import type { Guard } from "./guard.ts";
 

@@ -1,10 +1,10 @@
 import { closeSync, fchownSync, rmSync } from "node:fs";
 
 import type { RunUser } from "../../contract/keeper/as-user.ts";
+import type { ProcessStat } from "../../contract/proc/stat.ts";
 import { limits } from "../../core/limits.ts";
 import { createMasker } from "../../core/log/masker.ts";
 import { codeOf, errorCode } from "../error-code.ts";
-import type { ProcessStat } from "../process/proc-stat.ts";
 import { isStill } from "../process/processes.ts";
 import { openTap, type TapOpening } from "../streams/tap.ts";
 import type { Loss } from "./disk.ts";

@@ -1,7 +1,7 @@
 import { readFileSync, readlinkSync, statSync } from "node:fs";
 
+import type { ProcessStat } from "../../contract/proc/stat.ts";
 import { codeOf } from "../error-code.ts";
-import type { ProcessStat } from "../process/proc-stat.ts";
 import { listProcesses } from "../process/processes.ts";
 
 const discarded =

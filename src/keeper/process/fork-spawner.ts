@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 
+import { msPerTick } from "../../contract/proc/stat.ts";
 import { errorCode } from "../error-code.ts";
-import { msPerTick } from "./proc-stat.ts";
 import { readProcess } from "./processes.ts";
 import type { ChildEnded, ChildUsage, Command, Spawner, SpawnResult } from "./spawner.ts";
 

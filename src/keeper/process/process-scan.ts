@@ -1,6 +1,6 @@
+import { isLive, type ProcessStat } from "../../contract/proc/stat.ts";
 import type { RunTable } from "../run-table.ts";
 import { startTicksOf, type Run } from "../run.ts";
-import { isLive, type ProcessStat } from "./proc-stat.ts";
 import {
   childrenOf,
   createChildrenReader,

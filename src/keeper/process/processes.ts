@@ -1,7 +1,7 @@
 import { openSync, readdirSync, readFileSync, readSync } from "node:fs";
 
+import { isLive, parseProcessStat, type ProcessStat } from "../../contract/proc/stat.ts";
 import { codeOf } from "../error-code.ts";
-import { isLive, parseProcessStat, type ProcessStat } from "./proc-stat.ts";
 
 /** The variable by which a process is known to belong to a run, wherever it went. */
 export const nonceVariable = "BLANKET_RUN_NONCE";

@@ -1,6 +1,6 @@
+import { msPerTick, type ProcessStat } from "../../contract/proc/stat.ts";
 import type { LiveUsage, Usage } from "../../core/resources/usage.ts";
 import type { Counters } from "../limits/guard.ts";
-import { msPerTick, type ProcessStat } from "../process/proc-stat.ts";
 import type { ChildUsage } from "../process/spawner.ts";
 import { proportionalBytes, residentBytes } from "./process-memory.ts";
 

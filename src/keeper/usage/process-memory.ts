@@ -1,4 +1,4 @@
-import type { ProcessStat } from "../process/proc-stat.ts";
+import type { ProcessStat } from "../../contract/proc/stat.ts";
 import { readProc } from "../process/processes.ts";
 
 export interface Resident {

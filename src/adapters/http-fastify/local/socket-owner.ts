@@ -2,6 +2,8 @@ import { readFile } from "node:fs/promises";
 import { isIPv4 } from "node:net";
 import { endianness } from "node:os";
 
+import { socketsBetween } from "../../../contract/proc/tcp-table.ts";
+
 export interface Endpoint {
   readonly address: string;
   readonly port: number;
@@ -55,13 +57,8 @@ export function clientUserId(table: string, { client, server }: Connection): num
   const userIds = new Set<number>();
   const remotes = spellings(server);
   for (const [index, local] of spellings(client).entries()) {
-    const ends = `: ${local} ${remotes[index]} `;
-    for (let at = table.indexOf(ends); at >= 0; at = table.indexOf(ends, at + 1)) {
-      // State, queues, timer, retransmissions, user id, timeouts, inode.
-      const rest = table.slice(at + ends.length, table.indexOf("\n", at));
-      const [, userId] = /^(?:\S+ +){4}(\d+) +\d+ +[1-9]\d* /.exec(rest) ?? [];
-      if (userId !== undefined) userIds.add(Number(userId));
-    }
+    for (const { userId, inode } of socketsBetween(table, local, remotes[index] ?? ""))
+      if (inode !== 0) userIds.add(userId);
   }
   return userIds.size === 1 ? [...userIds][0] : undefined;
 }

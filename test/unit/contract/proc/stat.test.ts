@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from "vitest";
 
-import { isLive, parseProcessStat } from "../../../../src/keeper/process/proc-stat.ts";
+import { isLive, parseProcessStat } from "../../../../src/contract/proc/stat.ts";
 
 const rest = "1 2797 2798 0 -1 4194560 3466 371094 0 18 0 1 222 63 20 0 1 0 190431 5124096 929";
 

@@ -1,4 +1,4 @@
-/** What `/proc/<pid>/stat` says of a process, as far as the keeper needs it. */
+/** What `/proc/<pid>/stat` says of a process, as far as Blanket needs it. */
 export interface ProcessStat {
   readonly pid: number;
   /** `R`, `S`, `D`, `T` (stopped), `Z` (a zombie: it has ended) … */
