@@ -12,7 +12,10 @@ const parse = (text: string, encoding: BufferEncoding = "utf8") =>
 
 const text = fc.string({ unit: fc.constantFrom(..."an1é= \t\n#$'\"\\`".split(""), "${A}", "B=") });
 const spelled = fc.oneof(
-  fc.stringMatching(/^(?:[a=#$\\][a=#$'"\\]*(?: a)?)?$/).map((value) => [value, value]),
+  fc
+    .stringMatching(/^(?:[a=#$\\][a=#$'"\\]*(?: a)?)?$/)
+    .filter((value) => !/^\$'|="/.test(value))
+    .map((value) => [value, value]),
   text.map((each) => each.replaceAll("'", "")).map((value) => [value, `'${value}'`]),
   text.map((value) => [value, `"${value.replaceAll(/["\\$]/g, "\\$&")}"`]),
   text.map((value) => [value, JSON.stringify(value).replaceAll(/\\./g, withTab)]),
@@ -54,6 +57,19 @@ test("any text is read, or refused with a line", () => {
   );
 });
 
+// docker/cli#1401 and #5057, docker/compose#9938, and huggingface/huggingface_hub#4842.
+test.each([
+  ["\uFEFFB=1\n\uFEFFA=2", "2"],
+  ['A="\n[a b]\nk=v\n"', "\n[a b]\nk=v\n"],
+  ['A="x#\\"" # note', 'x#"'],
+  ["A= # note", ""],
+  ["A=O'Brien # it's a name", "O'Brien"],
+  ['A=-x "y" # a "note"', '-x "y"'],
+  ["A=C:\\data\\\nB=1", "C:\\data\\"],
+])("%j gives %j", (lines, value) => {
+  expect(parse(lines)["A"]).toBe(value);
+});
+
 test.each([
   "hunter2",
   "B: hunter2",
@@ -68,6 +84,11 @@ test.each([
   "B=“hunter2”",
   "export B=hunter2 C=1",
   "B=hunter2\0",
+  'B={"key": "hunter2 #1"}',
+  "B=--title='hunter2 #1'",
+  "B=$'hunter2\\n'",
+  "B=hunter2 \\\n  C=1",
+  "B=hunter2\uFEFFC=1",
 ])("%j is refused without its value", (line) => {
   const read = () => parse(`A="1\n2"\n${line}\n`);
   expect(read).toThrow(/^line 3 of a\.env (?!.*hunter2)/s);

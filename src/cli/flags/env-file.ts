@@ -61,10 +61,23 @@ function valueOf({ isExported, quoted, rest = "" }: Partial<Variables>, refuse: 
   if (quoted !== undefined && bare !== "")
     refuse("has text after its closing quote; check that the quotes match");
   if (/^["']/.test(bare)) refuse("has a quote that is never closed; close it");
-  if (/^[`“”„‘’]/.test(bare)) refuse(`has an unsupported kind of quote; use ' or "`);
+  if (/^(?:[`“”„‘’]|\$')/.test(bare)) refuse(`has an unsupported kind of quote; use ' or "`);
+  if (endsInQuotes(bare, rest))
+    refuse("has a # that may not start a comment; quote the whole value");
+  if (/\s\\$/.test(bare)) refuse("ends with a backslash; to continue a value, put it in quotes");
+  if (bare.includes("\uFEFF"))
+    refuse("has a byte order mark, as if two files were joined; add a line break before it");
   if (isExported && /\s\w+=/.test(bare))
     refuse("may set several variables; put each on its own line, or quote the value");
   return quoted === undefined ? bare : unquoted(quoted, refuse);
+}
+
+/** Whether the comment would cut a value such as `--title="issue #1"`. An apostrophe is no quote. */
+function endsInQuotes(bare: string, whole: string): boolean {
+  const parts = whole.trimStart().matchAll(/(?<=[\s=:,([{])(?:"[^"]*"|'[^']*')/g);
+  return [...parts].some(
+    ({ index, 0: part }) => index < bare.length && index + part.length > bare.length,
+  );
 }
 
 const escapes: Variables = { n: "\n", r: "\r", '"': '"', "\\": "\\", $: "$" };
