@@ -15,6 +15,7 @@ import { rendezvousOrder } from "../../src/core/placement/rank.ts";
 import { sha256 } from "../../src/node/sha256.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
+import { startTestNode } from "../support/node.ts";
 import { setWitnessed, witnessed } from "../support/schedule-witness.ts";
 import { shell } from "../support/shell.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
@@ -93,6 +94,13 @@ test("@always restarts a failing command, and moves it off a drained node", asyn
     "RUNNING",
   ]);
   expect(await output("blanket why web")).toContain("is kept running");
+  // A copy of the run would be a second server, which the imported schedule does not know.
+  const other = await startTestNode();
+  onTestFinished(() => other.dispose());
+  await output('blanket export --all "$PLACE/export"');
+  const imported = await output(`blanket import -u ${other.url} "$PLACE/export" 2>&1`);
+  expect(imported).toMatch(/was left out.*schedule web/);
+  expect(await (await other.request("GET", "/task/?states=PAUSED")).json()).toEqual([]);
   expect(await output("blanket schedule rm web")).toContain("are not restarted");
   await output(`blanket cancel ${second.id}`);
 }, 60_000);

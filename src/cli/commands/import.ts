@@ -8,7 +8,9 @@ import type { Client } from "../../client/client.ts";
 import type { ImportedTask } from "../../client/export-import.ts";
 import { archiveNameOf, keptArchiveOf, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { BlanketError, type ErrorCode } from "../../core/errors.ts";
+import { alwaysFeature } from "../../core/features.ts";
 import { carried } from "../../core/register/value.ts";
+import { isAlways } from "../../core/schedule/schedule.ts";
 import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
 import { startingFiles } from "../../core/task/record.ts";
 import { countText } from "../../present/count.ts";
@@ -56,7 +58,7 @@ export class Import extends Command {
     for await (const line of dir === "-" ? readLines(process.stdin) : linesIn(dir)) {
       const outcome = await importLine(client, line, dir);
       if (typeof outcome !== "string") refusal ??= outcome;
-      counts[typeof outcome === "string" ? outcome : "refused"] += 1;
+      if (outcome !== "leftOut") counts[typeof outcome === "string" ? outcome : "refused"] += 1;
       if (outcome === "paused") counts.imported += 1;
       tasks += 1;
       reportTransferProgress(progress, tasks, total);
@@ -129,10 +131,11 @@ async function importLine(
   client: Client,
   line: string,
   dir: string,
-): Promise<keyof Counts | BlanketError> {
+): Promise<keyof Counts | "leftOut" | BlanketError> {
   const task = readTask(line);
   try {
     if (task.format === unfinishedFormat) {
+      if (await leaveToSchedule(client, task)) return "leftOut";
       const { task: copy, created } = await importUnfinished(client, line, task, dir);
       if (created) warnIfStarted(task, copy.id);
       return created ? "paused" : "known";
@@ -146,6 +149,21 @@ async function importLine(
     say(harmless(`${task.id} was refused: ${error.message}`));
     return error;
   }
+}
+
+/** An `@always` schedule starts a run of its own, so a copy of the old one would be a second. */
+async function leaveToSchedule(client: Client, { id, schedule, requires }: ExportedTask) {
+  if (!schedule || !Array.isArray(requires) || !requires.includes(alwaysFeature)) return false;
+  const known = await client.schedule(schedule).catch((error: unknown) => {
+    if (!(error instanceof BlanketError) || error.code !== "SCHEDULE_UNKNOWN") throw error;
+  });
+  if (known === undefined || !isAlways(known)) return false;
+  say(
+    harmless(
+      `${shortId(id)} was left out, because the @always schedule ${schedule} starts its own run`,
+    ),
+  );
+  return true;
 }
 
 /** Sends only the uploads that the node lacks, because many tasks may share a large one. */
