@@ -32,12 +32,17 @@ export async function getFile(
   }
   let sizeBytes = 0;
   async function ask(): Promise<AsyncIterable<Uint8Array>> {
-    const bytes = await client.resultFile(id, path, attempt).catch((error: unknown) => {
-      // Arguments are decoded as UTF-8, so other names are given as a listing shows them.
-      const isUnknown = error instanceof BlanketError && error.code === "FILE_UNKNOWN";
-      if (!isUnknown || unshownName(path) === path) throw error;
-      return client.resultFile(id, unshownName(path), attempt);
-    });
+    const bytes = await client
+      .resultFile(id, path, attempt)
+      .catch((error: unknown) => {
+        // Arguments are decoded as UTF-8, so other names are given as a listing shows them.
+        const isUnknown = error instanceof BlanketError && error.code === "FILE_UNKNOWN";
+        if (!isUnknown || unshownName(path) === path) throw error;
+        return client.resultFile(id, unshownName(path), attempt);
+      })
+      .catch((error: unknown) => {
+        throw withCommandHint(error, id, attempt);
+      });
     sizeBytes = bytes?.sizeBytes ?? 0;
     if (bytes !== undefined) return resuming(bytes, sizeBytes, bytes.rest);
     const advice = `that is a directory; download all files with \`blanket get ${shortId(id)}\``;
@@ -56,6 +61,17 @@ export async function getFile(
     withProgress({ bytes: await ask(), tarBytes: undefined, sizeBytes }, path);
   await untilStopped(client, () => saveFile(withBar, place, "-o"));
   return place;
+}
+
+/** The node's own hint names a REST path. */
+function withCommandHint(error: unknown, id: string, attempt: number | undefined): unknown {
+  if (!(error instanceof BlanketError) || error.code !== "FILE_UNKNOWN") return error;
+  const task = `${shortId(id)}${attempt === undefined ? "" : ` --attempt ${attempt}`}`;
+  const message = error.message.replace(
+    `\`/results/${id}/\``,
+    `\`blanket get ${task} - | tar tz\``,
+  );
+  return new BlanketError(error.code, message, error.details, error);
 }
 
 function placeOf(name: string, output = "."): string {

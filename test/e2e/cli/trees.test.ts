@@ -113,7 +113,10 @@ it("runs a script with its data on the other node and brings the results back, t
   expect(existing).toMatchObject({ code: 2, err: expect.stringContaining("exists") });
   const directory = await blanket("get", task.id, "--file", "data", "-o", "-");
   expect(directory).toMatchObject({ code: 2, out: "" });
-  expect((await blanket("get", task.id, "--file", "nothing")).code).toBe(4);
+  expect(await blanket("get", task.id, "--file", "nothing")).toMatchObject({
+    code: 4,
+    err: expect.stringMatching(/no file nothing; .*`blanket get \w{8} - \| tar tz`/),
+  });
 });
 
 it("resends only the changed part of a large tree, and nothing through another node", async () => {
