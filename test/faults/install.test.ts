@@ -55,6 +55,7 @@ describe("machines over ssh", () => {
     });
     expect(added.out.match(/has joined the cluster, and has run a test task/g)).toHaveLength(2);
     expect(added.err).toMatch(/otter: .*will not survive a reboot/);
+    expect(added.err).toMatch(/otter: .*\.local\/bin is not on the PATH/);
     for (const name of ["otter", "badger"])
       expect(await hostOf(name)).toMatchObject({ code: 0, out: `${name}\n` });
     expect(await site.on("otter", ".local/bin/blanket ls nodes")).toMatch(/badger .*lab,far/);

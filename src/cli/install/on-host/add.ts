@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, lstatSync, readFileSync, readlinkSync } from "node:fs";
 import { createServer } from "node:net";
-import { basename, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import {
@@ -200,12 +200,23 @@ async function restart(
   });
 }
 
-function linkCommand({ command, service }: Installation, changes: Changes, note: Note): void {
+function linkCommand(
+  { command, service, isSystem }: Installation,
+  changes: Changes,
+  note: Note,
+): void {
   const isOthers =
     lstatSync(command, { throwIfNoEntry: false }) &&
     orUndefined(() => readlinkSync(command)) !== service.launcher;
   if (isOthers) note(`${command} is another program, so the command there is ${service.launcher}.`);
   else changes.link(command, service.launcher);
+  const directory = dirname(command);
+  const isOnPath = process.env["PATH"]?.split(":").some((each) => resolve(each) === directory);
+  // With --system, this is the PATH of sudo.
+  if (!isOthers && !isSystem && !isOnPath)
+    note(
+      `${directory} is not on the PATH of ssh commands there; if \`blanket\` is not found, add it or run ${command}.`,
+    );
 }
 
 /** @throws INSTALL_FAILED */
