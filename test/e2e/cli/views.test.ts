@@ -82,6 +82,12 @@ describe("ps, ls and show", () => {
     await cli.output("rm", "all", "-t", "sleep_task", "-y");
   });
 
+  test("a failure keeps its code when nobody reads the message", async () => {
+    const child = spawn(launcher, ["show", "no-such-task", "-u", node.url]);
+    child.stderr.destroy();
+    expect(await once(child, "exit")).toEqual([4, null]);
+  });
+
   test("a reader that goes away is no failure", async () => {
     const command = `set -o pipefail; "${launcher}" ps -a | head -n 1; "${launcher}" ls tasks | true`;
     const child = spawn("bash", ["-c", command], {
