@@ -50,6 +50,8 @@ export interface Run {
   stopNotes?: () => void;
   /** The edited timeout that the keeper was last given. */
   timeoutMs?: number;
+  /** When the command started, in Unix milliseconds. */
+  startedAt?: number;
 }
 
 /** This node's attempts, from claim to end. */
@@ -260,6 +262,7 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
   const run = state.runs.get(attemptKey(id, attempt));
   const task = replica.live(id);
   if (run === undefined || task === undefined) return;
+  run.startedAt ??= at;
   run.stopNotes ??= ports.files.noteLogOrder(id);
   ports.metrics.count("tasks_started_total");
   retime(state, task.working);

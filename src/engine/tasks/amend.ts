@@ -9,7 +9,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import type { Runs } from "../execution/runs.ts";
+import type { Run, Runs } from "../execution/runs.ts";
 import { callNode } from "../membership/call-node.ts";
 import { assertClusterSupports, assertNodeSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
@@ -60,9 +60,21 @@ export async function askOwner(deps: AmendDeps, owner: NodeId, id: TaskId): Prom
   else await callNode(deps, owner, { kind: "retimable", id }, "done");
 }
 
-/** Runs on the task's owner. @throws FEATURE_UNSUPPORTED */
+/** If a run is older than its timeout and grace together, the clock has jumped. */
+function isInGrace({ startedAt, journal, timeoutMs = journal.timeoutMs }: Run, now: number) {
+  if (startedAt === undefined || timeoutMs === 0) return false;
+  const overMs = now - startedAt - timeoutMs;
+  return overMs >= 0 && overMs <= journal.killGraceMs;
+}
+
+/** Runs on the task's owner. @throws FEATURE_UNSUPPORTED, TRANSITION_ILLEGAL */
 export function assertRetimable({ runs, ports, options }: RetimeDeps, id: TaskId): void {
-  for (const { attempt, traits, journal } of runs.ofTask(id)) {
+  for (const run of runs.ofTask(id)) {
+    const { attempt, traits, journal } = run;
+    if (traits.isLocal && isInGrace(run, ports.clock.now())) {
+      const message = `${id} has reached its timeout and is being stopped; use \`blanket retry --timeout\` when it has ended.`;
+      throw new BlanketError("TRANSITION_ILLEGAL", message, { id, state: "RUNNING" });
+    }
     if (traits.isLocal && ports.runner.canRetime?.(id, attempt) !== false) continue;
     const why = traits.isLocal
       ? `it runs under the keeper of an older version on ${options.name}`

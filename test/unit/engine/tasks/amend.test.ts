@@ -88,6 +88,15 @@ it("is refused once a cancellation is decided", async () => {
   });
 });
 
+it("refuses more time for a task that its timeout is already stopping", async () => {
+  const { second, edit, find, pass } = await startTask("plain", { isDeaf: true, timeoutMs: 2_000 });
+  await pass(1_500);
+  await expect(edit(second, { timeoutMs: 60_000 })).rejects.toMatchObject({
+    code: "TRANSITION_ILLEGAL",
+  });
+  expect(await find(second)).toMatchObject({ state: "RUNNING", timeout: 2 });
+});
+
 it("keeps the lease of a task that may run again", async () => {
   const { second, edit, find, pass } = await startTask("again", { runMs: 60_000 });
   await edit(second, { name: "leased" });
