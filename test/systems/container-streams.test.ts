@@ -3,7 +3,8 @@
  * Method: real nodes, podman and Docker, an image that has only BusyBox, and the CLI in tmux.
  */
 
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -179,6 +180,18 @@ describe("podman", () => {
       const { code, out, err } = runWith(bytes, args, { cwd: own.shared, variables });
       expect([code, err]).toEqual([6, `a b|/bin|${own.shared}|local|`]);
       expect(out.equals(bytes)).toBe(true);
+    });
+
+    it("exec in a task of run --here has the caller's variables", async () => {
+      const args = ["run", "--here", "--name", "mine", "--image", image, "--", "echo up; cat"];
+      const env = { ...process.env, BLANKET_URL: own.node.url, MINE: "a b" };
+      const child = spawn(launcher, args, { cwd: own.shared, env });
+      const exited = once(child, "exit");
+      onTestFinished(async () => void (child.kill() && (await exited)));
+      await once(child.stdout, "data");
+      expect(await cli().output("exec", "mine", "--", 'echo "$MINE|$PATH"')).toBe("a b|/bin\n");
+      child.stdin.end();
+      await exited;
     });
 
     it("shell works in an image without bash", async () => {

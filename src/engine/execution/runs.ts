@@ -52,6 +52,8 @@ export interface Run {
   timeoutMs?: number;
   /** When the command started, in Unix milliseconds. */
   startedAt?: number;
+  /** The variables that the client of an interactive task gave. They are never stored. */
+  clientEnvironment?: RunRequest["environment"];
 }
 
 /** This node's attempts, from claim to end. */

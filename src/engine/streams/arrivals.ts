@@ -37,7 +37,11 @@ export function awaitClients(deps: ArrivalsDeps): (run: Run, open: OpenFrame) =>
     const cancel = deps.ports.clock.after(limits.attachWithinMs, giveUp);
     const open = await promise.finally(cancel);
     arrivals.delete(run);
-    if (open !== undefined) return readyFor(deps, starting, open);
+    if (open !== undefined) {
+      const ready = readyFor(deps, starting, open);
+      run.clientEnvironment = ready.environment ?? {};
+      return ready;
+    }
     const reason = `it is interactive, and no client attached within ${formatDuration(limits.attachWithinMs)}`;
     return signal.aborted ? { kind: "unstarted" } : { kind: "failed", reason };
   }
@@ -53,7 +57,7 @@ function readyFor(
   { options }: ArrivalsDeps,
   { task, request }: StartingAttempt,
   { terminal, environment = {} }: OpenFrame,
-): Prepared {
+): Extract<Prepared, { kind: "ready" }> {
   const { spec } = task.working.decided;
   const weak: Record<string, string> = { ...defaultVariables(spec), ...options.baseEnvironment };
   const given = Object.entries(environment).filter(

@@ -50,7 +50,12 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
   return entered(target, {
     ...own,
     argv: withStdinAndCwd(argvOf("bash", command), { ...(cwd && { cwd }), interactive: true }),
-    environment: { ...own.environment, ...(terminal && { TERM: TERM ?? "xterm-256color" }) },
+    environment: {
+      ...own.environment,
+      // The keeper adds these too, but it cannot for a container.
+      ...target.run?.clientEnvironment,
+      ...(terminal && { TERM: TERM ?? "xterm-256color" }),
+    },
     io: { isInteractive: true, ...(terminal && { terminal }) },
   });
 }
