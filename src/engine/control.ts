@@ -1,5 +1,7 @@
 import type { Control } from "../ports/control/control.ts";
-import { createAccessApi } from "./api/access.ts";
+import { createAccessApi } from "./api/access/access.ts";
+import { createOwnerApi } from "./api/access/owners.ts";
+import { createRestrictedApi } from "./api/access/restricted.ts";
 import { createApplyApi } from "./api/apply.ts";
 import { createBackupApi } from "./api/backup.ts";
 import { createChannelApi } from "./api/channels.ts";
@@ -8,9 +10,7 @@ import { createExportApi } from "./api/export-import.ts";
 import { createExternalWorkerApi } from "./api/external-workers.ts";
 import { createLogApi } from "./api/logs.ts";
 import { createNodeApi } from "./api/nodes.ts";
-import { createOwnerApi } from "./api/owners.ts";
 import { createPoolApi } from "./api/pools.ts";
-import { createRestrictedApi } from "./api/restricted.ts";
 import { createScheduleApi } from "./api/schedules.ts";
 import { createSecretApi } from "./api/secrets.ts";
 import { createStatsApi } from "./api/stats.ts";

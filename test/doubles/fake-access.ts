@@ -22,7 +22,7 @@ export function createFakeAccess(): FakeAccess {
       const expiresAt = lifeMs === undefined ? null : "2027-01-17T00:00:00Z";
       const token = { id: name, name, scope, createdAt, createdBy, expiresAt };
       tokens.set(name, token);
-      bearers.set(name, { kind: "token", name, scope });
+      bearers.set(name, { kind: "token", name, scope, owner: name });
       return { ...token, token: name, untold: ["badger"] };
     },
     async removeAccessToken(nameOrId) {

@@ -124,6 +124,9 @@ export function createFakeControl(): FakeControl {
   const fake: FakeControl = {
     ...createFakeAccess(),
     restrictedTo: () => fake,
+    actingAs: (_actor, api) => api,
+    ownerOf: () => undefined,
+    owners: () => [],
     schedules: async () => [],
     channels: () => [],
     ...fakeStats,

@@ -34,6 +34,8 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     files: [],
     voters: ["rabbit"],
     submittedBy: "local",
+    owner: "local",
+    actions: [],
     schedule: null,
     scheduledAt: null,
     group: null,

@@ -34,8 +34,8 @@ import {
   renderTypes,
   renderWorkers,
 } from "../present/lists.ts";
-import { renderOwners } from "../present/owners.ts";
 import type { ListScreen } from "../present/table.ts";
+import { renderOwners } from "../ps/owners.ts";
 import { cutOff } from "../ps/ps-table.ts";
 import {
   asIdLines,

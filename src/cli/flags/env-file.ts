@@ -72,7 +72,9 @@ function valueOf({ isExported, quoted, rest = "" }: Partial<Variables>, refuse: 
   return quoted === undefined ? bare : unquoted(quoted, refuse);
 }
 
-/** Whether the comment would cut a value such as `--title="issue #1"`. An apostrophe is no quote. */
+/**
+ * Whether the comment would cut a value such as `--title="issue #1"`. An apostrophe is no quote.
+ */
 function endsInQuotes(bare: string, whole: string): boolean {
   const parts = whole.trimStart().matchAll(/(?<=[\s=:,([{])(?:"[^"]*"|'[^']*')/g);
   return [...parts].some(

@@ -8,11 +8,11 @@ import { age, ranFor } from "../../present/times.ts";
 import type { Filter } from "../flags/filter.ts";
 import { colourOf } from "../present/colour.ts";
 import { fitNames } from "../present/fit-names.ts";
-import { ownerColumn } from "../present/owners.ts";
 import { shortIds } from "../present/short-id.ts";
 import { renderRows, type ListScreen } from "../present/table.ts";
 import { taskDetail } from "../present/task-detail.ts";
 import { displayWidth, fit } from "../present/width.ts";
+import { ownerColumn } from "./owners.ts";
 
 /** Keeps a long host name from crowding out the task's name on a terminal. */
 const nodeColumnsMax = 16;

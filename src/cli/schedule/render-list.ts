@@ -3,8 +3,8 @@ import { hasFailed, isFinal } from "../../core/task/state.ts";
 import { dependsOnZone, templateText } from "../../present/schedule.ts";
 import { age, shortDuration } from "../../present/times.ts";
 import { colourOf } from "../present/colour.ts";
-import { ownerColumn } from "../present/owners.ts";
 import { renderTable, type Cell, type ListScreen } from "../present/table.ts";
+import { ownerColumn } from "../ps/owners.ts";
 import { lastRunOf } from "./describe.ts";
 
 const headings = ["NAME", "WHEN", "STATE", "LAST", "NEXT", "RECENT", "TAKES", "TASK"];

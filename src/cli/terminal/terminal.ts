@@ -34,7 +34,10 @@ async function write(data: string | Uint8Array): Promise<void> {
 
 let closedPipeCode: number | undefined;
 
-/** A closed pipe, as in `blanket ps | head`, ends the command quietly, with the code that it has set. */
+/**
+ * A closed pipe, as in `blanket ps | head`, ends the command quietly, with the code that it has
+ * set.
+ */
 export function endWithoutReaders(): void {
   for (const stream of [process.stdout, process.stderr]) {
     stream.on("error", (error: NodeJS.ErrnoException) => {

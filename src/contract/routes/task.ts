@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
+import { type UserAction, userActions } from "../../core/access/actions.ts";
 import { deliveryStates } from "../../core/notify/receipt.ts";
-import { type UserAction, userActions } from "../../core/task/actions.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { viewProperties } from "../rest/user-fields.ts";
 import { groupProperties } from "./group.ts";

@@ -89,7 +89,7 @@ function gpusLeft(gpus: readonly string[], taken: Iterable<Reservation>): GpusFr
   for (const { amounts, gpus: own = [] } of taken) {
     for (const gpu of own) left.set(gpu, Math.max((left.get(gpu) ?? 0) - gpuShareOf(amounts), 0));
   }
-  // An adopted attempt may be on a GPU that the node no longer lists. It counts against an idle one.
+  // An adopted attempt may be on a GPU that is no longer listed. It counts against an idle one.
   const idle = gpus.filter((gpu) => left.get(gpu) === wholeGpu);
   for (const gpu of idle.toReversed().slice(0, left.size - gpus.length)) left.set(gpu, 0);
   return gpus.map((gpu) => left.get(gpu) ?? 0);

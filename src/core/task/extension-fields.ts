@@ -1,6 +1,6 @@
+import { isActionField } from "../access/actions.ts";
 import { compareData } from "../compare.ts";
 import { isReceiptField } from "../notify/receipt.ts";
-import { isActionField } from "./actions.ts";
 import { isHoldingField } from "./holder.ts";
 import type { TaskRecord } from "./record.ts";
 

@@ -1,8 +1,8 @@
+import type { ActionView } from "../access/actions.ts";
 import type { JobStatus } from "../driver/job.ts";
 import type { GroupFieldsView } from "../group/view.ts";
 import type { NotificationView } from "../notify/view.ts";
 import type { Usage } from "../resources/usage.ts";
-import type { ActionView } from "./actions.ts";
 import type { FileReference } from "./file-reference.ts";
 import type { TaskState } from "./state.ts";
 import type { UserFieldsView } from "./user-fields.ts";

@@ -1,3 +1,4 @@
+import { actionsOf } from "../access/actions.ts";
 import { jobStatusOf } from "../driver/job.ts";
 import { userTags } from "../features.ts";
 import { isGroupFile } from "../group/plan.ts";
@@ -7,7 +8,6 @@ import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
 import { maskVariables } from "../task-type/run-variables.ts";
-import { actionsOf } from "./actions.ts";
 import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "./holder.ts";
 import type { Started, TaskRecord } from "./record.ts";
 import { impliedReason, isFinal, outcomeState, type TaskState } from "./state.ts";

@@ -57,7 +57,7 @@ USAGE
   blanket get ID [DIR]
 
 ARGUMENTS
-  ID     Task id, or a unique prefix, name or key. \`last\` is the newest task,
+  ID     Task id, or a unique prefix, name or key. \`last\` is your newest task,
          and a schedule's name is its newest run.
   [DIR]  A new or empty directory, a FILE.tar.gz, or - to write a tarball to
          stdout. Default: a directory named after the short task id.

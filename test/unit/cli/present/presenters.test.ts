@@ -104,6 +104,7 @@ describe("blanket show", () => {
 type      bash_task
 state     ERROR: exit 3, attempt 2
 node      rabbit, worker rabbit-1, process 42
+owner     local
 created   10m ago by local (2026-11-24T10:00:00.000Z)
 started   14s ago (2026-11-24T10:09:46.000Z)
 ended     0s ago, ran 14s (2026-11-24T10:10:00.000Z)

@@ -53,7 +53,7 @@ describe("an access token", () => {
     const { control } = (await start(rabbit)).engine;
     const made = await control.createAccessToken({ scope: "submit", name: "ci" }, "ann");
     expect(made).toMatchObject({ name: "ci", createdBy: "ann", expiresAt: null, untold: [] });
-    const bearer = { kind: "token", name: "ci", scope: "submit" };
+    const bearer = { kind: "token", name: "ci", scope: "submit", owner: "ci" };
     expect(control.bearerOf(made.token)).toEqual(bearer);
     const changed = made.token.replace(/.$/, (digit) => (digit === "0" ? "1" : "0"));
     for (const wrong of [changed, made.id, made.token.slice(1), `${made.token}0`, ""]) {

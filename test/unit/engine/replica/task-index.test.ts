@@ -54,7 +54,7 @@ describe("a row", () => {
   it("knows when its task ended, and by whom", () => {
     const rows = createTaskIndex();
     rows.put(task(1, success));
-    expect(rows.get(taskIdAt(1))).toMatchObject({ finishedAt: noon + 9, owner: ada });
+    expect(rows.get(taskIdAt(1))).toMatchObject({ finishedAt: noon + 9, node: ada });
     rows.put(task(2, closed()));
     expect(rows.get(taskIdAt(2))?.finishedAt).toBe(noon + 2);
     rows.put(task(3, claimed()));

@@ -1,7 +1,7 @@
 // Who has changed a task. Each action has its own extension field, `by@ACTION`, in which the later
 // entry wins on nodes of every version, because `compareData` compares `at` first.
 import { rfc3339 } from "../rfc3339.ts";
-import type { TaskRecord } from "./record.ts";
+import type { TaskRecord } from "../task/record.ts";
 
 export const userActions = ["edited", "paused", "resumed", "cancelled", "retried"] as const;
 export type UserAction = (typeof userActions)[number];

@@ -1,7 +1,7 @@
 import type { OwnerView } from "../../core/access/owner.ts";
 import { hasSeveralOwners } from "../../present/owners.ts";
-import { renderTable, type Screen } from "./table.ts";
-import { fit } from "./width.ts";
+import { renderTable, type Screen } from "../present/table.ts";
+import { fit } from "../present/width.ts";
 
 const ownerColumnsMax = 16;
 

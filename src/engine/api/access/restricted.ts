@@ -11,27 +11,27 @@ import {
   type InputRules,
   isPassed,
   withoutOtherTasks,
-} from "../../core/access/restriction.ts";
-import { BlanketError } from "../../core/errors.ts";
-import type { EventView } from "../../core/events/event.ts";
-import type { DependencyRequest } from "../../core/group/dependency.ts";
-import { uploadsOf } from "../../core/group/plan.ts";
-import type { TaskId } from "../../core/ids.ts";
-import { limits } from "../../core/limits.ts";
-import type { TaskEdit } from "../../core/task/edit.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import type { TaskFilter } from "../../core/task/filter.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
-import type { Submission } from "../../core/task/submission.ts";
-import type { EventItem } from "../../ports/control/events.ts";
-import type { RestrictedControl, RestrictionControl } from "../../ports/control/restricted.ts";
-import { requireBlob } from "../groups/availability.ts";
-import type { Plans, PlansDeps } from "../groups/plans.ts";
-import type { TaskPresenter } from "../query/task-view.ts";
-import type { Replica } from "../replica/replica.ts";
-import type { Lookup } from "../replication/lookup.ts";
-import { arrayUploads, arrayVariables, storedArrayInput } from "./array-input.ts";
-import { fetchAllRules, type InputRulesDeps } from "./input-rules.ts";
+} from "../../../core/access/restriction.ts";
+import { BlanketError } from "../../../core/errors.ts";
+import type { EventView } from "../../../core/events/event.ts";
+import type { DependencyRequest } from "../../../core/group/dependency.ts";
+import { uploadsOf } from "../../../core/group/plan.ts";
+import type { TaskId } from "../../../core/ids.ts";
+import { limits } from "../../../core/limits.ts";
+import type { TaskEdit } from "../../../core/task/edit.ts";
+import type { FileReference } from "../../../core/task/file-reference.ts";
+import type { TaskFilter } from "../../../core/task/filter.ts";
+import type { TaskSpec } from "../../../core/task/spec.ts";
+import type { Submission } from "../../../core/task/submission.ts";
+import type { EventItem } from "../../../ports/control/events.ts";
+import type { RestrictedControl, RestrictionControl } from "../../../ports/control/restricted.ts";
+import { requireBlob } from "../../groups/availability.ts";
+import type { Plans, PlansDeps } from "../../groups/plans.ts";
+import type { TaskPresenter } from "../../query/task-view.ts";
+import type { Replica } from "../../replica/replica.ts";
+import type { Lookup } from "../../replication/lookup.ts";
+import { arrayUploads, arrayVariables, storedArrayInput } from "../array-input.ts";
+import { fetchAllRules, type InputRulesDeps } from "../input-rules.ts";
 
 interface RestrictedApiDeps extends InputRulesDeps, PlansDeps {
   readonly plans: Plans;

@@ -1,18 +1,23 @@
-import { type Actor, assertMayChange, assertPriority, namesOf } from "../../core/access/owner.ts";
-import { sameData } from "../../core/compare.ts";
-import { isTaskId, type TaskId } from "../../core/ids.ts";
-import type { ScheduleSettings } from "../../core/schedule/change.ts";
-import { scheduleOwner } from "../../core/schedule/schedule.ts";
-import { actionsOf, type UserAction, withAction } from "../../core/task/actions.ts";
-import type { TaskFilter } from "../../core/task/filter.ts";
-import type { Submission } from "../../core/task/submission.ts";
-import type { TaskView } from "../../core/task/task-view.ts";
-import type { ActorControl, OwnerControl } from "../../ports/control/owners.ts";
-import type { TypeControl } from "../../ports/control/task-types.ts";
-import type { EnginePorts } from "../base/ports.ts";
-import type { NamedIndex } from "../replica/named-index.ts";
-import type { Replica } from "../replica/replica.ts";
-import type { Lookup } from "../replication/lookup.ts";
+import { actionsOf, type UserAction, withAction } from "../../../core/access/actions.ts";
+import {
+  type Actor,
+  assertMayChange,
+  assertPriority,
+  namesOf,
+} from "../../../core/access/owner.ts";
+import { sameData } from "../../../core/compare.ts";
+import { isTaskId, type TaskId } from "../../../core/ids.ts";
+import type { ScheduleSettings } from "../../../core/schedule/change.ts";
+import { scheduleOwner } from "../../../core/schedule/schedule.ts";
+import type { TaskFilter } from "../../../core/task/filter.ts";
+import type { Submission } from "../../../core/task/submission.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import type { ActorControl, OwnerControl } from "../../../ports/control/owners.ts";
+import type { TypeControl } from "../../../ports/control/task-types.ts";
+import type { EnginePorts } from "../../base/ports.ts";
+import type { NamedIndex } from "../../replica/named-index.ts";
+import type { Replica } from "../../replica/replica.ts";
+import type { Lookup } from "../../replication/lookup.ts";
 
 interface OwnerApiDeps {
   readonly ports: Pick<EnginePorts, "clock" | "log" | "types">;
