@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { namesOf } from "../../core/access/owner.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -6,7 +7,7 @@ import { taskName } from "../../present/task-name.ts";
 import { cancelledSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { fit } from "../present/width.ts";
-import type { Action, Message, Row } from "./state.ts";
+import { ownerOf, pageOf, type Action, type Message, type Row, type State } from "./state.ts";
 
 /** An action with its key and its label in the footer. */
 export interface Offer extends Action {
@@ -21,9 +22,27 @@ export function taskLabel(task: TaskView): string {
   return `${shortId(task.id)} ${fit(name, nameColumnsMax)}`;
 }
 
-/** The actions that the row's state allows. The node has the last word. */
-export function offersFor(row: Row | undefined): readonly Offer[] {
+/** The row's owner, unless that is the caller. A step belongs to the owner of its run. */
+function otherOwner(state: State, row: Row): string | undefined {
+  const { caller } = state;
+  const owner = ownerOf(row.kind === "step" ? pageOf(state).content?.subject : row);
+  const mine = caller ? namesOf({ owner: caller.owner, isLocal: caller.name === "local" }) : [];
+  return owner === undefined || mine.includes(owner) ? undefined : owner;
+}
+
+/** The actions that the row's state and owner allow. The node has the last word. */
+export function offersFor(state: State, row: Row | undefined): readonly Offer[] {
   if (row === undefined) return [];
+  const owner = otherOwner(state, row);
+  if (owner === undefined) return rowOffers(row);
+  if (state.caller?.own) return [];
+  return rowOffers(row).map((offer) => ({
+    ...offer,
+    question: `This belongs to ${owner}. ${offer.question}`,
+  }));
+}
+
+function rowOffers(row: Row): readonly Offer[] {
   switch (row.kind) {
     case "task":
       return taskOffers(row.task, taskLabel(row.task));
@@ -77,7 +96,14 @@ function taskOffers(
 const taskVerbs: Readonly<Record<string, string>> = { c: "cancel", r: "retry", p: "pause" };
 
 /** Explains why an action's key does nothing for this row. */
-export function refusal(row: Row, key: string): string {
+export function refusal(state: State, row: Row, key: string): string {
+  const owner = state.caller?.own && otherOwner(state, row);
+  return owner
+    ? `This belongs to ${owner}, and your token can change only your own work.`
+    : rowRefusal(row, key);
+}
+
+function rowRefusal(row: Row, key: string): string {
   const verb = taskVerbs[key];
   if (row.kind !== "task" && row.kind !== "step") {
     return `${key} does nothing here; press ? for the keys.`;

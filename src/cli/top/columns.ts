@@ -78,6 +78,9 @@ const stepColumns: readonly Column[] = [
   { title: "DETAIL", min: 16, from: 60, isRest: true },
 ];
 
+/** Only in a list with several owners. */
+export const ownerColumn: Column = { title: "OWNER", max: 12, from: 80 };
+
 export function columnsOf({ kind }: Place): readonly Column[] {
   if (kind === "nodes") return nodeColumns;
   if (kind === "schedules") return scheduleColumns;

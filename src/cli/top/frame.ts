@@ -179,7 +179,7 @@ function browseHints(state: State, columns: number): Line {
   const wanted = [
     !isText(place) && "Enter open",
     filter === "" ? state.pages[state.tab].length > 1 && "Esc back" : "Esc clear",
-    ...offersFor(targetOf(state)).map(({ key, label }) => `${key} ${label}`),
+    ...offersFor(state, targetOf(state)).map(({ key, label }) => `${key} ${label}`),
     "/ filter",
     !place.kind.endsWith("-details") && "d details",
     isTaskList(place) && "s states",

@@ -119,8 +119,8 @@ function onTarget(state: State, act: (row: Row) => State): State {
 
 function ask(state: State, key: string): State {
   return onTarget(state, (row) => {
-    const action = offersFor(row).find((offer) => offer.key === key);
-    if (action === undefined) return tell(state, refusal(row, key));
+    const action = offersFor(state, row).find((offer) => offer.key === key);
+    if (action === undefined) return tell(state, refusal(state, row, key));
     return withPage({ ...state, mode: { kind: "confirm", action } }, { isChosen: true });
   });
 }

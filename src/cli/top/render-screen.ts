@@ -1,12 +1,13 @@
 import { isFinal } from "../../core/task/state.ts";
 import { countText } from "../../present/count.ts";
-import { cellsOf, columnsOf, type Column } from "./columns.ts";
+import { cellsOf, columnsOf, ownerColumn, type Column } from "./columns.ts";
 import { bodyHeight, frameOf } from "./frame.ts";
 import { helpLines } from "./help.ts";
 import { textLines } from "./scroll.ts";
 import {
   filterOf,
   isText,
+  ownerOf,
   pageOf,
   rowsOf,
   type Page,
@@ -17,6 +18,8 @@ import {
 import { clip, pad, span, styles, textOf, widthOf, wrapWords, type Line } from "./styled.ts";
 
 const gap = 2;
+/** Before STATE, for both tasks and schedules. */
+const ownerIndex = 2;
 const nameColumnsMin = 10;
 
 /** Returns exactly `size.rows` lines of at most `size.columns` columns. */
@@ -75,10 +78,15 @@ function tableBody(state: State, size: Size, now: number): readonly Line[] {
   const start = state.mode.kind === "filter" ? 0 : top;
   const rows = rowsOf(state).slice(start, start + bodyHeight(state, size));
   if (rows.length === 0) return [];
-  const all = columnsOf(place);
+  const isShared = new Set(rowsOf(state).flatMap((row) => ownerOf(row) ?? [])).size > 1;
+  const withOwner = <T>(items: readonly T[], owner: T) =>
+    isShared ? items.toSpliced(ownerIndex, 0, owner) : items;
+  const all = withOwner(columnsOf(place), ownerColumn);
   const shown = <T>(items: readonly T[]) =>
     items.filter((_, index) => (all[index]?.from ?? 0) <= size.columns);
-  const cells = rows.map((row) => shown(cellsOf(row, now, state.usage)));
+  const cells = rows.map((row) =>
+    shown(withOwner(cellsOf(row, now, state.usage), [span(ownerOf(row) ?? "")])),
+  );
   const widths = widthsOf(shown(all), cells, size.columns - 1);
   const join = (line: readonly Line[]): Line =>
     line.flatMap((cell, index) =>

@@ -19,7 +19,10 @@ const tickMs = 1_000;
  * @throws if the first request fails, before the terminal is touched
  */
 export async function runTop(client: Client, hasColour: boolean): Promise<void> {
-  let state: State = { ...initialState(client.url), overview: await loadOverview(client) };
+  const overview = await loadOverview(client);
+  // An older node lacks the route. Without a caller, questions name every owner.
+  const caller = await client.whoami().catch(() => undefined);
+  let state: State = { ...initialState(client.url), overview, caller };
   let frame: NodeJS.Immediate | undefined;
   let isQuitting = false;
   const quit = Promise.withResolvers<void>();

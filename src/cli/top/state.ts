@@ -1,3 +1,4 @@
+import type { CallerView } from "../../core/access/caller.ts";
 import type { StepView } from "../../core/group/view.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
@@ -102,6 +103,8 @@ export interface State {
   /** For each tab, the current page and then those to go back to. */
   readonly pages: Readonly<Record<Tab, readonly [Page, ...Page[]]>>;
   readonly mode: Mode;
+  /** Undefined if the node does not say. */
+  readonly caller?: CallerView | undefined;
   readonly overview?: Overview | undefined;
   /** Of the running tasks on the current page. */
   readonly usage?: UsageView | undefined;
@@ -187,6 +190,12 @@ function searchable(row: Row): readonly (string | null)[] {
     case "more":
       return [];
   }
+}
+
+/** Nodes before 0.3.0 send no owner. */
+export function ownerOf(row: Row | undefined): string | undefined {
+  if (row?.kind === "schedule") return row.schedule.owner;
+  return row?.kind === "task" ? row.task.owner : undefined;
 }
 
 /** The row that keys act on. If the selected row is gone, no other takes its place. */

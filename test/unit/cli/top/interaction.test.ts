@@ -12,6 +12,7 @@ import { renderScreen } from "../../../../src/cli/top/render-screen.ts";
 import { settle } from "../../../../src/cli/top/scroll.ts";
 import { initialState, pageOf, withPage, type Page } from "../../../../src/cli/top/state.ts";
 import { textOf, widthOf } from "../../../../src/cli/top/styled.ts";
+import type { CallerView } from "../../../../src/core/access/caller.ts";
 import type { TaskView } from "../../../../src/core/task/task-view.ts";
 import { shownNode, shownTask } from "../../../support/shown.ts";
 
@@ -19,10 +20,14 @@ const task = (number: number, fields: Partial<TaskView> = {}) =>
   shownTask({ id: `${10_000_000 + number}-0`, name: `job-${number}`, ...fields });
 const tasks = Array.from({ length: 50 }, (_, number) => task(number));
 
-function open(first: readonly TaskView[] = tasks, size = { columns: 80, rows: 24 }) {
+function open(
+  first: readonly TaskView[] = tasks,
+  size = { columns: 80, rows: 24 },
+  caller?: CallerView,
+) {
   const counts = { running: 1, held: 2, waiting: 100_000, blocked: 4, failed: 5 };
   let state = initialState("http://rabbit:8773");
-  state = { ...state, overview: { nodes: [shownNode()], counts } };
+  state = { ...state, caller, overview: { nodes: [shownNode()], counts } };
   const effects: Outcome["effect"][] = [];
   const update = (page: Partial<Page>) => void (state = settle(withPage(state, page), size));
   const list = (all: readonly TaskView[]) => update({ content: { rows: all.map(taskRow) } });
@@ -64,6 +69,39 @@ test.each([
 test("an incomplete sequence waits for its end", () => {
   expect(decodeKeys("j\x1b[6")).toEqual({ keys: ["j"], rest: "\x1b[6" });
   expect(decodeKeys("\x1b[200~cy")).toEqual({ keys: [], rest: "\x1b[200~cy" });
+});
+
+describe("owners", () => {
+  const caller = {
+    name: "ci",
+    owner: "ci",
+    scope: "submit",
+    types: null,
+    maxPriority: null,
+    node: "rabbit",
+  } as const;
+  const shared = [task(0, { owner: "ci" }), task(1, { owner: "student" })];
+
+  test("a list of several shows them, and a question names another's", () => {
+    const top = open(shared, undefined, { ...caller, own: false });
+    expect(top.screen()).toMatch(/OWNER +STATE.*job-1 +student/s);
+    top.type("c");
+    expect(top.screen()).not.toContain("belongs");
+    top.type("njc");
+    expect(top.screen()).toContain("This belongs to student. Cancel 10000001 job-1?");
+  });
+
+  test("a token for its own work acts only on that", () => {
+    const top = open(shared, undefined, { ...caller, own: true });
+    top.type("cyjcy");
+    expect(top.effects).toMatchObject([{ id: task(0).id }]);
+  });
+
+  test("an older node sends none", () => {
+    const top = open(shared.map(({ owner: _owner, ...rest }) => rest as TaskView));
+    top.type("c");
+    expect(top.screen()).not.toMatch(/OWNER|belongs/);
+  });
 });
 
 describe("an action", () => {
