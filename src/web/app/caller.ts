@@ -11,6 +11,11 @@ export function can(scope: Scope): boolean {
   return covers(caller.value?.scope ?? "read", scope);
 }
 
+/** Whether the user may change this task or schedule. */
+export function canChange({ owner }: { readonly owner: string }): boolean {
+  return can("submit") && (!caller.value?.own || owner === caller.value.owner);
+}
+
 /** A token that is restricted to some task types sees no nodes, workers or schedules. */
 export function isRestricted(): boolean {
   return caller.value !== undefined && caller.value.types !== null;

@@ -3,6 +3,7 @@ import { failureReason } from "../../core/stats/failures.ts";
 import { hasFailed, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted } from "../../present/count.ts";
+import { hasSeveralOwners } from "../../present/owners.ts";
 import { taskName } from "../../present/task-name.ts";
 import { link, withQuery } from "../api/urls.ts";
 import { Badge, GroupMeter, StateBadge } from "./badge.tsx";
@@ -30,6 +31,7 @@ const exactTime = new Intl.DateTimeFormat(undefined, {
 
 /** A short list of tasks, for a flush card. The task list has its own virtualised rows. */
 export function TaskTable({ tasks, hidesNode, showsIds }: TaskTableProps) {
+  const showsOwner = hasSeveralOwners(tasks);
   return (
     <table class="table task-table">
       <thead>
@@ -37,6 +39,7 @@ export function TaskTable({ tasks, hidesNode, showsIds }: TaskTableProps) {
           <th class={showsIds ? "wide-only" : undefined}>State</th>
           <th>Task</th>
           {showsIds && <th>Id</th>}
+          {showsOwner && <th class="wide-only">Owner</th>}
           {!hidesNode && <th class="wide-only">Node</th>}
           <th class="number wide-only">Ran</th>
           <th class="number">Created</th>
@@ -52,6 +55,7 @@ export function TaskTable({ tasks, hidesNode, showsIds }: TaskTableProps) {
               <TaskSummary task={task} />
             </td>
             {showsIds && <td class="muted mono">{task.id.slice(0, 8)}</td>}
+            {showsOwner && <OwnerCell owner={task.owner} />}
             {!hidesNode && <td class="muted wide-only">{task.node || "–"}</td>}
             <td class="number muted wide-only">
               <Elapsed of={task} />
@@ -67,6 +71,14 @@ export function TaskTable({ tasks, hidesNode, showsIds }: TaskTableProps) {
         ))}
       </tbody>
     </table>
+  );
+}
+
+export function OwnerCell({ owner }: { readonly owner: string }) {
+  return (
+    <td class="muted wide-only" title={owner}>
+      <span class="owner truncate">{owner}</span>
+    </td>
   );
 }
 

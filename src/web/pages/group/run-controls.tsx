@@ -8,7 +8,7 @@ import { openApprovals } from "../../../present/approvals.ts";
 import { api } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { useLoader } from "../../api/use-query.ts";
-import { isRestricted } from "../../app/caller.ts";
+import { canChange, isRestricted } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
 import { FormDialog } from "../../ui/form-dialog.tsx";
 import { Icon } from "../../ui/icon.tsx";
@@ -31,7 +31,7 @@ export function Approvals({ run }: { readonly run: TaskView }) {
         <h2>{question}</h2>
         <p class="muted">The step {step} waits for approval.</p>
       </div>
-      {!isRestricted() && (
+      {!isRestricted() && canChange(run) && (
         <>
           <Action
             label="Approve"
@@ -55,7 +55,7 @@ export function Approvals({ run }: { readonly run: TaskView }) {
 /** A nested run is retried only with its group. */
 export function RetryFrom({ run, step }: { readonly run: TaskView; readonly step: StepView }) {
   const { route } = useLocation();
-  if (!isFinal(run.state) || run.parent !== null) return null;
+  if (!isFinal(run.state) || run.parent !== null || !canChange(run)) return null;
   return (
     <Action
       label="Retry from this step"

@@ -13,6 +13,7 @@ import { Attention } from "./attention.tsx";
 import { queueLength, throughput, waitingTime } from "./chart-data.ts";
 import { Chart } from "./chart.tsx";
 import { count, duration, ended, successRate } from "./numbers.ts";
+import { Owners } from "./owners.tsx";
 import { failedStates, problemsOf } from "./problems.ts";
 import { type LiveHealth, useHealth } from "./use-health.ts";
 
@@ -72,6 +73,7 @@ export function OverviewPage() {
         <RunningNow />
         <NodeSlots nodes={health.nodes} />
       </div>
+      <Owners />
     </Page>
   );
 }

@@ -6,7 +6,7 @@ import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
 import { api } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
-import { can } from "../../app/caller.ts";
+import { canChange } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { BackfillDialog } from "./backfill.tsx";
@@ -14,7 +14,7 @@ import { BackfillDialog } from "./backfill.tsx";
 export function ScheduleActions({ schedule }: { readonly schedule: ScheduleView }) {
   const { route } = useLocation();
   const [isBackfilling, setBackfilling] = useState(false);
-  if (!can("submit")) return null;
+  if (!canChange(schedule)) return null;
   const { name, paused, queued, source } = schedule;
 
   async function runNow(): Promise<string> {

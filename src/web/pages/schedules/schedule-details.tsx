@@ -44,7 +44,7 @@ export function ScheduleDetails({ name }: { readonly name: string }) {
               </div>
               <div class="stack">
                 <Timing schedule={schedule} />
-                <Template task={schedule.task} />
+                <Template schedule={schedule} />
                 <Policies schedule={schedule} />
               </div>
             </div>
@@ -183,7 +183,7 @@ function lines(values: Readonly<Record<string, string>>) {
   return pairs.length > 0 && <code class="schedules-lines">{pairs.join("\n")}</code>;
 }
 
-function Template({ task }: { readonly task: ScheduleView["task"] }) {
+function Template({ schedule: { task, owner } }: { readonly schedule: ScheduleView }) {
   const { type, environment, tags, labels = {}, uploads = [], timeout, cwd, notify } = task;
   const { DEFAULT_COMMAND: command, ...variables } = environment;
   const isCommand = type === "bash_task" && command !== undefined;
@@ -192,6 +192,7 @@ function Template({ task }: { readonly task: ScheduleView["task"] }) {
       <Facts
         rows={[
           ["Type", <a href={link("types", type)}>{type}</a>],
+          ["Owner", owner],
           ["Command", isCommand && <code>{templateText(task)}</code>],
           ["Variables", lines(isCommand ? variables : environment)],
           ["Files", [...new Set(uploads.map(({ path }) => path))].join(", ")],

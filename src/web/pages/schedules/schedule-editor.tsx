@@ -8,7 +8,7 @@ import { api, messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { fieldOf } from "../../api/use-check.ts";
 import { useQuery } from "../../api/use-query.ts";
-import { can } from "../../app/caller.ts";
+import { can, canChange } from "../../app/caller.ts";
 import { useFocusOnProblem } from "../../task-form/option-sections.tsx";
 import { type Problems, scheduleOptions } from "../../task-form/options.ts";
 import { optionProblems } from "../../task-form/texts.ts";
@@ -43,7 +43,7 @@ export function EditSchedule({ name }: { readonly name: string }) {
         {(stored) => (
           <>
             <SourceNotice source={stored.source} />
-            {can("submit") ? (
+            {canChange(stored) ? (
               <Editor initial={formOf(name, stored)} stored={stored} />
             ) : (
               <Forbidden />
@@ -56,6 +56,8 @@ export function EditSchedule({ name }: { readonly name: string }) {
 }
 
 function Forbidden() {
+  if (can("submit"))
+    return <Empty icon="alert" title="Your token can change only your own schedules" />;
   return (
     <Empty icon="alert" title="Your token cannot change schedules">
       <p>That needs the submit scope.</p>

@@ -1,4 +1,5 @@
 import type { ScheduleView } from "../../../core/schedule/view.ts";
+import { hasSeveralOwners } from "../../../present/owners.ts";
 import { dependsOnZone, templateText } from "../../../present/schedule.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { link } from "../../api/urls.ts";
@@ -8,6 +9,7 @@ import { Command } from "../../ui/copy.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Card, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
+import { OwnerCell } from "../../ui/task-table.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
 import { onRuns } from "./on-runs.ts";
 import { capitalized, OutcomeStrip, ScheduleBadge } from "./parts.tsx";
@@ -15,6 +17,7 @@ import { Timeline } from "./timeline.tsx";
 
 export function ScheduleList() {
   const query = useQuery("GET /schedule/", {}, { on: onRuns });
+  const showsOwner = hasSeveralOwners(query.data ?? []);
   const add = can("submit") && (
     <a class="button primary" href={`${link("schedules")}?new`}>
       <Icon name="plus" />
@@ -41,6 +44,7 @@ export function ScheduleList() {
                     <tr>
                       <th>Schedule</th>
                       <th class="wide-only">When</th>
+                      {showsOwner && <th class="wide-only">Owner</th>}
                       <th>State</th>
                       <th class="wide-only">Recent runs</th>
                       <th class="number wide-only">Takes</th>
@@ -49,7 +53,7 @@ export function ScheduleList() {
                   </thead>
                   <tbody>
                     {schedules.map((schedule) => (
-                      <Row key={schedule.name} schedule={schedule} />
+                      <Row key={schedule.name} schedule={schedule} showsOwner={showsOwner} />
                     ))}
                   </tbody>
                 </table>
@@ -62,7 +66,8 @@ export function ScheduleList() {
   );
 }
 
-function Row({ schedule }: { readonly schedule: ScheduleView }) {
+function Row(props: { readonly schedule: ScheduleView; readonly showsOwner: boolean }) {
+  const { schedule, showsOwner } = props;
   const { name, when, timezone, next, reason, recentRuns, typicalDuration } = schedule;
   const [words, task] = [capitalized(schedule.description), templateText(schedule.task)];
   return (
@@ -85,6 +90,7 @@ function Row({ schedule }: { readonly schedule: ScheduleView }) {
           {dependsOnZone(schedule) && <span class="schedules-zone">{timezone}</span>}
         </small>
       </td>
+      {showsOwner && <OwnerCell owner={schedule.owner} />}
       <td title={reason === null ? undefined : capitalized(reason)}>
         <ScheduleBadge schedule={schedule} />
         <div class="schedules-narrow">

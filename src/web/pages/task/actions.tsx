@@ -7,7 +7,7 @@ import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
-import { can } from "../../app/caller.ts";
+import { can, canChange } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import type { Question } from "../../ui/overlays.tsx";
@@ -23,10 +23,13 @@ export function TaskActions(props: {
   const { route } = useLocation();
   const [isEditing, setEditing] = useState(false);
   if (!can("submit")) return null;
+  const names = allowedActions(task, parent).filter(
+    (name) => name === "runAgain" || canChange(task),
+  );
   const buttons = buttonsOf(task, route);
   return (
     <>
-      {allowedActions(task, parent).map((name) =>
+      {names.map((name) =>
         name === "edit" ? (
           <button key={name} type="button" class="button" onClick={() => setEditing(true)}>
             <Icon name="edit" />

@@ -198,6 +198,7 @@ function About({ task }: Props) {
         rows={[
           ["Id", codeOf(task.id)],
           ["Type", <a href={link("types", task.type)}>{task.type}</a>],
+          ["Owner", <a href={withQuery(link("tasks"), { owner: task.owner })}>{task.owner}</a>],
           ["Labels", labelsOf(task)],
           ["Group", taskOf(task.parent)],
           ...gangRows(task),
@@ -220,6 +221,7 @@ function About({ task }: Props) {
           ],
           ["Started", timeOf(task.startedAt)],
           ["Ended", timeOf(task.finishedAt)],
+          ["Changes", changesOf(task)],
           ["Exit code", task.exitCode],
           ["Signal", task.signal],
           ["Node", node && <NodeLink name={node} />],
@@ -233,6 +235,15 @@ function About({ task }: Props) {
       />
     </Card>
   );
+}
+
+function changesOf({ actions }: TaskView) {
+  const lines = actions.map(({ action, by, at }) => (
+    <div key={action}>
+      {action} {timeOf(at)} {byCaller(by)}
+    </div>
+  ));
+  return lines.length > 0 && lines;
 }
 
 function driverRows({ driver, image, driverOptions, job }: TaskView) {

@@ -1,7 +1,7 @@
 import { isBatchDriver } from "../../../core/driver/choice.ts";
 import { shortIdDigits } from "../../../core/ids.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
-import { can, isRestricted } from "../../app/caller.ts";
+import { canChange, isRestricted } from "../../app/caller.ts";
 import { Command } from "../../ui/copy.tsx";
 import { Card, Facts } from "../../ui/page.tsx";
 
@@ -15,7 +15,7 @@ export function Enter({ task }: { readonly task: TaskView }) {
     ...(task.tty && task.state === "RUNNING" ? [`blanket attach ${id}`] : []),
     `blanket shell ${id}`,
     ...addresses.map(([name]) => `blanket forward ${id} ${name}`),
-  ].filter(() => can("submit") && !isRestricted());
+  ].filter(() => canChange(task) && !isRestricted());
   if (commands.length + addresses.length === 0) return null;
   return (
     <Card title="Work inside">

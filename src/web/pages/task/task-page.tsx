@@ -10,6 +10,7 @@ import { counted } from "../../../present/count.ts";
 import { taskName } from "../../../present/task-name.ts";
 import { link } from "../../api/urls.ts";
 import { onTask, useQuery } from "../../api/use-query.ts";
+import { caller } from "../../app/caller.ts";
 import { GroupMeter, Meter, StateBadge } from "../../ui/badge.tsx";
 import { CopyButton } from "../../ui/copy.tsx";
 import { Page, Tabs } from "../../ui/page.tsx";
@@ -109,6 +110,7 @@ function Summary({ task }: { readonly task: TaskView }) {
           cleans up after attempt {task.cleanupOf.attempt}
         </a>
       )}
+      {task.owner !== caller.value?.owner && <span>owned by {task.owner}</span>}
       <Times task={task} />
       {retriedBy && <a href={link("tasks", retriedBy)}>See its retry</a>}
     </div>

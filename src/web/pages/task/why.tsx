@@ -2,9 +2,11 @@ import { shortIdDigits } from "../../../core/ids.ts";
 import type { NodeWhy, Why } from "../../../core/placement/explanation.ts";
 import { saysStranded } from "../../../core/register/no-quorum.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { describePlace } from "../../../present/owners.ts";
 import { messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { onNodes, onTask, useQuery } from "../../api/use-query.ts";
+import { canChange } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
 import { iconOf } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
@@ -43,6 +45,7 @@ export function WhyCard({ task }: { readonly task: TaskView }) {
           )}
         </div>
         {task.state === "BLOCKED" && task.after.length > 0 && <DependencyList task={task} />}
+        {why && <Place why={why} />}
         {why && <Holders why={why} />}
         {why && <Nodes why={why} />}
         {why && <TagAdvice why={why} />}
@@ -57,8 +60,12 @@ function summaryOf({ task, summary }: Why): string {
   return first || second || "Nothing keeps it from starting.";
 }
 
+function Place({ why: { queue } }: { readonly why: Why }) {
+  return queue ? <p>{describePlace(queue)}</p> : null;
+}
+
 function TagAdvice({ why: { task, tagsToRun: tags } }: { readonly why: Why }) {
-  if (tags === null || task.group !== null) return null;
+  if (tags === null || task.group !== null || !canChange(task)) return null;
   const dropped = task.tags.filter((tag) => !tags.includes(tag)).join(", ");
   return (
     <div class="row">

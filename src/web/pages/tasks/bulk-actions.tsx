@@ -3,6 +3,7 @@ import { useEffect } from "preact/hooks";
 
 import { api, messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
+import { caller } from "../../app/caller.ts";
 import { Icon } from "../../ui/icon.tsx";
 import { ask } from "../../ui/overlays.tsx";
 import {
@@ -15,7 +16,7 @@ import {
   type Verb,
   words,
 } from "./bulk.ts";
-import type { Filter } from "./filter.ts";
+import { changed, type Filter } from "./filter.ts";
 
 const consequences = {
   cancel: "Running commands are stopped, and waiting tasks will not start.",
@@ -32,6 +33,26 @@ const incomplete = signal<(Outcome & { readonly verb: Verb }) | undefined>(undef
 
 const send: SendBulk = (body) => api("POST /task/bulk", {}, body);
 
+/** The request, and the reasons for which it can leave a task out. */
+function planOf(verb: Verb, filter: Filter) {
+  const { past, unfit } = words[verb];
+  const isOwnOnly = caller.value?.own;
+  const reasons = [
+    isOwnOnly && "not yours",
+    skipsMembers(verb, filter) && `members, which are ${past} only with their group`,
+    unfit,
+  ];
+  return {
+    body: bulkBody(verb, isOwnOnly ? changed(filter, { mine: "true" }) : filter),
+    unfit: reasons.filter(Boolean).join(", or "),
+  };
+}
+
+function othersText(count = 0): string {
+  if (count === 0) return "";
+  return `${tasksText(count)} ${count === 1 ? "belongs to someone else" : "belong to others"}. `;
+}
+
 /**
  * Asks the user, and then changes the tasks of `filter`, of which `selected` were chosen. Returns
  * the message for a success. @throws if the action applies to none of them
@@ -42,15 +63,13 @@ export async function changeTasks(
   onDone?: () => void,
 ): Promise<string | undefined> {
   const { label, past } = words[verb];
-  const members = `members, which are ${past} only with their group, or `;
-  const unfit = (skipsMembers(verb, filter) ? members : "") + words[verb].unfit;
-  const body = bulkBody(verb, filter);
-  const matched = body === undefined ? 0 : (await send({ ...body, dryRun: true })).matched;
+  const { body, unfit } = planOf(verb, filter);
+  const { matched, others } = body ? await send({ ...body, dryRun: true }) : { matched: 0 };
   if (body === undefined || matched === 0) throw new Error(`Nothing to ${verb}: ${unfit}.`);
   const leftOut = selected > matched ? ` ${tasksText(selected - matched)} left out: ${unfit}.` : "";
   const isConfirmed = await ask({
     title: `${label} ${tasksText(matched)}?`,
-    text: consequences[verb] + leftOut,
+    text: othersText(others) + consequences[verb] + leftOut,
     verb: `${label} ${tasksText(matched)}`,
     isDangerous: verb !== "retry",
   });

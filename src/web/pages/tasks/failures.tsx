@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 
 import type { FailureGroup } from "../../../core/stats/failures.ts";
 import { hasFailed } from "../../../core/task/state.ts";
+import { useOwners } from "../../api/use-owners.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { Action } from "../../ui/action.tsx";
 import { StateBadge } from "../../ui/badge.tsx";
@@ -19,6 +20,7 @@ const examplesMax = 10;
 
 /** The failed tasks that nobody has retried, grouped by type and reason. */
 export function Failures({ filter }: { readonly filter: Filter }) {
+  const owners = useOwners().map(({ name }) => name);
   const failures = useQuery("GET /failures", fieldsOf(filter), {
     on: (event) => "state" in event && hasFailed(event.state),
   });
@@ -27,7 +29,7 @@ export function Failures({ filter }: { readonly filter: Filter }) {
     !isOn(filter, "members") && !valueOf(filter, "parent") && !valueOf(filter, "step");
   return (
     <>
-      <FilterBar filter={filter} />
+      <FilterBar owners={owners} filter={filter} />
       <div class="card flush">
         <Loaded query={failures}>
           {({ total, groups }) => {

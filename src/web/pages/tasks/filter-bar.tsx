@@ -20,6 +20,8 @@ import { useKeys } from "./use-keys.ts";
 
 interface FilterBarProps {
   readonly filter: Filter;
+  /** The known owners, without repeats. */
+  readonly owners: readonly string[];
   /** By the label of the preset. Undefined in the view of failures, which has no presets. */
   readonly counts?: Readonly<Record<string, number>>;
 }
@@ -27,7 +29,7 @@ interface FilterBarProps {
 const typingPauseMs = 200;
 const compact = new Intl.NumberFormat("en", { notation: "compact" });
 
-export function FilterBar({ filter, counts }: FilterBarProps) {
+export function FilterBar({ filter, owners, counts }: FilterBarProps) {
   const { route } = useLocation();
   const hrefOf = (next: Filter) =>
     link("tasks") + queryOf(changed(next, { view: counts ? "" : "failures" }));
@@ -37,6 +39,7 @@ export function FilterBar({ filter, counts }: FilterBarProps) {
   });
   const hasMembers = isOn(withImpliedMembers(filter), "members");
   const controlled = ["search", "types", ...(isRestricted() ? [] : ["node", "schedule"])];
+  if (owners.length > 1) controlled.push("owner", "mine");
   if (counts) controlled.push("members");
   if (counts && presetOf(filter)) controlled.push("states");
   return (
@@ -52,18 +55,25 @@ export function FilterBar({ filter, counts }: FilterBarProps) {
         {!isRestricted() && (
           <Choice label="Schedule" route="GET /schedule/" {...choice("schedule")} />
         )}
+        {owners.length > 1 && (
+          <>
+            <Select label="Owner" options={owners} {...choice("owner")} />
+            <Toggle
+              label="Mine"
+              title="List only your own tasks"
+              isPressed={isOn(filter, "mine")}
+              onChange={(isPressed) => choice("mine").onChange(isPressed ? "true" : "")}
+            />
+          </>
+        )}
         <LabelInput onAdd={(label) => route(hrefOf([...filter, ["label", label]]))} />
         {counts && valueOf(filter, "parent") === "" && (
-          <button
-            type="button"
-            class="button"
+          <Toggle
+            label="Include members"
             title="Also list the members of arrays and workflows"
-            aria-pressed={hasMembers}
-            onClick={() => choice("members").onChange(String(!hasMembers))}
-          >
-            {hasMembers && <Icon name="check" />}
-            Include members
-          </button>
+            isPressed={hasMembers}
+            onChange={(isPressed) => choice("members").onChange(String(isPressed))}
+          />
         )}
         {filter
           .filter(([name]) => !controlled.includes(name))
@@ -85,7 +95,29 @@ export function FilterBar({ filter, counts }: FilterBarProps) {
   );
 }
 
-function Presets({ filter, counts }: Required<FilterBarProps>) {
+interface ToggleProps {
+  readonly label: string;
+  readonly title: string;
+  readonly isPressed: boolean;
+  readonly onChange: (isPressed: boolean) => void;
+}
+
+function Toggle({ label, title, isPressed, onChange }: ToggleProps) {
+  return (
+    <button
+      type="button"
+      class="button"
+      title={title}
+      aria-pressed={isPressed}
+      onClick={() => onChange(!isPressed)}
+    >
+      {isPressed && <Icon name="check" />}
+      {label}
+    </button>
+  );
+}
+
+function Presets({ filter, counts }: Required<Omit<FilterBarProps, "owners">>) {
   return (
     <nav class="segments tasks-presets" aria-label="States">
       {presets.map((preset) => {
@@ -154,9 +186,14 @@ interface ChoiceProps extends ControlProps {
 }
 
 /** Chooses among the names that `route` lists. */
-function Choice({ label, route, value, onChange }: ChoiceProps) {
+function Choice({ route, ...props }: ChoiceProps) {
   const { data = [] } = useQuery(route, {}, { everyMs: 30_000 });
-  const names = new Set([...data.map(({ name }) => name), value].filter((name) => name !== ""));
+  return <Select {...props} options={data.map(({ name }) => name)} />;
+}
+
+function Select(props: Omit<ChoiceProps, "route"> & { readonly options: readonly string[] }) {
+  const { label, options, value, onChange } = props;
+  const names = new Set([...options, value].filter((name) => name !== ""));
   return (
     <select
       aria-label={label}

@@ -7,7 +7,7 @@ export type Filter = readonly (readonly [name: string, value: string])[];
 
 const names = new Set(
   `ids states types node nodes search schedule parent label name step members retried requiredTags
-  since until createdAfter createdBefore finishedAfter finishedBefore`.split(/\s+/),
+  owner mine since until createdAfter createdBefore finishedAfter finishedBefore`.split(/\s+/),
 );
 
 export const presets = [
@@ -77,15 +77,15 @@ export function presetOf(filter: Filter): (typeof presets)[number] | undefined {
   return presets.slice(1).find(({ states }) => statesOf(states).join() === wanted);
 }
 
-/** The node joins the values of these parameters if they are repeated. */
-const listNames = new Set(["states", "types", "nodes", "requiredTags"]);
+/** The values of these parameters are joined if they are repeated. */
+const listNames = new Set(["states", "types", "nodes", "owner", "requiredTags"]);
 
 /** The filter in the query of a list, or in the body of `POST /task/bulk`. */
 export function fieldsOf(filter: Filter): Body<"POST /task/bulk">["filter"] {
   const fields: Record<string, unknown> = {};
   for (const [name, value] of filter) {
     const values = filter.flatMap((pair) => (pair[0] === name ? pair[1] : []));
-    if (["members", "retried", "automatic", "folded"].includes(name))
+    if (["members", "mine", "retried", "automatic", "folded"].includes(name))
       fields[name] = isOn(filter, name);
     else if (name === "label") fields[name] = values;
     else fields[name] ??= listNames.has(name) ? values.join() : value;

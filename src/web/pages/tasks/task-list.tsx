@@ -1,7 +1,8 @@
 import { connection } from "../../api/events.ts";
 import { messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
-import { can } from "../../app/caller.ts";
+import { useOwners } from "../../api/use-owners.ts";
+import { can, canChange } from "../../app/caller.ts";
 import { Command } from "../../ui/copy.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
@@ -16,8 +17,9 @@ import { linePx, linesMax } from "./use-virtual-lines.ts";
 
 export function TaskList({ filter: asked }: { readonly filter: Filter }) {
   const filter = withFoldedRuns(withImpliedMembers(asked));
-  const list = useList(filter, can("submit"));
+  const list = useList(filter);
   const { rows, counts, selection, lines, visible } = list;
+  const owners = useOwnerNames(list);
   const presetCounts = usePresetCounts(
     withImpliedMembers(asked),
     asked.length === 0 ? undefined : counts?.matching,
@@ -33,13 +35,14 @@ export function TaskList({ filter: asked }: { readonly filter: Filter }) {
   }
   return (
     <>
-      <FilterBar filter={asked} counts={presetCounts} />
+      <FilterBar filter={asked} owners={owners} counts={presetCounts} />
       <div class="card flush grow tasks-list" aria-busy={rows.isStale}>
         <div
           role="table"
           class="tasks-scroller"
           ref={list.scroller}
           aria-label="Tasks"
+          data-shared={owners.length > 1}
           aria-rowcount={lines + 1}
         >
           <HeaderRow>{can("submit") && lines > 0 && <SelectAll list={list} />}</HeaderRow>
@@ -82,6 +85,12 @@ export function TaskList({ filter: asked }: { readonly filter: Filter }) {
   );
 }
 
+/** The rows show a new owner sooner, and are all that a restricted token can read. */
+function useOwnerNames({ rows }: List): readonly string[] {
+  const listed = rows.data?.rows.map(({ owner }) => owner) ?? [];
+  return [...new Set([...useOwners().map(({ name }) => name), ...listed])].toSorted();
+}
+
 /** A member can be in the list twice: on its own, and under its group. */
 function keyOf(list: List, line: number): string {
   const { task, fold } = list.lineAt(line);
@@ -106,7 +115,7 @@ function ListLine({ list, line }: { readonly list: List; readonly line: number }
       line={line}
       isCurrent={isCurrent}
       isMember={fold !== undefined}
-      isSelected={isOwn && can("submit") ? selection.has(task.id) : undefined}
+      isSelected={isOwn && canChange(task) ? selection.has(task.id) : undefined}
       isOpen={isOwn && task.group ? folds.isOpen(task.id) : undefined}
       onSelect={
         selection.chosen === "all"

@@ -107,6 +107,9 @@ function StateCell({ task }: { readonly task: Listed }) {
 function DetailCells({ task }: { readonly task: Listed }) {
   return (
     <>
+      <span role="cell" class="tasks-owner wide-only muted truncate" title={task.owner}>
+        {task.owner}
+      </span>
       <span role="cell" class="tasks-extra muted truncate">
         {task.type}
       </span>
@@ -134,6 +137,9 @@ export function HeaderRow({ children }: { readonly children: ComponentChildren }
       <span role="columnheader">State</span>
       <span role="columnheader" class="tasks-name">
         Task
+      </span>
+      <span role="columnheader" class="tasks-owner wide-only">
+        Owner
       </span>
       <span role="columnheader" class="tasks-extra">
         Type

@@ -1,6 +1,7 @@
 import type { RefObject } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
+import { canChange } from "../../app/caller.ts";
 import { type Filter, queryOf } from "./filter.ts";
 import { type Fold, lengthOf, type Listed, placeOf } from "./row-window.ts";
 import { type Selection, useSelection } from "./selection.tsx";
@@ -34,7 +35,7 @@ export interface List {
 }
 
 /** The state of the task list. It holds still while the user scrolls, selects or uses the keys. */
-export function useList(filter: Filter, canSelect: boolean): List {
+export function useList(filter: Filter): List {
   const query = queryOf(filter);
   const scroller = useRef<HTMLDivElement>(null);
   const [current, setCurrent] = useState<number>();
@@ -95,15 +96,11 @@ export function useList(filter: Filter, canSelect: boolean): List {
     lineAt,
     showNewest,
   };
-  useListKeys(list, setCurrent, canSelect);
+  useListKeys(list, setCurrent);
   return list;
 }
 
-function useListKeys(
-  list: List,
-  setCurrent: (line: number | undefined) => void,
-  canSelect: boolean,
-): void {
+function useListKeys(list: List, setCurrent: (line: number | undefined) => void): void {
   const { scroller, current, lines, visible, folds, selection, rows } = list;
   const focusLine = useLineFocus(scroller);
   const { task, fold } =
@@ -128,7 +125,7 @@ function useListKeys(
     ArrowUp: () => move(-1),
     ArrowRight: () => setOpen(true),
     ArrowLeft: () => setOpen(false),
-    x: () => void (own && canSelect && selection.toggle(own.id, rows.data?.rows ?? [])),
+    x: () => void (own && canChange(own) && selection.toggle(own.id, rows.data?.rows ?? [])),
     Escape() {
       selection.set([]);
       setCurrent(undefined);

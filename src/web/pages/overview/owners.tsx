@@ -1,0 +1,43 @@
+import { link, withQuery } from "../../api/urls.ts";
+import { useOwners } from "../../api/use-owners.ts";
+import { Card } from "../../ui/page.tsx";
+import { count } from "./numbers.ts";
+
+export function Owners() {
+  const owners = useOwners();
+  if (owners.length < 2) return null;
+  return (
+    <Card title="Owners" isFlush actions={<small class="muted">Updated every minute</small>}>
+      <table class="table">
+        <thead>
+          <tr>
+            <th>Owner</th>
+            <th class="number">Running</th>
+            <th class="number">Waiting</th>
+            <th class="number wide-only">CPU hours</th>
+            <th class="number wide-only">GPU hours</th>
+          </tr>
+        </thead>
+        <tbody>
+          {owners.map(({ name, running, waiting, cpuHours, gpuHours }) => (
+            <tr key={name}>
+              <td>
+                <a
+                  class="owner truncate"
+                  title={name}
+                  href={withQuery(link("tasks"), { owner: name })}
+                >
+                  {name}
+                </a>
+              </td>
+              <td class="number">{count(running)}</td>
+              <td class="number">{count(waiting)}</td>
+              <td class="number wide-only">{cpuHours.toFixed(2)}</td>
+              <td class="number wide-only">{gpuHours.toFixed(2)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Card>
+  );
+}

@@ -1,0 +1,50 @@
+import { expect, onTestFinished } from "vitest";
+
+import { expectAccessible, test } from "../../support/browser.ts";
+
+const smoke = { tags: ["smoke"] };
+
+test("two owners see whose tasks they change", smoke, async ({ open, node }) => {
+  const post = async (path: string, body: object, headers = {}) => {
+    const response = await fetch(node.url + path, {
+      method: "POST",
+      headers: { "content-type": "application/json", ...headers },
+      body: JSON.stringify(body),
+    });
+    return (await response.json()) as { id: string; token: string };
+  };
+  const { token } = await post("/token/", { name: "student", scope: "submit", own: true });
+  const extraHTTPHeaders = { authorization: `Bearer ${token}` };
+  const task = {
+    type: "bash_task",
+    name: "web-owned",
+    tags: ["nowhere"],
+    environment: { DEFAULT_COMMAND: "true" },
+  };
+  const [mine, theirs] = [await post("/task/", task), await post("/task/", task, extraHTTPHeaders)];
+  onTestFinished(async () => {
+    for (const { id } of [mine, theirs]) await node.request("DELETE", `/task/${id}`);
+    await node.request("DELETE", "/token/student");
+  });
+
+  const page = await open("tasks?name=web-owned");
+  const student = await open("tasks?name=web-owned", { extraHTTPHeaders });
+  for (const each of [page, student]) {
+    await each.getByRole("cell", { name: "student" }).waitFor();
+    await each.getByLabel("Select all matching tasks").click();
+    await each.getByRole("button", { name: "Cancel", exact: true }).click();
+  }
+  await page.getByText("1 task belongs to someone else.").waitFor();
+  await student.getByText("1 task left out: not yours").waitFor();
+  await student.getByRole("button", { name: "Cancel 1 task" }).click();
+  await page.keyboard.press("Escape");
+  await page.getByRole("button", { name: "Mine" }).click();
+  await page.getByRole("cell", { name: "student" }).waitFor({ state: "hidden" });
+  await expectAccessible(page);
+
+  await page.goto(`${node.url}/ui/tasks/${theirs.id}/details`);
+  await page.getByText(/cancelled .* by student/).waitFor();
+  await student.goto(`${node.url}/ui/tasks/${mine.id}`);
+  await student.getByText("Why it is waiting").waitFor();
+  expect(await student.getByRole("button", { name: /Cancel|Edit|Remove/ }).count()).toBe(0);
+});
