@@ -17,6 +17,10 @@ const realProcesses = {
   },
 };
 
+/** No test reads the developer's stored contexts. Workers and setup files inherit this. */
+process.env["BLANKET_CONTEXTS_FILE"] = "/dev/null";
+delete process.env["BLANKET_CONTEXT"];
+
 const seed = process.env["BLANKET_SEED"] ?? "7";
 
 interface Suite {

@@ -49,6 +49,11 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     validate: async () => (await import("./commands/validate.ts")).Validate,
     version: async () => (await import("./commands/version.ts")).Version,
   },
+  Connect: {
+    login: async () => (await import("./commands/login.ts")).Login,
+    context: async () => (await import("./commands/context.ts")).Context,
+    whoami: async () => (await import("./commands/whoami.ts")).Whoami,
+  },
   "Manage the cluster": {
     node: async () => (await import("./commands/node.ts")).Node,
     add: async () => (await import("./commands/add.ts")).Add,

@@ -51,8 +51,13 @@ export function blobRequests(http: Http): BlobRequests {
   return {
     // The node is silent while it fetches blobs from its peers.
     missingBlobs: (blobs) =>
-      api("POST /blob/missing", {}, { blobs }, blobs.length === 0 ? {} : noTimeout),
-    copyBlobs: (plan) => api("POST /blob/copy", {}, plan),
+      api(
+        "POST /blob/missing",
+        {},
+        { blobs },
+        { isRepeatable: true, ...(blobs.length > 0 && noTimeout) },
+      ),
+    copyBlobs: (plan) => api("POST /blob/copy", {}, plan, { isRepeatable: true }),
     async putBlob(blob, offset) {
       await http.json({
         ...endpoint("PUT /blob/:sha256", { sha256: blob.sha256, offset: offset || undefined }),
@@ -64,6 +69,8 @@ export function blobRequests(http: Http): BlobRequests {
           kind: "stream",
           open: () => Readable.from(blob.read(offset), { objectMode: false }),
         },
+        // Only this node has the bytes before the offset.
+        isRepeatable: !offset,
         // The node is silent while it syncs a large blob to a slow disk.
         timeoutMs: offset === undefined ? 0 : stalledMs,
       });

@@ -1,4 +1,3 @@
-import type { BlanketError } from "../core/errors.ts";
 import type { EventView } from "../core/events/event.ts";
 import type { MembersQuery, MembersView, StepView } from "../core/group/view.ts";
 import type { LogOrder } from "../core/log/order.ts";
@@ -8,11 +7,10 @@ import type { TaskView } from "../core/task/task-view.ts";
 import type { WorkerView } from "../core/worker.ts";
 import { accessRequests, type AccessRequests } from "./access.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
-import { endpoint } from "./api/endpoint.ts";
 import { backupRequests } from "./backup.ts";
-import { authorizationFor, parseBaseUrl } from "./base-url.ts";
 import { blobRequests, type BlobRequests } from "./blobs.ts";
 import { channelRequests, type ChannelRequests } from "./channels.ts";
+import { type ClientOptions, createTransport } from "./connect/transport.ts";
 import {
   editTask,
   type EditOptions,
@@ -30,7 +28,7 @@ import {
 } from "./export-import.ts";
 import { perhapsTaken } from "./failures.ts";
 import { resultRequests, type ResultRequests } from "./files/results.ts";
-import { createHttp, type Http } from "./http.ts";
+import type { Http } from "./http.ts";
 import {
   followLog,
   logLines,
@@ -40,6 +38,7 @@ import {
   type LogOptions,
   type OutputItem,
   readOutput,
+  readRawLog,
 } from "./log.ts";
 import type { UploadFile } from "./multipart.ts";
 import { poolRequests, type PoolRequests } from "./named/pools.ts";
@@ -60,20 +59,6 @@ import {
 import { typeRequests, type TypeRequests } from "./task-types.ts";
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
 
-export interface ClientOptions {
-  /** Any node's address: `http://HOST:PORT`. Credentials in it are sent if there is no token. */
-  readonly url: string;
-  readonly token?: string | undefined;
-  /** The URL of a forward proxy. */
-  readonly proxy?: string | undefined;
-  /** CA certificates (PEM) to trust instead of those built into Node.js. */
-  readonly ca?: string | undefined;
-  /** Idle timeout, 30 s by default. It does not apply to requests that wait for a task. */
-  readonly timeoutMs?: number;
-  /** Called before the client waits and repeats a request that the node refused with 429. */
-  readonly onRetry?: ((refusal: BlanketError) => void) | undefined;
-}
-
 /** `progress` is a percentage from 0 to 100. */
 export interface ProgressReport {
   readonly progress: number;
@@ -92,7 +77,7 @@ interface CheckpointReport {
 export type { FetchedArchive } from "./files/results.ts";
 
 /**
- * REST client for one node. A unique prefix, name or key works in place of a task id. Every method
+ * REST client for a cluster. A unique prefix, name or key works in place of a task id. Every method
  * throws the node's error with its code, or NODE_UNREACHABLE if the node does not respond.
  */
 export interface Client
@@ -108,8 +93,10 @@ export interface Client
     ChannelRequests,
     ScheduleRequests,
     TypeRequests {
+  /** The address in use, which is one of `urls`. */
   readonly url: string;
-  /** Retries transient failures if the task has an idempotency key. */
+  readonly urls: readonly string[];
+  /** Retries transient failures if the task has a key. With several addresses, it gets one. */
   submit(task: NewTask, files?: readonly UploadFile[]): Promise<SubmittedTask>;
   /**
    * Returns one outcome per task, in order. Tasks may depend on each other by name or key. Retries
@@ -195,19 +182,15 @@ export interface Client
   close(): void;
 }
 
-/** @throws COMMAND_INVALID if `url` is invalid */
-export function createClient(options: ClientOptions): Client {
-  const http = createHttp({
-    url: parseBaseUrl(options.url),
-    authorization: authorizationFor(options.url, options.token),
-    proxy: options.proxy,
-    ca: options.ca,
-    timeoutMs: options.timeoutMs ?? 30_000,
-    onRetry: options.onRetry,
-  });
+/** @throws COMMAND_INVALID for a bad address or context, CONFIG_INVALID for a bad contexts file */
+export function createClient(options: ClientOptions = {}): Client {
+  const http = createTransport(options);
   const api = apiOf(http);
   return {
-    url: http.url,
+    get url() {
+      return http.url;
+    },
+    urls: http.urls,
     submit: (task, files = []) => submitTask(http, task, files),
     submitAll: (tasks) => submitTasks(http, tasks),
     ...taskRequests(http),
@@ -303,8 +286,6 @@ function logRequests(http: Http) {
       readOutput(watchingTailOnly(http, options.onTailOnly), id, options),
     logOrder: (id, attempt) => logOrder(http, id, attempt),
     readLog: (id, stream, attempt, onTailOnly) =>
-      watchingTailOnly(http, onTailOnly).open(
-        endpoint("GET /task/:id/log/raw", { id, stream, attempt }),
-      ),
+      readRawLog(watchingTailOnly(http, onTailOnly), { id, stream, attempt }),
   } satisfies Partial<Client>;
 }

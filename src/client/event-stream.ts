@@ -10,6 +10,10 @@ export interface EventStream {
   /** Absolute path, including the query string. */
   readonly path: string;
   readonly signal?: AbortSignal | undefined;
+  /** Called when a new connection continues the stream. */
+  readonly onResume?: () => void;
+  /** Whether this refusal to continue the stream is worth waiting out, however long that takes. */
+  readonly waitsOut?: (error: unknown) => Promise<boolean>;
 }
 
 /** Reconnect delays, about 30 s in total. */
@@ -42,6 +46,22 @@ export async function* followStream(http: Http, stream: EventStream): AsyncGener
     }
     if (performance.now() - openedAt >= livedMs) pauses = [...pausesMs];
     answer = await reopen(http, stream, lastId, pauses);
+    stream.onResume?.();
+  }
+}
+
+/** Yields the events of a stream that ends. With several nodes, resumes it if it breaks off. */
+export async function* readStream(http: Http, stream: EventStream): AsyncGenerator<ServerEvent> {
+  let headers = {};
+  for (let tries = 1; ; tries += 1) {
+    const answer = await http.open({ method: "GET", ...stream, headers });
+    try {
+      return yield* readEvents(answer.setEncoding("utf8"), (id) => {
+        headers = { "last-event-id": id };
+      });
+    } catch (error) {
+      if (stream.signal?.aborted === true || tries === http.urls.length) throw error;
+    }
   }
 }
 
@@ -58,7 +78,9 @@ async function reopen(
     try {
       return await open(http, stream, lastId);
     } catch (error) {
-      if (!mayPass(error)) throw error;
+      if (await stream.waitsOut?.(error))
+        pauses.splice(0, Infinity, ...pausesMs.filter((ms) => ms >= 1_000));
+      else if (!mayPass(error)) throw error;
       failure = error;
     }
   }

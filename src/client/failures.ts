@@ -19,6 +19,49 @@ export function perhapsTaken(error: unknown): unknown {
   return new BlanketError(error.code, message, error.details, error.cause);
 }
 
+/** `complaint` is what ssh printed before the connection ended. */
+export function sshError(url: string, complaint: string, cause: unknown): BlanketError {
+  const failure = (reason: string, message: string) =>
+    new BlanketError("NODE_UNREACHABLE", message, { url, reason, ssh: complaint }, cause);
+  const cannot = `cannot reach ${url} (${complaint})`;
+  if (/open failed|forwarding (?:request )?failed/.test(complaint)) {
+    return failure(
+      "SSH_FAILED",
+      `${cannot}; check that a node runs there, and that sshd allows TCP forwarding. If the node's port is not 8773, add /PORT to the address.`,
+    );
+  }
+  // Repeating a refused login could get the user banned.
+  const isRefused = /Permission denied|authentication failures|Host key|not known|not found/.test(
+    complaint,
+  );
+  if (isRefused || /connect to host|resolve hostname/.test(complaint)) {
+    return failure(
+      isRefused ? "SSH_REFUSED" : "SSH_FAILED",
+      `${cannot}; check that ssh can log in there. BLANKET_SSH sets its options.`,
+    );
+  }
+  if (complaint === "") return unreachable(url, cause);
+  return failure(
+    systemCode(cause),
+    `the connection to ${url} was lost (${complaint}); ${askAgain}.`,
+  );
+}
+
+/** The result is transient if the failure of any node is. */
+export function noneAnswers(failures: readonly { url: string; error: unknown }[]): BlanketError {
+  const each = failures.map(({ url, error }) => {
+    const { reason = systemCode(error), ssh = reason } =
+      error instanceof BlanketError ? error.details : {};
+    return { url, reason, text: `${url} (${String(ssh)})`, isPassing: mayPass(error) };
+  });
+  const { url, reason } = each.find(({ isPassing }) => isPassing) ?? each[0] ?? {};
+  return new BlanketError(
+    "NODE_UNREACHABLE",
+    `no node answers: ${each.map(({ text }) => text).join(", ")}; check the addresses, and that a node is running.`,
+    { url, reason },
+  );
+}
+
 export function notBlanket(url: string, cause?: unknown): BlanketError {
   return new BlanketError(
     "NODE_UNREACHABLE",
@@ -118,8 +161,10 @@ export function proxyError(url: string, proxy: string, error: Error): BlanketErr
 export function mayPass(error: unknown): boolean {
   if (!(error instanceof BlanketError)) return false;
   if (error.code === "NODE_STOPPING" || error.code === "STORE_UNAVAILABLE") return true;
-  const reason = error.details["reason"];
-  return error.code === "NODE_UNREACHABLE" && reason !== "NOT_BLANKET" && reason !== "ENOTFOUND";
+  const isLasting = ["NOT_BLANKET", "ENOTFOUND", "SSH_REFUSED"].includes(
+    String(error.details["reason"]),
+  );
+  return error.code === "NODE_UNREACHABLE" && !isLasting;
 }
 
 /** Returns the delay for a short rate limit. Retrying is safe, because the node did nothing. */

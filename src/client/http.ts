@@ -4,6 +4,7 @@ import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { BlanketError } from "../core/errors.ts";
+import { createTunnel } from "./connect/ssh.ts";
 import { answeredError, notBlanket, proxyError, shortWaitMs, unreachable } from "./failures.ts";
 
 export interface HttpRequest {
@@ -15,17 +16,30 @@ export interface HttpRequest {
   /** Idle timeout; 0 disables it. Defaults to the client's. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
+  /** Another node may get the request although this one may have it. Always true of a GET. */
+  readonly isRepeatable?: boolean;
 }
 
 export type HttpBody =
   | { readonly kind: "text"; readonly text: string }
   | { readonly kind: "stream"; readonly open: () => Readable };
 
-/** Requests to one node. Every method throws the node's error, or NODE_UNREACHABLE. */
-export interface Http {
+/** What a WebSocket needs to reach a node in the same way as a request. */
+interface Connection {
   readonly url: string;
-  /** What a WebSocket needs to reach the node in the same way. */
-  readonly connection: { readonly agent: Agent; readonly headers: Record<string, string> };
+  /** The start of a request's URL. It differs from `url` over ssh. */
+  readonly base: string;
+  readonly agent: Agent;
+  readonly headers: Record<string, string>;
+}
+
+/** Requests to a cluster. Every method throws the node's error, or NODE_UNREACHABLE. */
+export interface Http {
+  /** The address in use, which is one of `urls`. */
+  readonly url: string;
+  readonly urls: readonly string[];
+  /** `use` must be safe to repeat with another node. */
+  connect<T>(use: (connection: Connection) => Promise<T>, signal?: AbortSignal): Promise<T>;
   /** Returns the response with its body unread. */
   open(request: HttpRequest): Promise<IncomingMessage>;
   text(request: HttpRequest): Promise<{ readonly status: number; readonly text: string }>;
@@ -43,6 +57,8 @@ export interface HttpOptions {
   readonly proxy?: string | undefined;
   /** CA certificates (PEM) to trust instead of those built into Node.js. */
   readonly ca?: string | undefined;
+  /** The ssh command, for an ssh:// address. */
+  readonly ssh?: string;
   readonly timeoutMs: number;
   readonly onRetry?: ((refusal: BlanketError) => void) | undefined;
 }
@@ -54,16 +70,18 @@ const socketsMax = 64;
  * Loads `node:http` with `getBuiltinModule`. An ESM import evaluates all its exports, which loads
  * the `fetch` implementation and doubles the command's startup time.
  */
-export function createHttp(options: HttpOptions): Http {
-  const { url, authorization } = options;
-  const library = process.getBuiltinModule(url.startsWith("http:") ? "node:http" : "node:https");
-  const agent = new library.Agent(agentOptions(options));
+function createSender(options: HttpOptions) {
+  const { url, ssh } = options;
+  const tunnel = ssh === undefined ? undefined : createTunnel(url, ssh);
+  const base = tunnel?.base ?? url;
+  const library = process.getBuiltinModule(base.startsWith("http:") ? "node:http" : "node:https");
+  const agent = tunnel?.agent ?? new library.Agent(agentOptions(options));
   let isClosed = false;
 
   function send(request: HttpRequest): Promise<IncomingMessage> {
     refuseDots(request.path);
     const { promise, resolve, reject } = withResolvers<IncomingMessage>();
-    const sent = library.request(url + request.path, {
+    const sent = library.request(base + request.path, {
       method: request.method,
       agent,
       headers: headersOf(options, request),
@@ -73,15 +91,33 @@ export function createHttp(options: HttpOptions): Http {
     if (timeoutMs > 0) endInSilence(sent, timeoutMs);
     sent.once("response", (answer) => {
       answer.once("end", () => stopSending(sent));
+      if (answer.headers["content-type"]?.startsWith("text/event-stream")) tunnel?.setAside(sent);
       resolve(answer);
     });
     sent.once("error", (error) => {
-      const isStale = !isClosed && isFromStale(sent, error);
-      reject(isStale ? new StaleConnectionError() : failure(options, request, error));
+      if (!isClosed && isFromStale(sent, error)) reject(new StaleConnectionError());
+      else if (request.signal?.aborted === true || error instanceof BlanketError) reject(error);
+      else if (tunnel === undefined) reject(failure(options, error));
+      else resolve(tunnel.fail(sent, error));
     });
     writeBody(sent, request.body);
     return promise;
   }
+
+  function close(): void {
+    isClosed = true;
+    agent.destroy();
+    tunnel?.close();
+  }
+
+  return { base, agent, send, close, isClosed: () => isClosed };
+}
+
+/** Requests to one node. */
+export function createHttp(options: HttpOptions): Http {
+  const { url, authorization } = options;
+  const { base, agent, send, close, isClosed } = createSender(options);
+  const headers = authorization === undefined ? {} : { authorization };
 
   async function open(request: HttpRequest): Promise<IncomingMessage> {
     for (;;) {
@@ -99,7 +135,7 @@ export function createHttp(options: HttpOptions): Http {
       options.onRetry?.(error);
       // The jitter keeps clients that were refused together from returning together.
       await sleep(waitMs * (1 + Math.random() / 4), undefined, { signal: request.signal });
-      if (isClosed) throw error;
+      if (isClosed()) throw error;
     }
   }
 
@@ -110,16 +146,14 @@ export function createHttp(options: HttpOptions): Http {
 
   return {
     url,
-    connection: { agent, headers: authorization === undefined ? {} : { authorization } },
+    urls: [url],
+    connect: (use) => use({ url, base, agent, headers }),
     open,
     text,
     async json<T>(request: HttpRequest) {
       return parseJson(url, (await text(request)).text) as T;
     },
-    close() {
-      isClosed = true;
-      agent.destroy();
-    },
+    close,
   };
 }
 
@@ -143,7 +177,7 @@ function refuseDots(path: string): void {
 
 /** `Promise.withResolvers`, which Node 20 lacks. */
 function withResolvers<T>() {
-  let resolve!: (value: T) => void;
+  let resolve!: (value: T | Promise<T>) => void;
   let reject!: (reason: unknown) => void;
   const promise = new Promise<T>((...settlers) => {
     [resolve, reject] = settlers;
@@ -198,8 +232,7 @@ async function untilLive(send: () => Promise<IncomingMessage>): Promise<Incoming
   }
 }
 
-function failure({ url, proxy }: HttpOptions, request: HttpRequest, error: Error): unknown {
-  if (request.signal?.aborted === true || error instanceof BlanketError) return error;
+function failure({ url, proxy }: HttpOptions, error: Error): BlanketError {
   const code = "code" in error ? error.code : undefined;
   if (typeof code === "string" && code.startsWith("HPE_")) return notBlanket(url, error);
   return (

@@ -8,7 +8,8 @@ export type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view
 export type { TaskTypeView } from "../core/task-type/type-view.ts";
 export type { TaskView } from "../core/task/task-view.ts";
 export type { WorkerView } from "../core/worker.ts";
-export { createClient, type Client, type ClientOptions } from "./client.ts";
+export { createClient, type Client } from "./client.ts";
+export type { ClientOptions } from "./connect/transport.ts";
 export type { Retried, RetryChanges, TaskChanges } from "./edit.ts";
 export type { LogItem, LogOptions } from "./log.ts";
 export type { UploadFile } from "./multipart.ts";

@@ -2,11 +2,12 @@ import type { LogChoice } from "../contract/rest/log-position.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { LogOrder } from "../core/log/order.ts";
 import type { LogStream } from "../core/task/results.ts";
-import type { TaskState } from "../core/task/state.ts";
+import { isFinal, type TaskState } from "../core/task/state.ts";
 import { apiOf } from "./api/call.ts";
-import { endpoint } from "./api/endpoint.ts";
-import { readEvents, type ServerEvent } from "./event-reader.ts";
-import { followStream } from "./event-stream.ts";
+import { endpoint, type Params } from "./api/endpoint.ts";
+import type { ServerEvent } from "./event-reader.ts";
+import { followStream, readStream } from "./event-stream.ts";
+import { mayPass } from "./failures.ts";
 import type { Http } from "./http.ts";
 
 export type LogItem =
@@ -33,6 +34,8 @@ export interface LogOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called if only the end of the log is available, because no reachable node has all of it. */
   readonly onTailOnly?: (() => void) | undefined;
+  /** Called once if a follower has moved to another node, and waits for the one with the log. */
+  readonly onAway?: (() => void) | undefined;
 }
 
 /** Calls `onTailOnly` for each response that has only the end of a log. */
@@ -47,6 +50,24 @@ export function watchingTailOnly(http: Http, onTailOnly: LogOptions["onTailOnly"
   };
 }
 
+/** The lost node may be the one that runs the task, which goes on while that node restarts. */
+function waitsForNode(http: Http, id: string, { onAway, signal }: LogOptions) {
+  let [isSaid, hasEnded] = [false, false];
+  return async (error: unknown): Promise<boolean> => {
+    const isAway = error instanceof BlanketError && error.code === "NODE_AWAY";
+    if (!isAway || hasEnded || http.urls.length === 1) return false;
+    if (!isSaid) onAway?.();
+    isSaid = true;
+    try {
+      hasEnded = isFinal((await apiOf(http)("GET /task/:id", { id }, undefined, { signal })).state);
+    } catch (failure) {
+      if (!mayPass(failure)) throw failure;
+    }
+    // An ended task gets one more try, because its node may have just returned with that news.
+    return true;
+  };
+}
+
 /** The lines of a task's log until the task has ended. */
 export async function* followLog(
   http: Http,
@@ -55,7 +76,8 @@ export async function* followLog(
 ): AsyncGenerator<LogItem> {
   const { stream, signal } = options;
   const { path } = logEndpoint("log", id, options, true);
-  for await (const event of followStream(http, { path, signal })) {
+  const waitsOut = waitsForNode(http, id, options);
+  for await (const event of followStream(http, { path, signal, waitsOut })) {
     const item = logItem(event, stream);
     yield item;
     if (item.kind === "end") return;
@@ -69,8 +91,8 @@ export async function* logLines(
   options: LogOptions,
 ): AsyncGenerator<LogItem> {
   const { stream, signal } = options;
-  const answer = await http.open({ ...logEndpoint("log", id, options, false), signal });
-  for await (const event of readEvents(answer.setEncoding("utf8"))) yield logItem(event, stream);
+  const { path } = logEndpoint("log", id, options, false);
+  for await (const event of readStream(http, { path, signal })) yield logItem(event, stream);
 }
 
 /**
@@ -83,12 +105,10 @@ export async function* readOutput(
   options: LogOptions & { readonly follow: boolean },
 ): AsyncGenerator<OutputItem> {
   const { follow, signal, tail } = options;
-  const { method, path } = logEndpoint("log/bytes", id, options, follow);
+  const { path } = logEndpoint("log/bytes", id, options, follow);
   try {
-    const events = follow
-      ? followStream(http, { path, signal })
-      : readEvents((await http.open({ method, path, signal })).setEncoding("utf8"));
-    for await (const event of events) {
+    const stream = { path, signal, waitsOut: waitsForNode(http, id, options) };
+    for await (const event of (follow ? followStream : readStream)(http, stream)) {
       const item = outputItem(event);
       if (item !== undefined) yield item;
       if (item?.kind === "end") return;
@@ -107,6 +127,51 @@ export async function* readOutput(
         : { kind: "bytes", stream: item.stream, bytes: Buffer.from(`${item.text}\n`) };
     }
   }
+}
+
+/**
+ * One log file. If its node is lost, the next one sends it from the start. That beginning is
+ * compared and skipped, because the log may have been cut or replaced since.
+ */
+export async function readRawLog(
+  http: Http,
+  params: Params<"GET /task/:id/log/raw">,
+): Promise<AsyncIterable<Uint8Array>> {
+  const open = (): Promise<AsyncIterable<Uint8Array>> =>
+    http.open(endpoint("GET /task/:id/log/raw", params));
+  const first = await open();
+  if (http.urls.length === 1) return first;
+  const { crc32 } = process.getBuiltinModule("node:zlib");
+  const passed = { bytes: 0, sum: 0 };
+
+  async function* newBytes(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    let [bytes, sum] = [0, 0];
+    for await (const chunk of chunks) {
+      const known = chunk.subarray(0, passed.bytes - bytes);
+      if (known.length > 0) [bytes, sum] = [bytes + known.length, crc32(known, sum)];
+      if (known.length === chunk.length) continue;
+      if (sum !== passed.sum) break;
+      const rest = chunk.subarray(known.length);
+      passed.bytes = bytes += rest.length;
+      passed.sum = sum = crc32(rest, sum);
+      yield rest;
+    }
+    if (bytes === passed.bytes && sum === passed.sum) return;
+    throw new BlanketError(
+      "DOWNLOAD_FAILED",
+      "the log broke off, and has changed since; read it again.",
+    );
+  }
+
+  return (async function* () {
+    for (let tries = 1, chunks = first; ; tries += 1, chunks = await open()) {
+      try {
+        return yield* newBytes(chunks);
+      } catch (error) {
+        if (error instanceof BlanketError || tries === http.urls.length) throw error;
+      }
+    }
+  })();
 }
 
 /** Ignores events that a later version may add. */

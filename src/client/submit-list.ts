@@ -10,6 +10,7 @@ import {
   type AnsweredTask,
   type NewTask,
   type SubmittedTask,
+  withKey,
   type WithScalars,
 } from "./submit.ts";
 
@@ -26,8 +27,9 @@ interface Answered {
 
 export async function submitTasks(
   http: Http,
-  tasks: readonly NewTask[],
+  given: readonly NewTask[],
 ): Promise<readonly ListOutcome[]> {
+  const tasks = given.map((task) => withKey(task, http));
   // The node writes a chain of dependent tasks one by one, and is silent until the last.
   const timeout = tasks.some((task) => referencesOf(task).length > 0) ? noTimeout : {};
   const request = requestOf("POST /task/", {}, tasks as readonly WithScalars<NewTask>[], timeout);

@@ -59,12 +59,20 @@ export interface SubmittedTask {
 /** Retry delays for a submission with an idempotency key. */
 const pausesMs = [200, 1_000, 3_000];
 
+const ownKey = /^auto-[\da-f-]{36}$/;
+
+/** With several addresses, gives the task a key, so that it can be sent to a second node. */
+export function withKey(task: NewTask, { urls }: Pick<Http, "urls">): NewTask {
+  return urls.length === 1 ? task : { ...task, key: task.key ?? `auto-${crypto.randomUUID()}` };
+}
+
 /** @throws the node's error, NODE_UNREACHABLE, or UPLOAD_INVALID for an unreadable file */
 export async function submitTask(
   http: Http,
-  task: NewTask,
+  given: NewTask,
   files: readonly UploadFile[],
 ): Promise<SubmittedTask> {
+  const task = withKey(given, http);
   const answer = await sendKeyed(http, requestFor(task, files), [task]).catch((error: unknown) => {
     throw error instanceof BlanketError ? explainOldFields(error) : error;
   });
@@ -89,11 +97,24 @@ export async function sendKeyed(
 ): Promise<{ readonly status: number; readonly text: string }> {
   // A `--from` line may set the key to null.
   const isKeyed = tasks.every(({ key }) => typeof key === "string");
+  if (isKeyed && http.urls.length > 1) return sendToAny(http, request, tasks[0]?.key);
   if (isKeyed) return withRetries(() => http.text(request));
   // The node may have accepted the task before the failure, so a retry needs a key.
   return http.text(request).catch((error: unknown) => {
     throw perhapsTaken(error);
   });
+}
+
+async function sendToAny(http: Http, request: HttpRequest, key = "") {
+  // If no node answers here, then none has the task.
+  await withRetries(() => http.connect(() => Promise.resolve()));
+  return withRetries(() => http.text({ ...request, isRepeatable: true })).catch(
+    (error: unknown) => {
+      if (!(error instanceof BlanketError) || !ownKey.test(key) || !mayPass(error)) throw error;
+      const message = `${error.message} A node may have accepted the task, so check \`blanket show ${key}\` first.`;
+      throw new BlanketError(error.code, message, { ...error.details, key }, error);
+    },
+  );
 }
 
 /** Repeats an idempotent request after transient failures. */
@@ -134,5 +155,7 @@ export function submittedTask(
   status: number,
   { warnings = [], ...task }: AnsweredTask,
 ): SubmittedTask {
-  return { task: withGroupFields(task), created: status !== 200, warnings };
+  // Only an earlier try of this submission can have used a generated key.
+  const created = status !== 200 || ownKey.test(task.key ?? "");
+  return { task: withGroupFields(task), created, warnings };
 }

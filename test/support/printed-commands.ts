@@ -44,6 +44,7 @@ export const exceptions: readonly (Selection & { readonly why: string })[] = [
   { page: "docs/backup.md", section: "Restore a data directory", why: "see node-restore.test.ts" },
   { page: "docs/cli.md", why: "test/unit/cli/command-table.test.ts parses every example" },
   { page: "docs/clusters.md", section: "Create a cluster", why: inNamespaces },
+  { page: "docs/connecting.md", why: "see cluster-failover.test.ts and ssh-address.test.ts" },
   { page: "docs/external-workers.md", start: "python3 ", why: "see external-worker.test.ts" },
   { page: "docs/install.md", section: "From an archive", why: "see test/heavy/release.test.ts" },
   { page: "docs/install.md", section: "As a systemd service", why: "changes the machine" },

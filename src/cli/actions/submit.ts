@@ -1,9 +1,10 @@
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
-import type { NewTask, SubmittedTask } from "../../client/submit.ts";
+import { type NewTask, type SubmittedTask, withKey } from "../../client/submit.ts";
 import { warningsBeside } from "../../core/placement/voter-warning.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { uploadingAgain } from "../connect/failures.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import type { EachFile } from "../groups/each-file.ts";
@@ -71,7 +72,8 @@ export async function submitAndReport(
     task: { type, tags, resources },
     sent: flags.get === undefined ? undefined : new Map(),
   };
-  const task = await withLastResolved(client, given);
+  // The key must stay the same if the uploads are sent again.
+  const task = withKey(await withLastResolved(client, given), client);
   const submit = (whole: NewTask, extra: readonly UploadFile[]) =>
     withUploads(
       client,
@@ -89,9 +91,12 @@ export async function submitAndReport(
   if (tell.each === undefined) return reportSubmitted(client, await submit(task, []), tell);
   const { readEachFile, withEachFile } = await import("../groups/each-file.ts");
   const each = read ?? (await readEachFile(client, task, tell.each, tell));
-  const submitted = await withEachFile(client, each, tell, (items, file) =>
-    submit({ ...task, array: { ...task.array, ...items } }, [file]),
-  );
+  const send = () =>
+    withEachFile(client, each, tell, (items, file) =>
+      submit({ ...task, array: { ...task.array, ...items } }, [file]),
+    );
+  // stdin can be read only once.
+  const submitted = await (tell.stdin ? send() : uploadingAgain(client, send));
   await reportSubmitted(client, submitted, tell);
 }
 

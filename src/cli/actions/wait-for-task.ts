@@ -6,6 +6,7 @@ import type { LogOptions } from "../../client/log.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { goesOn } from "../connect/failures.ts";
 import { createApprovalNotifier } from "../groups/approvals.ts";
 import type { GroupLogOptions } from "../groups/logs.ts";
 import { failureHint } from "../present/failure-hint.ts";
@@ -84,7 +85,7 @@ async function lookAt(client: Client, id: string, seenAt: number): Promise<TaskV
     return await client.task(id);
   } catch (error) {
     if (mayPass(error) && Date.now() - seenAt < absenceMsMax) return undefined;
-    throw error;
+    throw seenAt === -Infinity ? error : goesOn(error, id, "wait");
   }
 }
 
@@ -118,13 +119,15 @@ export async function followTask(
       return await client.task(id);
     }
     void watchTaskProgress(client, id, progress, AbortSignal.any([signal, ended.signal]));
-    for await (const item of client.readOutput(id, { ...options, follow: true, signal })) {
+    const onAway = () => say(`blanket: waiting for ${shortId(id)}, whose node is unreachable.`);
+    for await (const item of client.readOutput(id, { ...options, onAway, follow: true, signal })) {
       progress.end();
       await printOutput(item, options.stream);
     }
+    return await client.task(id);
   } catch (error) {
     progress.end();
-    if (!signal.aborted) throw error;
+    if (!signal.aborted) throw goesOn(error, id, "logs -f");
     const short = shortId(id);
     say(
       `${short} was not cancelled; follow it with \`blanket logs -f ${short}\` or stop it with \`blanket cancel ${short}\`.`,
@@ -135,7 +138,6 @@ export async function followTask(
     ended.abort();
     progress.end();
   }
-  return client.task(id);
 }
 
 /** Never rejects, because the caller also follows the group and reports any error. */

@@ -8,6 +8,7 @@ import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
+import { uploadingAgain } from "../connect/failures.ts";
 import { readUpload } from "../flags/task-flags.ts";
 import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
@@ -40,7 +41,7 @@ export async function withUploads<T>(
   async function upload(given: readonly UploadFile[]): Promise<T> {
     if (given.length === 0) return send({}, []);
     const { sendUploads } = await import("../uploads/send-uploads.ts");
-    return sendUploads(client, given, flags, send);
+    return uploadingAgain(client, () => sendUploads(client, given, flags, send));
   }
 
   const files = [...(flags.file ?? []).map(readUpload), ...extra];

@@ -1,7 +1,8 @@
-import { authorizationFor, parseBaseUrl } from "../../client/base-url.ts";
-import { createHttp } from "../../client/http.ts";
-import { proxyFor } from "../../client/proxy.ts";
+import { contextsPath, localContext, readContexts } from "../../client/connect/contexts.ts";
+import type { Settings } from "../../client/connect/settings.ts";
+import { createTransport } from "../../client/connect/transport.ts";
 import { taskListPath } from "../../client/task-query.ts";
+import { orUndefined } from "../../core/errors.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { PoolView } from "../../core/pool/view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
@@ -9,9 +10,9 @@ import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { WorkerView } from "../../core/worker.ts";
 import { harmless } from "../../present/harmless.ts";
+import { clientOptions } from "../connect/client-options.ts";
 import { configuredUrl } from "../connect/configured-url.ts";
-import { readConnection, type Connection } from "../connect/connection.ts";
-import { readCa } from "../connect/read-ca.ts";
+import { readConnection } from "../connect/connection.ts";
 import { callNode } from "../fast/ask-node.ts";
 import type { GetJson } from "../fast/pipeline.ts";
 import { readOutlines } from "../outline/read-outlines.ts";
@@ -40,28 +41,30 @@ export async function answerLine(
 ): Promise<string> {
   const { typed, kept, values, given } = readLine(await readOutlines(), line);
   if (values.asked?.kind === "files") return `${filesMark}\n`;
-  const found = await findOut(values.asked, typed, () =>
-    reach(readConnection(given, environment, configuredUrl)),
-  );
+  const found =
+    values.asked?.kind === "contexts"
+      ? contextCandidates(contextsPath(environment))
+      : await findOut(values.asked, typed, () =>
+          reach(readConnection(given, environment, configuredUrl)),
+        );
   return [...(values.words ?? []), ...found]
     .filter(({ word }) => word.startsWith(typed) || word.startsWith(typed.toUpperCase()))
     .map(({ word, text }) => `${kept}${harmless(word)}\t${harmless(text)}\n`)
     .join("");
 }
 
+function contextCandidates(path: string | undefined): readonly Candidate[] {
+  const names = Object.keys(orUndefined(() => readContexts(path))?.contexts ?? {});
+  return [...names, localContext].map((word) => ({ word, text: "" }));
+}
+
 /** Prefers a raw socket, which takes half the time. */
-function reach(connection: Connection): GetJson {
-  const { url, token, caFile } = connection;
-  const quick = callNode(connection, process.env);
+function reach(settings: Settings): GetJson {
+  const quick = settings.url.includes(",") ? undefined : callNode(settings, process.env);
   if (quick !== undefined) return quick;
-  const base = parseBaseUrl(url);
-  const http = createHttp({
-    url: base,
-    authorization: authorizationFor(url, token),
-    proxy: proxyFor(new URL(base), process.env),
-    ca: readCa(caFile),
-    timeoutMs: 0,
-  });
+  // A prompt would garble the line that the user is typing.
+  const BLANKET_SSH = `${process.env["BLANKET_SSH"] || "ssh"} -o BatchMode=yes`;
+  const http = createTransport(clientOptions(settings, { ...process.env, BLANKET_SSH }));
   return (path) => http.json({ method: "GET", path });
 }
 
@@ -111,6 +114,7 @@ async function ask(get: GetJson, asked: Asked, typed: string): Promise<readonly 
       const workers = (await get("/worker/")) as readonly WorkerView[];
       return workers.map(({ id, state }) => ({ word: id, text: state }));
     }
+    case "contexts":
     case "files":
       return [];
   }

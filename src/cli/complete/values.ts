@@ -27,7 +27,7 @@ export type Asked =
       /** Whether a schedule's name is accepted too. */
       readonly hasSchedules?: true;
     }
-  | { readonly kind: "types" | "schedules" | "pools" | "nodes" | "workers" | "files" };
+  | { readonly kind: "types" | "schedules" | "pools" | "nodes" | "workers" | "contexts" | "files" };
 
 const known: Readonly<Record<string, readonly string[]>> = {
   STATE: taskStates,
@@ -37,6 +37,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
   KIND: ["tasks", "types", "schedules", "pools", "workers", "nodes", "allocations", "owners"],
   ACTION: ["rotate", "create", "ls", "rm"],
   OPERATION: ["set", "ls", "rm"],
+  CHOICE: ["ls", "use", "rm"],
   WORDS: ["ls", "show", "set", "reset"],
   SUBCOMMAND: ["ls", "test"],
   TRIGGERS: notifyEvents,
@@ -51,6 +52,7 @@ const asked: Readonly<Record<string, Exclude<Asked["kind"], "tasks">>> = {
   TYPE: "types",
   TYPES: "types",
   SCHEDULE: "schedules",
+  CONTEXT: "contexts",
   POOL: "pools",
   NODE: "nodes",
   NODES: "nodes",

@@ -1,34 +1,20 @@
-import { defaultUrl } from "../../client/base-url.ts";
+import type { Environment } from "../../client/connect/contexts.ts";
+import { resolveSettings, type Settings } from "../../client/connect/settings.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { connectionFlags, GivenFlags } from "../flags/flag-table.ts";
 import { readWholeNumber } from "../flags/read-flag.ts";
 
-export interface Connection {
-  readonly url: string;
-  readonly token: string | undefined;
-  /** Path to a PEM file with CA certificates. */
-  readonly caFile: string | undefined;
-}
-
-/**
- * Precedence: flags, environment, `configured`, default.
- *
- * @throws COMMAND_INVALID
- */
+/** @throws COMMAND_INVALID, CONFIG_INVALID */
 export function readConnection(
-  { url, port, token, ca }: GivenFlags<typeof connectionFlags>,
-  environment: Readonly<Record<string, string | undefined>>,
-  configured?: (variables: typeof environment) => string | undefined,
-): Connection {
+  { url, port, token, ca, context }: GivenFlags<typeof connectionFlags>,
+  environment: Environment,
+  configured?: (variables: Environment) => string | undefined,
+): Settings {
   if (url !== undefined && port !== undefined) {
     throw new BlanketError("COMMAND_INVALID", "--url and --port cannot be used together.");
   }
-  return {
-    url:
-      urlOf(url, port) ?? (environment["BLANKET_URL"] || configured?.(environment) || defaultUrl),
-    token: token ?? (environment["BLANKET_TOKEN"] || undefined),
-    caFile: ca ?? (environment["BLANKET_CA"] || undefined),
-  };
+  const given = { url: urlOf(url, port), token, caFile: ca, context };
+  return resolveSettings(given, environment, configured);
 }
 
 function urlOf(url: string | undefined, port: string | undefined): string | undefined {

@@ -1,5 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError, type ErrorCode } from "../../core/errors.ts";
+import { isTaskId } from "../../core/ids.ts";
+import { shortId } from "../present/short-id.ts";
 
 export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): error is BlanketError {
   return error instanceof BlanketError && codes.includes(error.code);
@@ -7,6 +9,7 @@ export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): error i
 
 const purposes = {
   type: "store task types",
+  whoami: "say who calls it",
   pool: "have pools",
   pause: "pause task types",
   evacuate: "evacuate nodes",
@@ -28,4 +31,26 @@ export function explainOldNode(
     const message = `the node at ${url} is too old to ${purposes[feature]}; upgrade every node first.`;
     throw new BlanketError("FEATURE_UNSUPPORTED", message, { features: [feature] }, error);
   };
+}
+
+/** For a command that gives up on a task because it cannot reach the cluster. */
+export function goesOn(error: unknown, id: string, command: "wait" | "logs -f"): unknown {
+  if (!hasCode(error, "NODE_UNREACHABLE", "NODE_STOPPING")) return error;
+  const short = isTaskId(id) ? shortId(id) : id;
+  const [cause] = error.message.split(/(?:[.;] |\.$)(?![^(]*\))/);
+  const message = `${cause}. The task ${short} goes on without this command; return to it with \`blanket ${command} ${short}\`.`;
+  return new BlanketError(error.code, message, { ...error.details, id }, error);
+}
+
+/** Uploads again if the client has moved to a node that lacks what the lost one had received. */
+export async function uploadingAgain<T>(client: Client, upload: () => Promise<T>): Promise<T> {
+  for (let tries = 1; ; tries += 1) {
+    const { url } = client;
+    try {
+      return await upload();
+    } catch (error) {
+      const isRefused = hasCode(error, "UPLOAD_INVALID", "FIELD_INVALID", "FILE_UNKNOWN");
+      if (!isRefused || client.url === url || tries === client.urls.length) throw error;
+    }
+  }
 }

@@ -25,8 +25,9 @@ export function ownTask(command: string, flags: Parameters<typeof readConnection
     );
   }
   const token = env["BLANKET_TASK_TOKEN"] || env["BLANKET_TOKEN"];
+  const settings = readConnection(flags, { ...env, BLANKET_TOKEN: token }, configuredUrl);
   return {
-    client: createClient(readConnection(flags, { ...env, BLANKET_TOKEN: token }, configuredUrl)),
+    client: createClient({ url: settings.url, token: settings.token, ca: settings.ca }),
     id,
     attempt: env["BLANKET_ATTEMPT"] ? { attempt: Number(env["BLANKET_ATTEMPT"]) } : {},
   };

@@ -4,6 +4,7 @@ export interface Target {
   /** Plain `http:` only. */
   readonly url: URL;
   readonly token: string | undefined;
+  readonly silenceMs?: number;
 }
 
 export type GetJson = (path: string) => Promise<unknown>;
@@ -13,8 +14,6 @@ interface RpcRequest {
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: Error) => void;
 }
-
-const silenceMs = 10_000;
 
 /**
  * Pipelines GET requests over one raw socket: requests made in the same tick go out in one write,
@@ -33,7 +32,7 @@ export function createPipeline(target: Target): GetJson {
     });
 }
 
-function ask({ url, token }: Target, questions: readonly RpcRequest[]): void {
+function ask({ url, token, silenceMs = 10_000 }: Target, questions: readonly RpcRequest[]): void {
   const socket = process.getBuiltinModule("node:net").connect({
     host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
     port: Number(url.port || 80),

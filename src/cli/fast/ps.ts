@@ -1,8 +1,9 @@
+import type { Settings } from "../../client/connect/settings.ts";
 import { taskListPath } from "../../client/task-query.ts";
 import { commandPlaces, directoriesOf } from "../../config/places.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { readConnection, type Connection } from "../connect/connection.ts";
+import { readConnection } from "../connect/connection.ts";
 import { psFlags } from "../flags/flag-table.ts";
 import { ps, readPsOptions, type PsSource } from "../ps/ps.ts";
 import { readScreen } from "../terminal/screen.ts";
@@ -20,11 +21,10 @@ export async function fastPs(
 ): Promise<string | undefined> {
   const given = parseFlags(psFlags, argv);
   if (given === undefined || given.watch === true || given.group !== undefined) return undefined;
-  const isNamed = Boolean(given.url ?? given.port ?? environment["BLANKET_URL"]);
-  if (!isNamed && mayBeConfigured(environment)) return undefined;
+  const configured = () => (mayBeConfigured(environment) ? leaveToFullCommand() : undefined);
   try {
     const options = readPsOptions(given, leaveToFullCommand);
-    const source = sourceOf(readConnection(given, environment), environment);
+    const source = sourceOf(readConnection(given, environment, configured), environment);
     if (source === undefined) return undefined;
     const screen = { ...readScreen(environment), now: Date.now() };
     let text = "";
@@ -49,7 +49,7 @@ function mayBeConfigured(environment: Readonly<Record<string, string | undefined
 }
 
 function sourceOf(
-  connection: Connection,
+  connection: Settings,
   environment: Readonly<Record<string, string | undefined>>,
 ): PsSource | undefined {
   const get = callNode(connection, environment);

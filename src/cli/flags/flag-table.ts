@@ -59,11 +59,19 @@ export const connectionFlags = {
     kind: "text",
     char: "u",
     value: "URL",
-    summary: "Address of any node, such as rabbit:8773 or https://rabbit:8773.",
+    summary:
+      "Address of any node, such as rabbit:8773, https://rabbit:8773 or ssh://ada@rabbit, or a comma-separated list.",
     environment: "BLANKET_URL",
-    fallback: "the configured `http` address or http://127.0.0.1:8773",
+    fallback: "the context, the configured `http` address or http://127.0.0.1:8773",
   },
   port: { kind: "text", char: "p", value: "N", summary: "Port of a node on this machine." },
+  context: {
+    kind: "text",
+    value: "CONTEXT",
+    summary: "Use the addresses and token that `blanket login` stored under this name.",
+    environment: "BLANKET_CONTEXT",
+    fallback: "the current context",
+  },
   token: {
     kind: "text",
     value: "TOKEN",

@@ -32,7 +32,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 
 /** Variables that are copied to the unit, or that only clients and tasks use. */
-const handledVariables = /^BLANKET_(?:DATA|CONFIG|URL|TOKEN|CA|DEBUG)$/;
+const handledVariables = /^BLANKET_(?:DATA|CONFIG|URL|TOKEN|CA|CONTEXT|CONTEXTS_FILE|SSH|DEBUG)$/;
 
 /** Describes the service for this installation. @throws COMMAND_INVALID, CONFIG_INVALID */
 export async function planService(

@@ -115,17 +115,20 @@ export function bytesOf(task: NewTask): number {
   return Buffer.byteLength(JSON.stringify(task)) + 1 + idBytes * referencesOf(task).length;
 }
 
+/** Room for the key that a client with several addresses adds. */
+const keyBytes = 50;
+
 /** Splits lines into batches that fit the node's count and body size limits. */
 export function batchesOf(lines: readonly Line[]): readonly (readonly Line[])[] {
   const lists: Line[][] = [];
   let left = 0;
   for (const line of lines) {
     const last = lists.at(-1);
-    left -= line.bytes;
+    left -= line.bytes + keyBytes;
     if (last !== undefined && last.length < limits.submissionsMax && left >= 0) last.push(line);
     else {
       lists.push([line]);
-      left = limits.bodyBytesMax - 2 - line.bytes;
+      left = limits.bodyBytesMax - 2 - line.bytes - keyBytes;
     }
   }
   return lists;

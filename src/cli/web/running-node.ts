@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
+import { localContext } from "../../client/connect/contexts.ts";
 import { isLoopback } from "../../contract/config/peer-address.ts";
 import { connect } from "../connect/connect.ts";
 
@@ -10,11 +11,11 @@ export interface RunningNode {
 }
 
 /**
- * The node that other commands would call, if it runs on this machine and responds. Asking it finds
+ * The node that is called without a context, if it runs on this machine and responds. Asking it finds
  * a data directory that only its flags or its systemd unit name.
  */
 export async function findRunningNode(): Promise<RunningNode | undefined> {
-  const client = connect({});
+  const client = connect({}, { ...process.env, BLANKET_CONTEXT: localContext });
   try {
     const host = new URL(client.url).hostname.replaceAll(/[[\]]/g, "");
     if (host !== "localhost" && !isLoopback(host)) return undefined;

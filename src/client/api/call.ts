@@ -1,7 +1,7 @@
 import type { Http, HttpBody, HttpRequest } from "../http.ts";
 import { type Answer, type Call, endpoint, type RouteKey } from "./endpoint.ts";
 
-type Options = Pick<HttpRequest, "timeoutMs" | "signal" | "headers">;
+type Options = Pick<HttpRequest, "timeoutMs" | "signal" | "headers" | "isRepeatable">;
 
 /** Calls a route that returns JSON: `api("PUT /pool/:name/limit", { name }, { limit })`. */
 export type Api = <K extends RouteKey>(key: K, ...call: Call<K, Options>) => Promise<Answer<K>>;

@@ -39,23 +39,23 @@ export function streamRequests(http: Http): StreamRequests {
     async openStream(verb, id, open, signal) {
       const { WebSocket, createWebSocketStream } = await import("ws");
       signal?.throwIfAborted();
-      const url = http.url + endpoint(`GET /task/:id/${verb}`, { id }).path;
-      const options = {
-        ...http.connection,
-        handshakeTimeout: silenceMsMax,
-        perMessageDeflate: false,
-      };
-      const socket = new WebSocket(url, options);
-      const messages = createWebSocketStream(socket, { readableObjectMode: true });
-      messages.on("error", () => undefined);
-      const close = (): void => socket.terminate();
-      signal?.addEventListener("abort", close);
-      socket.once("close", () => signal?.removeEventListener("abort", close));
-      await opened(socket, http.url).catch(tooOld);
-      const send = (frame: Frame): Promise<void> =>
-        new Promise((resolve) => socket.send(encodeFrame(frame), () => resolve()));
-      await send({ kind: "open", ...open });
-      return { send, frames: framesFrom(messages, close, http.url) };
+      const { path } = endpoint(`GET /task/:id/${verb}`, { id });
+      // Nothing happens in the task before the first frame, so another node may be tried.
+      const link = await http.connect(async ({ url, base, ...connection }) => {
+        const options = { ...connection, handshakeTimeout: silenceMsMax, perMessageDeflate: false };
+        const socket = new WebSocket(base + path, options);
+        const messages = createWebSocketStream(socket, { readableObjectMode: true });
+        messages.on("error", () => undefined);
+        const close = (): void => socket.terminate();
+        signal?.addEventListener("abort", close);
+        socket.once("close", () => signal?.removeEventListener("abort", close));
+        await opened(socket, url).catch(tooOld);
+        const send = (frame: Frame): Promise<void> =>
+          new Promise((resolve) => socket.send(encodeFrame(frame), () => resolve()));
+        return { send, frames: framesFrom(messages, close, url) };
+      }, signal);
+      await link.send({ kind: "open", ...open });
+      return link;
     },
   };
 }

@@ -1,5 +1,6 @@
 import { approvalCases } from "./approval-cases.ts";
 import { backupCases } from "./backup-cases.ts";
+import { contextCases } from "./context-cases.ts";
 import { enterCases } from "./enter-cases.ts";
 import { installCases } from "./install-cases.ts";
 import { poolCases } from "./pool-cases.ts";
@@ -55,6 +56,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     boundary: [`blanket doctor ${nobody}`, 3],
   },
   ...removalCases,
+  ...contextCases,
   edit: {
     right: ["blanket edit $WAITING --priority 5", 0],
     wrong: ["blanket edit $RUNNING --priority 5", 5],

@@ -23,6 +23,7 @@ test("the overview has a description, three examples, and every command in one g
     "RUN TASKS",
     "WORK INSIDE A TASK",
     "INSPECT",
+    "CONNECT",
     "MANAGE THE CLUSTER",
   ]);
   // A summary that wraps onto a second line also fails here.

@@ -1,0 +1,14 @@
+import { caOf, type Settings } from "../../client/connect/settings.ts";
+import type { ClientOptions } from "../../client/connect/transport.ts";
+import { readPath } from "../../config/read-setting.ts";
+import { readText } from "../../config/read-text.ts";
+
+/** The settings are final, so the client reads only the variables for proxies and ssh. */
+export function clientOptions(settings: Settings, environment = process.env): ClientOptions {
+  return {
+    url: settings.url,
+    token: settings.token,
+    ca: caOf(settings, (path) => readText(readPath(path, "--ca", "."), (why) => why)),
+    environment: { ...environment, BLANKET_TOKEN: undefined, BLANKET_CA: undefined },
+  };
+}

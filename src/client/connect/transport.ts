@@ -1,0 +1,52 @@
+import type { BlanketError } from "../../core/errors.ts";
+import { authorizationFor, parseBaseUrl, splitAddresses } from "../base-url.ts";
+import { createHttp, type Http } from "../http.ts";
+import { proxyFor } from "../proxy.ts";
+import type { Environment } from "./contexts.ts";
+import { withFailover } from "./failover.ts";
+import { caOf, resolveSettings } from "./settings.ts";
+
+export interface ClientOptions {
+  /**
+   * Any node's address, or a comma-separated list: `http://HOST:PORT` or `ssh://USER@HOST`.
+   * Credentials in it are sent if there is no token. Without it, the variables and the stored
+   * contexts apply, as in the CLI.
+   */
+  readonly url?: string | undefined;
+  /** The name of a context that `blanket login` has stored. */
+  readonly context?: string | undefined;
+  readonly token?: string | undefined;
+  /** The URL of a forward proxy. */
+  readonly proxy?: string | undefined;
+  /** CA certificates (PEM) to trust instead of those built into Node.js. */
+  readonly ca?: string | undefined;
+  /** The variables to read. By default, those of the process, or none if `url` stands alone. */
+  readonly environment?: Environment;
+  /** Idle timeout, 30 s by default. It does not apply to requests that wait for a task. */
+  readonly timeoutMs?: number;
+  /** Called before the client waits and repeats a request that the node refused with 429. */
+  readonly onRetry?: ((refusal: BlanketError) => void) | undefined;
+}
+
+/** @throws COMMAND_INVALID, CONFIG_INVALID */
+export function createTransport(options: ClientOptions): Http {
+  const isExplicit = options.url !== undefined && options.context === undefined;
+  // oxlint-disable-next-line node/no-process-env -- For a program, this is the entry point.
+  const { environment = isExplicit ? {} : process.env } = options;
+  const settings = resolveSettings(options, environment);
+  const ca = options.ca ?? caOf(settings);
+  const toNode = (address: string): Http => {
+    const url = parseBaseUrl(address);
+    return createHttp({
+      url,
+      authorization: authorizationFor(address, settings.token),
+      ...(url.startsWith("ssh:")
+        ? { ssh: environment["BLANKET_SSH"] || "ssh" }
+        : { ca, proxy: options.proxy ?? proxyFor(new URL(url), environment) }),
+      timeoutMs: options.timeoutMs ?? 30_000,
+      onRetry: options.onRetry,
+    });
+  };
+  const [first, ...others] = splitAddresses(settings.url);
+  return others.length === 0 ? toNode(first) : withFailover([toNode(first), ...others.map(toNode)]);
+}
