@@ -56,7 +56,10 @@ async function follow(client: Client, first: TaskView, local: Console, attaching
   const tell = first.here ? undefined : createTaskProgress(client, progress);
   let at: Position = { attempt: 0, isLost: false, isOver: false };
   for (let task = first, pause = pauseMs.first; !signal.aborted;) {
-    if (isFinal(task.state)) return task;
+    if (isFinal(task.state)) {
+      if (at.isLost) local.note("the task ended meanwhile; `blanket logs` has its last output");
+      return task;
+    }
     try {
       if (task.attempt > at.attempt) at = { attempt: task.attempt, isLost: false, isOver: false };
       if (isClaimed(task) && !at.isOver) {
