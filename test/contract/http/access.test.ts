@@ -279,6 +279,8 @@ describe("the log", () => {
         {
           kind: "audit",
           who: "local",
+          user: "tester",
+          uid: process.getuid(),
           what: "DELETE /task/77",
           from: "127.0.0.1",
           status: 404,
