@@ -48,6 +48,12 @@ export interface TestNode {
   dispose(): Promise<void>;
 }
 
+/**
+ * A box is one cgroup, so its nodes and services together get only as much CPU time as a single
+ * session outside it, such as one keeper of the tests that CI runs beside them.
+ */
+const readyInBoxMs = process.env["BLANKET_BOX"] === "inside" ? 60_000 : undefined;
+
 /** Starts a node and waits until it is ready. */
 export async function startTestNode(options: TestNodeOptions = {}): Promise<TestNode> {
   const dataDirectory = options.dataDirectory ?? mkdtempSync(join(tmpdir(), "blanket-node-"));
@@ -61,11 +67,11 @@ export async function startTestNode(options: TestNodeOptions = {}): Promise<Test
     return true;
   };
   try {
-    await eventually("the node is ready", isReady, options.readyWithinMs);
+    await eventually("the node is ready", isReady, options.readyWithinMs ?? readyInBoxMs);
   } catch (error) {
     // Nobody else knows of it.
     child.kill("SIGKILL");
-    throw error;
+    throw new Error(`blanket node did not get ready: ${output()}`, { cause: error });
   }
   if (child.exitCode !== null) throw new Error(`blanket node ended: ${output()}`);
   return testNode({ ...options, dataDirectory, port }, { child, output, url });
