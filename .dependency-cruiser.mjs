@@ -72,7 +72,7 @@ const adapters = {
   "driver-container": ["execa"],
   "driver-plugin": [],
   "files-disk": [],
-  "http-fastify": ["fastify", "@fastify/.+", "typebox", "ws"],
+  "http-fastify": ["fastify", "@fastify/.+", "koffi", "typebox", "ws"],
   "identity-libp2p": ["@libp2p/.+"],
   "log-pino": ["pino"],
   "metrics-prometheus": ["@prometheus-io/client"],

@@ -67,6 +67,7 @@ await bundle(node, {
     errors,
     resolve(libp2p),
     resolve("dist/node/config/default-layer.js"),
+    "koffi",
     "level",
     "msgpackr-extract",
   ],

@@ -101,6 +101,8 @@ describe("local callers", () => {
     const task = await curl("/task/", "-d", JSON.stringify(waiting));
     expect(task).toMatchObject({ owner: "nobody", submittedBy: "local" });
     expect((await node.submit(waiting)).owner).toBe(userInfo().username);
-    expect(await curl("/task/?mine=true")).toMatchObject([{ id: task.id }]);
+    // The node changes its method of lookup after some connections.
+    for (let count = 0; count < 40; count += 1)
+      expect(await curl("/task/?mine=true")).toMatchObject([{ id: task.id }]);
   });
 });

@@ -57,8 +57,8 @@ function connectionOf(socket: Socket): Connection {
 }
 
 /**
- * A lookup reads a table of all TCP sockets, so it is made only to admit or to audit a request, or
- * to find its owner.
+ * A lookup may read a table of all TCP sockets, so it is made only to admit or to audit a request,
+ * or to find its owner.
  */
 function needsUser({ mode }: LocalPolicy, request: FastifyRequest): boolean {
   const { method, headers, routeOptions } = request;

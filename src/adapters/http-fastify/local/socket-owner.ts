@@ -3,6 +3,7 @@ import { isIPv4 } from "node:net";
 import { endianness } from "node:os";
 
 import { socketsBetween } from "../../../contract/proc/tcp-table.ts";
+import { loadSocketQuery, type RawEndpoint, type SocketQuery } from "./socket-diag.ts";
 
 export interface Endpoint {
   readonly address: string;
@@ -17,11 +18,22 @@ export interface Connection {
 
 /** The kernel writes the table page by page, and can skip a row while other sockets close. */
 const readsMax = 3;
+/**
+ * Reading a table takes milliseconds, and longer with every socket. A direct query does not, but
+ * its library takes several megabytes, which a node with few local callers saves.
+ */
+const lookupsBeforeQueries = 32;
 
 /** Returns a function that finds the user id of a connection's client, or undefined. */
 export function createOwnerLookup(): (connection: Connection) => Promise<number | undefined> {
   const tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(sharedReader);
+  let lookups = 0;
+  let query: SocketQuery | undefined;
   return async (connection) => {
+    lookups += 1;
+    if (lookups === lookupsBeforeQueries) query = await loadSocketQuery().catch(() => undefined);
+    const known = query?.(rawEndpoint(connection.client), rawEndpoint(connection.server));
+    if (known !== undefined) return known;
     for (let reads = 0; reads < readsMax; reads += 1) {
       for (const read of tables) {
         const userId = clientUserId(await read(), connection);
@@ -64,14 +76,19 @@ export function clientUserId(table: string, { client, server }: Connection): num
 }
 
 /** The endpoint as tcp6 shows it and, for an IPv4 address, as tcp does. */
-function spellings({ address, port }: Endpoint): readonly string[] {
-  const plain = address.replace(/^::ffff:(?=.*\.)/i, "");
-  const four = isIPv4(plain) ? Buffer.from(plain.split(".").map(Number)) : undefined;
-  const forms = four === undefined ? [sixBytes(plain)] : [Buffer.concat([mapped, four]), four];
+function spellings(endpoint: Endpoint): readonly string[] {
+  const { address, port } = rawEndpoint(endpoint);
+  const forms = address.length === 4 ? [Buffer.concat([mapped, address]), address] : [address];
   return forms.map((bytes) => {
     const words = endianness() === "LE" ? bytes.swap32() : bytes;
     return `${words.toString("hex")}:${port.toString(16).padStart(4, "0")}`.toUpperCase();
   });
+}
+
+export function rawEndpoint({ address, port }: Endpoint): RawEndpoint {
+  const plain = address.replace(/^::ffff:(?=.*\.)/i, "");
+  const bytes = isIPv4(plain) ? Buffer.from(plain.split(".").map(Number)) : sixBytes(plain);
+  return { address: bytes, port };
 }
 
 const mapped = sixBytes("::ffff:0:0").subarray(0, 12);

@@ -9,9 +9,11 @@ import { networkInterfaces } from "node:os";
 import { array, assert, constantFrom, nat, property, record } from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 
+import { loadSocketQuery } from "../../../../src/adapters/http-fastify/local/socket-diag.ts";
 import {
   clientUserId,
   createOwnerLookup,
+  rawEndpoint,
 } from "../../../../src/adapters/http-fastify/local/socket-owner.ts";
 
 const hasIpv6 = networkInterfaces()["lo"]?.some(({ address }) => address === "::1") === true;
@@ -36,7 +38,14 @@ test.each([["127.0.0.1", "127.0.0.1"], ["127.0.0.2", "127.0.0.2"], ...(hasIpv6 ?
     };
     const find = createOwnerLookup();
     expect(await find(connection)).toBe(process.geteuid());
+    const query = await loadSocketQuery();
+    const [from, to] = [rawEndpoint(connection.client), rawEndpoint(connection.server)];
+    expect(query(from, to)).toBe(process.geteuid());
+    // These match only the listener, and nothing.
+    expect(query(to, { ...from, port: 1 })).toBeUndefined();
+    expect(query(from, { ...to, port: 1 })).toBeUndefined();
     await once(client.destroy(), "close");
+    expect(query(from, to)).toBeUndefined();
     expect(await find(connection)).toBeUndefined();
   },
 );

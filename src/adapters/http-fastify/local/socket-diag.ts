@@ -1,0 +1,69 @@
+import { endianness } from "node:os";
+
+export interface RawEndpoint {
+  /** 4 or 16 bytes, in network order. */
+  readonly address: Buffer;
+  readonly port: number;
+}
+
+/** Returns the user id of the open TCP socket with these ends, or undefined. */
+export type SocketQuery = (local: RawEndpoint, remote: RawEndpoint) => number | undefined;
+
+/** From sys/socket.h, linux/netlink.h and linux/sock_diag.h. */
+const families = { four: 2, six: 10, netlink: 16 };
+const nonBlockingDatagrams = 2 | 0o4000;
+const closeOnExec = 0o200_0000;
+const protocols = { sockDiag: 4, tcp: 6 };
+const diagByFamily = 20;
+const requestFlag = 1;
+const listening = 10;
+
+/** Offsets in a `nlmsghdr` that is followed by `inet_diag_req_v2`, or by `inet_diag_msg`. */
+const header = { type: 4, flags: 6 };
+const request = { family: 16, protocol: 17, ports: 24, addresses: 28, cookie: 64, end: 72 };
+const reply = { state: 17, userId: 80, inode: 84, end: 88 };
+
+/**
+ * Asks the kernel about one socket, however many there are: sock_diag(7). It answers during `send`.
+ * @throws if koffi does not load
+ */
+export async function loadSocketQuery(): Promise<SocketQuery | undefined> {
+  if (endianness() !== "LE") return undefined;
+  const library = (await import("koffi")).load(null);
+  const socket = library.func("int socket(int family, int type, int protocol)");
+  const send = library.func("long send(int fd, void *bytes, size_t length, int flags)");
+  const receive = library.func("long recv(int fd, void *bytes, size_t length, int flags)");
+  const close = library.func("int close(int fd)");
+  return (local, remote) => {
+    const [question, answer] = [encode(local, remote), Buffer.alloc(reply.end)];
+    const file = socket(families.netlink, nonBlockingDatagrams | closeOnExec, protocols.sockDiag);
+    if (file < 0) return undefined;
+    const isAnswered =
+      send(file, question, request.end, 0) === request.end &&
+      receive(file, answer, reply.end, 0) === reply.end;
+    close(file);
+    return isAnswered ? userIdIn(answer) : undefined;
+  };
+}
+
+function encode(local: RawEndpoint, remote: RawEndpoint): Buffer {
+  // A cookie of all ones matches any socket.
+  const bytes = Buffer.alloc(request.end).fill(0xff, request.cookie);
+  bytes.writeUInt32LE(request.end);
+  bytes.writeUInt16LE(diagByFamily, header.type);
+  bytes.writeUInt16LE(requestFlag, header.flags);
+  bytes[request.family] = local.address.length === 4 ? families.four : families.six;
+  bytes[request.protocol] = protocols.tcp;
+  for (const [index, { address, port }] of [local, remote].entries()) {
+    bytes.writeUInt16BE(port, request.ports + 2 * index);
+    address.copy(bytes, request.addresses + 16 * index);
+  }
+  return bytes;
+}
+
+/** Without such a connection, the kernel reports a listener on the port. A closed one has inode 0. */
+function userIdIn(answer: Buffer): number | undefined {
+  if (answer.readUInt16LE(header.type) !== diagByFamily) return undefined;
+  const isOpen = answer[reply.state] !== listening && answer.readUInt32LE(reply.inode) !== 0;
+  return isOpen ? answer.readUInt32LE(reply.userId) : undefined;
+}
