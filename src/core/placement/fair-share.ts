@@ -1,6 +1,10 @@
 // @see docs/protocol.md#fair-share
+import { permitRule } from "../pool/membership.ts";
+import { amountOf, builtInResources } from "../resources/resources.ts";
 import { firstPassing } from "../sorted-list.ts";
 import { addCount } from "../stats/histogram.ts";
+import { isPortResource } from "../stream/ports.ts";
+import type { TaskSpec } from "../task/spec.ts";
 import { comparePick, type WaitingTask } from "./ready-queue.ts";
 
 /** By owner. */
@@ -8,6 +12,33 @@ export interface Shares {
   readonly running: ReadonlyMap<string, number>;
   /** Greater for a more recent claim. */
   readonly lastTurn: ReadonlyMap<string, number>;
+  /** The same for the tasks with each bottleneck. */
+  readonly within?: ReadonlyMap<string, Shares>;
+}
+
+/**
+ * The pool, GPUs or named resource that a task needs besides a slot. Each has its own shares, or an
+ * owner with a few other tasks would never get the only GPU.
+ */
+export function bottleneckOf(spec: TaskSpec): string | undefined {
+  const [rule, { resources }] = [permitRule(spec), spec];
+  if (rule !== undefined) return `pool ${rule.pool}`;
+  if (resources === undefined) return undefined;
+  if (amountOf(resources, "gpus") > 0) return "gpus";
+  return Object.keys(resources)
+    .filter((name) => !builtInResources.includes(name) && !isPortResource(name))
+    .toSorted()
+    .find((name) => amountOf(resources, name) > 0);
+}
+
+function sharesFor({ within }: Shares, { bottleneck }: WaitingTask): Shares | undefined {
+  return bottleneck === undefined ? undefined : within?.get(bottleneck);
+}
+
+/** Such a task must not wait behind its owner's backlog while a permit or a GPU is kept for it. */
+function holdsUpOthers(shares: Shares, task: WaitingTask): boolean {
+  const users = sharesFor(shares, task)?.lastTurn;
+  return users !== undefined && users.size > Number(users.has(task.owner));
 }
 
 /** A gang holds slots while it waits for the rest, so its members must not fall behind for that. */
@@ -19,12 +50,11 @@ function goesByAge({ needs }: WaitingTask): boolean {
  * The owner with fewer running tasks goes first. Equal owners take turns: on a single slot, none
  * has a running task when it is free, and age would give it to the same one every time.
  */
-export function compareShares(
-  { running, lastTurn }: Shares,
-  a: WaitingTask,
-  b: WaitingTask,
-): number {
+export function compareShares(shares: Shares, a: WaitingTask, b: WaitingTask): number {
   if (goesByAge(a) || goesByAge(b)) return 0;
+  if (a.owner === b.owner)
+    return Number(holdsUpOthers(shares, b)) - Number(holdsUpOthers(shares, a));
+  const { running, lastTurn } = (a.bottleneck === b.bottleneck && sharesFor(shares, a)) || shares;
   const more = (running.get(a.owner) ?? 0) - (running.get(b.owner) ?? 0);
   return more || (lastTurn.get(a.owner) ?? 0) - (lastTurn.get(b.owner) ?? 0);
 }

@@ -10,6 +10,8 @@ export interface WaitingTask {
   readonly createdAt: number;
   readonly needs: Needs;
   readonly owner: string;
+  /** See `bottleneckOf`. */
+  readonly bottleneck?: string | undefined;
   /** The node that the origin chose for the first claim. */
   readonly fast?: NodeId;
 }

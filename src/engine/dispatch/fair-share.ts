@@ -1,6 +1,7 @@
-import { compareShares, type Shares } from "../../core/placement/fair-share.ts";
+import { bottleneckOf, compareShares, type Shares } from "../../core/placement/fair-share.ts";
 import type { CompareShares } from "../../core/placement/ready-queue.ts";
 import { addCount } from "../../core/stats/histogram.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -19,34 +20,42 @@ export interface FairShare {
   /** Call this when a worker may have become busy or free. */
   recount(): void;
   /** Call this when this node proposes a claim. */
-  tookTurn(owner: string): void;
+  tookTurn(owner: string, bottleneck: string | undefined): void;
 }
+
+const newTally = () => ({
+  running: new Map<string, number>(),
+  lastTurn: new Map<string, number>(),
+});
+type Tally = ReturnType<typeof newTally>;
+type Tallies = Tally & { readonly within: Map<string, Tally> };
 
 export function createFairShare(deps: FairShareDeps): FairShare {
   const { options, replica } = deps;
-  const lastTurn = new Map<string, number>();
+  const all: Tallies = { ...newTally(), within: new Map() };
   let turns = 0;
   let counted: Shares | undefined;
   const shares = () =>
-    options.fairShare === false
-      ? undefined
-      : (counted ??= { running: countRunning(deps), lastTurn });
+    options.fairShare === false ? undefined : (counted ??= countRunning(deps, all));
   const recount = () => (counted = undefined);
-  function tookTurn(owner: string): void {
-    lastTurn.set(owner, (turns += 1));
+  function tookTurn(owner: string, bottleneck: string | undefined): void {
+    turns += 1;
+    for (const { lastTurn } of talliesFor(all, bottleneck)) lastTurn.set(owner, turns);
     recount();
   }
   replica.onReplaced((record, before) => {
     const { value, spec } = record.decided;
     // The claim of a short task may arrive together with its end.
     const isClaim = value.n > (before?.decided.value.n ?? 0) && spec.named === undefined;
-    if (isClaim) tookTurn(replica.rows.ownerOf(record));
+    if (isClaim) tookTurn(replica.rows.ownerOf(record), bottleneckOf(spec));
     else if (before?.decided.value.phase === "CLAIMED") recount();
   });
   return {
     shares,
     compare(a, b) {
-      const current = a.owner === b.owner ? undefined : shares();
+      const isEqual =
+        a.owner === b.owner && (a.bottleneck === b.bottleneck || all.lastTurn.size < 2);
+      const current = isEqual ? undefined : shares();
       return current ? compareShares(current, a, b) : 0;
     },
     recount,
@@ -54,19 +63,30 @@ export function createFairShare(deps: FairShareDeps): FairShare {
   };
 }
 
+function talliesFor(all: Tallies, bottleneck: string | undefined): readonly Tally[] {
+  if (bottleneck === undefined) return [all];
+  const tally = all.within.get(bottleneck) ?? newTally();
+  all.within.set(bottleneck, tally);
+  return [all, tally];
+}
+
 /** This node's workers know of its claims and ends before the records do. */
-function countRunning({ options, replica, workers }: FairShareDeps): Shares["running"] {
+function countRunning({ options, replica, workers }: FairShareDeps, all: Tallies): Shares {
   const { rows } = replica;
-  const running = new Map<string, number>();
+  function count(owner: string, record: TaskRecord | undefined): void {
+    const bottleneck = record && bottleneckOf(record.decided.spec);
+    for (const { running } of talliesFor(all, bottleneck)) addCount(running, owner, 1);
+  }
+  for (const { running } of [all, ...all.within.values()]) running.clear();
   for (const row of rows.bucket("claimed")) {
     const isElsewhere = row.node !== undefined && row.node !== options.nodeId;
-    if (isElsewhere && !row.record?.forced) addCount(running, rows.ownerOf(row), 1);
+    if (isElsewhere && !row.record?.forced) count(rows.ownerOf(row), row.record);
   }
   for (const { members } of workers.groups()) {
     for (const { task } of members) {
       const record = task && replica.live(task)?.working;
-      if (record) addCount(running, rows.ownerOf(record), 1);
+      if (record) count(rows.ownerOf(record), record);
     }
   }
-  return running;
+  return all;
 }

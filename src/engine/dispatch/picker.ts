@@ -2,6 +2,7 @@ import { offerFor } from "../../core/driver/offer.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { expiryOf } from "../../core/placement/expiry.ts";
+import { bottleneckOf } from "../../core/placement/fair-share.ts";
 import {
   type ClaimTurn,
   createReadyQueues,
@@ -315,7 +316,7 @@ function pickFor(
     const worker = workerFor(waiting);
     if (worker === undefined) break;
     if (take(waiting, worker)) {
-      deps.fairShare.tookTurn(waiting.owner);
+      deps.fairShare.tookTurn(waiting.owner, waiting.bottleneck);
       return true;
     }
     worker.standIn?.release();
@@ -369,6 +370,7 @@ function waitingTask({ id, createdAt, fast, decided }: TaskRecord, owner: string
     priority,
     createdAt,
     owner,
+    bottleneck: bottleneckOf(decided.spec),
     needs: needsOf(decided.spec),
     ...(isNamed ? { fast } : {}),
   };

@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
+import { bottleneckOf } from "../../core/placement/fair-share.ts";
 import { laneOf, permitRule } from "../../core/pool/membership.ts";
 import { createWaiters, type Waiter, type Waiters } from "../../core/pool/waiters.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -95,6 +96,7 @@ function waiterOf({ ports, replica, startGate }: PoolQueuesDeps, id: TaskId): Wa
       priority: spec.priority,
       createdAt: record.createdAt,
       owner: replica.rows.ownerOf(record),
+      bottleneck: bottleneckOf(spec),
       needs: needsOf(spec),
       attempt: value.n + 1,
       revision: value.rev,

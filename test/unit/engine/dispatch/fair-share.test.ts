@@ -1,6 +1,7 @@
 /** Goal: one owner's backlog does not hold up another's tasks. Method: clusters in virtual time. */
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 
+import { readResources } from "../../../../src/core/resources/parse-resources.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
 const [one, two] = [{ owner: "one" }, { owner: "two" }];
@@ -74,12 +75,95 @@ it("lets a gang gather its slots, although its owner already holds some", async 
 it("starts a large task for which it has drained, although its owner runs more", async () => {
   const { job, queue, script, order, pass } = await start(["rabbit"], {
     slots: 8,
-    capacity: { amounts: { seats: 4 }, gpus: [] },
+    capacity: { amounts: { seats: 5 }, gpus: [] },
   });
   script.service = { runMs: 600_000 };
-  await job("service", two);
+  await job("service", { ...two, resources: { seats: 1 } });
   await queue("a", 12, { ...one, resources: { seats: 1 } });
   await job("b", { ...two, resources: { seats: 4 } });
   await pass(10_000);
   expect(order()).toBe("saaaabaaaaaaaa");
+});
+
+const twoGpus = { slots: 16, capacity: { amounts: { gpus: 2, license: 1 }, gpus: ["a", "b"] } };
+const needing = (gpus) => ({ resources: readResources({ gpus }, "task", expect.unreachable) });
+
+it.each([
+  [1, 1],
+  [0.25, 0.25],
+  [0.25, 1],
+  [0.25, 2],
+  [2, 0.25],
+])("serves two backlogs that need %d and %d GPUs", async (first, second) => {
+  const { job, pass, runs, runsOf } = await start(["rabbit"], twoGpus);
+  await job("a", { ...one, ...needing(first), ...range(200) });
+  await pass(2_000);
+  await job("b", { ...two, ...needing(second), ...range(200) });
+  runs.length = 0;
+  await pass(20_000);
+  expect(Math.min(runsOf("a").length, runsOf("b").length)).toBeGreaterThan(7);
+});
+
+it.each([
+  ["a GPU", needing(1)],
+  ["a licence", { resources: { license: 1 } }],
+  ["a permit", { type: "alone" }],
+])("gives %s to an owner who runs many other tasks", async (_, fields) => {
+  const { job, apply, pass, script, runsOf } = await start(["rabbit"], twoGpus);
+  await apply("alone", 'command = "x"\n[concurrency]\nlimit = 1');
+  script.service = { runMs: 600_000 };
+  await job("service", { ...two, ...range(3) });
+  await job("a", { ...one, ...fields, ...range(200) });
+  await pass(2_000);
+  await job("b", { ...two, ...fields });
+  await pass(10_000);
+  expect(runsOf("b")).toHaveLength(1);
+});
+
+it.each([
+  ["GPUs", needing(2)],
+  ["permit", { type: "alone" }],
+])("keeps no %s for a task that is behind its owner's backlog", async (_, fields) => {
+  const { queue, apply, pass, script, runsOf } = await start(["rabbit"], { ...twoGpus, slots: 3 });
+  await apply("alone", 'command = "x"\n[concurrency]\nlimit = 1');
+  script.c = { runMs: 1_000 };
+  await queue("c", 60, two);
+  await queue("a", 3, { ...one, ...fields });
+  await queue("b", 3, { ...two, ...fields });
+  await pass(14_000);
+  expect([runsOf("a").length, runsOf("b").length]).toEqual([3, 3]);
+});
+
+it("shares the claims ahead for very short tasks", { tags: "smoke" }, async () => {
+  const { job, pass, script, machines } = await start(["rabbit"], { slots: 2 });
+  machines.rabbit.disk().directoryMs = () => 0.5;
+  const starts = vi.spyOn(machines.rabbit.keeper(), "start");
+  script.a = script.b = { runMs: 2 };
+  await job("a", { ...one, ...range(5_000) });
+  while (starts.mock.calls.length < 100) await pass(20);
+  await job("b", { ...two, ...range(5_000) });
+  while (starts.mock.calls.length < 400) await pass(20);
+  const last = starts.mock.calls.slice(-200).map(([request]) => request);
+  expect(last.filter(({ maxRunning }) => maxRunning).length).toBeGreaterThan(100);
+  const second = last.filter(({ environment }) => environment.LABEL === "b");
+  expect(Math.abs(second.length / last.length - 0.5)).toBeLessThan(0.1);
+});
+
+it("gives an owner several slots in a row, until the shares are equal", async () => {
+  const { queue, script, order, pass } = await start(["rabbit"], { slots: 4 });
+  script.service = { runMs: 600_000 };
+  await queue("service", 2, one);
+  await queue("a", 4, one);
+  await queue("b", 2, two);
+  await pass(5_000);
+  expect(order()).toBe("ssaabbaa");
+});
+
+it("keeps no slot idle for an owner whose tasks cannot run", async () => {
+  const { queue, order, pass } = await start(["rabbit"], twoGpus);
+  await queue("b", 1, { ...two, tags: ["nowhere"] });
+  await queue("b", 1, { ...two, ...needing(8) });
+  await queue("a", 16, one);
+  await pass(500);
+  expect(order()).toBe("a".repeat(16));
 });
