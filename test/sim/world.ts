@@ -36,6 +36,8 @@ export interface World extends Cluster {
  */
 export interface Plan {
   readonly machines: number;
+  /** Of each machine. Random by default. */
+  readonly slots?: number;
   /** Whether they have the channel `ops`. */
   readonly hasChannel?: boolean;
 }
@@ -89,7 +91,7 @@ export function createWorld(
         name,
         types: [...simTypes, ...moreTypes].filter(() => plan !== undefined || chance.holds(0.9)),
         tags: plan === undefined ? rareTags(chance) : [name],
-        slots: 1 + chance.below(3),
+        slots: plan?.slots ?? 1 + chance.below(3),
         aheadMs: (chance.float() * 2 - 1) * (areClocksWild ? anHourMs : 100),
         clockRate: 0.98 + chance.float() * 0.04,
         seeds: (self) => (isFounder(self) ? [] : seedsOf(self).map(network.addressOf)),

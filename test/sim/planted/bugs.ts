@@ -11,6 +11,7 @@ import { registerBugs } from "./register-bugs.ts";
 import { resourceBugs } from "./resource-bugs.ts";
 import { rotationBugs } from "./rotation-bugs.ts";
 import { scheduleBugs } from "./schedule-bugs.ts";
+import { shareBugs } from "./share-bugs.ts";
 import { shownBugs } from "./shown-bugs.ts";
 import { taskBugs } from "./task-bugs.ts";
 
@@ -29,6 +30,7 @@ export const bugs: Bugs = {
   ...resourceBugs,
   ...cleanupBugs,
   ...gangBugs,
+  ...shareBugs,
 };
 
 export const bugNames = Object.keys(bugs);

@@ -14,6 +14,7 @@ import { poolStories } from "./pool-stories.ts";
 import { resourceStories } from "./resource-stories.ts";
 import { rotationStories } from "./rotation-stories.ts";
 import { scheduleStories } from "./schedule-stories.ts";
+import { shareStories } from "./share-stories.ts";
 import type { Story } from "./story.ts";
 import { versionStories } from "./version-stories.ts";
 import { voterStories } from "./voter-stories.ts";
@@ -35,6 +36,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...gangStories,
   ...backlogStories,
   ...amendStories,
+  ...shareStories,
 };
 
 /** Leads the cluster of a seed through a story; chance decides how long everything takes. */
