@@ -14,7 +14,7 @@ import {
   readFileSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
+import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 
@@ -22,6 +22,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { createCli, launcher, type Cli } from "../../support/cli.ts";
+import { eventually } from "../../support/eventually.ts";
 import { needs } from "../../support/needs.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
@@ -106,6 +107,26 @@ test("a terminal shows how many of how many tasks are through", async () => {
     expect(await terminal.ended).toBe(0);
     expect(terminal.out()).toMatch(/\[#*-*\] +\d+ % {2}1 of \d tasks?/);
   }
+});
+
+test("an array keeps its owner, and who cancelled it", async () => {
+  const created = await old.blanket("token", "create", "--scope", "submit", "--user", "one");
+  const token = created.out.trim();
+  const command = "DEFAULT_COMMAND=sleep 600";
+  const id = await old.submitted("bash_task", "-e", command, "--array", "1-2", "--token", token);
+  const hasMembers = (filter: string) => async () =>
+    (await (await nodes[0].request("GET", `/task/?parent=${id}${filter}`)).json()).length === 2;
+  await eventually("both members exist", hasMembers(""));
+  await old.blanket("cancel", id);
+  await eventually("both members have ended", hasMembers("&states=STOPPED"));
+  await old.blanket("wait", id);
+  const backup = join(await tempDirectory(), "backup");
+  await old.output("export", backup);
+  await young.output("import", backup);
+  const actions = [{ action: "cancelled", by: userInfo().username }];
+  expect(await shown(young, id)).toMatchObject({ owner: "one", actions });
+  const members = await nodes[1]?.request("GET", `/task/?parent=${id}`);
+  expect(await members?.json()).toMatchObject([{ owner: "one" }, { owner: "one" }]);
 });
 
 test("an export that has no place ends at once", async () => {

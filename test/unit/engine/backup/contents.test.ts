@@ -149,6 +149,34 @@ test("valid tokens work beside the new cluster's own, and revoked ones are not c
   expect((await verifyBackup(Readable.from(lines))).manifest.counts).toEqual({ token: 1 });
 });
 
+test("owners, actions and the limits of tokens are kept", async () => {
+  const source = await startGroupCluster();
+  const as = (owner, act) => source.at((control) => act(control.actingAs({ owner }, control)));
+  const limits = { own: true, maxPriority: 0 };
+  const { token } = await source.at((control) =>
+    control.createAccessToken({ scope: "submit", user: "one", ...limits }, "test"),
+  );
+  const waiting = { owner: "one", tags: ["heron"] };
+  const [edited, cancelled] = [await source.job("a", waiting), await source.job("b", waiting)];
+  await source.job("array", { ...waiting, ...range(2) });
+  await as("two", (api) => api.edit(edited.id, { name: "c" }));
+  await as("two", (api) => api.cancel(cancelled.id));
+  await schedule({ ...source, at: (act) => as("one", act) }, "tick");
+  await as("two", (api) =>
+    api.editSchedule("tick", async (old) => ({ definition: { ...old, when: "@every 3s" } }), "two"),
+  );
+  const target = await restored(source);
+  await resume(target);
+  await target.started("tick");
+  await target.started("array/2");
+  const all = await target.list({ members: true });
+  expect(new Set(all.map(({ owner }) => owner))).toEqual(new Set(["one"]));
+  for (const [action, task] of Object.entries({ edited, cancelled }))
+    expect((await target.find(task)).actions).toMatchObject([{ action, by: "two" }]);
+  const bearer = await target.at(async (control) => control.bearerOf(token));
+  expect(bearer).toMatchObject({ owner: "one", ...limits });
+});
+
 test("a schedule that is paused by hand before the resume stays paused", async () => {
   const source = await startGroupCluster();
   for (const name of ["billing", "report"]) await schedule(source, name);
