@@ -26,6 +26,7 @@ import { psStart } from "./ps-start.ts";
  *     npm run bench -- [--quick] [--only throughput,latency] [--markdown] [--from FILE]
  */
 import { liveUsage } from "./resources/live-usage.ts";
+import { owners } from "./resources/owners.ts";
 import { sizedPicks } from "./resources/sized-picks.ts";
 import { runBench } from "./run-bench.ts";
 import { schedules } from "./schedules.ts";
@@ -45,6 +46,7 @@ await runBench([
   growth,
   backup,
   sizedPicks,
+  owners,
   schedules,
   overload,
   largeArray,
