@@ -11,10 +11,11 @@ export interface SortedList<T> {
   indexOf(item: T): number;
 }
 
-/** `compare` must return zero only for the same entry. */
-export function createSortedList<T>(compare: (a: T, b: T) => number): SortedList<T> {
-  const items: T[] = [];
-
+/** `compare` must return zero only for the same entry. `items` must be sorted, and is not copied. */
+export function createSortedList<T>(
+  compare: (a: T, b: T) => number,
+  items: T[] = [],
+): SortedList<T> {
   function indexOf(item: T): number {
     let low = 0;
     let high = items.length;

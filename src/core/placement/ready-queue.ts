@@ -1,6 +1,6 @@
 import type { NodeId, TaskId } from "../ids.ts";
-import { createSortedList, type SortedList } from "../sorted-list.ts";
 import { needsKey, type Needs } from "./eligible.ts";
+import { createSplitList, type SplitList } from "./split-list.ts";
 
 /** The fields of a claimable task that the ready queues use. */
 export interface WaitingTask {
@@ -50,7 +50,7 @@ export interface ReadyQueues {
   hasSized(): boolean;
   /** The length of the task's queue. */
   sizeOf(task: WaitingTask): number;
-  /** Each queue, in the order of `comparePick`. */
+  /** Each queue, in the order of `comparePick`. A long one comes as two lists. */
   lists(): readonly (readonly WaitingTask[])[];
   /** One for each distinct `Needs`. */
   summaries(): readonly QueueSummary[];
@@ -89,18 +89,21 @@ const queueKey = ({ needs, owner }: WaitingTask): string => needsKey(needs) + ow
 export function createReadyQueues(shares: CompareShares = () => 0): ReadyQueues {
   const queues = new Map<
     string,
-    { readonly needs: Needs; readonly list: SortedList<WaitingTask> }
+    { readonly needs: Needs; readonly list: SplitList<WaitingTask> }
   >();
   let size = 0;
   let sized = 0;
-  const lists = () => Array.from(queues.values(), ({ list }) => list.items);
+  const lists = () => [...queues.values()].flatMap(({ list }) => partsOf(list));
 
   return {
     add(task) {
       const key = queueKey(task);
       let queue = queues.get(key);
       if (queue === undefined) {
-        queue = { needs: task.needs, list: createSortedList<WaitingTask>(comparePick) };
+        queue = {
+          needs: task.needs,
+          list: createSplitList<WaitingTask>(comparePick, scatterDepthMax),
+        };
         queues.set(key, queue);
       }
       queue.list.insert(task);
@@ -111,7 +114,7 @@ export function createReadyQueues(shares: CompareShares = () => 0): ReadyQueues 
       const key = queueKey(task);
       const queue = queues.get(key);
       if (queue === undefined || !queue.list.remove(task)) return false;
-      if (queue.list.items.length === 0) queues.delete(key);
+      if (queue.list.size() === 0) queues.delete(key);
       size -= 1;
       if (task.needs.resources) sized -= 1;
       return true;
@@ -119,17 +122,17 @@ export function createReadyQueues(shares: CompareShares = () => 0): ReadyQueues 
     first(accepts, turnOf = () => "first", scatter) {
       let best: Candidate | undefined;
       for (const { needs, list } of queues.values()) {
-        const head = list.items[0];
+        const head = list.front[0];
         if (head === undefined || !isBetter(shares, { task: head, isFirst: true }, best)) continue;
         if (!accepts(needs, head)) continue;
-        const found = bestOf(list.items, turnOf, scatter);
+        const found = bestOf(list.front, turnOf, scatter);
         if (found !== undefined && isBetter(shares, found, best)) best = found;
       }
       return best?.isContested === true ? undefined : best?.task;
     },
     size: () => size,
     hasSized: () => sized > 0,
-    sizeOf: (task) => queues.get(queueKey(task))?.list.items.length ?? 0,
+    sizeOf: (task) => queues.get(queueKey(task))?.list.size() ?? 0,
     lists,
     summaries: () => summarize(lists(), shares),
     clear() {
@@ -138,6 +141,10 @@ export function createReadyQueues(shares: CompareShares = () => 0): ReadyQueues 
       sized = 0;
     },
   };
+}
+
+function partsOf({ front, rest }: SplitList<WaitingTask>): (readonly WaitingTask[])[] {
+  return rest.length > 0 ? [rest, front] : [front];
 }
 
 function summarize(lists: ReturnType<ReadyQueues["lists"]>, shares: CompareShares): QueueSummary[] {
