@@ -4,6 +4,7 @@ import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { BlanketError } from "../core/errors.ts";
+import { isTaskId } from "../core/ids.ts";
 import { createTunnel } from "./connect/ssh.ts";
 import { answeredError, notBlanket, proxyError, shortWaitMs, unreachable } from "./failures.ts";
 
@@ -53,6 +54,8 @@ export interface HttpOptions {
   /** No trailing slash and no credentials. */
   readonly url: string;
   readonly authorization?: string | undefined;
+  /** The id of the task in which the client runs. Its requests are made for that task's owner. */
+  readonly task?: string | undefined;
   /** The URL of a forward proxy. */
   readonly proxy?: string | undefined;
   /** CA certificates (PEM) to trust instead of those built into Node.js. */
@@ -241,11 +244,12 @@ function failure({ url, proxy }: HttpOptions, error: Error): BlanketError {
 }
 
 function headersOf(
-  { authorization }: HttpOptions,
+  { authorization, task = "" }: HttpOptions,
   { headers, body }: HttpRequest,
 ): OutgoingHttpHeaders {
   return {
     accept: "application/json, text/event-stream, */*",
+    ...(isTaskId(task) && { "blanket-task": task }),
     ...(authorization === undefined ? {} : { authorization }),
     ...(body?.kind === "text"
       ? { "content-type": "application/json", "content-length": Buffer.byteLength(body.text) }

@@ -43,6 +43,7 @@ export function createTransport(options: ClientOptions): Http {
       ...(url.startsWith("ssh:")
         ? { ssh: environment["BLANKET_SSH"] || "ssh" }
         : { ca, proxy: options.proxy ?? proxyFor(new URL(url), environment) }),
+      task: environment["BLANKET_TASK_ID"],
       timeoutMs: options.timeoutMs ?? 30_000,
       onRetry: options.onRetry,
     });

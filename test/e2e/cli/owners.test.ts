@@ -8,7 +8,8 @@ import { execa } from "execa";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { createClient } from "../../../src/client/client.ts";
-import { createCli } from "../../support/cli.ts";
+import { createCli, launcher } from "../../support/cli.ts";
+import { eventually } from "../../support/eventually.ts";
 import { needs, skipUnless } from "../../support/needs.ts";
 import { startTestNode } from "../../support/node.ts";
 
@@ -82,6 +83,24 @@ it("keeps an --own token from the tasks and schedules of others", async () => {
   await submit({ ...waiting, labels: { set: "own" } });
   const bulk = await send("POST", "/task/bulk", { action: "remove", filter: { label: "set=own" } });
   expect(bulk).toMatchObject({ matched: 2, others: 1, done: 1, failures: [{ id, ...refused }] });
+});
+
+it("gives a schedule's runs, and the tasks that they submit, to its creator", async () => {
+  const { client, blanket } = await person("nightly");
+  const environment = { DEFAULT_COMMAND: `'${launcher}' submit echo_task --name child` };
+  await client.setSchedule("parent", {
+    when: "@every 1s",
+    paused: true,
+    task: { type: "bash_task", environment },
+  });
+  await cli.blanket("schedule", "resume", "parent");
+  const child = await eventually(
+    "a run submits",
+    async () => (await client.tasks({ name: "child" }))[0],
+  );
+  expect(child).toMatchObject({ owner: "nightly", submittedBy: "local" });
+  expect((await blanket("schedule", "ls", "--mine", "-q")).out).toBe("parent\n");
+  await client.removeSchedule("parent");
 });
 
 describe("local callers", () => {
