@@ -11,7 +11,9 @@ export interface SortedList<T> {
   indexOf(item: T): number;
 }
 
-/** `compare` must return zero only for the same entry. `items` must be sorted, and is not copied. */
+/**
+ * `compare` must return zero only for the same entry. `items` must be sorted, and is not copied.
+ */
 export function createSortedList<T>(
   compare: (a: T, b: T) => number,
   items: T[] = [],

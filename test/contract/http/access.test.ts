@@ -4,6 +4,8 @@
  * Method: each route of the contract is asked with each kind of caller. A request that says that a
  * proxy passed it on counts as one from another machine, so that all of them can come by loopback.
  */
+import { connect } from "node:net";
+
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import type { HttpOptions } from "../../../src/adapters/http-fastify/http-fastify.ts";
@@ -300,6 +302,17 @@ describe("the log of changes", () => {
     expect(audited.log.entries).toMatchObject([
       { fields: { what: "POST /worker/", from: "127.0.0.1" } },
     ]);
+  });
+
+  it("has the submission of a local caller that reads no response", async () => {
+    const audited = await startForTest();
+    const body = '{"type": "bash_task"}';
+    const head = `POST /task/ HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${body.length}\r\n\r\n`;
+    connect(Number(new URL(audited.url).port), "127.0.0.1")
+      .end(head + body)
+      .resume();
+    await eventually("it is written down", () => audited.log.entries.length > 0);
+    expect(audited.log.entries).toMatchObject([{ fields: { what: "POST /task/", status: 201 } }]);
   });
 
   it("has a task once it is taken, though the answer waits for its end", async () => {

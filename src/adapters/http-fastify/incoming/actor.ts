@@ -29,15 +29,21 @@ export function identifyActors(app: FastifyInstance, control: Control): void {
     Object.assign(request.params as object, { id });
   }
 
-  app.decorateRequest("actor");
-  app.decorateRequest("callerControl");
+  // Getters, because a local caller's Unix user is known only just before the handler.
+  app.decorateRequest("actor", {
+    getter() {
+      return actorOf(control, this);
+    },
+  });
+  app.decorateRequest("callerControl", {
+    getter() {
+      const { actor, restricted } = this;
+      if (restricted === undefined) return control.actingAs(actor, control);
+      return { ...restricted, ...control.actingAs(actor, { ...control, ...restricted }) };
+    },
+  });
   app.addHook("onRequest", (request, _reply, done) => {
-    const { restricted } = request;
-    const actor = actorOf(control, request);
-    const acting = control.actingAs(actor, restricted ? { ...control, ...restricted } : control);
-    request.actor = actor;
-    request.callerControl = restricted ? { ...restricted, ...acting } : acting;
-    const reference = actor.own && !isReading(request) ? taskIdOf(request) : undefined;
+    const reference = request.actor.own && !isReading(request) ? taskIdOf(request) : undefined;
     if (reference === undefined) done();
     else callbackify(requireOwn)(request, reference, done);
   });

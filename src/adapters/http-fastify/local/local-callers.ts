@@ -36,14 +36,19 @@ export function identifyUnixUsers(app: FastifyInstance, policy: LocalPolicy): vo
     owners.set(socket, owner);
     const userId = await owner;
     if (userId !== undefined) request.unixUser = await policy.userOf(userId);
-    // Drop the request if its connection is gone: another user's socket may have taken the port,
-    // and a handler would wait for a close event that has passed.
-    if (!socket.destroyed) proceed();
+    proceed();
   }
 
   app.decorateRequest("unixUser");
   app.addHook("onRequest", (request, _reply, done) => {
-    if (needsUser(policy, request) && originOf(request.raw).isLocal) void identify(request, done);
+    if (!needsUser(policy, request) || !originOf(request.raw).isLocal) return done();
+    // Drop the request if its connection is gone: another user's socket may have taken the port,
+    // and a handler would wait for a close event that has passed.
+    void identify(request, () => request.raw.socket.destroyed || done());
+  });
+  // After the body has been read, so that a caller need not wait for the response.
+  app.addHook("preHandler", (request, _reply, done) => {
+    if (request.unixUser === undefined && needsOwner(request)) void identify(request, done);
     else done();
   });
 }
@@ -58,7 +63,7 @@ function connectionOf(socket: Socket): Connection {
 
 /**
  * A lookup may read a table of all TCP sockets, so it is made only to admit or to audit a request,
- * or to find its owner.
+ * or to find its owner. With `all`, only changes that need the scope `admin` are audited so.
  */
 function needsUser({ mode }: LocalPolicy, request: FastifyRequest): boolean {
   const { method, headers, routeOptions } = request;
@@ -67,11 +72,13 @@ function needsUser({ mode }: LocalPolicy, request: FastifyRequest): boolean {
   if (routeOptions.config.contract?.isWebSocket === true) return true;
   const isAudited = method !== "GET" && method !== "HEAD" && isForTasks !== true;
   const hasToken = /^bearer +\S+ *$/i.test(headers.authorization ?? "");
-  if (isAudited) return mode !== "all" || scope === "admin" || !hasToken;
-  return (mode === "owner" && !hasToken) || readsOwner(request);
+  if (mode === "all") return isAudited && scope === "admin";
+  return isAudited || (mode === "owner" && !hasToken);
 }
 
-function readsOwner({ routeOptions, query }: FastifyRequest): boolean {
+function needsOwner({ caller, method, routeOptions, query }: FastifyRequest): boolean {
+  if (caller?.kind !== "local" || routeOptions.config.contract?.isOpen === true) return false;
+  if (method !== "GET") return routeOptions.config.contract?.isForTasks !== true;
   return routeOptions.url === "/whoami" || Object.hasOwn(query ?? {}, "mine");
 }
 

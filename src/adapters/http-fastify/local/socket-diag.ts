@@ -61,7 +61,9 @@ function encode(local: RawEndpoint, remote: RawEndpoint): Buffer {
   return bytes;
 }
 
-/** Without such a connection, the kernel reports a listener on the port. A closed one has inode 0. */
+/**
+ * Without such a connection, the kernel reports a listener on the port. A closed one has inode 0.
+ */
 function userIdIn(answer: Buffer): number | undefined {
   if (answer.readUInt16LE(header.type) !== diagByFamily) return undefined;
   const isOpen = answer[reply.state] !== listening && answer.readUInt32LE(reply.inode) !== 0;
