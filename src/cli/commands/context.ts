@@ -56,6 +56,10 @@ export class Context extends Command {
 function list(path: string | undefined, isJson: boolean): Promise<void> {
   const { current = localContext, contexts } = readContexts(path);
   const all: typeof contexts = { ...contexts, [localContext]: { urls: [] } };
+  if (!Object.hasOwn(all, current))
+    say(
+      `blanket: warning: the current context "${harmless(current)}" does not exist; choose another.`,
+    );
   const views = Object.entries(all).map(([name, { urls, token }]) => ({
     name,
     current: name === current,

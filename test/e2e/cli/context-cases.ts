@@ -21,7 +21,10 @@ export const contextCases = {
   "context ls": {
     right: [`${stored}; blanket context ls | grep '^lab '`, 0],
     wrong: ["blanket context ls lab", 2],
-    boundary: ["blanket context ls --json", 0],
+    boundary: [
+      `${stored}; sed -i 's/^{/{"current": "lap",/' contexts.json; blanket context ls 2>&1 | grep lap`,
+      0,
+    ],
   },
   "context use": {
     right: [`${stored}; blanket context use lab && grep current contexts.json`, 0],
