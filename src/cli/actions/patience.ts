@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { mayPass } from "../../client/failures.ts";
-import { BlanketError, errorKinds } from "../../core/errors.ts";
+import { isOutage } from "../../client/failures.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { isInterrupted, say } from "../terminal/terminal.ts";
 
 /** Long enough for a machine to restart. */
@@ -38,5 +38,5 @@ function isTransient(error: unknown): boolean {
   if (error.code === "STORE_UNAVAILABLE") return false;
   // The node ends a request after 15 minutes.
   if (error.code === "BODY_MALFORMED") return true;
-  return mayPass(error) || errorKinds[error.code] === "unavailable";
+  return isOutage(error);
 }

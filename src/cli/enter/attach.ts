@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Client } from "../../client/client.ts";
-import { mayPass } from "../../client/failures.ts";
+import { isOutage } from "../../client/failures.ts";
 import { BlanketError, errorKinds } from "../../core/errors.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
 import { isFinal } from "../../core/task/state.ts";
@@ -107,12 +107,7 @@ function noteBreak(error: unknown, task: TaskView, local: Console, at: Position)
 function isPassing(error: unknown): boolean {
   if (!(error instanceof BlanketError)) return false;
   const kind = errorKinds[error.code];
-  return (
-    mayPass(error) ||
-    kind === "unavailable" ||
-    kind === "too-many" ||
-    error.code === "TRANSITION_ILLEGAL"
-  );
+  return isOutage(error) || kind === "too-many" || error.code === "TRANSITION_ILLEGAL";
 }
 
 async function relay(
