@@ -55,6 +55,14 @@ describe("an ssh:// address", () => {
     await eventually("ssh has ended", () => shell.run(`! pgrep -f '^ssh -F ${cwd}' && echo none`));
   });
 
+  test("shares a login, and cancels a task after Ctrl-C", async () => {
+    const shared = `BLANKET_SSH+=" -o ControlMaster=auto -o ControlPath=${cwd}/master -o ControlPersist=5"`;
+    const run = `blanket run --here --name long -- 'touch up; sleep 600' </dev/null`;
+    const interrupt = "until [ -e up ]; do sleep 0.1; done; kill -INT -$!; wait $!; echo $?";
+    const out = await shell.run(`${shared}; set -m; ${run} & ${interrupt}; blanket show long`);
+    expect(out).toMatch(/^130\n.*STOPPED/s);
+  });
+
   test("makes the caller the Unix user who logged in", async () => {
     expect(await shell.run("blanket whoami")).toMatch(/^owner +root$/m);
     const user = await shell.run("n=$($BLANKET_SSH ada@otter id -u); id -un $n || echo $n");

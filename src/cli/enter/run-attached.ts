@@ -1,7 +1,7 @@
 // `run -i` and `run --here`, and how `attach` ends.
 
 import type { Client } from "../../client/client.ts";
-import type { NewTask } from "../../client/submit.ts";
+import { type NewTask, withRetries } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { reportEnd } from "../actions/wait-for-task.ts";
@@ -68,9 +68,18 @@ function hasStarted(client: Client, id: string): Promise<boolean> {
 }
 
 async function cancel(client: Client, id: string): Promise<void> {
-  await client.cancelTask(id).catch((error: unknown) => {
-    if (!(error instanceof BlanketError) || error.code !== "TRANSITION_ILLEGAL") throw error;
-  });
+  const send = () => client.cancelTask(id);
+  // The signal may also have ended the ssh that carried the connection.
+  const again = (error: unknown) => {
+    const reason = error instanceof BlanketError && error.details["reason"];
+    if (reason !== "ECONNRESET" && reason !== "EPIPE") throw error;
+    return withRetries(send);
+  };
+  await send()
+    .catch(again)
+    .catch((error: unknown) => {
+      if (!(error instanceof BlanketError) || error.code !== "TRANSITION_ILLEGAL") throw error;
+    });
 }
 
 export function sayDetached({ id }: TaskView): void {
