@@ -24,7 +24,7 @@ export interface Waiters {
   size(): number;
   /** In the order of granting: those that may get a permit, and those that hold up their lane. */
   next(pool: Pool, accepts: (needs: Needs) => boolean): readonly Waiter[];
-  /** The first `count` tasks by priority and age. */
+  /** The first `count` tasks, in the order in which they will probably get a permit. */
   first(count: number): readonly Waiter[];
 }
 
@@ -74,15 +74,27 @@ export function createWaiters(shares: CompareShares = () => 0): Waiters {
         .flatMap((queue) => (accepts(queue.needs) ? nextIn(queue, pool) : []))
         .toSorted((a, b) => compareFairly(shares, a, b)),
     first: (count) =>
-      [...queues.values()]
-        .flatMap(({ heads, lanes }) =>
-          heads.items
-            .slice(0, count)
-            .flatMap(({ lane }) => lanes.get(lane)?.items.slice(0, count) ?? []),
-        )
-        .toSorted(comparePick)
-        .slice(0, count),
+      inTurns(
+        [...queues.values()].flatMap((queue) => firstIn(queue, count)),
+        shares,
+      ).slice(0, count),
   };
+}
+
+function firstIn({ heads, lanes }: Queue, count: number): readonly Waiter[] {
+  return heads.items
+    .slice(0, count)
+    .flatMap(({ lane }) => lanes.get(lane)?.items.slice(0, count) ?? []);
+}
+
+/** The order of the tasks if their owners take turns, or by age if no owner is ahead of another. */
+function inTurns(waiters: readonly Waiter[], shares: CompareShares): readonly Waiter[] {
+  const sorted = waiters.toSorted((a, b) => compareFairly(shares, a, b));
+  if (sorted.every((waiter) => shares(waiter, sorted[0] ?? waiter) === 0)) return sorted;
+  return [...Map.groupBy(sorted, ({ priority, owner }) => `${priority} ${owner}`).values()]
+    .flatMap((own) => own.map((waiter, turn) => ({ waiter, turn })))
+    .toSorted((a, b) => b.waiter.priority - a.waiter.priority || a.turn - b.turn)
+    .map(({ waiter }) => waiter);
 }
 
 /** A task without a limit waits for `pool set`, and must not hide those behind it. */

@@ -167,3 +167,13 @@ it("keeps no slot idle for an owner whose tasks cannot run", async () => {
   await pass(500);
   expect(order()).toBe("a".repeat(16));
 });
+
+it("lists a pool's waiting tasks in turns", async () => {
+  const { queue, apply, at, pass } = await start();
+  await apply("alone", 'command = "x"\n[concurrency]\nlimit = 1');
+  await queue("a", 4, { ...one, type: "alone" });
+  await queue("b", 2, { ...two, type: "alone" });
+  await pass(300);
+  const { waiters } = await at((control) => control.pool("alone"));
+  expect(waiters.map(({ name }) => name).join("")).toBe("babaa");
+});
