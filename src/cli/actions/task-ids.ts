@@ -124,7 +124,12 @@ function ifUnknown(field: keyof TaskQuery): (error: unknown) => null {
 async function lastId(client: Client, use: Use = "change"): Promise<string> {
   const own = await newest(client, { mine: true }).catch(ifUnknown("mine"));
   const task = own ?? (await newest(client, {}));
-  if (task && (own !== undefined || use === "read")) return task.id;
+  if (task && own !== undefined) return task.id;
+  if (task && use === "read") {
+    if (process.stderr.isTTY)
+      say(`you have no task; using the newest, which belongs to ${task.owner}`);
+    return task.id;
+  }
   const reason = task
     ? `you have no task; the newest one, ${task.id.slice(0, 8)}, belongs to ${task.owner}, so pass its id if you mean it`
     : "no task has been submitted; submit one with `blanket submit TYPE`";

@@ -23,7 +23,7 @@ export class Why extends Command {
     id: wordArgument({
       required: true,
       description:
-        "Task id, or a unique prefix, name or key, or a schedule's name. `last` is the newest task.",
+        "Task id, or a unique prefix, name or key, or a schedule's name. `last` is your newest task.",
     }),
   };
   static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });

@@ -2,5 +2,5 @@ import { wordArgument } from "../flags/word-argument.ts";
 
 export const taskArgument = wordArgument({
   required: true,
-  description: "Task id, or a unique prefix, name or key. `last` is the newest task.",
+  description: "Task id, or a unique prefix, name or key. `last` is your newest task.",
 });

@@ -11,8 +11,8 @@ export interface RunningNode {
 }
 
 /**
- * The node that is called without a context, if it runs on this machine and responds. Asking it finds
- * a data directory that only its flags or its systemd unit name.
+ * The node that is called without a context, if it runs on this machine and responds. Asking it
+ * finds a data directory that only its flags or its systemd unit name.
  */
 export async function findRunningNode(): Promise<RunningNode | undefined> {
   const client = connect({}, { ...process.env, BLANKET_CONTEXT: localContext });

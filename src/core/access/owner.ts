@@ -35,7 +35,7 @@ export function assertMayChange(actor: Actor, what: string, owner: string): void
 /** @throws SCOPE_EXCEEDED */
 export function assertPriority({ maxPriority = Infinity }: Actor, priority: number): void {
   if (priority <= maxPriority) return;
-  const message = `the priority ${priority} is above this token's limit; use --priority ${maxPriority} or less.`;
+  const message = `the task would have the priority ${priority}, which is above this token's limit; give it --priority ${maxPriority} or less.`;
   throw new BlanketError("SCOPE_EXCEEDED", message, { field: "priority", maxPriority });
 }
 

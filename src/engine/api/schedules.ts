@@ -192,7 +192,7 @@ function assertSame(name: string, before: Schedule, { definition }: ScheduleSett
     .filter(([field, value]) => !sameData(old.get(field), value))
     .map(([field]) => field);
   if (fields.length === 0) return;
-  const message = `the schedule ${name} already exists, and differs in ${fields.join(", ")}; pass --replace, or use \`blanket schedule edit ${name}\`.`;
+  const message = `the schedule ${name} already exists, belongs to ${scheduleOwner(before)}, and differs in ${fields.join(", ")}; pass --replace, or use \`blanket schedule edit ${name}\`.`;
   throw new BlanketError("SCHEDULE_EXISTS", message, { name, fields });
 }
 

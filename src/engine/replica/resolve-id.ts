@@ -73,11 +73,12 @@ export function resolveId(
   throw unknown(text, listingHint(listed));
 }
 
-type Rows = Pick<TaskIndex, "get" | "byPrefix" | "byName">;
+type Rows = Pick<TaskIndex, "get" | "byPrefix" | "byName" | "ownerOf">;
 
 function rowsOfTypes(index: TaskIndex, types: readonly string[]): Rows {
   const isVisible = (id: TaskId) => types.includes(index.get(id)?.type ?? "");
   return {
+    ownerOf: index.ownerOf,
     get: (id) => (isVisible(id) ? index.get(id) : undefined),
     byPrefix: (prefix, limit) => index.byPrefix(prefix, Infinity).filter(isVisible).slice(0, limit),
     byName: (name) => index.byName(name).filter(isVisible),
@@ -111,8 +112,10 @@ function ambiguous(
     .flatMap((id) => rows.get(id) ?? [])
     .toSorted((a, b) => comparePositions(b, a))
     .slice(0, limits.candidatesMax);
-  const listed = newest.map(({ id, bucket, finishedAt }) => {
-    return `${id.slice(0, shortIdDigits)} ${finishedAt > 0 ? bucket : "not ended"}`;
+  const owners = newest.map(rows.ownerOf);
+  const listed = newest.map(({ id, bucket, finishedAt }, index) => {
+    const whose = new Set(owners).size > 1 ? ` of ${owners[index]}` : "";
+    return `${id.slice(0, shortIdDigits)}${whose} ${finishedAt > 0 ? bucket : "not ended"}`;
   });
   const more = ids.size > newest.length ? " …" : "";
   return new BlanketError(

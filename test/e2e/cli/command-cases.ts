@@ -92,6 +92,11 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket ls machines", 2],
     boundary: ["blanket ls nodes -s WAITING", 2],
   },
+  "ls owners": {
+    right: ["blanket ls owners", 0],
+    wrong: ["blanket ls owners --mine", 2],
+    boundary: ["blanket ls owners -l 1 --json", 0],
+  },
   "ls allocations": {
     right: ["blanket ls allocations", 0],
     wrong: ["blanket ls allocations short", 2],

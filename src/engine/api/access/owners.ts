@@ -7,12 +7,14 @@ import {
 } from "../../../core/access/owner.ts";
 import { sameData } from "../../../core/compare.ts";
 import { isTaskId, type TaskId } from "../../../core/ids.ts";
+import { isTable } from "../../../core/input/is-table.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
 import { scheduleOwner } from "../../../core/schedule/schedule.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
 import type { Submission } from "../../../core/task/submission.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { ActorControl, OwnerControl } from "../../../ports/control/owners.ts";
+import type { SavedSchedule } from "../../../ports/control/schedules.ts";
 import type { TypeControl } from "../../../ports/control/task-types.ts";
 import type { EnginePorts } from "../../base/ports.ts";
 import type { NamedIndex } from "../../replica/named-index.ts";
@@ -36,8 +38,14 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
       archived: (filter, ...rest) => api.archived(withMine(actor, filter), ...rest),
       schedules: (filter = {}) => api.schedules(withMine(actor, filter)),
       applyType: (update, by) => api.applyType(update, by, actor.owner),
-      submit: async (submission, by) =>
-        api.submit({ ...(await capped(deps, actor, submission)), owner: actor.owner }, by),
+      async submit(given, by) {
+        const result = await api.submit(
+          { ...(await capped(deps, actor, given)), owner: actor.owner },
+          by,
+        );
+        const foreign = ifForeign(actor, "the task with this key", result.task.owner);
+        return { ...result, warnings: [...result.warnings, ...foreign] };
+      },
       ...changingTasks(deps, actor, api),
       ...changingSchedules(deps, actor, api),
     }),
@@ -56,17 +64,37 @@ function withMine(actor: Actor, { mine, ...filter }: TaskFilter): TaskFilter {
 
 /** Refuses a priority above the actor's limit, and lowers one that comes from the task's type. */
 async function capped<Task extends Pick<Submission, "type" | "priority">>(
-  { ports, typeApi }: OwnerApiDeps,
+  deps: OwnerApiDeps,
   actor: Actor,
   task: Task,
 ): Promise<Task> {
   const { maxPriority } = actor;
   if (task.priority !== undefined) assertPriority(actor, task.priority);
   if (task.priority !== undefined || maxPriority === undefined) return task;
-  const entry =
-    ports.types.lookup(task.type) ?? (await typeApi.types()).find(({ name }) => name === task.type);
-  const usual = Number(entry?.document?.["priority"] ?? 0);
-  return usual > maxPriority ? { ...task, priority: maxPriority } : task;
+  const [own = 0, ...steps] = await prioritiesOf(deps, task.type);
+  const isAbove = Math.max(own, ...steps) > maxPriority;
+  // The priority of a run replaces those of its steps.
+  return isAbove ? { ...task, priority: Math.min(own, maxPriority) } : task;
+}
+
+/** That of the type, then those of its steps and their types, at any depth. */
+async function prioritiesOf({ ports, typeApi }: OwnerApiDeps, type: string): Promise<number[]> {
+  const priorities: number[] = [];
+  const names = new Set([type]);
+  for (const name of names) {
+    const entry =
+      ports.types.lookup(name) ?? (await typeApi.types()).find((each) => each.name === name);
+    const document = entry?.document ?? {};
+    for (const table of [document, ...Object.values(document["steps"] ?? {})].filter(isTable)) {
+      priorities.push(Number(table["priority"] ?? 0));
+      if (typeof table["type"] === "string") names.add(table["type"]);
+    }
+  }
+  return priorities;
+}
+
+function ifForeign(actor: Actor, what: string, owner: string): readonly string[] {
+  return namesOf(actor).includes(owner) ? [] : [`${what} belongs to ${owner}`];
 }
 
 type TaskChanges = Pick<
@@ -152,9 +180,13 @@ function changingSchedules(deps: OwnerApiDeps, actor: Actor, api: ActorControl):
     const task = await capped(deps, actor, definition.task);
     return { ...settings, definition: { ...definition, task }, owner: actor.owner };
   }
+  function withOwnerNamed(saved: SavedSchedule): SavedSchedule {
+    const foreign = ifForeign(actor, "this schedule, like its runs,", saved.schedule.owner);
+    return { ...saved, warnings: [...saved.warnings, ...foreign] };
+  }
   return {
     setSchedule: async (name, settings, ...rest) =>
-      api.setSchedule(own(name), await allowed(name, settings), ...rest),
+      api.setSchedule(own(name), await allowed(name, settings), ...rest).then(withOwnerNamed),
     editSchedule: async (name, edit, by) =>
       api.editSchedule(own(name), async (before) => allowed(own(name), await edit(before)), by),
     removeSchedule: async (name) => api.removeSchedule(own(name)),

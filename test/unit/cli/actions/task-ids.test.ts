@@ -24,6 +24,7 @@ it("`all` passes no task over where others end between two pages", async () => {
     return page;
   };
   const all = { verb: "Cancel", filter: { limit: 10_000 }, yes: true };
-  const ids = await resolveIds({ tasks } as unknown as Client, ["all"], all);
+  const whoami = async () => ({ name: "local", owner: "root" });
+  const ids = await resolveIds({ tasks, whoami } as unknown as Client, ["all"], all);
   expect(ids).toEqual(newestFirst.map(({ id }) => id).toReversed());
 });

@@ -81,6 +81,28 @@ it("holds a token to its priority in submissions, types, edits and retries", asy
   expect(lowered.priority).toBe(0);
 });
 
+it("lowers the priority of steps, at any depth", async () => {
+  const { as, apply, ended, list } = await start();
+  await apply("inner", '[steps.a]\ncommand = "x"\npriority = 9');
+  await apply("outer", '[steps.b]\ntype = "inner"');
+  const { task } = await as({ owner: "one", maxPriority: 1 }, (api) =>
+    api.submit({ ...plain, type: "outer" }, "one"),
+  );
+  await ended(task);
+  expect((await list({ members: true })).map(({ priority }) => priority)).toEqual([0, 0, 0]);
+});
+
+it("says whose task a key or an ambiguous name has found", async () => {
+  const { as, job, find } = await start();
+  const submit = (owner) =>
+    as({ owner }, (api) => api.submit({ ...plain, name: "a", key: "k" }, owner));
+  await submit("one");
+  expect((await submit("one")).warnings).toEqual([]);
+  expect((await submit("two")).warnings).toEqual([expect.stringContaining("belongs to one")]);
+  await job("a", { owner: "two" });
+  await expect(find({ id: "a" })).rejects.toThrow(/of two .* of one /);
+});
+
 it("sums up what each owner runs, has waiting and has used", async () => {
   const { at, job, script, ended, pass, restartAll } = await start();
   script.a = { runMs: 18_000, exits: [1, 0] };
