@@ -31,7 +31,11 @@ const layers = {
     builtins: true,
   },
   keeper: { src: ["core", "contract", "keeper"], packages: ["koffi"], builtins: true },
-  client: { src: ["core", "contract", "client"], packages: ["ws"], builtins: true },
+  client: {
+    src: ["core", "contract", "archive", "present", "client"],
+    packages: ["ws", "ignore"],
+    builtins: true,
+  },
   present: { src: ["core", "present"], packages: [] },
   web: {
     src: ["core", "present", "client", "web"],
@@ -59,7 +63,7 @@ const layers = {
       "plugins",
       "cli",
     ],
-    packages: ["@oclif/core", "ignore"],
+    packages: ["@oclif/core"],
     builtins: true,
   },
 };

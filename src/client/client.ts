@@ -7,18 +7,11 @@ import type { TaskView } from "../core/task/task-view.ts";
 import type { WorkerView } from "../core/worker.ts";
 import { accessRequests, type AccessRequests } from "./access.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
+import { createLongCalls, type LongCall } from "./api/long-calls.ts";
 import { backupRequests } from "./backup.ts";
 import { blobRequests, type BlobRequests } from "./blobs.ts";
 import { channelRequests, type ChannelRequests } from "./channels.ts";
 import { type ClientOptions, createTransport } from "./connect/transport.ts";
-import {
-  editTask,
-  type EditOptions,
-  type Retried,
-  type RetryChanges,
-  retryWith,
-  type TaskChanges,
-} from "./edit.ts";
 import { followEvents } from "./events.ts";
 import {
   exportImportRequests,
@@ -27,7 +20,10 @@ import {
   type ImportedTask,
 } from "./export-import.ts";
 import { perhapsTaken } from "./failures.ts";
+import type { DownloadOptions, Downloaded } from "./files/download.ts";
 import { resultRequests, type ResultRequests } from "./files/results.ts";
+import type { Output, FollowOptions } from "./follow/follow.ts";
+import { type WaitOptions, pollTask } from "./follow/wait.ts";
 import type { Http } from "./http.ts";
 import {
   followLog,
@@ -47,16 +43,16 @@ import { nodeRequests, type NodeRequests } from "./nodes.ts";
 import { scheduleRequests, type ScheduleRequests } from "./schedules.ts";
 import { type StreamRequests, streamRequests } from "./streams/streams.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
-import { submitTask, type NewTask, type SubmittedTask } from "./submit.ts";
+import type { NewTask } from "./submit.ts";
 import {
   explainOldNode,
   ifTooOld,
-  taskPath,
   type TaskQuery,
   withGroupFields,
   withStepFields,
 } from "./task-query.ts";
 import { typeRequests, type TypeRequests } from "./task-types.ts";
+import { type UploadRequests, uploadRequests } from "./uploads/requests.ts";
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
 
 /** `progress` is a percentage from 0 to 100. */
@@ -74,6 +70,7 @@ interface CheckpointReport {
   readonly attempt?: number;
 }
 
+/** @public Programs may import this file by its path. */
 export type { FetchedArchive } from "./files/results.ts";
 
 /**
@@ -91,13 +88,22 @@ export interface Client
     SecretRequests,
     PoolRequests,
     ChannelRequests,
-    ScheduleRequests,
+    Omit<ScheduleRequests, keyof UploadRequests>,
+    UploadRequests,
     TypeRequests {
   /** The address in use, which is one of `urls`. */
   readonly url: string;
   readonly urls: readonly string[];
-  /** Retries transient failures if the task has a key. With several addresses, it gets one. */
-  submit(task: NewTask, files?: readonly UploadFile[]): Promise<SubmittedTask>;
+  /** Returns the task or group when it has ended, also if it failed. @throws WAIT_TIMEOUT */
+  wait(id: string, options?: WaitOptions): Promise<TaskView>;
+  /** Like `wait`, and passes on the output of the task or its members. Awaits `onOutput`. */
+  follow(
+    id: string,
+    onOutput: (output: Output) => unknown,
+    options?: FollowOptions,
+  ): Promise<TaskView>;
+  /** Saves a task's files, or a folder for each member, in a new or empty directory. */
+  download(id: string, directory: string, options?: DownloadOptions): Promise<Downloaded>;
   /**
    * Returns one outcome per task, in order. Tasks may depend on each other by name or key. Retries
    * only if every task has a key.
@@ -126,8 +132,6 @@ export interface Client
   teardownTask(id: string): Promise<TaskView>;
   /** Returns the run that has the step. `step` may be left out if only one waits for approval. */
   answerStep(id: string, answer: "approve" | "reject", step?: string): Promise<TaskView>;
-  /** Allowed until a worker claims the task. */
-  editTask(id: string, changes: TaskChanges, options?: EditOptions): Promise<TaskView>;
   pauseTask(id: string): Promise<TaskView>;
   resumeTask(id: string): Promise<TaskView>;
   /**
@@ -135,8 +139,6 @@ export interface Client
    * retries a HELD task, which may then run twice.
    */
   retryTask(id: string, isForced?: boolean): Promise<TaskView>;
-  /** Like `retryTask`, but takes the changes of an edit, and tells which steps run again. */
-  retryWith(id: string, changes: RetryChanges, files?: readonly UploadFile[]): Promise<Retried>;
   /** Reports progress. If `attempt` is set, the node rejects it after that attempt ends. */
   tellProgress(id: string, progress: ProgressReport): Promise<TaskView>;
   /** Saves state for later attempts, and resolves once a quorum of the voters has it. */
@@ -178,7 +180,7 @@ export interface Client
   worker(id: string): Promise<WorkerView>;
   changeWorker(id: string, change: "pause" | "resume" | "restart"): Promise<WorkerView>;
   removeWorker(id: string): Promise<{ readonly id: string }>;
-  /** Closes idle connections. */
+  /** Closes all connections, which fails any pending calls. */
   close(): void;
 }
 
@@ -186,12 +188,12 @@ export interface Client
 export function createClient(options: ClientOptions = {}): Client {
   const http = createTransport(options);
   const api = apiOf(http);
+  const { run, close } = createLongCalls(http);
   return {
     get url() {
       return http.url;
     },
     urls: http.urls,
-    submit: (task, files = []) => submitTask(http, task, files),
     submitAll: (tasks) => submitTasks(http, tasks),
     ...taskRequests(http),
     ...groupRequests(http),
@@ -217,7 +219,36 @@ export function createClient(options: ClientOptions = {}): Client {
     ...channelRequests(http),
     ...scheduleRequests(http),
     ...typeRequests(http),
-    close: http.close,
+    ...uploadRequests(run),
+    ...longRequests(run),
+    close,
+  };
+}
+
+/** The larger parts are loaded on first use, because every command creates a client. */
+function longRequests(run: LongCall) {
+  return {
+    wait: (id, given = {}) =>
+      run(given, (http, options) => pollTask(taskRequests(http), id, options)),
+    follow: (id, onOutput, given = {}) =>
+      run(given, async (http, options) => {
+        const { followOutput } = await import("./follow/follow.ts");
+        return followOutput(sourceOf(http), id, onOutput, options);
+      }),
+    download: (id, directory, given = {}) =>
+      run(given, async (http, options) => {
+        const { downloadTask } = await import("./files/download.ts");
+        return downloadTask(sourceOf(http), id, directory, options);
+      }),
+  } satisfies Partial<Client>;
+}
+
+function sourceOf(http: Http) {
+  return {
+    ...taskRequests(http),
+    ...groupRequests(http),
+    ...logRequests(http),
+    ...resultRequests(http),
   };
 }
 
@@ -243,15 +274,12 @@ function taskRequests(http: Http) {
     removeTask: (id, force) =>
       api("DELETE /task/:id", { id, force: force || undefined }, undefined, noTimeout),
     cancelTask: (id, isForced) => change("cancel", id, isForced),
-    editTask: (id, changes, options = {}) =>
-      editTask(http, taskPath(id), changes, options).then(withGroupFields),
     pauseTask: (id) => setPaused("pause", id),
     resumeTask: (id) => setPaused("resume", id),
     retryTask: (id, isForced) =>
       change("retry", id, isForced).catch((error) => {
         throw perhapsTaken(error);
       }),
-    retryWith: (id, changes, files = []) => retryWith(http, id, changes, files),
     saveCheckpoint(id, checkpoint) {
       // The node is silent while it copies the files.
       const timeout = checkpoint.files && noTimeout;

@@ -245,3 +245,7 @@ function systemCode(error: unknown): string {
   }
   return error instanceof Error && "code" in error ? String(error.code) : "error";
 }
+
+export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): error is BlanketError {
+  return error instanceof BlanketError && codes.includes(error.code);
+}

@@ -8,10 +8,16 @@ export type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view
 export type { TaskTypeView } from "../core/task-type/type-view.ts";
 export type { TaskView } from "../core/task/task-view.ts";
 export type { WorkerView } from "../core/worker.ts";
+export type { Notice, TransferProgress } from "./api/observer.ts";
 export { createClient, type Client } from "./client.ts";
 export type { ClientOptions } from "./connect/transport.ts";
 export type { Retried, RetryChanges, TaskChanges } from "./edit.ts";
+export type { Downloaded, DownloadOptions } from "./files/download.ts";
+export type { FollowOptions, Output } from "./follow/follow.ts";
+export type { WaitOptions } from "./follow/wait.ts";
 export type { LogItem, LogOptions } from "./log.ts";
 export type { UploadFile } from "./multipart.ts";
 export type { NewArray, NewTask, SubmittedTask } from "./submit.ts";
 export type { TaskQuery } from "./task-query.ts";
+export type { UploadOptions } from "./uploads/send-uploads.ts";
+export type { Files } from "./uploads/with-uploads.ts";

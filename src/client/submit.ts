@@ -71,9 +71,11 @@ export async function submitTask(
   http: Http,
   given: NewTask,
   files: readonly UploadFile[],
+  signal?: AbortSignal,
 ): Promise<SubmittedTask> {
   const task = withKey(given, http);
-  const answer = await sendKeyed(http, requestFor(task, files), [task]).catch((error: unknown) => {
+  const request = { ...requestFor(task, files), signal };
+  const answer = await sendKeyed(http, request, [task]).catch((error: unknown) => {
     throw error instanceof BlanketError ? explainOldFields(error) : error;
   });
   return readAnswer(http.url, answer);
@@ -98,7 +100,7 @@ export async function sendKeyed(
   // A `--from` line may set the key to null.
   const isKeyed = tasks.every(({ key }) => typeof key === "string");
   if (isKeyed && http.urls.length > 1) return sendToAny(http, request, tasks[0]?.key);
-  if (isKeyed) return withRetries(() => http.text(request));
+  if (isKeyed) return withRetries(() => http.text(request), request.signal);
   // The node may have accepted the task before the failure, so a retry needs a key.
   return http.text(request).catch((error: unknown) => {
     throw perhapsTaken(error);
@@ -107,8 +109,8 @@ export async function sendKeyed(
 
 async function sendToAny(http: Http, request: HttpRequest, key = "") {
   // If no node answers here, then none has the task.
-  await withRetries(() => http.connect(() => Promise.resolve()));
-  return withRetries(() => http.text({ ...request, isRepeatable: true })).catch(
+  await withRetries(() => http.connect(() => Promise.resolve(), request.signal), request.signal);
+  return withRetries(() => http.text({ ...request, isRepeatable: true }), request.signal).catch(
     (error: unknown) => {
       if (!(error instanceof BlanketError) || !ownKey.test(key) || !mayPass(error)) throw error;
       const message = `${error.message} A node may have accepted the task, so check \`blanket show ${key}\` first.`;
@@ -118,7 +120,7 @@ async function sendToAny(http: Http, request: HttpRequest, key = "") {
 }
 
 /** Repeats an idempotent request after transient failures. */
-export async function withRetries<T>(send: () => Promise<T>): Promise<T> {
+export async function withRetries<T>(send: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   const pauses = [...pausesMs];
   for (;;) {
     try {
@@ -126,7 +128,7 @@ export async function withRetries<T>(send: () => Promise<T>): Promise<T> {
     } catch (error) {
       const pause = pauses.shift();
       if (pause === undefined || !mayPass(error)) throw error;
-      await sleep(pause);
+      await sleep(pause, undefined, { signal });
     }
   }
 }

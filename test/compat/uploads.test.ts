@@ -1,15 +1,16 @@
-/** `-f` of this checkout against a node of 0.1.0, alone and in a mixed cluster. */
-import { writeFileSync } from "node:fs";
+/** Uploads of this checkout against released nodes, alone and in a mixed cluster. */
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
 
+import { createClient } from "../../src/client/index.ts";
 import { createCli } from "../support/cli.ts";
 import { joinTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import { firstRelease } from "./support/builds.ts";
+import { firstRelease, importFrom, releases, startNode } from "./support/builds.ts";
 
 test("single files reach a node of 0.1.0, and a directory is refused", async () => {
   const old = await startTestNode({
@@ -39,4 +40,30 @@ test("single files reach a node of 0.1.0, and a directory is refused", async () 
       err: expect.stringContaining("upgrade"),
     });
   }
+});
+
+test.each(releases)("the client repeats a key of $version, and gets the results", async (build) => {
+  const node = await startNode(build);
+  onTestFinished(() => node.dispose());
+  const create = await importFrom<typeof createClient>(build, "createClient");
+  const [before, client] = [create({ url: node.url }), createClient({ url: node.url })];
+  onTestFinished(() => [before, client].forEach(({ close }) => close()));
+  const directory = await tempDirectory();
+  const path = join(directory, "hello.sh");
+  writeFileSync(path, "echo hello\n", { mode: 0o700 });
+  const files = ["z.sh", "in/a.sh"].map((destination) => ({ path, destination }));
+  const fields = { type: "bash_task", key: "once", environment: { DEFAULT_COMMAND: "sh z.sh" } };
+
+  const { id } = (await before.submit(fields, files)).task;
+  const again = await client.submit(fields, files);
+  expect(again).toMatchObject({ created: false, task: { id } });
+  expect(again.warnings.join()).toContain("will not stay private");
+  let output = "";
+  await client.follow(id, ({ bytes }) => (output += String(bytes)));
+  expect([output, (await client.wait(id)).state]).toEqual(["hello\n", "SUCCESS"]);
+  await client.download(id, join(directory, "out"));
+  expect(readFileSync(join(directory, "out/in/a.sh"), "utf8")).toBe("echo hello\n");
+
+  const { task } = await client.submit({ ...fields, key: "waits", tags: ["absent"] });
+  expect((await client.editTask(task.id, {}, { files })).files).toHaveLength(2);
 });

@@ -179,6 +179,7 @@ export function createFakeControl(): FakeControl {
       fake.blobs.set(sha256, bytes);
       return { sha256, sizeBytes: bytes.length };
     },
+    receivedBytes: () => 0,
     async findUploads(hashes) {
       const stored = [...fake.blobs].filter(([sha256]) => hashes.includes(sha256));
       return new Map(stored.map(([sha256, bytes]) => [sha256, bytes.length]));

@@ -96,16 +96,21 @@ test(
   smoke,
   async () => {
     const node = await site.expectToRunTask(join(project, "node_modules/.bin/blanket"));
-    writeFileSync(
-      join(project, "example.js"),
-      example().replace("http://127.0.0.1:8773", node.url),
-    );
-    expect(await site.run(project, "node", "example.js")).toBe("hello\nSUCCESS");
+    writeFileSync(join(project, "example.js"), example());
+    const printed = await site.run(project, "env", `BLANKET_URL=${node.url}`, "node", "example.js");
+    expect(printed).toBe("1\n4\n9\nSUCCESS 9");
   },
 );
 
 test("the client has types", smoke, async () => {
-  const wrong = "// @ts-expect-error\nawait client.submit({ type: 1 });\n";
+  const wrong = [
+    "submit({ type: 1 })",
+    'wait("a", { timeoutMs: "1s" })',
+    'follow("a", ({ text }) => text)',
+    'download("a", "b", { onProgress: ({ phase }) => phase === "none" })',
+  ]
+    .map((call) => `// @ts-expect-error\nawait client.${call};\n`)
+    .join("");
   writeFileSync(join(project, "typed.ts"), example() + wrong);
   const types = ["--types", "node", "--typeRoots", join(checkout, "node_modules/@types")];
   const flags = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2022", ...types];
@@ -124,5 +129,7 @@ test("the client's files can be imported by their paths in 0.1.0", smoke, async 
 });
 
 function example() {
-  return /^```js\n([^]*?)^```$/m.exec(readFileSync(join(checkout, "docs/rest.md"), "utf8"))[1];
+  return /^```js\n([^]*?)^```$/m.exec(
+    readFileSync(join(checkout, "docs/javascript.md"), "utf8"),
+  )[1];
 }

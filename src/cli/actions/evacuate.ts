@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Client } from "../../client/client.ts";
+import { hasCode } from "../../client/failures.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { recountDelayMs, type EvacuationProgress } from "../../core/membership/removal.ts";
-import { explainOldNode, hasCode } from "../connect/failures.ts";
+import { explainOldNode } from "../connect/failures.ts";
 import { progressText } from "../present/removal.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";

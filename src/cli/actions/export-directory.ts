@@ -6,6 +6,9 @@ import { readLines } from "../../archive/read-lines.ts";
 import { watchOmissions } from "../../archive/watch-omissions.ts";
 import type { Client } from "../../client/client.ts";
 import type { ExportOptions } from "../../client/export-import.ts";
+import { lossText } from "../../client/files/download.ts";
+import { fetchArchive } from "../../client/files/fetch.ts";
+import { makeEmptyDirectory, saveFile } from "../../client/files/save-archive.ts";
 import { archiveNameOf, isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { assert, BlanketError } from "../../core/errors.ts";
 import {
@@ -19,10 +22,8 @@ import { harmless } from "../../present/harmless.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";
-import { fetchArchive } from "./download.ts";
-import { lossText, sayOmissions } from "./omissions.ts";
-import { makeEmptyDirectory, saveFile } from "./save-archive.ts";
-import { reportTransferProgress } from "./transfer-progress.ts";
+import { sayOmissions } from "./omissions.ts";
+import { reportTransferProgress, createObserver } from "./transfer-progress.ts";
 
 const tasksFile = "tasks.jsonl";
 
@@ -145,7 +146,8 @@ async function saveAttempts(
     const name = archiveNameOf(id, attempt === newest ? undefined : attempt);
     try {
       const watch = watchOmissions();
-      const ask = async () => watch.through((await fetchArchive(client, id, attempt)).bytes);
+      const observer = { ...createObserver(), onProgress: undefined };
+      const ask = async () => watch.through(await fetchArchive(client, id, attempt, {}, observer));
       await saveFile(ask, join(directory, name));
       archives += 1;
       const omissions = watch.result();

@@ -3,13 +3,15 @@ import { writeFile } from "node:fs/promises";
 import { join, posix } from "node:path";
 
 import type { Client } from "../../client/client.ts";
+import { resuming, withProgress } from "../../client/files/fetch.ts";
+import { saveFile } from "../../client/files/save-archive.ts";
 import { BlanketError, orUndefined } from "../../core/errors.ts";
 import { unshownName } from "../../core/file-name.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
 import { print } from "../terminal/terminal.ts";
-import { resuming, withProgress } from "./download.ts";
-import { saveFile, untilStopped } from "./save-archive.ts";
+import { untilStopped } from "./save.ts";
+import { createObserver } from "./transfer-progress.ts";
 
 interface Wanted {
   readonly file: string;
@@ -30,6 +32,7 @@ export async function getFile(
   if (path === "." || path.startsWith("/") || path.split("/").includes("..")) {
     throw invalidFlag("--file", file, "use the path of a file inside the task's directory");
   }
+  const observer = createObserver(path);
   let sizeBytes = 0;
   async function ask(): Promise<AsyncIterable<Uint8Array>> {
     const bytes = await client
@@ -44,7 +47,7 @@ export async function getFile(
         throw withCommandHint(error, id, attempt);
       });
     sizeBytes = bytes?.sizeBytes ?? 0;
-    if (bytes !== undefined) return resuming(bytes, sizeBytes, bytes.rest);
+    if (bytes !== undefined) return resuming(bytes, sizeBytes, bytes.rest, observer);
     const advice = `that is a directory; download all files with \`blanket get ${shortId(id)}\``;
     throw invalidFlag("--file", file, advice);
   }
@@ -58,8 +61,8 @@ export async function getFile(
     return undefined;
   }
   const withBar = async () =>
-    withProgress({ bytes: await ask(), tarBytes: undefined, sizeBytes }, path);
-  await untilStopped(client, () => saveFile(withBar, place, "-o"));
+    withProgress({ bytes: await ask(), tarBytes: undefined, sizeBytes }, observer);
+  await untilStopped(client, () => saveFile(withBar, place, "-o").finally(observer.end));
   return place;
 }
 

@@ -8,17 +8,16 @@ import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
 import { nameOf } from "../../archive/name-bytes.ts";
 import type { Unpacked } from "../../archive/unpack.ts";
 import type { Client } from "../../client/client.ts";
+import { isArchiveName } from "../../client/files/save-archive.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
-import { saveGroup } from "../groups/download.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
 import { createLocalCopies, type LocalCopies, type Sent } from "../uploads/local-copies.ts";
-import { fetchArchive, withProgress } from "./download.ts";
 import { reportOmissions } from "./omissions.ts";
-import { isArchiveName, saveDirectory, savedSentence, untilStopped } from "./save-archive.ts";
+import { savedSentence, untilStopped, saveShown } from "./save.ts";
 
 interface Merged extends Unpacked {
   /** The new names of the existing files that a result replaced. */
@@ -64,15 +63,7 @@ export async function getResults(
 ): Promise<void> {
   const [{ id }, isQuiet] = [task, quiet === true];
   const copies = createLocalCopies(client, changed ? new Map() : (sent ?? new Map()), directory);
-  const ask = async () =>
-    withProgress(
-      await fetchArchive(client, id, undefined, { changed, have: copies.have }),
-      shortId(id),
-    );
-  const save: Save = (place) =>
-    task.group
-      ? saveGroup(client, task, place, { changed, copies })
-      : saveDirectory(ask, place, undefined, (entries) => copies.complete(entries, id));
+  const save: Save = (place) => saveShown(client, task, place, { changed, copies });
   const merged = await untilStopped(client, () => mergeResults(save, directory, copies.kept));
   const { backups, others, omissions } = merged;
   if (!isQuiet) say(savedSentence(id, directory, merged));

@@ -1,5 +1,5 @@
 import type { Omissions } from "../../archive/omissions.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { refuseLosses } from "../../client/files/download.ts";
 import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
@@ -15,14 +15,5 @@ export function sayOmissions(source: string, omissions: Omissions | undefined): 
 /** Names each omission on stderr. @throws DOWNLOAD_FAILED if any content is missing */
 export function reportOmissions(source: string, omissions: Omissions | undefined): void {
   sayOmissions(source, omissions);
-  if (omissions === undefined || omissions.lost === 0) return;
-  throw new BlanketError(
-    "DOWNLOAD_FAILED",
-    `the download is incomplete: ${lossText(omissions)}; the rest was saved.`,
-    { lost: omissions.lost },
-  );
-}
-
-export function lossText({ lost }: Omissions): string {
-  return `${countText(lost)} ${lost === 1 ? "file or directory was" : "files or directories were"} left out`;
+  refuseLosses(omissions);
 }

@@ -1,10 +1,10 @@
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import { type NewTask, type SubmittedTask, withKey } from "../../client/submit.ts";
+import { uploadingAgain } from "../../client/uploads/with-uploads.ts";
 import { warningsBeside } from "../../core/placement/voter-warning.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { uploadingAgain } from "../connect/failures.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import type { EachFile } from "../groups/each-file.ts";
@@ -66,21 +66,11 @@ export async function submitAndReport(
   read?: EachFile,
 ): Promise<void> {
   await checkReportFlags(flags);
-  const { type, tags, resources } = given;
-  const tell = {
-    ...flags,
-    task: { type, tags, resources },
-    sent: flags.get === undefined ? undefined : new Map(),
-  };
+  const tell = { ...flags, sent: flags.get === undefined ? undefined : new Map() };
   // The key must stay the same if the uploads are sent again.
   const task = withKey(await withLastResolved(client, given), client);
   const submit = (whole: NewTask, extra: readonly UploadFile[]) =>
-    withUploads(
-      client,
-      tell,
-      (fields, files) => client.submit({ ...whole, ...fields }, files),
-      extra,
-    );
+    withUploads(tell, (files, options) => client.submit(whole, files, options), extra);
   if (flags.interactive ?? flags.here) {
     const { runAttached } = await import("../enter/run-attached.ts");
     return runAttached(client, flags, {

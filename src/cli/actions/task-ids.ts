@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { pagesOf } from "../../client/follow/task-pages.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { namesOf } from "../../core/access/owner.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -14,7 +15,6 @@ import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { pagesOf } from "../ps/task-pages.ts";
 import { confirm, readStdin, say } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
 

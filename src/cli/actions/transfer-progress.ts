@@ -1,6 +1,10 @@
+import type { Observer, TransferProgress } from "../../client/api/observer.ts";
 import { bytesText } from "../../core/bytes.ts";
+import { counted } from "../../present/count.ts";
+import { harmless } from "../../present/harmless.ts";
 import { shareBar } from "../present/progress-bar.ts";
-import type { Progress } from "../terminal/progress.ts";
+import { type Progress, createProgress } from "../terminal/progress.ts";
+import { interrupted, say } from "../terminal/terminal.ts";
 import { taskCount } from "./task-ids.ts";
 
 /** Shows how many tasks have been transferred, and the total if it is known. */
@@ -35,4 +39,38 @@ export function createMeter(
     if (totalBytes === undefined) progress.tell(done + rate);
     else progress.tell(shareBar(bytes, totalBytes, `${done} of ${bytesText(totalBytes)}${rate}`));
   };
+}
+
+export type TerminalObserver = Observer & Pick<Progress, "end">;
+
+/** Shows a transfer of the client on stderr. `name` says what is downloaded. */
+export function createObserver(name = "", progress = createProgress()): TerminalObserver {
+  const meters = new Map<string, (bytes: number) => void>();
+  function onProgress({ phase, done, total, node }: TransferProgress): void {
+    if (phase === "members") return progress.tell(`${name}: saved ${counted(done, "member")}`);
+    const verb = node === undefined ? phase : `${phase} to ${harmless(node)}`;
+    const what = phase !== "downloading" ? verb : total === undefined ? `${name}:` : "";
+    const key = `${what} ${total}`;
+    const show = meters.get(key) ?? createMeter(progress, what, total);
+    meters.set(key, show);
+    show(done);
+  }
+  return {
+    signal: interrupted,
+    onProgress: progress.isShown ? onProgress : undefined,
+    onNotice({ kind, message }) {
+      progress.end();
+      say(`blanket: ${kind === "warning" ? "warning: " : ""}${harmless(message)}`);
+    },
+    end: progress.end,
+  };
+}
+
+/** Runs a transfer, and then clears its progress line. */
+export function observed<T>(
+  name: string,
+  transfer: (observer: TerminalObserver) => Promise<T>,
+): Promise<T> {
+  const observer = createObserver(name);
+  return transfer(observer).finally(observer.end);
 }

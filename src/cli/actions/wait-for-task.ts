@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Client } from "../../client/client.ts";
-import { mayPass } from "../../client/failures.ts";
+import { lastPauseMs, type Waiting, pollTask } from "../../client/follow/wait.ts";
 import type { LogOptions } from "../../client/log.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { goesOn } from "../connect/failures.ts";
 import { createApprovalNotifier } from "../groups/approvals.ts";
@@ -19,82 +18,30 @@ import { interruptedExitCode, interruption, say } from "../terminal/terminal.ts"
 import { printOutput } from "./print-output.ts";
 import { createTaskProgress, watchTaskProgress } from "./task-progress.ts";
 
-/** The poll interval starts short and backs off, because most awaited tasks are short. */
-const firstPauseMs = 20;
-const lastPauseMs = 1_000;
-
-/** How long the node may be unreachable during a wait. Long enough for a restart. */
-const absenceMsMax = 30_000;
-
-interface Waiting {
-  readonly timeoutMs?: number | undefined;
-  readonly seenAt?: number;
-  /** Minimum poll interval, to limit the request rate when waiting for many tasks. */
-  readonly pauseMsMin?: number;
-  readonly progress?: Progress | undefined;
-}
-
-/**
- * Polls a task until `isThere` is true or the task ends. Tolerates a short outage if the node has
- * responded before (at `seenAt` or later). Otherwise an unreachable node fails immediately.
- * @throws WAIT_TIMEOUT after `timeoutMs`
- */
+/** Like `pollTask`, and shows progress and the steps that wait for approval. */
 export async function waitForTask(
   client: Client,
   id: string,
   isThere: (task: TaskView) => boolean,
-  waiting: Waiting = {},
+  { progress, ...waiting }: Waiting & { readonly progress?: Progress | undefined } = {},
 ): Promise<TaskView> {
-  try {
-    return await lookUntil(client, id, isThere, waiting);
-  } finally {
-    waiting.progress?.end();
-  }
-}
-
-async function lookUntil(
-  client: Client,
-  id: string,
-  isThere: (task: TaskView) => boolean,
-  { timeoutMs = Infinity, seenAt: seenBefore = -Infinity, pauseMsMin = 0, progress }: Waiting,
-): Promise<TaskView> {
-  const from = Date.now();
-  let seenAt = seenBefore;
-  // A name may become ambiguous during the wait, so it is used only until the id is known.
-  let known = id;
   const tellApprovals = createApprovalNotifier(client, () => progress?.end());
   const tellProgress = progress && createTaskProgress(client, progress);
-  for (let pause = firstPauseMs; ; pause = Math.min(pause * 1.5, lastPauseMs)) {
-    const task = await lookAt(client, known, seenAt);
-    if (task !== undefined) {
-      known = task.id;
-      seenAt = Date.now();
-      if (isThere(task) || isFinal(task.state)) return task;
-      await tellApprovals(task);
-      await tellProgress?.(task);
-    }
-    const left = from + timeoutMs - Date.now();
-    if (left <= 0) throw waitTimeout(known);
-    await sleep(Math.min(Math.max(pause, pauseMsMin), left));
+  let seen = waiting.seenAt === undefined ? undefined : id;
+  async function until(task: TaskView): Promise<boolean> {
+    seen = task.id;
+    if (isThere(task)) return true;
+    await tellApprovals(task);
+    await tellProgress?.(task);
+    return false;
   }
-}
-
-/** Returns undefined during a short outage. */
-async function lookAt(client: Client, id: string, seenAt: number): Promise<TaskView | undefined> {
   try {
-    return await client.task(id);
+    return await pollTask(client, id, { ...waiting, until });
   } catch (error) {
-    if (mayPass(error) && Date.now() - seenAt < absenceMsMax) return undefined;
-    throw seenAt === -Infinity ? error : goesOn(error, id, "wait");
+    throw seen === undefined ? error : goesOn(error, seen, "wait");
+  } finally {
+    progress?.end();
   }
-}
-
-function waitTimeout(id: string): BlanketError {
-  return new BlanketError(
-    "WAIT_TIMEOUT",
-    `timed out waiting for ${shortId(id)}; run \`blanket wait ${shortId(id)}\` to keep waiting.`,
-    { id },
-  );
 }
 
 /**

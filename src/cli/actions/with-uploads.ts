@@ -6,15 +6,15 @@ import { pipeline } from "node:stream/promises";
 
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
+import type { UploadOptions } from "../../client/uploads/send-uploads.ts";
+import { readUpload } from "../../client/uploads/upload-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
-import { uploadingAgain } from "../connect/failures.ts";
-import { readUpload } from "../flags/task-flags.ts";
 import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
-import type { Send, SendOptions } from "../uploads/send-uploads.ts";
+import { type TerminalObserver, observed } from "./transfer-progress.ts";
 
-export type UploadFlags = SendOptions & {
+export type UploadFlags = Pick<UploadOptions, "get" | "gitignore" | "sent"> & {
   readonly file?: readonly string[] | undefined;
   readonly stdin?: boolean | undefined;
 };
@@ -31,18 +31,15 @@ export async function checkUploads(
     say(`blanket: warning: ${harmless(warning)}`);
 }
 
-/** Uploads what `-f` and `--stdin` name, and `extra`, and calls `send` with the references. */
+/** Calls `send` with what `-f` and `--stdin` name, and `extra`. */
 export async function withUploads<T>(
-  client: Client,
   flags: UploadFlags,
-  send: Send<T>,
+  send: (files: readonly UploadFile[], options: UploadOptions & TerminalObserver) => Promise<T>,
   extra: readonly UploadFile[] = [],
 ): Promise<T> {
-  async function upload(given: readonly UploadFile[]): Promise<T> {
-    if (given.length === 0) return send({}, []);
-    const { sendUploads } = await import("../uploads/send-uploads.ts");
-    return uploadingAgain(client, () => sendUploads(client, given, flags, send));
-  }
+  const { get, gitignore, sent } = flags;
+  const upload = (given: readonly UploadFile[]) =>
+    observed("", (observer) => send(given, { ...observer, get, gitignore, sent }));
 
   const files = [...(flags.file ?? []).map(readUpload), ...extra];
   if (flags.stdin !== true) return upload(files);

@@ -4,11 +4,11 @@ import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 
 import type { Client } from "../../client/client.ts";
+import { hasCode } from "../../client/failures.ts";
+import { saveFile } from "../../client/files/save-archive.ts";
 import { isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { assert, BlanketError, errorKinds } from "../../core/errors.ts";
 import type { Definitions } from "../../core/task-type/applied.ts";
-import { saveFile } from "../actions/save-archive.ts";
-import { hasCode } from "../connect/failures.ts";
 import { say } from "../terminal/terminal.ts";
 
 /** The import of 0.1.0 reads every `.jsonl` file, and ignores this one. */

@@ -10,8 +10,8 @@ import { verifyBackup } from "../../archive/backup-lines.ts";
 import { whyUnusable } from "../../archive/make-directory.ts";
 import { readLines } from "../../archive/read-lines.ts";
 import { syncPath } from "../../archive/sync-path.ts";
+import type { Ask } from "../../client/files/save-archive.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { Ask } from "../actions/save-archive.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 
 /** A backup that was saved from `POST /backup`, or unpacked, is not compressed. */

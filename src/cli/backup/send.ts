@@ -1,6 +1,7 @@
 import { decodeBackup } from "../../archive/backup-lines.ts";
 import type { RestoreSource } from "../../client/backup.ts";
 import type { Client } from "../../client/client.ts";
+import { hasCode } from "../../client/failures.ts";
 import type {
   BackupEntry,
   LeftOut,
@@ -10,7 +11,6 @@ import type {
 } from "../../core/backup/backup.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { reportTransferProgress } from "../actions/transfer-progress.ts";
-import { hasCode } from "../connect/failures.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { linesOf } from "./file.ts";
 

@@ -1,7 +1,7 @@
 import { Command } from "@oclif/core/command";
 
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { untilStopped } from "../actions/save-archive.ts";
+import { untilStopped } from "../actions/save.ts";
 import { asJson } from "../actions/submit.ts";
 import { saveBackup } from "../backup/file.ts";
 import { readPassphrase } from "../backup/passphrase.ts";

@@ -2,6 +2,7 @@ import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
 import type { TaskChanges } from "../../client/edit.ts";
+import { withoutSlashes } from "../../client/uploads/upload-word.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { changesIn, editableText } from "../actions/edit-text.ts";
@@ -13,7 +14,7 @@ import { readEnvFiles } from "../flags/env-file.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readList } from "../flags/read-flag.ts";
-import { envFileFlag, gitignoreFlag, readVariables, withoutSlashes } from "../flags/task-flags.ts";
+import { envFileFlag, gitignoreFlag, readVariables } from "../flags/task-flags.ts";
 import { userFieldFlags, readUserFields, stdinFile } from "../flags/user-fields.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
@@ -78,8 +79,8 @@ export class Edit extends Command {
     const isByHand = Object.keys(changes).length === 0 && !flags.file && !flags["env-file"];
     const task = isByHand
       ? await editByHand(client, id)
-      : await withUploads(client, flags, (fields, files) =>
-          client.editTask(id, { ...changes, ...fields }, { files }),
+      : await withUploads(flags, (files, options) =>
+          client.editTask(id, changes, { ...options, files }),
         );
     await checkUploads(client, task, flags);
     const done = task.state === "RUNNING" && task.group === null ? ", with the change" : "";

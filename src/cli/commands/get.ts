@@ -2,25 +2,20 @@ import { Command } from "@oclif/core/command";
 
 import { watchOmissions } from "../../archive/watch-omissions.ts";
 import type { Client } from "../../client/client.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { findStep } from "../../client/files/download.ts";
+import { fetchArchive } from "../../client/files/fetch.ts";
+import { isArchiveName, saveFile } from "../../client/files/save-archive.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { fetchArchive, withProgress } from "../actions/download.ts";
 import { getFile } from "../actions/get-file.ts";
 import { reportOmissions } from "../actions/omissions.ts";
-import {
-  isArchiveName,
-  saveDirectory,
-  savedSentence,
-  saveFile,
-  untilStopped,
-} from "../actions/save-archive.ts";
+import { savedSentence, untilStopped, saveShown } from "../actions/save.ts";
 import { asJson } from "../actions/submit.ts";
+import { createObserver } from "../actions/transfer-progress.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readAttempt, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { saveGroup } from "../groups/download.ts";
 import { shortId } from "../present/short-id.ts";
 import { resolveRun, runArgument } from "../schedule/find.ts";
 import { print, say } from "../terminal/terminal.ts";
@@ -96,7 +91,7 @@ export class Get extends Command {
     }
     const client = connect(flags);
     const named = await client.task(await resolveRun(client, args.id));
-    const { task, step } = await findStep(client, named, flags.step?.split("/") ?? []);
+    const { task, step } = await findStep(client, named, flags.step?.split("/"));
     const { id } = task;
     const place = args.dir ?? shortId(id);
     if (task.group) return getGroup(client, task, place, { ...flags, step });
@@ -109,64 +104,33 @@ export class Get extends Command {
   }
 }
 
-/** The task of the step at `path`. An array has none, so it is returned as its run and its name. */
-async function findStep(
-  client: Client,
-  task: TaskView,
-  path: readonly string[],
-): Promise<{ readonly task: TaskView; readonly step?: string }> {
-  const [name, ...rest] = path;
-  if (name === undefined) return { task };
-  const run = shortId(task.id);
-  if (task.group?.kind !== "workflow") {
-    throw invalidFlag("--step", name, `${run} has no steps; pass a workflow run`);
-  }
-  const steps = await client.steps(task.id);
-  const step = steps.find((one) => one.name === name);
-  if (step === undefined) {
-    const names = steps.map((one) => one.name).join(", ");
-    throw invalidFlag("--step", name, `${run} has no such step; use one of ${names}`);
-  }
-  if (step.task !== null) return findStep(client, await client.task(step.task), rest);
-  if (step.counts === null) {
-    const message = `the step ${name} is ${step.state} and has no files; see \`blanket show ${run}\`.`;
-    throw new BlanketError("FILE_UNKNOWN", message, { step: name });
-  }
-  if (rest.length === 0) return { task, step: name };
-  throw invalidFlag("--step", path.join("/"), `${name} is an array, so pass --step ${name}`);
-}
-
 async function getTask(
   client: Client,
-  { id, outputs }: TaskView,
+  task: TaskView,
   place: string,
   attempt: number | undefined,
   flags: GivenFlags<typeof getFlags>,
 ): Promise<void> {
-  // A 0.1.0 node sends no outputs.
-  if (!outputs?.length) {
-    refuseFlags(
-      flags,
-      ["outputs"],
-      `finds nothing, because ${shortId(id)} declares no outputs; leave it out`,
-    );
+  const [{ id }, { outputs, changed = false }] = [task, flags];
+  async function* tarball(): AsyncGenerator<Uint8Array> {
+    const observer = createObserver(shortId(id));
+    try {
+      yield* await fetchArchive(client, id, attempt, { changed }, observer);
+    } finally {
+      observer.end();
+    }
   }
-  const ask = async () =>
-    withProgress(
-      await fetchArchive(client, id, attempt, { changed: flags.changed === true }),
-      shortId(id),
-    );
   const watch = watchOmissions();
   if (place === "-") {
-    for await (const chunk of watch.through(await ask())) await print(chunk);
+    for await (const chunk of watch.through(tarball())) await print(chunk);
     reportOmissions(shortId(id), watch.result());
   } else if (isArchiveName(place)) {
-    await untilStopped(client, () => saveFile(async () => watch.through(await ask()), place));
+    await untilStopped(client, () => saveFile(async () => watch.through(tarball()), place));
     await print(flags.json ? asJson({ id, place }) : `saved ${shortId(id)} to ${place}\n`);
     reportOmissions(shortId(id), watch.result());
   } else {
-    const only = flags.outputs === true ? outputs : undefined;
-    const saved = await untilStopped(client, () => saveDirectory(ask, place, only));
+    const wanted = { attempt, outputs, changed };
+    const saved = await untilStopped(client, () => saveShown(client, task, place, wanted));
     const { files, bytes: size, leftOut } = saved;
     const sentence = `${savedSentence(id, place, saved)}\n`;
     await print(flags.json ? asJson({ id, place, files, bytes: size, leftOut }) : sentence);
@@ -187,7 +151,8 @@ async function getGroup(
   if (place === "-" || isArchiveName(place)) {
     throw invalidFlag("DIR", place, "a group is saved as folders, so name a directory");
   }
-  const saved = await untilStopped(client, () => saveGroup(client, group, place, flags));
+  const wanted = { step: flags.step, outputs: flags.outputs, changed: flags.changed };
+  const saved = await untilStopped(client, () => saveShown(client, group, place, wanted));
   if (flags.outputs === true && saved.members === 0) say("no member that ran declares outputs");
   const { omissions, ...counts } = saved;
   const sentence = `${savedSentence(id, place, saved)}\n`;

@@ -11,13 +11,13 @@ import {
   readContexts,
   type StoredContext,
 } from "../../client/connect/contexts.ts";
-import { mayPass } from "../../client/failures.ts";
+import { mayPass, hasCode } from "../../client/failures.ts";
 import type { CallerView } from "../../core/access/caller.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { harmless } from "../../present/harmless.ts";
 import { changeContexts, warnIfOverridden } from "../connect/change-contexts.ts";
 import { clientOptions } from "../connect/client-options.ts";
-import { explainOldNode, hasCode } from "../connect/failures.ts";
+import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag } from "../flags/read-flag.ts";

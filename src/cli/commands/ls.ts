@@ -1,6 +1,7 @@
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
+import type { TaskList } from "../../client/follow/task-pages.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
@@ -37,13 +38,7 @@ import {
 import type { ListScreen } from "../present/table.ts";
 import { renderOwners } from "../ps/owners.ts";
 import { cutOff } from "../ps/ps-table.ts";
-import {
-  asIdLines,
-  asJsonArray,
-  newestTasks,
-  selectedPages,
-  type TaskList,
-} from "../ps/task-pages.ts";
+import { asIdLines, asJsonArray, newestTasks, selectedPages } from "../ps/task-pages.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print, printColoured, say } from "../terminal/terminal.ts";
 

@@ -3,6 +3,7 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import type { RetryChanges } from "../../client/edit.ts";
 import type { UploadFile } from "../../client/multipart.ts";
+import { withFiles } from "../../client/uploads/with-uploads.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
 import { followToEnd } from "../actions/submit.ts";
@@ -72,8 +73,12 @@ export class Retry extends Command {
       ...(flags.fresh && { fresh: true }),
     };
     const client = connect(flags);
-    const tasks = await withUploads(client, flags, (fields, files) =>
-      retryAll(args.id, flags, { ...changes, ...fields }, files),
+    // One upload serves all tasks.
+    const tasks = await withUploads(flags, (given, options) =>
+      withFiles(client, given, options, (fields, files) => {
+        options.end();
+        return retryAll(args.id, flags, { ...changes, ...fields }, files);
+      }),
     );
     if (!flags.fresh && !quiet && !json) await sayResumed(client, tasks, dryRun);
     await checkUploads(client, tasks[0], flags);

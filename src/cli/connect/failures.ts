@@ -1,11 +1,8 @@
 import type { Client } from "../../client/client.ts";
-import { BlanketError, type ErrorCode } from "../../core/errors.ts";
+import { hasCode } from "../../client/failures.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { isTaskId } from "../../core/ids.ts";
 import { shortId } from "../present/short-id.ts";
-
-export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): error is BlanketError {
-  return error instanceof BlanketError && codes.includes(error.code);
-}
 
 const purposes = {
   type: "store task types",
@@ -40,17 +37,4 @@ export function goesOn(error: unknown, id: string, command: "wait" | "logs -f"):
   const [cause] = error.message.split(/(?:[.;] |\.$)(?![^(]*\))/);
   const message = `${cause}. The task ${short} goes on without this command; return to it with \`blanket ${command} ${short}\`.`;
   return new BlanketError(error.code, message, { ...error.details, id }, error);
-}
-
-/** Uploads again if the client has moved to a node that lacks what the lost one had received. */
-export async function uploadingAgain<T>(client: Client, upload: () => Promise<T>): Promise<T> {
-  for (let tries = 1; ; tries += 1) {
-    const { url } = client;
-    try {
-      return await upload();
-    } catch (error) {
-      const isRefused = hasCode(error, "UPLOAD_INVALID", "FIELD_INVALID", "FILE_UNKNOWN");
-      if (!isRefused || client.url === url || tries === client.urls.length) throw error;
-    }
-  }
 }

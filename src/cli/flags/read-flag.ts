@@ -1,8 +1,10 @@
 import { splitCommas } from "../../contract/schema/text-checks.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { adviseOnState, statesNamed } from "../../core/input/state-words.ts";
 import type { TaskState } from "../../core/task/state.ts";
+import { invalidFlag, refuseFlags } from "../../present/invalid-flag.ts";
+
+export { invalidFlag, refuseFlags };
 
 /** Like every reader in this file, throws COMMAND_INVALID with the flag's name. */
 
@@ -59,20 +61,4 @@ export function readStatesAmong<State extends string>(
     const advice = close === undefined ? `use one of ${states.join(", ")}` : undefined;
     throw invalidFlag(flag, word, advice ?? `did you mean ${close ?? ""}?`);
   });
-}
-
-export function invalidFlag(flag: string, text: string, advice: string): BlanketError {
-  const shown = JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text);
-  const end = advice.endsWith("?") ? "" : ".";
-  return new BlanketError("COMMAND_INVALID", `${flag} is ${shown}; ${advice}${end}`, { flag });
-}
-
-/** Rejects flags that would be ignored. `why` follows the flag's name. @throws COMMAND_INVALID */
-export function refuseFlags(
-  given: Readonly<Record<string, unknown>>,
-  names: readonly string[],
-  why: string,
-): void {
-  const name = names.find((one) => given[one] !== undefined && given[one] !== false);
-  if (name !== undefined) throw new BlanketError("COMMAND_INVALID", `--${name} ${why}.`);
 }

@@ -1,4 +1,4 @@
-import { BlanketError } from "../../core/errors.ts";
+import type { Leaf } from "../../client/follow/members.ts";
 import { isFinal, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
@@ -6,7 +6,6 @@ import { harmless } from "../../present/harmless.ts";
 import { sizeText } from "../present/sentence.ts";
 import { say } from "../terminal/terminal.ts";
 import { memberLabel } from "./failures.ts";
-import type { Leaf } from "./members.ts";
 
 // Members that have no logs or files to read.
 
@@ -39,10 +38,4 @@ export function createUnstarted(): Unstarted {
       say(`${verb}: ${countText(group.skipped + group.waiting)} of ${sizeText(group)}`);
     },
   };
-}
-
-/** Whether the error concerns one member's files, so that the others may still be read. */
-export function isAboutMember(error: unknown): error is BlanketError {
-  const codes = ["NODE_AWAY", "FILES_GONE", "FILE_UNKNOWN", "TASK_UNKNOWN", "PEER_UNREACHABLE"];
-  return error instanceof BlanketError && codes.includes(error.code);
 }

@@ -1,11 +1,11 @@
 import type { Client } from "../../client/client.ts";
+import { placeOf } from "../../client/follow/members.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { openApprovals } from "../../present/approvals.ts";
 import { harmless } from "../../present/harmless.ts";
 import { shellWord } from "../../present/shell-word.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
-import { placeOf } from "./members.ts";
 
 /** For each step that waits for approval: its question, and a line with the commands to answer. */
 export async function approvalNotices(client: Client, run: TaskView): Promise<readonly string[]> {

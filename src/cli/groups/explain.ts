@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { hasCode } from "../../client/failures.ts";
 import { restoredReason } from "../../core/backup/backup.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { Condition } from "../../core/group/dependency.ts";
@@ -9,7 +10,6 @@ import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { taskName } from "../../present/task-name.ts";
-import { hasCode } from "../connect/failures.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import type { ListScreen } from "../present/table.ts";

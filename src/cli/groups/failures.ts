@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { placeOf, type MemberSource } from "../../client/follow/members.ts";
 import type { StepView } from "../../core/group/view.ts";
 import { hasFailed, isFinal, taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -9,7 +10,6 @@ import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { fit } from "../present/width.ts";
 import { say } from "../terminal/terminal.ts";
-import { placeOf, type MemberSource } from "./members.ts";
 
 const shownMax = 5;
 const itemColumnsMax = 60;

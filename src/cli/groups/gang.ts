@@ -1,5 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
 import type { Client } from "../../client/client.ts";
 import type { OutputItem } from "../../client/log.ts";
 import { limits } from "../../core/limits.ts";
@@ -8,8 +6,6 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { shortId } from "../present/short-id.ts";
 import { taskDetail } from "../present/task-detail.ts";
-import { type MemberSource, pollMs } from "./members.ts";
-import { patiently } from "./requests.ts";
 
 const newline = 0x0a;
 /** A longer line is split, so that output without newlines is not held back for ever. */
@@ -44,30 +40,6 @@ function describeTry(gang: string, ranks: readonly TaskView[]): string {
   const where = first.node ? ` on ${first.node}` : "";
   const end = [first.state, taskDetail(first, Date.now())].filter(Boolean).join(", ");
   return harmless(`rank ${first.index}${where}: ${end} (blanket logs ${shortId(first.id)})`);
-}
-
-/** Calls `read` for all ranks at once, and for those of each later try, until the gang ends. */
-export async function followRanks(
-  source: MemberSource,
-  gang: TaskView,
-  signal: AbortSignal,
-  read: (member: TaskView) => Promise<void>,
-): Promise<void> {
-  const seen = new Set<string>();
-  const reads: Promise<void>[] = [];
-  const failure = Promise.withResolvers<never>();
-  const query = { parent: gang.id, retried: false, limit: limits.listPage };
-  for (;;) {
-    // Asked first, so that the listing has every member if it has ended.
-    const { state } = await patiently(() => source.task(gang.id), signal);
-    for (const member of await patiently(() => source.tasks(query), signal)) {
-      if (seen.has(member.id)) continue;
-      seen.add(member.id);
-      reads.push(read(member).catch(failure.reject));
-    }
-    if (isFinal(state)) return void (await Promise.race([failure.promise, Promise.all(reads)]));
-    await Promise.race([failure.promise, sleep(pollMs, undefined, { signal })]);
-  }
 }
 
 /** Regroups output into whole lines that start with `prefix`, so that ranks can share a stream. */

@@ -1,35 +1,28 @@
 import type { Client } from "../../client/client.ts";
+import { type Selection, visitMembers, readMember } from "../../client/follow/follow.ts";
+import { untilEnded, type Leaf } from "../../client/follow/members.ts";
 import type { LogOptions } from "../../client/log.ts";
-import { hasFailed, isFinal, statedReason } from "../../core/task/state.ts";
+import { isFinal, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { printJsonLines, printOutput, tailOnlyNotice } from "../actions/print-output.ts";
-import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
 import { taskDetail } from "../present/task-detail.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { say } from "../terminal/terminal.ts";
-import { createUnstarted, isAboutMember } from "./absences.ts";
+import { createUnstarted } from "./absences.ts";
 import { memberLabel } from "./failures.ts";
-import { followRanks, withPrefix } from "./gang.ts";
-import { leavesOf, placeOf, untilEnded, type Leaf } from "./members.ts";
+import { withPrefix } from "./gang.ts";
 
-export interface GroupLogOptions extends Pick<LogOptions, "stream" | "tail"> {
-  /** If set, follows until the group ends or the signal aborts. */
-  readonly following?: AbortSignal | undefined;
+export interface GroupLogOptions extends Pick<LogOptions, "stream" | "tail">, Selection {
   readonly json?: boolean;
-  /** Only the members of this step of a workflow run. */
-  readonly step?: string | undefined;
-  /** Only the members that failed. */
-  readonly failed?: boolean | undefined;
 }
 
 const newline = 0x0a;
 
 /**
  * Prints the output of each member in turn, in item order. Headers go to stderr, so that stdout is
- * only the output. A log that cannot be read is reported, and does not stop the others. The ranks
- * of a gang wait for each other, so they are followed all at once.
+ * only the output. A log that cannot be read is reported, and does not stop the others.
  */
 export async function printGroupLogs(
   client: Client,
@@ -39,20 +32,12 @@ export async function printGroupLogs(
   const { following } = options;
   const unstarted = createUnstarted();
   let isEmpty = true;
-  async function print(leaf: Leaf): Promise<void> {
+  await visitMembers(client, group, options, async (leaf) => {
+    isEmpty = false;
     const { startedAt, state } = leaf.task;
     if (startedAt === null && (following === undefined || isFinal(state))) unstarted.add(leaf);
     else await printLeaf(client, leaf, options);
-  }
-  for await (const leaf of selectedLeaves(client, group, options)) {
-    isEmpty = false;
-    if (following === undefined || !leaf.task.group) await print(leaf);
-    else {
-      await followRanks(client, leaf.task, following, (task) =>
-        print({ task, path: [...leaf.path, ...placeOf(task)], isRank: true }),
-      );
-    }
-  }
+  });
   if (!isFiltered(options)) {
     // A group ends a moment after its last member.
     unstarted.report("output", following ? await untilEnded(client, group.id, following) : group);
@@ -62,57 +47,15 @@ export async function printGroupLogs(
 
 async function printLeaf(client: Client, leaf: Leaf, options: GroupLogOptions): Promise<void> {
   const { following, json = false } = options;
-  try {
-    if (!json) say(header(leaf));
-    const read = () => (json ? printAsJson : printMember)(client, leaf, options);
-    await read().catch(async (error: unknown) => {
-      const isAway = isAboutMember(error) && error.code === "NODE_AWAY";
-      if (!isAway || following === undefined || isFinal(leaf.task.state)) throw error;
-      // Its node is unreachable. It ends when that node returns, or after a rerun elsewhere.
-      say(`waiting for ${shortId(leaf.task.id)}, whose node is unreachable`);
-      await untilEnded(client, leaf.task.id, following);
-      await read();
-    });
-  } catch (error) {
-    if (following?.aborted === true || !isAboutMember(error)) throw error;
-    process.exitCode = reportFailure(error);
-  }
+  if (!json) say(header(leaf));
+  const read = () => (json ? printAsJson : printMember)(client, leaf, options);
+  const onAway = () => say(`waiting for ${shortId(leaf.task.id)}, whose node is unreachable`);
+  const failure = await readMember(client, leaf.task, following, read, onAway);
+  if (failure !== undefined) process.exitCode = reportFailure(failure);
 }
 
 function isFiltered({ step, failed }: GroupLogOptions): boolean {
   return step !== undefined || failed === true;
-}
-
-async function* selectedLeaves(
-  client: Client,
-  group: TaskView,
-  { following, step, failed }: GroupLogOptions,
-): AsyncGenerator<Leaf> {
-  if (step !== undefined) await checkStep(client, group, step);
-  const keepsGangs = following !== undefined && failed !== true;
-  for await (const leaf of leavesOf(client, group, { following, filter: { step }, keepsGangs })) {
-    if (failed !== true) {
-      yield leaf;
-      continue;
-    }
-    const mustWait = following !== undefined && !isFinal(leaf.task.state);
-    const task = mustWait ? await untilEnded(client, leaf.task.id, following) : leaf.task;
-    if (hasFailed(task.state)) yield { ...leaf, task };
-  }
-}
-
-/** @throws COMMAND_INVALID */
-async function checkStep(client: Client, { id, group }: TaskView, step: string): Promise<void> {
-  if (group?.kind !== "workflow") {
-    throw invalidFlag("--step", step, `${shortId(id)} is an array; pass a workflow run`);
-  }
-  const names = (await client.steps(id)).map(({ name }) => name);
-  if (names.includes(step)) return;
-  throw invalidFlag(
-    "--step",
-    step,
-    `${shortId(id)} has no such step; use one of ${names.join(", ")}`,
-  );
 }
 
 async function whyEmpty(

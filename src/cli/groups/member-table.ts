@@ -1,12 +1,13 @@
 import type { Client } from "../../client/client.ts";
+import { membersOf, type MemberSource } from "../../client/follow/members.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
+import { escapedKeepingColour } from "../../present/escape.ts";
 import { ranFor } from "../../present/times.ts";
 import { screenFor } from "../flags/output-form.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { colourOf } from "../present/colour.ts";
-import { escapedKeepingColour } from "../present/escape.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId, shortIds } from "../present/short-id.ts";
 import { renderRows, type Cell, type ListScreen } from "../present/table.ts";
@@ -16,7 +17,6 @@ import { forScripts, type PsOptions } from "../ps/ps.ts";
 import { refuseOtherForms } from "../ps/watch-ps.ts";
 import type { Terminal } from "../watch/terminal-page.ts";
 import { watch, type View } from "../watch/watch.ts";
-import { membersOf, type MemberSource } from "./members.ts";
 
 interface MemberTable {
   readonly group: TaskView;

@@ -5,19 +5,25 @@ import { basename, posix, resolve } from "node:path";
 import { closedBitsOf } from "../../archive/entry.ts";
 import type { NewBlob } from "../../client/blobs.ts";
 import type { Client } from "../../client/client.ts";
+import { eachAtOnce, patiently } from "../../client/follow/requests.ts";
 import type { UploadFile } from "../../client/multipart.ts";
+import { cached } from "../../client/uploads/file-cache.ts";
+import {
+  readUnchanged,
+  seenOf,
+  whyUnreadable,
+  type Seen,
+} from "../../client/uploads/local-file.ts";
+import { sendBlob } from "../../client/uploads/send-blobs.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { readItemFile } from "../../core/group/item-file.ts";
 import { checkUploadPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { countText } from "../../present/count.ts";
+import { createObserver } from "../actions/transfer-progress.ts";
 import { shareBar } from "../present/progress-bar.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
-import { cached } from "../uploads/file-cache.ts";
-import { readUnchanged, seenOf, whyUnreadable, type Seen } from "../uploads/local-file.ts";
-import { sendBlob } from "../uploads/send-blobs.ts";
-import { eachAtOnce, patiently } from "./requests.ts";
 
 /** A local file, and its path in its member's directory. */
 type ItemFile = UploadFile & { readonly seen: Seen };
@@ -50,7 +56,7 @@ export async function uploadItems(
     await withBar(progress, "sending", missing, (blob) =>
       blob.sizeBytes < limits.largeBytes
         ? patiently(() => client.putBlob(blob))
-        : sendBlob(client, blob, 0),
+        : sendBlob(client, blob, 0, createObserver("", progress)),
     );
     const lines = files.map(({ destination }, at) => `${blobs[at]?.sha256}  ${destination}\n`);
     const isPrivate = files.some(({ path }) => closedBitsOf(statSync(path).mode) !== 0);

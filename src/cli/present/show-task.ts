@@ -4,12 +4,12 @@ import { fromResourcesView, resourcesText } from "../../core/resources/resources
 import type { UsageView } from "../../core/resources/usage-view.ts";
 import { statedReason } from "../../core/task/state.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
+import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
 import { age, ranFor } from "../../present/times.ts";
 import { usageText } from "../../present/usage.ts";
 import { describeNotification, describeNotify } from "../notify/present.ts";
 import { colourOf, paint } from "./colour.ts";
-import { escapedLine } from "./escape.ts";
 import { failureHint } from "./failure-hint.ts";
 import { sizeText } from "./sentence.ts";
 import { shortId } from "./short-id.ts";

@@ -1,6 +1,6 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { escapedLine } from "./escape.ts";
+import { escapedLine } from "../../present/escape.ts";
 
 const action = /\{\{\s*(.*?)\s*\}\}/g;
 const escapes: Readonly<Record<string, string>> = { "\\t": "\t", "\\n": "\n", "\\\\": "\\" };

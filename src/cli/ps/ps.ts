@@ -1,25 +1,18 @@
+import type { Pages, TaskList } from "../../client/follow/task-pages.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { escaped, escapedKeepingColour } from "../../present/escape.ts";
 import { readFilter, type Filter, type TimeReader } from "../flags/filter.ts";
 import type { GivenFlags, psFlags } from "../flags/flag-table.ts";
 import { readOutputForm, screenFor } from "../flags/output-form.ts";
-import { escaped, escapedKeepingColour } from "../present/escape.ts";
 import type { Screen } from "../present/table.ts";
 import { renderTemplate } from "../present/template.ts";
 import { renderPsTable } from "./ps-table.ts";
-import {
-  asIdLines,
-  asJsonArray,
-  newestTasks,
-  oldestFirst,
-  selectedPages,
-  type Pages,
-  type TaskList,
-} from "./task-pages.ts";
+import { asIdLines, asJsonArray, newestTasks, oldestFirst, selectedPages } from "./task-pages.ts";
 
 export interface PsOptions {
   readonly filter: Filter;

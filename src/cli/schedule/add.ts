@@ -86,15 +86,10 @@ export class ScheduleAdd extends Command {
     // Despite its type, oclif leaves a switch undefined if it is absent.
     const replace = (flags as GivenFlags<typeof addFlags>).replace === true;
     const client = connect(flags);
-    const saved = await withUploads(client, flags, (uploads) => {
-      const schedule = {
-        when,
-        timezone,
-        ...policies,
-        task: { ...task, ...uploads } as ScheduleTask,
-      };
-      return client.setSchedule(args.name, schedule, { replace });
-    });
+    const schedule = { when, timezone, ...policies, task: task as ScheduleTask };
+    const saved = await withUploads(flags, (files, options) =>
+      client.setSchedule(args.name, schedule, { ...options, files, replace }),
+    );
     await reportSaved(saved, flags);
   }
 }

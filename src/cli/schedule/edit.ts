@@ -3,6 +3,7 @@ import { Command } from "@oclif/core/command";
 import { canonicalZone } from "../../calendar/calendar.ts";
 import type { Upload } from "../../client/blobs.ts";
 import type { ScheduleEdit as Edit } from "../../client/schedules.ts";
+import { withoutSlashes } from "../../client/uploads/upload-word.ts";
 import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal } from "../../core/task/state.ts";
@@ -12,7 +13,6 @@ import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
-import { withoutSlashes } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { readGang } from "../groups/flags.ts";
 import { say } from "../terminal/terminal.ts";
@@ -74,12 +74,12 @@ export class ScheduleEdit extends Command {
     const policies = readPolicies(flags, zone.timezone ?? before.timezone);
     const changes = { ...taskChanges(before, flags, command), ...gangChange(before, flags) };
     const kept = keptUploads(before, flags);
-    const saved = await withUploads(client, flags, ({ uploads = [] }) => {
-      const hasFiles = uploads.length > 0 || flags["rm-file"] !== undefined;
-      const task = { ...changes, ...(hasFiles && { uploads: mergeUploads(kept, uploads) }) };
+    const saved = await withUploads(flags, (files, options) => {
+      const hasFiles = files.length > 0 || flags["rm-file"] !== undefined;
+      const task = { ...changes, ...(hasFiles && { uploads: kept }) };
       const edit = { ...when, ...zone, ...policies, ...(isEmpty(task) ? {} : { task }) };
       if (isEmpty(edit)) throw usage("nothing to change; see `blanket schedule edit --help`.");
-      return client.editSchedule(before.name, edit as Edit);
+      return client.editSchedule(before.name, edit as Edit, { ...options, files });
     });
     if (saved.source !== null && saved.result === "changed") {
       say(`blanket: warning: it comes from ${saved.source}; applying that again undoes this edit.`);
@@ -129,15 +129,4 @@ function keptUploads({ name, task: { uploads = [] } }: ScheduleView, flags: Flag
   const unknown = removed.find((gone) => !uploads.some(({ path }) => path === gone));
   if (unknown === undefined) return uploads.filter(({ path }) => !removed.includes(path));
   throw invalidFlag("--rm-file", unknown, `\`blanket schedule show ${name}\` lists its files`);
-}
-
-function mergeUploads(kept: readonly Upload[], added: readonly Upload[]): readonly Upload[] {
-  const others = kept.filter(({ path }) => !added.some((upload) => upload.path === path));
-  return [...others, ...added].toSorted((a, b) => rankOf(a) - rankOf(b));
-}
-
-/** A later upload overrides an earlier one, so outer trees come first and single files last. */
-function rankOf({ path, unpack }: Upload): number {
-  if (unpack !== true) return Number.MAX_SAFE_INTEGER;
-  return path === "." ? 0 : path.split("/").length;
 }

@@ -1,4 +1,4 @@
-import { escapedLine } from "../present/escape.ts";
+import { escapedLine } from "../../present/escape.ts";
 import { fit } from "../present/width.ts";
 
 /** A status line that is redrawn in place. Does nothing if stderr is not a terminal. */

@@ -1,6 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
+import { escaped } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
-import { escaped } from "../present/escape.ts";
 import { usageError } from "../usage-error.ts";
 import { exitCode } from "./exit-codes.ts";
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline/promises";
 
 import { BlanketError } from "../../core/errors.ts";
-import { escaped, escapedKeepingColour } from "../present/escape.ts";
+import { escaped, escapedKeepingColour } from "../../present/escape.ts";
 import { shellCode } from "./exit-code.ts";
 import { reportFailure } from "./report-failure.ts";
 
@@ -110,16 +110,14 @@ export async function confirm(question: string): Promise<void> {
 /** As in a shell: 128 plus the number of SIGINT. */
 export const interruptedExitCode = 130;
 
-let hadSignal = false;
+const anyInterruption = new AbortController();
 
-/** Whether a signal of `interruption` has aborted. */
-export function isInterrupted(): boolean {
-  return hadSignal;
-}
+/** Aborts with any signal of `interruption`, but installs no handler itself. */
+export const interrupted: AbortSignal = anyInterruption.signal;
 
 /** Returns a signal that aborts on SIGINT, SIGTERM or SIGHUP. A second Ctrl-C ends the process. */
 export function interruption(): AbortSignal {
-  return abortOnSignals("once", () => (hadSignal = true));
+  return abortOnSignals("once", () => anyInterruption.abort());
 }
 
 /**

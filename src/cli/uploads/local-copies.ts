@@ -8,24 +8,25 @@ import { bytesOf } from "../../archive/name-bytes.ts";
 import type { TarEntry, TarFile } from "../../archive/read-tar.ts";
 import { createTaker } from "../../archive/taker.ts";
 import type { Client } from "../../client/client.ts";
+import type { Copies } from "../../client/files/download.ts";
+import { cached } from "../../client/uploads/file-cache.ts";
+import {
+  isExecutable,
+  type LocalFile,
+  readUnchanged,
+  seenOf,
+  type SentFile,
+} from "../../client/uploads/local-file.ts";
 import { BlanketError, orUndefined } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { uploadPrefixChars } from "../../core/task/results.ts";
-import { cached } from "./file-cache.ts";
-import { isExecutable, type LocalFile, readUnchanged, seenOf } from "./local-file.ts";
-
-export type SentFile = LocalFile & { readonly upload: string };
 
 /** The uploaded files, by their path in the task's directory. */
 export type Sent = ReadonlyMap<string, SentFile>;
 
-export interface LocalCopies {
-  /** The uploads that need not be downloaded. */
-  readonly have: readonly string[];
+export interface LocalCopies extends Copies {
   /** The sizes of the files that the directory already has, by their path. They are not saved. */
   readonly kept: ReadonlyMap<string, number>;
-  /** Gives their content to the entries that lack it. The task is saved in `folder`. */
-  complete(entries: AsyncIterable<TarEntry>, id: string, folder?: string): AsyncIterable<TarEntry>;
 }
 
 export function createLocalCopies(client: Client, sent: Sent, directory: string): LocalCopies {

@@ -2,12 +2,12 @@ import { posix } from "node:path";
 
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
+import { readUpload } from "../../client/uploads/upload-word.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { pathBelow } from "../../core/task/spec.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { shellWord } from "../../present/shell-word.ts";
-import { readUpload } from "../flags/task-flags.ts";
 
 // `-f PATH` keeps only the last part of the path. If the upload was meant to replace another file,
 // the task reads that other file and may well succeed.

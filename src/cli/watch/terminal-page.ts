@@ -1,4 +1,4 @@
-import { escapedKeepingColour } from "../present/escape.ts";
+import { escapedKeepingColour } from "../../present/escape.ts";
 import type { Screen } from "../present/table.ts";
 import { readScreen } from "../terminal/screen.ts";
 

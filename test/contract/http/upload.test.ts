@@ -5,7 +5,8 @@
  */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
-import { createClient } from "../../../src/client/client.ts";
+import { createTransport } from "../../../src/client/connect/transport.ts";
+import { submitTask } from "../../../src/client/submit.ts";
 import { limits } from "../../../src/core/limits.ts";
 import { eventually } from "../../support/eventually.ts";
 import { multipartBody, startRest, type Rest } from "../../support/rest.ts";
@@ -65,10 +66,10 @@ describe("an upload", () => {
   });
 
   it("keeps every name that Blanket's client sends", async () => {
-    const client = createClient({ url: rest.url });
-    onTestFinished(client.close);
+    const http = createTransport({ url: rest.url });
+    onTestFinished(http.close);
     const send = (destination: string) =>
-      client.submit({ type: "bash_task" }, [{ path: import.meta.filename, destination }]);
+      submitTask(http, { type: "bash_task" }, [{ path: import.meta.filename, destination }]);
     for (const path of ['a"b', "a%22b", "a%0Ab", "__proto__", 'a"; filename="b']) {
       await send(path);
       expect(rest.control.submissions.at(-1)).toMatchObject({ files: [{ path }] });

@@ -4,7 +4,7 @@ import { rmSync } from "node:fs";
 
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 
-import { scanTree } from "../../../src/cli/uploads/scan-tree.ts";
+import { scanTree } from "../../../src/client/uploads/scan-tree.ts";
 import { needs } from "../../support/needs.ts";
 import { createProject } from "../../support/project.ts";
 
@@ -18,7 +18,6 @@ beforeEach(() => {
 });
 afterEach(() => {
   vi.unstubAllEnvs();
-  vi.restoreAllMocks();
 });
 
 /** Creates empty files, a `.gitignore` for each directory in `ignores`, and repositories. */
@@ -32,8 +31,8 @@ async function project(names: string, ignores: Record<string, string>, repositor
     execFileSync("git", args, { cwd: at(directory), stdio: "pipe" });
   }
   for (const directory of repositories) git("init", directory);
-  const sent = (directory = ".") =>
-    scanTree(at(directory), { isAtTop: true, gitignore: true })
+  const sent = (directory = ".", onNotice?) =>
+    scanTree(at(directory), { isAtTop: true, gitignore: true, onNotice })
       .entries.filter(({ kind, path }) => kind === "file" && !path.endsWith(".gitignore"))
       .map(({ path }) => path)
       .join(" ");
@@ -87,9 +86,9 @@ it("applies .gitignore in a nested directory whose .git is no repository", async
 
 it.each(["work", "work/app"])("reads .gitignore in %s, which a repository ignores", async (top) => {
   const { sent } = await project(`${top}/a ${top}/b.env`, { ".": "work", [top]: "*.env" });
-  const warn = vi.spyOn(process.stderr, "write").mockReturnValue(true);
-  expect(sent(top)).toBe("a");
-  expect(String(warn.mock.calls)).toContain("git ignores all of");
+  const warn = vi.fn();
+  expect(sent(top, warn)).toBe("a");
+  expect(JSON.stringify(warn.mock.calls)).toContain("git ignores all of");
 });
 
 it.each(["*.env", "app/*"])(

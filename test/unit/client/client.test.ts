@@ -123,6 +123,10 @@ describe("tasks", () => {
     truncateSync(path, 64 * 1_024 * 1_024);
     const closed = Promise.withResolvers<number>();
     const asking = await serveWith((request, reply) => {
+      if (request.url === "/blob/missing")
+        return void reply
+          .writeHead(404)
+          .end(JSON.stringify({ error: "no.", code: "ROUTE_UNKNOWN" }));
       const refusal = { error: "no.", code: "UPLOAD_TOO_LARGE", details: {} };
       reply.writeHead(413).end(JSON.stringify(refusal));
       let bytes = 0;
@@ -144,8 +148,8 @@ describe("tasks", () => {
     const error = await failureOf(client.submit({ type: "bash_task" }, [missing]));
     expect(error).toMatchObject({ code: "UPLOAD_INVALID" });
     expect(error.message).toContain("(no such file)");
-    const itself = { path: directory, destination: "d" };
-    expect((await failureOf(client.submit({ type: "bash_task" }, [itself]))).message).toContain(
+    const device = { path: "/dev/null", destination: "d" };
+    expect((await failureOf(client.submit({ type: "bash_task" }, [device]))).message).toContain(
       "(it is not a regular file)",
     );
     expect(rest.control.submissions.length).toBe(from);

@@ -63,13 +63,20 @@ test("silence in the middle of an answer is given up", async () => {
   await expect(read()).rejects.toThrow("aborted");
 });
 
-test("files may take other nodes longer to fetch than any answer may take", async () => {
+test.each([
+  ["blobs", 200, { missing: [], bytesMax: 1 }],
+  ["parts", 404, { error: "no.", code: "ROUTE_UNKNOWN" }],
+])("%s may take other nodes longer to fetch than any answer may take", async (_, status, blobs) => {
   const path = join(await tempDirectory(), "a");
   writeFileSync(path, "");
   const files = [{ path, destination: "a" }];
-  const asking = await serveWith((_request, reply) => {
-    setTimeout(() => reply.end(JSON.stringify(shownTask())), 300);
+  const asking = await serveWith(({ url }, reply) => {
+    if (url === "/blob/missing") reply.writeHead(status).end(JSON.stringify(blobs));
+    else setTimeout(() => reply.end(JSON.stringify(shownTask())), 300);
   }, 50);
-  expect((await asking.submit({ type: "t" }, files)).task).toEqual(shownTask());
-  expect(await asking.editTask("0e", {}, { files })).toEqual(shownTask());
+  // The first request for blobs has the short timeout.
+  const { task } = await eventually("it is submitted", () => asking.submit({ type: "t" }, files));
+  expect(task).toEqual(shownTask());
+  const edited = await eventually("it is edited", () => asking.editTask("0e", {}, { files }));
+  expect(edited).toEqual(shownTask());
 });

@@ -16,9 +16,10 @@ import { readFilter } from "../../../../src/cli/flags/filter.ts";
 import { psFlags } from "../../../../src/cli/flags/flag-table.ts";
 import { screenFor } from "../../../../src/cli/flags/output-form.ts";
 import { readPastTime } from "../../../../src/cli/flags/read-time.ts";
-import { readUpload, readVariables, shellLine } from "../../../../src/cli/flags/task-flags.ts";
+import { readVariables, shellLine } from "../../../../src/cli/flags/task-flags.ts";
 import { readStart } from "../../../../src/cli/flags/user-fields.ts";
 import { readPsOptions } from "../../../../src/cli/ps/ps.ts";
+import { readUpload } from "../../../../src/client/uploads/upload-word.ts";
 
 describe("where a node is", () => {
   test("flags beat the environment, which beats the default", () => {

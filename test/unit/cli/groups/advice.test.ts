@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 
 import { checkItems, formatWarning } from "../../../../src/cli/groups/check-items.ts";
-import { itemRow } from "../../../../src/cli/groups/download.ts";
 import { readGroupFields, type GroupFlags } from "../../../../src/cli/groups/flags.ts";
 import { columnWarnings, habitWarnings } from "../../../../src/cli/groups/habits.ts";
 import { cancelledSentence } from "../../../../src/cli/present/sentence.ts";
 import { renderWhy } from "../../../../src/cli/present/why.ts";
+import { itemRow } from "../../../../src/client/files/download.ts";
 import { stepShapeProblems } from "../../../../src/contract/task-type/step-schema.ts";
 import { formatOfPath, readItemFile } from "../../../../src/core/group/item-file.ts";
 import { readTable } from "../../../../src/core/group/item-table.ts";

@@ -2,9 +2,9 @@ import fc from "fast-check";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import { printGroupLogs } from "../../../../src/cli/groups/logs.ts";
-import { leavesOf, membersOf, type MemberSource } from "../../../../src/cli/groups/members.ts";
 import { renderMermaid, renderStepTree, stepNodes } from "../../../../src/cli/groups/steps.ts";
 import type { Client } from "../../../../src/client/client.ts";
+import { leavesOf, membersOf, type MemberSource } from "../../../../src/client/follow/members.ts";
 import type { LogItem } from "../../../../src/client/log.ts";
 import type { TaskQuery } from "../../../../src/client/task-query.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";

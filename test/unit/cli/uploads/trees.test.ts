@@ -6,11 +6,11 @@ import { buffer } from "node:stream/consumers";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { readUpload } from "../../../../src/cli/flags/task-flags.ts";
 import { missingFilesHint } from "../../../../src/cli/present/missing-files.ts";
-import { scanTree } from "../../../../src/cli/uploads/scan-tree.ts";
-import { contentsOf, readSources } from "../../../../src/cli/uploads/sources.ts";
-import { splitTree } from "../../../../src/cli/uploads/split-tree.ts";
+import { scanTree } from "../../../../src/client/uploads/scan-tree.ts";
+import { contentsOf, readSources } from "../../../../src/client/uploads/sources.ts";
+import { splitTree } from "../../../../src/client/uploads/split-tree.ts";
+import { readUpload } from "../../../../src/client/uploads/upload-word.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";
 
 const mib = 1024 * 1024;

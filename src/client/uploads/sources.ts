@@ -3,14 +3,13 @@ import { basename, join } from "node:path";
 
 import { closedBitsOf } from "../../archive/entry.ts";
 import { tarFrom } from "../../archive/pack.ts";
-import type { Upload } from "../../client/blobs.ts";
-import type { UploadFile } from "../../client/multipart.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { createUploadPaths } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
-import { harmless } from "../../present/harmless.ts";
-import { say } from "../terminal/terminal.ts";
+import type { Observer } from "../api/observer.ts";
+import type { Upload } from "../blobs.ts";
+import type { UploadFile } from "../multipart.ts";
 import {
   cannotUpload,
   isExecutable,
@@ -39,9 +38,10 @@ export interface Content {
   read(start?: number): AsyncIterable<Uint8Array>;
 }
 
-export interface SourceOptions {
-  /** The directory of `--get`. */
+export interface SourceOptions extends Observer {
+  /** A directory to leave out if it holds downloaded results, as that of `--get` does. */
   readonly get?: string | undefined;
+  /** Leaves out `.git`, and what git ignores. */
   readonly gitignore?: boolean | undefined;
 }
 
@@ -51,7 +51,7 @@ export interface SourceOptions {
  */
 export async function readSources(
   given: readonly UploadFile[],
-  { get, gitignore }: SourceOptions = {},
+  { get, gitignore, onNotice }: SourceOptions = {},
 ): Promise<Sources> {
   const paths = createUploadPaths();
   const files: Sources["files"][number][] = [];
@@ -69,8 +69,8 @@ export async function readSources(
     if (trees.some((tree) => tree.destination === destination)) throw sameDestination(destination);
     const { scanTree } = await import("./scan-tree.ts");
     const options = { isAtTop: destination === ".", results: earlierResults(get), gitignore };
-    const { entries, skipped } = scanTree(path, options);
-    for (const line of skipped) say(`blanket: not sending ${harmless(line)}.`);
+    const { entries, skipped } = scanTree(path, { ...options, onNotice });
+    for (const line of skipped) onNotice?.({ kind: "skipped", message: `not sending ${line}.` });
     // The task's own directory keeps its mode.
     const closedBits = options.isAtTop ? 0 : closedBitsOf(stats.mode);
     const root = { kind: "directory", path: ".", closedBits } as const;

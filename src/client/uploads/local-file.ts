@@ -79,3 +79,5 @@ function changed(path: string): BlanketError {
   const message = `cannot upload ${shownName(path)} (it changed during the upload); try again when nothing writes to it.`;
   return new BlanketError("UPLOAD_INVALID", message, { path });
 }
+
+export type SentFile = LocalFile & { readonly upload: string };

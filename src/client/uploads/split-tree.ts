@@ -48,13 +48,24 @@ function split(items: readonly Item[], target: number): readonly (readonly Item[
   if (sizeOf(items) <= target) return [items];
   const isLarge = ({ tarBytes }: Item) => tarBytes > target / 2;
   const small = items.filter((item) => !isLarge(item));
-  const folders = [...Map.groupBy(small, ({ entry }) => entry.path.split("/", 1)[0]).values()];
+  const folders = byFolder(small);
   const isOwn = (folder: readonly Item[]) => sizeOf(folder) > target;
   const groups = [folders.filter((folder) => !isOwn(folder)).flat(), ...folders.filter(isOwn)];
   return [
     ...groups.flatMap((group) => buckets(group, target, 0)),
     ...items.filter(isLarge).map((item) => [item]),
   ];
+}
+
+/** Node 20 lacks `Map.groupBy`. */
+function byFolder(items: readonly Item[]): readonly (readonly Item[])[] {
+  const folders = new Map<string | undefined, Item[]>();
+  for (const item of items) {
+    const [name] = item.entry.path.split("/", 1);
+    if (!folders.has(name)) folders.set(name, []);
+    folders.get(name)?.push(item);
+  }
+  return [...folders.values()];
 }
 
 function buckets(

@@ -1,20 +1,18 @@
 import { createHash } from "node:crypto";
+import { setImmediate } from "node:timers/promises";
 
-import type { CopyPlan, NewBlob, Upload } from "../../client/blobs.ts";
-import type { Client } from "../../client/client.ts";
-import type { UploadFile } from "../../client/multipart.ts";
-import { withRetries } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { privateFilesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
-import { harmless } from "../../present/harmless.ts";
-import { createMeter } from "../actions/transfer-progress.ts";
-import { hasCode } from "../connect/failures.ts";
-import { createProgress, type Progress } from "../terminal/progress.ts";
-import { say } from "../terminal/terminal.ts";
+import type { Observer } from "../api/observer.ts";
+import type { CopyPlan, NewBlob, Upload, BlobRequests } from "../blobs.ts";
+import { hasCode } from "../failures.ts";
+import type { Http } from "../http.ts";
+import type { UploadFile } from "../multipart.ts";
+import { withRetries } from "../submit.ts";
 import { cached } from "./file-cache.ts";
-import type { SentFile } from "./local-copies.ts";
+import type { SentFile } from "./local-file.ts";
 import { sendLargeBlobs } from "./send-blobs.ts";
 import {
   contentsOf,
@@ -30,17 +28,25 @@ export type Send<T> = (
   files: readonly UploadFile[],
 ) => Promise<T>;
 
-export type SendOptions = SourceOptions & {
+export type BlobTarget = BlobRequests & Pick<Http, "url" | "urls">;
+
+export interface UploadOptions extends SourceOptions {
+  /** Is filled with the files that were uploaded. */
+  readonly sent?: Map<string, SentFile> | undefined;
+}
+
+export type SendOptions = UploadOptions & {
   /** With an idempotency key, transient failures are retried. */
   readonly key?: string | undefined;
   /** Large files are copied ahead to a node that can run such a task. */
   readonly task?: Omit<CopyPlan, "blobs">;
-  /** Is filled with the files that were uploaded. */
-  readonly sent?: Map<string, SentFile> | undefined;
 };
 
 type Repeat = <T>(request: () => Promise<T>) => Promise<T>;
 type Hashed = Content & { readonly sha256: string };
+
+/** The reads block, so hashing lets the rest of the program run after this much. */
+const blockingBytesMax = 4 * 1024 * 1024;
 
 /** The flags of an upload that an older node may lack, and what the user loses without them. */
 const optionalFlags = [
@@ -50,49 +56,44 @@ const optionalFlags = [
 
 /** Sends the content that the cluster lacks, then calls `send` with references to all of it. */
 export async function sendUploads<T>(
-  client: Client,
+  client: BlobTarget,
   given: readonly UploadFile[],
   options: SendOptions,
   send: Send<T>,
 ): Promise<T> {
   const sources = await readSources(given, options);
-  const repeat: Repeat = options.key === undefined ? (request) => request() : withRetries;
+  const repeat: Repeat = (request) =>
+    options.key === undefined ? request() : withRetries(request, options.signal);
   const node = await repeat(() => client.missingBlobs([])).catch((error: unknown) => {
     if (!hasCode(error, "ROUTE_UNKNOWN")) throw error;
   });
-  if (node === undefined) return sendToOldNode(client, sources, send);
+  if (node === undefined) return sendToOldNode(client, sources, options, send);
   const isOld = node.received === undefined;
-  const progress = createProgress();
-  let contents: readonly Hashed[];
-  try {
-    contents = await hashAll(contentsOf(sources, node.bytesMax), progress);
-    const blobs = [...new Map(contents.map((content) => [content.sha256, content])).values()];
-    if (isOld || bytesOfAll(blobs) < limits.largeBytes)
-      await sendAll(client, blobs, repeat, progress);
-    else await sendLargeBlobs(client, blobs, options.task ?? {}, progress);
-  } finally {
-    progress.end();
-  }
+  const contents = await hashAll(contentsOf(sources, node.bytesMax), options);
+  const blobs = [...new Map(contents.map((content) => [content.sha256, content])).values()];
+  if (isOld || bytesOfAll(blobs) < limits.largeBytes) await sendAll(client, blobs, repeat, options);
+  else await sendLargeBlobs(client, blobs, options.task ?? {}, options);
   for (const { files, sha256 } of contents) {
     for (const [path, file] of files) options.sent?.set(path, { ...file, upload: sha256 });
   }
   const all = contents.map(({ upload, sha256 }) => ({ ...upload, sha256 }));
-  const uploads = isOld ? without([privateFilesFeature], all) : all;
+  const uploads = isOld ? without([privateFilesFeature], all, options) : all;
   return send({ uploads }, []).catch((error: unknown) => {
     const lacked = hasCode(error, "FEATURE_UNSUPPORTED")
       ? String(error.details["features"]).split(",")
       : [""];
     if (!lacked.every((one) => optionalFlags.some(({ feature }) => feature === one))) throw error;
-    return send({ uploads: without(lacked, uploads) }, []);
+    return send({ uploads: without(lacked, uploads, options) }, []);
   });
 }
 
 /** New content is read twice, to hash it and to send it, so that no copy of it is needed. */
 async function hashAll(
   contents: readonly Content[],
-  progress: Progress,
+  { onProgress, signal }: Observer,
 ): Promise<readonly Hashed[]> {
-  const show = createMeter(progress, "reading", bytesOfAll(contents));
+  const total = bytesOfAll(contents);
+  let yieldedAt = 0;
   const hashed: Hashed[] = [];
   for (const content of contents) {
     let done = bytesOfAll(hashed);
@@ -100,7 +101,11 @@ async function hashAll(
       const hash = createHash("sha256");
       for await (const chunk of content.read()) {
         hash.update(chunk);
-        show((done += chunk.length));
+        done += chunk.length;
+        onProgress?.({ phase: "reading", done, total });
+        if (done - yieldedAt < blockingBytesMax) continue;
+        yieldedAt = done;
+        await setImmediate(undefined, { signal });
       }
       return hash.digest("hex");
     });
@@ -110,18 +115,19 @@ async function hashAll(
 }
 
 async function sendAll(
-  client: Client,
+  client: BlobTarget,
   blobs: readonly NewBlob[],
   repeat: Repeat,
-  progress: Progress,
+  { onProgress }: Observer,
 ): Promise<void> {
   const { missing } = await repeat(() => client.missingBlobs(blobs.map(({ sha256 }) => sha256)));
   const wanted = blobs.filter(({ sha256 }) => missing.includes(sha256));
-  const show = createMeter(progress, "sending", bytesOfAll(wanted));
+  const total = bytesOfAll(wanted);
   let done = 0;
   async function* read(blob: NewBlob): AsyncGenerator<Uint8Array> {
     for await (const chunk of blob.read()) {
-      show((done += chunk.length));
+      done += chunk.length;
+      onProgress?.({ phase: "sending", done, total });
       yield chunk;
     }
   }
@@ -130,7 +136,12 @@ async function sendAll(
 }
 
 /** A 0.1.0 node takes only single files, as multipart parts. */
-function sendToOldNode<T>(client: Client, sources: Sources, send: Send<T>): Promise<T> {
+function sendToOldNode<T>(
+  client: BlobTarget,
+  sources: Sources,
+  observer: Observer,
+  send: Send<T>,
+): Promise<T> {
   const [tree] = sources.trees;
   if (tree !== undefined) {
     throw new BlanketError(
@@ -142,6 +153,7 @@ function sendToOldNode<T>(client: Client, sources: Sources, send: Send<T>): Prom
   without(
     ["executable", privateFilesFeature],
     contentsOf(sources, Infinity).map(({ upload }) => upload),
+    observer,
   );
   return send({}, sources.files);
 }
@@ -150,15 +162,15 @@ function sendToOldNode<T>(client: Client, sources: Sources, send: Send<T>): Prom
 function without<T extends Omit<Upload, "sha256">>(
   features: readonly string[],
   uploads: readonly T[],
+  { onNotice }: Observer,
 ): readonly T[] {
   const lost = optionalFlags.filter(({ feature }) => features.includes(feature));
   for (const { flag, loss, mode } of lost) {
     const flagged = uploads.filter((upload) => upload[flag]);
     const names = new Set(flagged.map(({ path, unpack }) => (unpack ? `files in ${path}` : path)));
     if (names.size === 0) continue;
-    say(
-      `blanket: warning: ${harmless([...names].join(", "))} ${loss}, because a node runs an older version; upgrade it, or use chmod ${mode} in the task.`,
-    );
+    const message = `${[...names].join(", ")} ${loss}, because a node runs an older version; upgrade it, or use chmod ${mode} in the task.`;
+    onNotice?.({ kind: "warning", message });
   }
   const removed = Object.fromEntries(lost.map(({ flag }) => [flag, undefined]));
   return uploads.map((upload) => ({ ...upload, ...removed }));

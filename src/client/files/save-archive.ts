@@ -4,14 +4,9 @@ import { dirname, join, posix } from "node:path";
 import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
 import { readTarball, type TarEntry } from "../../archive/read-tar.ts";
 import { unpackEntries, type Unpacked } from "../../archive/unpack.ts";
-import type { Client } from "../../client/client.ts";
-import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { outputMatcher } from "../../core/output/select.ts";
-import { counted, countText } from "../../present/count.ts";
-import { invalidFlag } from "../flags/read-flag.ts";
-import { shortId } from "../present/short-id.ts";
-import { interruption } from "../terminal/terminal.ts";
+import { invalidFlag } from "../../present/invalid-flag.ts";
 
 /** Starts the download. Called only after the destination is known to be usable. */
 export type Ask = () => Promise<AsyncIterable<Uint8Array>>;
@@ -118,28 +113,4 @@ function failed(place: string, error: unknown): BlanketError {
     { place },
     error,
   );
-}
-
-export function savedSentence(
-  id: string,
-  place: string,
-  saved: Unpacked & { readonly members?: number },
-): string {
-  const { files, bytes, leftOut, members } = saved;
-  const folders = members === undefined ? "" : `${counted(members, "member")}, `;
-  const rest = leftOut === 0 ? "" : `; ${countText(leftOut)} skipped`;
-  return `saved ${shortId(id)} to ${place}: ${folders}${countText(files)} ${files === 1 ? "file" : "files"}, ${bytesText(bytes)}${rest}`;
-}
-
-/** SIGINT and SIGTERM abort the download, so that its partial files are removed. */
-export async function untilStopped<T>(client: Client, save: () => Promise<T>): Promise<T> {
-  const stopped = interruption();
-  stopped.addEventListener("abort", client.close, { once: true });
-  try {
-    return await save();
-  } catch (error) {
-    // A shell leaves a loop only if the command died from SIGINT.
-    if (stopped.aborted) process.kill(process.pid, "SIGINT");
-    throw error;
-  }
 }

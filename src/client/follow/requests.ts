@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { mayPass } from "../../client/failures.ts";
+import { mayPass } from "../failures.ts";
 
 // A group takes a request for each member, so these helpers pace and repeat requests.
 

@@ -1,15 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import type { CopyPlan, NewBlob } from "../../client/blobs.ts";
-import type { Client } from "../../client/client.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
-import { harmless } from "../../present/harmless.ts";
-import { createPatience } from "../actions/patience.ts";
-import { createMeter } from "../actions/transfer-progress.ts";
-import { hasCode } from "../connect/failures.ts";
-import type { Progress } from "../terminal/progress.ts";
+import type { Observer } from "../api/observer.ts";
+import type { CopyPlan, NewBlob, BlobRequests } from "../blobs.ts";
+import { hasCode } from "../failures.ts";
+import { createPatience } from "../files/patience.ts";
 
 /** The link stays busy while the node syncs one of them. */
 const sendsAtOnce = 3;
@@ -19,10 +16,10 @@ const failedCopiesMax = 3;
 
 /** Sends these blobs unless the cluster has them. `task` says which node should get a copy. */
 export async function sendLargeBlobs(
-  client: Client,
+  client: BlobRequests,
   blobs: readonly NewBlob[],
   task: Omit<CopyPlan, "blobs">,
-  progress: Progress,
+  observer: Observer,
 ): Promise<void> {
   const { missing, received } = await client.missingBlobs(blobs.map(({ sha256 }) => sha256));
   const plan = { ...task, blobs: blobs.map(({ sha256, sizeBytes }) => ({ sha256, sizeBytes })) };
@@ -30,12 +27,13 @@ export async function sendLargeBlobs(
   let copy = await client.copyBlobs(plan);
   const wanted = blobs.filter(({ sha256 }) => missing.includes(sha256));
   const positions = new Map<NewBlob, number>();
-  const showSent = createMeter(progress, "sending", bytesOfAll(wanted));
+  const total = bytesOfAll(wanted);
   const over = new AbortController();
   const sent = mapConcurrent(wanted, sendsAtOnce, (blob) =>
-    sendBlob(client, blob, received?.[blob.sha256] ?? 0, (position) => {
+    sendBlob(client, blob, received?.[blob.sha256] ?? 0, observer, (position) => {
       positions.set(blob, position);
-      showSent([...positions.values()].reduce((sum, bytes) => sum + bytes));
+      const done = [...positions.values()].reduce((sum, bytes) => sum + bytes);
+      observer.onProgress?.({ phase: "sending", done, total });
     }),
   ).finally(() => over.abort());
   sent.catch(() => undefined);
@@ -46,21 +44,18 @@ export async function sendLargeBlobs(
     copy = await client.copyBlobs(plan).catch(() => copy);
   }
   await sent;
-  if (copy.state !== "done") await awaitCopy(client, plan, progress);
+  if (copy.state !== "done") await awaitCopy(client, plan, observer);
 }
 
-async function awaitCopy(client: Client, plan: CopyPlan, progress: Progress): Promise<void> {
-  const patience = createPatience("the upload");
-  const meters = new Map<string, (bytes: number) => void>();
+async function awaitCopy(client: BlobRequests, plan: CopyPlan, observer: Observer): Promise<void> {
+  const patience = createPatience("the upload", observer);
   for (let failures = 0, position = 0; failures < failedCopiesMax;) {
     const copy = await client.copyBlobs(plan).catch((error: unknown) => patience(error, position));
     if (copy === undefined) continue;
     const { state, node, copiedBytes, totalBytes } = copy;
     if (state === "done" || node === null) return;
-    const show =
-      meters.get(node) ?? createMeter(progress, `copying to ${harmless(node)}`, totalBytes);
-    meters.set(node, show);
-    show((position = copiedBytes));
+    position = copiedBytes;
+    observer.onProgress?.({ phase: "copying", done: position, total: totalBytes, node });
     if (state !== "stalled") continue;
     failures += 1;
     await sleep(10 * pollMs);
@@ -69,13 +64,14 @@ async function awaitCopy(client: Client, plan: CopyPlan, progress: Progress): Pr
 
 /** Sends one blob from `offset`, and continues it after a broken connection. */
 export async function sendBlob(
-  client: Client,
+  client: BlobRequests,
   blob: NewBlob,
   offset: number,
+  observer: Observer,
   onPosition: (position: number) => void = () => undefined,
 ): Promise<void> {
   const { sha256 } = blob;
-  const patience = createPatience("the upload");
+  const patience = createPatience("the upload", observer);
   async function* read(start = 0): AsyncGenerator<Uint8Array> {
     let position = start;
     for await (const chunk of blob.read(start)) {

@@ -19,6 +19,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
+import type { Observer } from "../api/observer.ts";
 import { ignoredByGit } from "./git-ignore.ts";
 import {
   type LocalFile,
@@ -30,7 +31,7 @@ import {
 
 const ignoreFile = ".blanketignore";
 
-export interface ScanOptions {
+export interface ScanOptions extends Pick<Observer, "onNotice"> {
   /** The tree is unpacked at the top of the task's directory, next to Blanket's own files. */
   readonly isAtTop: boolean;
   /** The real path of a directory of downloaded results to leave out. */
@@ -160,7 +161,7 @@ function gitRulesIn(scan: Scan, prefix: string): readonly Rules[] {
   if (!scan.gitignore) return [];
   const directory = join(scan.root, prefix);
   const isTop = prefix === "" || existsSync(bytesOf(join(directory, ".git")));
-  const ignored = isTop ? ignoredByGit(directory) : undefined;
+  const ignored = isTop ? ignoredByGit(directory, scan) : undefined;
   for (const path of ignored ?? []) scan.unwanted.add(prefix + path);
   if (ignored !== undefined) scan.repositories.push(prefix);
   const isAsked = scan.repositories.some((top) => prefix.startsWith(top));

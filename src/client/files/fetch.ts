@@ -1,41 +1,43 @@
-// Downloads that show their progress, and continue after a broken connection if they are large.
+// Downloads that report their progress, and continue after a broken connection if they are large.
 
 import { createGunzip } from "node:zlib";
 
 import { freeBuffers } from "../../archive/free-buffers.ts";
-import type { Client, FetchedArchive } from "../../client/client.ts";
 import { limits } from "../../core/limits.ts";
 import type { ArchivePart } from "../../core/task/results.ts";
-import { hasCode } from "../connect/failures.ts";
-import { createProgress } from "../terminal/progress.ts";
+import type { Observer } from "../api/observer.ts";
+import { hasCode } from "../failures.ts";
 import { createPatience } from "./patience.ts";
-import { createMeter } from "./transfer-progress.ts";
+import type { ResultRequests, FetchedArchive } from "./results.ts";
 
 type Bytes = AsyncIterable<Uint8Array>;
 
 /** A task's tarball. Its checksum also shows whether a continued download fits together. */
 export async function fetchArchive(
-  client: Client,
+  client: ResultRequests,
   id: string,
-  attempt?: number,
-  part: Omit<ArchivePart, "offset"> = {},
-): Promise<FetchedArchive> {
+  attempt: number | undefined,
+  part: Omit<ArchivePart, "offset">,
+  observer: Observer,
+): Promise<Bytes> {
   const first = await client.archive(id, attempt, part).catch((error: unknown) => {
     if (!part.have || !hasCode(error, "FEATURE_UNSUPPORTED")) throw error;
   });
   if (first === undefined)
-    return fetchArchive(client, id, attempt, { changed: part.changed === true });
+    return fetchArchive(client, id, attempt, { changed: part.changed === true }, observer);
   const rest = async (offset: number) =>
     (await client.archive(id, attempt, { ...part, offset })).bytes;
-  return { ...first, bytes: resuming(first.bytes, first.tarBytes ?? 0, rest) };
+  const bytes = resuming(first.bytes, first.tarBytes ?? 0, rest, observer);
+  return withProgress({ ...first, bytes }, observer);
 }
 
 export async function* resuming(
   first: Bytes,
   sizeBytes: number,
   rest: (offset: number) => Promise<Bytes>,
+  observer: Observer,
 ): AsyncGenerator<Uint8Array> {
-  const patience = createPatience("the download");
+  const patience = createPatience("the download", observer);
   let offset = 0;
   for (let bytes: Bytes | undefined = first; ; bytes = undefined) {
     try {
@@ -52,25 +54,19 @@ export async function* resuming(
   }
 }
 
-/** Passes the bytes through and shows their progress. A tarball's size is known only unzipped. */
+/** Passes the bytes through and reports their progress. A tarball's size is known only unzipped. */
 export async function* withProgress(
   { bytes, tarBytes, sizeBytes }: FetchedArchive & { readonly sizeBytes?: number },
-  what: string,
+  { onProgress }: Observer,
 ): AsyncGenerator<Uint8Array> {
-  const progress = createProgress();
-  if (!progress.isShown) return yield* bytes;
-  const totalBytes = tarBytes ?? sizeBytes;
-  const show = createMeter(progress, totalBytes === undefined ? `${what}:` : "", totalBytes);
+  if (onProgress === undefined) return yield* bytes;
   const unzippedWith = createUnzippedCount();
   let received = 0;
-  try {
-    for await (const chunk of bytes) {
-      received += chunk.length;
-      show(tarBytes === undefined ? received : await unzippedWith(chunk));
-      yield chunk;
-    }
-  } finally {
-    progress.end();
+  for await (const chunk of bytes) {
+    received += chunk.length;
+    const done = tarBytes === undefined ? received : await unzippedWith(chunk);
+    onProgress({ phase: "downloading", done, total: tarBytes ?? sizeBytes });
+    yield chunk;
   }
 }
 

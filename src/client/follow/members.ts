@@ -1,15 +1,20 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import type { Client } from "../../client/client.ts";
-import type { TaskQuery } from "../../client/task-query.ts";
+import { BlanketError } from "../../core/errors.ts";
 import type { StepView } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { cursorAfter, pagesOf } from "../ps/task-pages.ts";
+import type { TaskQuery } from "../task-query.ts";
 import { patiently } from "./requests.ts";
+import { cursorAfter, pagesOf } from "./task-pages.ts";
 
-export type MemberSource = Pick<Client, "task" | "tasks" | "countTasks" | "steps">;
+export interface MemberSource {
+  task(id: string): Promise<TaskView>;
+  tasks(query: TaskQuery): Promise<readonly TaskView[]>;
+  countTasks(query: TaskQuery): Promise<number>;
+  steps(id: string): Promise<readonly StepView[]>;
+}
 
 export interface Walk {
   readonly filter?: TaskQuery;
@@ -207,4 +212,10 @@ async function* liveRun(list: List, from: Cursor): Run {
     if (isComplete) return;
     await sleep(pollMs, undefined, { signal: list.following });
   }
+}
+
+/** Whether the error concerns one member's files, so that the others may still be read. */
+export function isAboutMember(error: unknown): error is BlanketError {
+  const codes = ["NODE_AWAY", "FILES_GONE", "FILE_UNKNOWN", "TASK_UNKNOWN", "PEER_UNREACHABLE"];
+  return error instanceof BlanketError && codes.includes(error.code);
 }

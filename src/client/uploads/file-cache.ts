@@ -19,6 +19,7 @@ export async function cached(
   files: readonly LocalFile[],
   read: () => Promise<string>,
 ): Promise<string> {
+  // oxlint-disable-next-line node/no-process-env -- Programs share the cache of the CLI.
   const { XDG_CACHE_HOME, HOME } = process.env;
   const cache = XDG_CACHE_HOME || (HOME ? `${HOME}/.cache` : "");
   const sizeBytes = files.reduce((sum, { seen }) => sum + seen.size, 0);

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { isOutage } from "../../client/failures.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { isInterrupted, say } from "../terminal/terminal.ts";
+import type { Observer } from "../api/observer.ts";
+import { isOutage } from "../failures.ts";
 
 /** Long enough for a machine to restart. */
 const patienceMs = 120_000;
@@ -16,6 +16,7 @@ const breaksMax = 5;
  */
 export function createPatience(
   what: string,
+  { signal, onNotice }: Observer,
 ): (error: unknown, position: number) => Promise<undefined> {
   let last = { position: -1, at: 0, breaks: 0 };
   return async (error, position) => {
@@ -23,11 +24,11 @@ export function createPatience(
     if (position > last.position) last = { position, at: performance.now(), breaks: 0 };
     if (!(error instanceof BlanketError)) last.breaks += 1;
     const isOver = last.breaks > breaksMax || performance.now() - last.at > patienceMs;
-    if (isOver || isInterrupted() || !isTransient(error)) throw error;
+    if (isOver || signal?.aborted || !isTransient(error)) throw error;
     if (isFirst)
-      say(`${process.stderr.isTTY ? "\n" : ""}blanket: ${what} broke off; trying to continue it.`);
+      onNotice?.({ kind: "outage", message: `${what} broke off; trying to continue it.` });
     await sleep(pauseMs);
-    if (isInterrupted()) throw error;
+    if (signal?.aborted) throw error;
     return undefined;
   };
 }

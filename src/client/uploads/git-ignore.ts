@@ -4,8 +4,7 @@ import { dirname, join } from "node:path";
 
 import { nameOf } from "../../archive/name-bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { harmless } from "../../present/harmless.ts";
-import { say } from "../terminal/terminal.ts";
+import type { Observer } from "../api/observer.ts";
 
 /**
  * The paths below a directory that git ignores, with a slash after a directory. Asking git covers
@@ -13,7 +12,10 @@ import { say } from "../terminal/terminal.ts";
  * the directory must decide instead.
  * @throws UPLOAD_INVALID if the directory is in a repository whose patterns are not known
  */
-export function ignoredByGit(directory: string): readonly string[] | undefined {
+export function ignoredByGit(
+  directory: string,
+  { onNotice }: Observer,
+): readonly string[] | undefined {
   const listed = git(directory, "ls-files -z --others --ignored --exclude-standard --directory");
   if (listed.error !== undefined) {
     if (existsSync(join(directory, ".git")) || !hasGitAbove(realpathSync(directory))) return;
@@ -26,13 +28,14 @@ export function ignoredByGit(directory: string): readonly string[] | undefined {
   // Some versions of git fail below an ignored directory.
   if (listed.status !== 0 && git(directory, "check-ignore -q .").status !== 0)
     throw unknownPatterns(directory, complaint);
-  const name = harmless(directory);
-  say(`blanket: warning: git ignores all of ${name}, so only the ignore files inside it apply.`);
+  const message = `git ignores all of ${directory}, so only the ignore files inside it apply.`;
+  onNotice?.({ kind: "warning", message });
   return undefined;
 }
 
 function git(cwd: string, words: string) {
   // A hook's variables would name another repository than the one that the directory is in.
+  // oxlint-disable-next-line node/no-process-env -- git inherits the others.
   const { GIT_DIR: _dir, GIT_WORK_TREE: _tree, GIT_INDEX_FILE: _index, ...env } = process.env;
   const args = ["-c", "core.fsmonitor=false", ...words.split(" ")];
   return spawnSync("git", args, { cwd, env: { ...env, LC_ALL: "C" }, maxBuffer: Infinity });

@@ -1,0 +1,44 @@
+import type { Client } from "../../client/client.ts";
+import { type Wanted, type Downloaded, saveTask } from "../../client/files/download.ts";
+import { bytesText } from "../../core/bytes.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { counted, countText } from "../../present/count.ts";
+import { createUnstarted } from "../groups/absences.ts";
+import { shortId } from "../present/short-id.ts";
+import { interruption } from "../terminal/terminal.ts";
+import { observed } from "./transfer-progress.ts";
+
+/** Downloads a task or a group into a new or empty directory, and shows the progress. */
+export async function saveShown(
+  client: Client,
+  task: TaskView,
+  directory: string,
+  wanted: Wanted,
+): Promise<Downloaded> {
+  const unstarted = createUnstarted();
+  const saved = await observed(shortId(task.id), (observer) =>
+    saveTask(client, task, directory, { ...wanted, ...observer, onUnstarted: unstarted.add }),
+  );
+  unstarted.report("files", wanted.step === undefined ? task : undefined);
+  return saved;
+}
+
+export function savedSentence(id: string, place: string, saved: Downloaded): string {
+  const { files, bytes, leftOut, members } = saved;
+  const folders = members === undefined ? "" : `${counted(members, "member")}, `;
+  const rest = leftOut === 0 ? "" : `; ${countText(leftOut)} skipped`;
+  return `saved ${shortId(id)} to ${place}: ${folders}${countText(files)} ${files === 1 ? "file" : "files"}, ${bytesText(bytes)}${rest}`;
+}
+
+/** SIGINT and SIGTERM abort the download, so that its partial files are removed. */
+export async function untilStopped<T>(client: Client, save: () => Promise<T>): Promise<T> {
+  const stopped = interruption();
+  stopped.addEventListener("abort", client.close, { once: true });
+  try {
+    return await save();
+  } catch (error) {
+    // A shell leaves a loop only if the command died from SIGINT.
+    if (stopped.aborted) process.kill(process.pid, "SIGINT");
+    throw error;
+  }
+}

@@ -1,0 +1,219 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { whyUnusable } from "../../archive/make-directory.ts";
+import { createOmissionList, type Omissions } from "../../archive/omissions.ts";
+import type { TarEntry } from "../../archive/read-tar.ts";
+import type { Unpacked } from "../../archive/unpack.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { shortIdDigits } from "../../core/ids.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { countText } from "../../present/count.ts";
+import { escaped } from "../../present/escape.ts";
+import { invalidFlag, refuseFlags } from "../../present/invalid-flag.ts";
+import type { Observer } from "../api/observer.ts";
+import { isAboutMember, leavesOf, type Leaf, type MemberSource } from "../follow/members.ts";
+import { eachAtOnce } from "../follow/requests.ts";
+import { fetchArchive } from "./fetch.ts";
+import type { ResultRequests } from "./results.ts";
+import {
+  makeEmptyDirectory,
+  removeDownload,
+  saveDirectory,
+  isArchiveName,
+} from "./save-archive.ts";
+
+export type FileSource = MemberSource & ResultRequests;
+
+export interface Downloaded extends Unpacked {
+  /** For a group, the number of folders: one for each member that has files. */
+  readonly members?: number;
+}
+
+export interface DownloadOptions extends Observer {
+  /** Only this step of a workflow run. The folders leave out its name. */
+  readonly step?: string | undefined;
+  /** Only declared outputs. */
+  readonly outputs?: boolean | undefined;
+  /** Only what the task created or changed. */
+  readonly changed?: boolean | undefined;
+  readonly attempt?: number | undefined;
+}
+
+export interface Copies {
+  /** The uploads that need not be downloaded. */
+  readonly have: readonly string[];
+  /** Gives their content to the entries that lack it. The task is saved in `folder`. */
+  complete(entries: AsyncIterable<TarEntry>, id: string, folder?: string): AsyncIterable<TarEntry>;
+}
+
+export interface Wanted extends DownloadOptions {
+  readonly copies?: Copies;
+  readonly onUnstarted?: (leaf: Leaf) => void;
+}
+
+export async function downloadTask(
+  client: FileSource,
+  id: string,
+  directory: string,
+  options: DownloadOptions,
+): Promise<Downloaded> {
+  if (isArchiveName(directory))
+    throw invalidFlag("DIR", directory, "name a directory, or call `archive` for a tarball");
+  const { task, step } = await findStep(client, await client.task(id), options.step?.split("/"));
+  const leftOut = (path: string, why: string) =>
+    options.onNotice?.({ kind: "skipped", message: `left out ${path}: ${why}` });
+  const onUnstarted = ({ path }: Leaf) => leftOut(path.join("/"), "it has not run");
+  const saved = await saveTask(client, task, directory, { ...options, step, onUnstarted });
+  for (const { path, reason } of saved.omissions?.named ?? []) leftOut(path, reason);
+  refuseLosses(saved.omissions);
+  return saved;
+}
+
+/** `directory` must be new or empty. @throws COMMAND_INVALID, DOWNLOAD_FAILED */
+export async function saveTask(
+  client: FileSource,
+  task: TaskView,
+  directory: string,
+  wanted: Wanted,
+): Promise<Downloaded> {
+  const { attempt, outputs } = wanted;
+  if (task.group) {
+    refuseFlags({ attempt }, ["attempt"], "applies to one task, not to a group");
+    return saveGroup(client, task, directory, wanted);
+  }
+  // A 0.1.0 node sends no outputs.
+  if (!task.outputs?.length) {
+    const why = `finds nothing, because ${task.id.slice(0, shortIdDigits)} declares no outputs; leave it out`;
+    refuseFlags({ outputs }, ["outputs"], why);
+  }
+  return saveOne(client, task, directory, wanted);
+}
+
+function saveOne(
+  client: FileSource,
+  task: TaskView,
+  place: string,
+  { attempt, outputs, changed = false, copies, ...observer }: Wanted,
+  folder?: string,
+): Promise<Unpacked> {
+  return saveDirectory(
+    () => fetchArchive(client, task.id, attempt, { changed, have: copies?.have ?? [] }, observer),
+    place,
+    outputs === true ? task.outputs : undefined,
+    (entries) => copies?.complete(entries, task.id, folder) ?? entries,
+  );
+}
+
+/**
+ * Downloads each member's directory into a folder of its own, inside a new or empty `directory`. A
+ * member whose files are unavailable counts as an omission that is a loss.
+ * @throws COMMAND_INVALID, DOWNLOAD_FAILED
+ */
+async function saveGroup(
+  client: FileSource,
+  group: TaskView,
+  directory: string,
+  { step, onProgress, onUnstarted, ...wanted }: Wanted,
+): Promise<Downloaded> {
+  const isThere = await makeEmptyDirectory(directory);
+  const omitted = createOmissionList();
+  const sum = { members: 0, files: 0, bytes: 0 };
+  const rows: string[] = [];
+
+  async function save({ task, path: whole }: Leaf): Promise<void> {
+    const path = step === undefined ? whole : whole.slice(1);
+    if (group.group?.kind === "array" || task.index !== null) rows.push(itemRow({ task, path }));
+    if (wanted.outputs === true && task.outputs.length === 0) return;
+    if (task.startedAt === null) return onUnstarted?.({ task, path });
+    const folder = path.join("/");
+    try {
+      const place = join(directory, folder);
+      const { files, bytes, omissions } = await saveOne(client, task, place, wanted, folder);
+      sum.members += 1;
+      sum.files += files;
+      sum.bytes += bytes;
+      if (omissions !== undefined) {
+        const named = omissions.named.map((one) => ({ ...one, path: `${folder}/${one.path}` }));
+        omitted.addAll({ ...omissions, named });
+      }
+    } catch (error) {
+      if (!isAboutMember(error)) throw error;
+      omitted.add({ path: `${folder}/`, reason: error.message, isLoss: true });
+    }
+    onProgress?.({ phase: "members", done: sum.members });
+  }
+
+  try {
+    await eachAtOnce(leavesOf(client, group, { filter: { step } }), save);
+    if (rows.length > 0) await saveItems(join(directory, "items.tsv"), rows);
+  } catch (error) {
+    await removeDownload(directory, isThere);
+    throw error;
+  }
+  const omissions = omitted.result();
+  return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
+}
+
+const escapes: Readonly<Record<string, string>> = {
+  "\\": "\\\\",
+  "\t": "\\t",
+  "\n": "\\n",
+  "\r": "\\r",
+};
+
+/** A line of `items.tsv`. The item stays in its cell, and is safe to print in a terminal. */
+export function itemRow({ task, path }: Leaf): string {
+  const item = (task.item ?? "").replaceAll(/[\\\t\n\r]/g, (one) => escapes[one] ?? one);
+  return `${path.join("/")}\t${task.state}\t${escaped(item)}\n`;
+}
+
+async function saveItems(place: string, rows: readonly string[]): Promise<void> {
+  try {
+    await writeFile(place, `folder\tstate\titem\n${rows.join("")}`, { flag: "wx" });
+  } catch (error) {
+    const message = `cannot write ${place} (${whyUnusable(error)}); choose another directory.`;
+    throw new BlanketError("DOWNLOAD_FAILED", message, { place }, error);
+  }
+}
+
+/** The task of the step at `path`. An array has none, so it is returned as its run and its name. */
+export async function findStep(
+  client: FileSource,
+  task: TaskView,
+  path: readonly string[] = [],
+): Promise<{ readonly task: TaskView; readonly step?: string }> {
+  const [name, ...rest] = path;
+  if (name === undefined) return { task };
+  const run = task.id.slice(0, shortIdDigits);
+  if (task.group?.kind !== "workflow") {
+    throw invalidFlag("--step", name, `${run} has no steps; pass a workflow run`);
+  }
+  const steps = await client.steps(task.id);
+  const step = steps.find((one) => one.name === name);
+  if (step === undefined) {
+    const names = steps.map((one) => one.name).join(", ");
+    throw invalidFlag("--step", name, `${run} has no such step; use one of ${names}`);
+  }
+  if (step.task !== null) return findStep(client, await client.task(step.task), rest);
+  if (step.counts === null) {
+    const message = `the step ${name} is ${step.state} and has no files; see \`blanket show ${run}\`.`;
+    throw new BlanketError("FILE_UNKNOWN", message, { step: name });
+  }
+  if (rest.length === 0) return { task, step: name };
+  throw invalidFlag("--step", path.join("/"), `${name} is an array, so pass --step ${name}`);
+}
+
+export function lossText({ lost }: Omissions): string {
+  return `${countText(lost)} ${lost === 1 ? "file or directory was" : "files or directories were"} left out`;
+}
+
+/** @throws DOWNLOAD_FAILED if any content is missing */
+export function refuseLosses(omissions: Omissions | undefined): void {
+  if (omissions === undefined || omissions.lost === 0) return;
+  throw new BlanketError(
+    "DOWNLOAD_FAILED",
+    `the download is incomplete: ${lossText(omissions)}; the rest was saved.`,
+    { lost: omissions.lost },
+  );
+}

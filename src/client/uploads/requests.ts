@@ -1,0 +1,127 @@
+import type { TaskView } from "../../core/task/task-view.ts";
+import type { LongCall } from "../api/long-calls.ts";
+import type { Notice } from "../api/observer.ts";
+import { blobRequests } from "../blobs.ts";
+import {
+  type TaskChanges,
+  type EditOptions,
+  type RetryChanges,
+  type Retried,
+  editTask,
+  retryWith,
+} from "../edit.ts";
+import type { Http } from "../http.ts";
+import type { UploadFile } from "../multipart.ts";
+import {
+  type NewSchedule,
+  type SavedSchedule,
+  type ScheduleEdit,
+  scheduleRequests,
+} from "../schedules.ts";
+import { type NewTask, type SubmittedTask, withKey, submitTask } from "../submit.ts";
+import { taskPath, withGroupFields } from "../task-query.ts";
+import type { UploadOptions, Send, SendOptions } from "./send-uploads.ts";
+import { type Files, withFiles, mergeUploads } from "./with-uploads.ts";
+
+export type FileOptions = UploadOptions & { readonly files?: Files };
+
+/** The calls that take files and directories. @see docs/javascript.md#send-files */
+export interface UploadRequests {
+  /** Retries transient failures if the task has a key. With several addresses, it gets one. */
+  submit(task: NewTask, files?: Files, options?: UploadOptions): Promise<SubmittedTask>;
+  /** Allowed until a worker claims the task. */
+  editTask(
+    id: string,
+    changes: TaskChanges,
+    options?: FileOptions & Omit<EditOptions, "files">,
+  ): Promise<TaskView>;
+  /** Like `retryTask`, but takes the changes of an edit, and tells which steps run again. */
+  retryWith(
+    id: string,
+    changes: RetryChanges,
+    files?: Files,
+    options?: UploadOptions,
+  ): Promise<Retried>;
+  /** Creates or replaces a schedule. With `replace: false`, a different one is SCHEDULE_EXISTS. */
+  setSchedule(
+    name: string,
+    schedule: NewSchedule,
+    options?: FileOptions & { readonly replace?: boolean },
+  ): Promise<SavedSchedule>;
+  /** `files` are added to the schedule's uploads. */
+  editSchedule(name: string, edit: ScheduleEdit, options?: FileOptions): Promise<SavedSchedule>;
+}
+
+type Listed = Parameters<Send<unknown>>[0];
+
+interface Uploaded extends Listed {
+  readonly http: Http;
+  readonly signal: AbortSignal;
+  /** The files, if the node takes them only in the request itself. */
+  readonly parts: readonly UploadFile[];
+}
+
+export function uploadRequests(run: LongCall): UploadRequests {
+  function upload<T extends object>(
+    { files = [], ...options }: FileOptions & SendOptions,
+    send: (uploaded: Uploaded) => Promise<T>,
+  ): Promise<T> {
+    const unheard = new Set<string>();
+    const { onNotice = ({ message }: Notice) => void unheard.add(message) } = options;
+    return run({ ...options, onNotice }, async (http, observer) => {
+      const target = {
+        ...blobRequests(http),
+        urls: http.urls,
+        get url() {
+          return http.url;
+        },
+      };
+      const result = await withFiles(target, files, observer, (fields, parts) =>
+        send({ ...fields, http, parts, signal: observer.signal }),
+      );
+      const { warnings } = result as Partial<SubmittedTask>;
+      return warnings ? { ...result, warnings: [...unheard, ...warnings] } : result;
+    });
+  }
+
+  return {
+    submit(given, files = [], options) {
+      const { key, type, tags, resources } = given;
+      let task = given;
+      return upload(
+        { ...options, files, key, task: { type, tags, resources } },
+        ({ http, uploads, parts, signal }) => {
+          // The key must stay the same if the uploads are sent again.
+          task = withKey(task, http);
+          return submitTask(http, adding(task, uploads), parts, signal);
+        },
+      );
+    },
+    editTask: (id, changes, options = {}) =>
+      upload(options, ({ http, uploads, parts }) =>
+        editTask(http, taskPath(id), adding(changes, uploads), { ...options, files: parts }),
+      ).then(withGroupFields),
+    retryWith: (id, changes, files = [], options) =>
+      upload({ ...options, files }, ({ http, uploads, parts }) =>
+        retryWith(http, id, adding(changes, uploads), parts),
+      ),
+    setSchedule: (name, schedule, options = {}) =>
+      upload(options, ({ http, uploads }) => {
+        const task = adding(schedule.task, uploads);
+        return scheduleRequests(http).setSchedule(name, { ...schedule, task }, options);
+      }),
+    editSchedule: (name, edit, options = {}) =>
+      upload(options, async ({ http, uploads }) => {
+        const { schedule, editSchedule } = scheduleRequests(http);
+        if (uploads === undefined) return editSchedule(name, edit);
+        const { uploads: kept = (await schedule(name)).task.uploads } = edit.task ?? {};
+        const task = { ...edit.task, uploads: mergeUploads(kept ?? [], uploads) };
+        return editSchedule(name, { ...edit, task } as ScheduleEdit);
+      }),
+  };
+}
+
+/** The order is that of a multipart request, because a repeated key must have the same content. */
+function adding<T extends Listed>(body: T, uploads: Listed["uploads"]): T {
+  return uploads ? { ...body, uploads: [...(body.uploads ?? []), ...uploads] } : body;
+}
