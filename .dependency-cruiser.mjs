@@ -97,6 +97,7 @@ const engineModules = [
   "consensus",
   "events",
   "access",
+  "hooks",
   "rotation",
   "files",
   "logs",

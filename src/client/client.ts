@@ -37,6 +37,7 @@ import {
   readRawLog,
 } from "./log.ts";
 import type { UploadFile } from "./multipart.ts";
+import { hookRequests, type HookRequests } from "./named/hooks.ts";
 import { poolRequests, type PoolRequests } from "./named/pools.ts";
 import { secretRequests, type SecretRequests } from "./named/secrets.ts";
 import { nodeRequests, type NodeRequests } from "./nodes.ts";
@@ -90,6 +91,7 @@ export interface Client
     ChannelRequests,
     Omit<ScheduleRequests, keyof UploadRequests>,
     UploadRequests,
+    HookRequests,
     TypeRequests {
   /** The address in use, which is one of `urls`. */
   readonly url: string;
@@ -217,6 +219,7 @@ export function createClient(options: ClientOptions = {}): Client {
     ...secretRequests(http),
     ...poolRequests(http),
     ...channelRequests(http),
+    ...hookRequests(http),
     ...scheduleRequests(http),
     ...typeRequests(http),
     ...uploadRequests(run),

@@ -20,6 +20,9 @@ export const compactProbesFeature = "compact-probes";
 /** A fraction in `gpus`. */
 export const gpuSharesFeature = "gpu-shares";
 
+/** The `[[hook]]` tables of a type, and the request `deliveries`. */
+export const hooksFeature = "hooks";
+
 /** Access tokens with a user, `own` or `maxPriority`. */
 export const ownersFeature = "owners";
 
@@ -86,6 +89,7 @@ export const supportedFeatures: readonly string[] = [
   ownersFeature,
   amendFeature,
   gpuSharesFeature,
+  hooksFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -135,6 +135,22 @@ export const limits = {
   singleIncludesMax: 16,
   /** `[[schedule]]` tables in one type file. One request changes them all, one after another. */
   typeSchedulesMax: 100,
+  /** `[[hook]]` tables in one type file: one for each sender and kind of event. */
+  typeHooksMax: 20,
+  /** A hook's name is part of an owner's name and of a key. */
+  hookNameBytesMax: 64,
+  /** A delivery stays in memory until it is verified. Six fit `incompleteBodiesBytesMax`. */
+  hookBodyBytesMax: 5 * 1024 * 1024,
+  /** For one hook on one node. It slows a sender that loops, and lets a burst of pushes in. */
+  hookTasksPerMinuteMax: 600,
+  /** The tolerance for a signed timestamp, as in the libraries of Standard Webhooks. */
+  hookClockSkewMsMax: 300_000,
+  /** `hook_listen` may be public, so it gets fewer connections than REST, for a shorter time. */
+  hookConnectionsMax: 1_024,
+  hookRequestMsMax: 60_000,
+  /** The deliveries that a node lists. With the longest reasons, they still fit one frame. */
+  deliveriesKeptMax: 100,
+  deliveryReasonCharactersMax: 250,
   /** Task type files per node. Any more, in name order, are skipped and reported. */
   typeFilesMax: 10_000,
   /**

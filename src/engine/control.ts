@@ -8,6 +8,7 @@ import { createChannelApi } from "./api/channels.ts";
 import { createEventApi } from "./api/events.ts";
 import { createExportApi } from "./api/export-import.ts";
 import { createExternalWorkerApi } from "./api/external-workers.ts";
+import { createHookApi } from "./api/hooks.ts";
 import { createLogApi } from "./api/logs.ts";
 import { createNodeApi } from "./api/nodes.ts";
 import { createPoolApi } from "./api/pools.ts";
@@ -64,6 +65,7 @@ export function createControl(services: ScheduleServices, storeGuard: StoreGuard
   return {
     ...api,
     ...createRestrictedApi(services, api),
+    ...createHookApi({ ...services, submitApi: api }),
     ...createOwnerApi({ ...services, typeApi: api }),
   };
 }

@@ -18,6 +18,8 @@ import { type Feed, createFeed } from "./events/feed.ts";
 import { createExternalRuns } from "./execution/external-runs.ts";
 import { createStartHooks } from "./execution/start-hooks.ts";
 import { createWorkers } from "./execution/workers.ts";
+import { createAppliedHooks } from "./hooks/applied-hooks.ts";
+import { createDeliveryLog } from "./hooks/delivery-log.ts";
 import { createMembers, type Members } from "./membership/members.ts";
 import { createMembershipLoop, type Announce } from "./membership/membership-loop.ts";
 import { createRpc } from "./membership/rpc.ts";
@@ -38,7 +40,7 @@ import { createTypeVersions } from "./replica/type-versions.ts";
 import { createKeyringCatchUp, createKeyringSync } from "./rotation/keyring-sync.ts";
 import { createStatsHistory, type StatsHistory } from "./stats/history.ts";
 
-/** The services of the modules `base` to `access`: this node's records, peers and votes. */
+/** The services of the modules `base` to `hooks`: this node's records, peers and votes. */
 export type NodeServices = ReturnType<typeof createNodeServices>;
 
 /** Calls from these services up into later modules. */
@@ -93,6 +95,8 @@ export function createNodeServices(
     noticeIndex: lifecycle.add(createNoticeIndex(named, () => ports.clock.now())),
     statsHistory: lifecycle.add(createStatsHistory(ports.clock)),
     secrets,
+    appliedHooks: createAppliedHooks({ types, named, secrets }),
+    deliveryLog: createDeliveryLog(ports.clock, options.name),
     trie,
     gone,
     cleanupIndex: lifecycle.add(createCleanupIndex({ hash: ports.hash, replica, gone })),

@@ -28,7 +28,7 @@ export async function withSecondNode(error: unknown, config: NodeConfig): Promis
 }
 
 function whyTaken({ code, details }: BlanketError, config: NodeConfig): string | undefined {
-  if (code === "PORT_TAKEN") {
+  if (code === "PORT_TAKEN" && details["port"] !== config.hookListen?.port) {
     const at = `${String(details["host"])}:${String(details["port"])}`;
     return `${at} is already in use, possibly by another node`;
   }

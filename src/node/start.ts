@@ -91,9 +91,9 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   }
 }
 
-/** Checks the REST port and the peer ports. */
-async function assertPortsFree({ http, listen }: NodeConfig): Promise<void> {
+async function assertPortsFree({ http, hookListen, listen }: NodeConfig): Promise<void> {
   await assertCanListen(http);
+  if (hookListen) await assertCanListen({ ...hookListen, isOnlyForHooks: true });
   for (const address of listen) await assertCanListen(peerAddressOf(address));
 }
 
@@ -298,23 +298,31 @@ async function serve(
   stops: Stops,
 ): Promise<string> {
   const { http, name, hostNames, tlsCertificate: certificate, tlsKey: key } = config;
-  const server = createHttpServer(
-    { control: engine.control, log, metrics, clock },
-    {
-      ...http,
-      hostNames: [name, ...hostNames],
-      uploadBytesMax: config.uploadBytesMax,
-      spareBytes: files.spareBytes,
-      insecure: config.insecure,
-      local: config.local,
-      readOnly: config.readOnly,
-      requestsPerSecondMax: config.requestsPerSecondMax,
-      tls: certificate === undefined || key === undefined ? undefined : { certificate, key },
-      web: { installed: webDirectory(config.dataDirectory), shipped: shippedWeb },
-    },
-  );
+  const deps = { control: engine.control, log, metrics, clock };
+  const options = {
+    ...http,
+    hostNames: [name, ...hostNames],
+    uploadBytesMax: config.uploadBytesMax,
+    spareBytes: files.spareBytes,
+    insecure: config.insecure,
+    local: config.local,
+    readOnly: config.readOnly,
+    requestsPerSecondMax: config.requestsPerSecondMax,
+    tls: certificate === undefined || key === undefined ? undefined : { certificate, key },
+    web: { installed: webDirectory(config.dataDirectory), shipped: shippedWeb },
+  };
+  const server = createHttpServer(deps, options);
   const served = await server.start();
   stops.push(() => server.stop(stopDeadlineMs));
+  if (config.hookListen) {
+    const hooks = createHttpServer(deps, {
+      ...options,
+      ...config.hookListen,
+      isOnlyForHooks: true,
+    });
+    log.info(`serving hooks at ${(await hooks.start()).url}/hook/NAME`);
+    stops.push(() => hooks.stop(stopDeadlineMs));
+  }
   engine.open(served);
   return served.url;
 }

@@ -1,7 +1,8 @@
+import type { Signer } from "../core/hook/verify.ts";
 import type { Encrypted } from "../core/named/values.ts";
 
 /** Authenticated encryption with keys that are derived from the cluster's secret. */
-export interface Cipher {
+export interface Cipher extends Signer {
   /** Identifies the key that `encrypt` uses. It changes when the cluster's secret is rotated. */
   keyId(): string;
   /** The result can be decrypted only with the same `label`. */

@@ -129,6 +129,8 @@ export function createFakeControl(): FakeControl {
     owners: () => [],
     schedules: async () => [],
     channels: () => [],
+    hooks: async () => [],
+    noteRefusedDelivery() {},
     ...fakeStats,
     submissions: [],
     lists: [],

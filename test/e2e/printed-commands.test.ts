@@ -30,7 +30,7 @@ let directory: string;
 
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), "blanket-printed-"));
-  for (const folder of ["bin", "task-types"]) mkdirSync(join(directory, folder));
+  for (const folder of ["bin", "task-types", "jobs"]) mkdirSync(join(directory, folder));
   // Makes curl exit with an error if the response is one.
   write(".curlrc", "fail\n");
 });
@@ -55,7 +55,7 @@ test("the original Blanket's quick start works", { tags: "smoke" }, async () => 
 });
 
 describe("printed commands", { tags: "smoke" }, () => {
-  needs("curl", "python3", "tar");
+  needs("curl", "openssl", "python3", "tar");
   let node: TestNode;
   /** Real tasks that stand in for the printed id. */
   let ids: Readonly<Record<"ended" | "editable" | "external", string>>;
@@ -105,8 +105,8 @@ function createExampleFiles(): void {
     write(`bin/${name}`, '#!/bin/sh\necho "$@"\n', 0o755);
   // Unlike the shipped types, this one needs no tags.
   write("task-types/plain.toml", 'command = "true"\n');
-  for (const page of ["docs/task-types.md", "docs/workflows.md"]) {
-    const [, type, file] = /```toml\n(# (task-types\/\S+)\n.*?)```/s.exec(pageText(page));
+  for (const page of ["docs/task-types.md", "docs/workflows.md", "docs/webhooks.md"]) {
+    const [, type, file] = /```toml\n(# ((?:task-types|jobs)\/\S+)\n.*?)```/s.exec(pageText(page));
     write(file, type);
   }
 }

@@ -14,6 +14,7 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   name: fc.string(),
   dataDirectory: fc.string(),
   http: fc.record({ host: fc.string(), port: fc.nat(65_535) }),
+  hookListen: fc.record({ host: fc.string(), port: fc.nat(65_535) }),
   join: fc.record({ secret: fc.constant(undefined), addresses: texts }),
   secret: fc.option(fc.uint8Array({ minLength: 32, maxLength: 32 }), { nil: undefined }),
   listen: texts,

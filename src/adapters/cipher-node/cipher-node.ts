@@ -1,4 +1,12 @@
-import { createCipheriv, createDecipheriv, hkdfSync, scrypt } from "node:crypto";
+import {
+  createCipheriv,
+  createDecipheriv,
+  createHmac,
+  hash,
+  hkdfSync,
+  scrypt,
+  timingSafeEqual,
+} from "node:crypto";
 
 import type { Cipher } from "../../ports/cipher.ts";
 import type { Random } from "../../ports/random.ts";
@@ -33,6 +41,9 @@ export function createNodeCipher(
   const currentKey = (): Key => keyOf(secrets()[0] ?? "");
 
   return {
+    hmac: (key, data) => createHmac("sha256", key).update(data).digest(),
+    // Hashes have equal lengths, which `timingSafeEqual` requires.
+    isEqual: (a, b) => timingSafeEqual(hash("sha256", a, "buffer"), hash("sha256", b, "buffer")),
     keyId: () => currentKey().id,
     encrypt(label, text) {
       const key = currentKey();

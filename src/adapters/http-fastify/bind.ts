@@ -6,6 +6,8 @@ export interface BindOptions {
   readonly host: string;
   /** 0 picks a free port. */
   readonly port: number;
+  /** This is the server of `hook_listen`. */
+  readonly isOnlyForHooks?: true;
 }
 
 /**
@@ -24,14 +26,17 @@ export function listenedHost(host: string): string {
   return host === "localhost" ? "127.0.0.1" : host;
 }
 
-export function bindError(cause: unknown, { host, port }: BindOptions): BlanketError {
+export function bindError(
+  cause: unknown,
+  { host, port, isOnlyForHooks }: BindOptions,
+): BlanketError {
   const code = (cause as NodeJS.ErrnoException | null)?.code;
   const at = `${host}:${port}`;
   switch (code) {
     case "EADDRINUSE":
       return new BlanketError(
         "PORT_TAKEN",
-        `${at} is already in use, possibly by another node; choose another port with --http.`,
+        `${at} is already in use, possibly by another node; choose another port with ${isOnlyForHooks ? "hook_listen" : "--http"}.`,
         { host, port },
         cause,
       );

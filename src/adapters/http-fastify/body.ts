@@ -1,5 +1,3 @@
-import type { IncomingMessage } from "node:http";
-
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { parseJson } from "../../contract/rest/json-text.ts";
@@ -15,18 +13,30 @@ import type { MeterBody } from "./memory/incomplete-bodies.ts";
  */
 export function acceptAnyBody(app: FastifyInstance, meter: MeterBody): void {
   app.removeAllContentTypeParsers();
-  app.addContentTypeParser("*", (request, _payload, done) => readBody(request.raw, meter, done));
+  app.addContentTypeParser("*", (request, _payload, done) => readBody(request, meter, done));
 }
 
 /** The memory of a buffered chunk beyond its content. It matters if a client sends single bytes. */
 const chunkOverheadBytes = 256;
 
+const hookBodies = { bytesMax: limits.hookBodyBytesMax, advice: "send a link to the content" };
+const otherBodies = {
+  bytesMax: limits.bodyBytesMax,
+  advice: "upload large content as a file (-F name=@file)",
+};
+
 function readBody(
-  request: IncomingMessage,
+  { raw: request, routeOptions }: FastifyRequest,
   meter: MeterBody,
   done: (error: Error | null, body?: Uint8Array) => void,
 ): void {
-  if (Number(request.headers["content-length"]) > limits.bodyBytesMax) return done(tooLarge());
+  const { bytesMax, advice } = routeOptions.config.contract?.isHook ? hookBodies : otherBodies;
+  const tooLarge = () =>
+    new BlanketError(
+      "BODY_TOO_LARGE",
+      `the body is larger than ${bytesMax / 1_024} KiB; ${advice}.`,
+    );
+  if (Number(request.headers["content-length"]) > bytesMax) return done(tooLarge());
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   const share = meter(finish);
@@ -34,7 +44,7 @@ function readBody(
   function onData(chunk: Uint8Array): void {
     bytes += chunk.length;
     chunks.push(chunk);
-    if (bytes > limits.bodyBytesMax) finish(tooLarge());
+    if (bytes > bytesMax) finish(tooLarge());
     else share.add(chunk.length + chunkOverheadBytes);
   }
 
@@ -54,18 +64,13 @@ function readBody(
   if (request.destroyed) onClose();
 }
 
-function tooLarge(): BlanketError {
-  return new BlanketError(
-    "BODY_TOO_LARGE",
-    `the body is larger than ${limits.bodyBytesMax / 1_024} KiB; upload large content as a file (-F name=@file).`,
-  );
-}
-
 /** Call this from a request's first hook; see {@link acceptAnyBody}. */
 export function forgetContentType(request: FastifyRequest): void {
   const { headers } = request.raw;
   const type = headers["content-type"];
-  if (type !== undefined && !isMultipart(type)) delete headers["content-type"];
+  if (type === undefined) return;
+  if (!isMultipart(type) || request.routeOptions.config.contract?.isHook)
+    delete headers["content-type"];
 }
 
 function isMultipart(contentType: string): boolean {

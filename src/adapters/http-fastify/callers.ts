@@ -99,6 +99,8 @@ export function refuseAnybody({ caller }: FastifyRequest): void {
 }
 
 function admit(door: Door, request: FastifyRequest): void {
+  // Not counted by address either: behind a proxy, wrong signatures could lock out the sender.
+  if (request.routeOptions.config.contract?.isHook) return;
   const origin = originOf(request.raw);
   const { address, isLocal } = origin;
   if (!isLocal && door.requestsPerSecondMax > 0) countRequest(door, address);
@@ -196,7 +198,7 @@ export function isReading({ method, routeOptions }: FastifyRequest): boolean {
   return method === "GET" || method === "HEAD" || method === "OPTIONS";
 }
 
-function readOnly(): BlanketError {
+export function readOnly(): BlanketError {
   return new BlanketError(
     "API_READ_ONLY",
     "this node was started with --read-only; send changes to another node.",

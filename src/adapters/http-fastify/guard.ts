@@ -1,6 +1,7 @@
 import { isIP } from "node:net";
 import { hostname } from "node:os";
 
+import type { Route } from "../../contract/rest/route.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 export type Headers = Readonly<Record<string, string | readonly string[] | undefined>>;
@@ -15,7 +16,7 @@ const rememberedHosts = 64;
  */
 export function createGuard(
   hostNames: readonly string[],
-): (headers: Headers, isPage?: boolean) => void {
+): (headers: Headers, route?: Pick<Route, "isPage" | "isHook">) => void {
   const names = new Set(["localhost", ...hostNames, ...ownNames()].map(canonicalName));
   const good = new Set<string>();
 
@@ -33,9 +34,9 @@ export function createGuard(
     );
   }
 
-  return (headers, isPage = false) => {
+  return (headers, { isPage, isHook } = {}) => {
     const { host, origin } = headers;
-    checkHost(typeof host === "string" ? host : "");
+    if (!isHook) checkHost(typeof host === "string" ? host : "");
     if (typeof origin === "string") checkOrigin(origin, String(host));
     // The site that links to a page can neither read it nor act through it.
     const isLink = isPage && headers["sec-fetch-dest"] === "document";

@@ -14,7 +14,7 @@ export function guardRequests(
   app.addHook("onRequest", (request, reply, done) => {
     reply.header("x-content-type-options", "nosniff");
     try {
-      guard(request.raw.headers, request.routeOptions.config.contract?.isPage);
+      guard(request.raw.headers, request.routeOptions.config.contract);
       refuseStopping(stopping);
       forgetContentType(request);
     } catch (error) {

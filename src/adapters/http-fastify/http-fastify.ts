@@ -2,6 +2,7 @@ import type { AddressInfo, Socket } from "node:net";
 
 import fastify, { type FastifyInstance } from "fastify";
 
+import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { auditChanges } from "./audit.ts";
 import { bindError, listenedHost, type BindOptions } from "./bind.ts";
@@ -42,6 +43,7 @@ import { isWebSocket, serveStreams } from "./routes/streams.ts";
 import { serveSubmit } from "./routes/submit.ts";
 import { serveTaskTypes } from "./routes/task-types.ts";
 import { serveTasks } from "./routes/tasks.ts";
+import { serveDeliveries, serveHookList } from "./routes/webhooks.ts";
 import { serveWorkers } from "./routes/workers.ts";
 import { collectRoutes, type HttpDeps, type RouteDeps } from "./serve.ts";
 import { openTls, type Tls, type TlsFiles } from "./tls.ts";
@@ -162,6 +164,7 @@ async function build(
   const meter = createBodyMeter(deps.clock);
   acceptAnyBody(app, meter);
   validateQueries(app);
+  if (options.isOnlyForHooks) return withOnlyHooks(app, deps, options, stopping);
   guardRequests(app, createGuard(hostNames), stopping);
   admitCallers(app, deps, options);
   enforceRestrictions(app, deps.control);
@@ -183,8 +186,28 @@ async function build(
   const routeDeps = { ...deps, holds, stopping, uploadBytesMax, spareBytes };
   await serveResources(app, routeDeps, sendLongList);
   serveCaller(app, routeDeps, options);
+  serveDeliveries(app, deps, options.readOnly);
   serveDescription(app, routes);
   serveWeb(app, options.web);
+  return app;
+}
+
+/** Has no other route, so a proxy or tunnel to it cannot lend anybody a local caller's rights. */
+function withOnlyHooks(
+  app: FastifyInstance,
+  deps: HttpDeps,
+  { readOnly }: HttpOptions,
+  stopping: AbortSignal,
+): FastifyInstance {
+  app.server.maxConnections = limits.hookConnectionsMax;
+  app.server.requestTimeout = limits.hookRequestMsMax;
+  closeAnswered(app, stopping);
+  app.addHook("onRequest", ({ is404 }, _reply, done) => {
+    if (is404) done(new BlanketError("ROUTE_UNKNOWN", "this port serves only POST /hook/NAME."));
+    else done();
+  });
+  guardRequests(app, createGuard([]), stopping);
+  serveDeliveries(app, deps, readOnly);
   return app;
 }
 
@@ -213,6 +236,7 @@ async function serveResources(
   serveSecrets(app, routeDeps);
   servePools(app, routeDeps);
   serveChannels(app, routeDeps);
+  serveHookList(app, routeDeps);
   serveSchedules(app, routeDeps);
 }
 

@@ -1,6 +1,7 @@
 import { loadTypeFile, unreadableType } from "../../config/task-type/load-type.ts";
 import { stampOf } from "../../config/task-type/read-type-file.ts";
 import { whyNotAType } from "../../config/task-type/type-format.ts";
+import { unappliedHooks } from "../../core/hook/hook.ts";
 import { unappliedSchedules } from "../../core/task-type/applied.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
@@ -78,6 +79,7 @@ function isSame(entry: TypeEntry, loaded: LoadedType): boolean {
 
 function tellProblems(log: Log, { name, configFile, problems, type }: TypeEntry): void {
   if (type?.schedules !== undefined) log.warn(unappliedSchedules(configFile), { type: name });
+  if (type?.hooks?.length) log.warn(unappliedHooks(configFile), { type: name });
   const [first, ...others] = problems.map((problem) => placedProblem(configFile, problem));
   if (first === undefined) return;
   const more = others.length > 0 ? ` (and ${others.length} more)` : "";

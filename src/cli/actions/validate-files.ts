@@ -11,7 +11,7 @@ import { skippedDataProblems } from "../groups/step-data.ts";
 import { say } from "../terminal/terminal.ts";
 
 export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems"> &
-  Partial<Pick<TaskTypeView, "nodes" | "source" | "schedule" | "steps">> &
+  Partial<Pick<TaskTypeView, "nodes" | "source" | "schedule" | "hook" | "steps">> &
   Partial<Pick<LoadedType, "document" | "type">>;
 
 /**
@@ -23,7 +23,7 @@ export function validateFiles(path: string): readonly TypeReport[] {
   return typeFilesAt(path, (notice) => say(harmless(notice))).map((configFile) => {
     const { name, type, document = null, problems, places } = readTypeSource(configFile, timetable);
     const valid = problems.length === 0;
-    const keys = { schedule: type?.schedules, steps: document?.["steps"] };
+    const keys = { schedule: type?.schedules, hook: type?.hooks, steps: document?.["steps"] };
     const report = { name, configFile, valid, problems, ...keys, document, ...(type && { type }) };
     return withSkippedData(report, places);
   });

@@ -4,6 +4,7 @@ import type { Client } from "../../client/client.ts";
 import type { TaskList } from "../../client/follow/task-pages.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { describeUnanswered } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
 import { nodeStates } from "../../core/membership/node-view.ts";
 import { scheduleStates } from "../../core/schedule/view.ts";
@@ -27,6 +28,7 @@ import { readOutputForm, screenFor, type OutputForm } from "../flags/output-form
 import { readStatesAmong, refuseFlags } from "../flags/read-flag.ts";
 import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { renderHooks } from "../hooks/render.ts";
 import { allocationsOn, renderAllocations } from "../present/allocations.ts";
 import {
   nodeNotes,
@@ -59,6 +61,7 @@ const kinds = [
   "types",
   "tasktypes",
   "schedules",
+  "hooks",
   "pools",
   "workers",
   "nodes",
@@ -70,9 +73,9 @@ type Kind = (typeof kinds)[number];
 export class Ls extends Command {
   static override summary = "List tasks, types, schedules, pools, nodes and more.";
   static override description = [
-    "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls pools` shows each cluster-wide limit, its holders and how many tasks wait. `ls workers` shows the workers on all nodes and their current tasks. `ls owners` shows what each person has running and waiting, and the CPU and GPU hours of their tasks.",
+    "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls hooks` shows the webhooks, their recent deliveries and why any started no task. `ls pools` shows each cluster-wide limit, its holders and how many tasks wait. `ls workers` shows the workers on all nodes and their current tasks. `ls owners` shows what each person has running and waiting, and the CPU and GPU hours of their tasks.",
     "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its free disk space. `-o wide` and piped output add the state of replication. See docs/clusters.md#node-status for all columns.",
-    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --limit applies to every list, --requiredTags and --maxTags to all but pools and owners, --mine and --owner also to schedules, and the other filters only to tasks.",
+    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --limit applies to every list, --requiredTags and --maxTags to all but hooks, pools and owners, --mine and --owner also to schedules, and the other filters only to tasks.",
   ].join("\n\n");
   static override examples = [
     "blanket ls tasks -s WAITING",
@@ -83,7 +86,7 @@ export class Ls extends Command {
     kind: wordArgument({
       required: true,
       description:
-        "tasks, types (or tasktypes), schedules, pools, workers, nodes, allocations or owners.",
+        "tasks, types (or tasktypes), schedules, hooks, pools, workers, nodes, allocations or owners.",
     }),
   };
   static override flags = oclifFlags(lsFlags);
@@ -129,7 +132,7 @@ const statesOf: Readonly<Partial<Record<Kind, readonly string[]>>> = {
 function readListFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilter {
   if (kind === "tasks") return readFilter(flags, readPastTime);
   const known = statesOf[kind];
-  const tags = kind === "pools" || kind === "owners" ? [] : ["requiredTags", "maxTags"];
+  const tags = ["hooks", "pools", "owners"].includes(kind) ? [] : ["requiredTags", "maxTags"];
   const owners = kind === "schedules" ? ["mine", "owner"] : [];
   const allowed = [...tags, ...owners, "limit", ...(known === undefined ? [] : ["states"])];
   const refused = [...filterNames.filter((name) => !allowed.includes(name)), "archived"];
@@ -174,6 +177,7 @@ const lists: Readonly<Record<Kind, (client: Client, filter: ListFilter) => Promi
   types: listTypes,
   tasktypes: listTypes,
   schedules: listSchedules,
+  hooks: listHooks,
   pools: listPools,
   workers: listWorkers,
   nodes: listNodes,
@@ -229,6 +233,13 @@ async function listSchedules(client: Client, filter: ListFilter): Promise<List> 
   return listOf(schedules, filter, ({ name }) => name, renderSchedules);
 }
 
+async function listHooks(client: Client, filter: Filter): Promise<List> {
+  const hooks = await client.hooks().catch(explainOldNode(client, "hooks"));
+  const unanswered = hooks[0]?.unanswered ?? [];
+  const notes = unanswered.length === 0 ? [] : [describeUnanswered(unanswered)];
+  return { ...listOf(hooks, filter, ({ name }) => name, renderHooks), notes };
+}
+
 async function listPools(client: Client, filter: Filter): Promise<List> {
   const { renderPools } = await import("../pools/render.ts");
   const pools = await client.pools().catch(explainOldNode(client, "pool"));
@@ -269,7 +280,7 @@ function readKind(text: string): Kind {
   const close = didYouMean(wanted, kinds);
   const advice =
     close === undefined
-      ? "use tasks, types, schedules, pools, workers, nodes, allocations or owners."
+      ? "use tasks, types, schedules, hooks, pools, workers, nodes, allocations or owners."
       : `did you mean ${close}?`;
   throw new BlanketError("COMMAND_INVALID", `\`blanket ls\` cannot list ${text}; ${advice}`);
 }

@@ -1,5 +1,6 @@
 import { Command } from "@oclif/core/command";
 
+import { unappliedHooks } from "../../core/hook/hook.ts";
 import { unappliedSchedules } from "../../core/task-type/applied.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import { stepNamesOf } from "../../core/task-type/type-view.ts";
@@ -74,9 +75,13 @@ function isPath(word: string): boolean {
   return /\/|^\.\.?$|\.(?:toml|json|msgpack)$/i.test(word);
 }
 
-function notesOn({ source, schedule, configFile }: TypeReport): readonly string[] {
-  const isUnapplied = source !== "cluster" && Array.isArray(schedule) && schedule.length > 0;
-  return isUnapplied ? [unappliedSchedules(configFile)] : [];
+function notesOn({ source, schedule, hook, configFile }: TypeReport): readonly string[] {
+  const isUnapplied = (tables: unknown) =>
+    source !== "cluster" && Array.isArray(tables) && tables.length > 0;
+  return [
+    ...(isUnapplied(schedule) ? [unappliedSchedules(configFile)] : []),
+    ...(isUnapplied(hook) ? [unappliedHooks(configFile)] : []),
+  ];
 }
 
 function reportType(type: TypeReport, warnings: readonly string[]): string {

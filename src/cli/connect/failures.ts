@@ -8,6 +8,7 @@ const purposes = {
   type: "store task types",
   whoami: "say who calls it",
   pool: "have pools",
+  hooks: "have hooks",
   pause: "pause task types",
   evacuate: "evacuate nodes",
   restore: "back up or restore a cluster",

@@ -13,6 +13,7 @@ const settings: Readonly<
   name: "name",
   data: "dataDirectory",
   http: "http",
+  hook_listen: "hookListen",
   join: "join",
   secret_file: "secret",
   listen: "listen",
@@ -65,7 +66,7 @@ export function renderConfig(config: ConfigView, screen: Screen): string {
 }
 
 function valueText(config: ConfigView, setting: (typeof settings)[keyof ConfigFile]): string {
-  if (setting === "http") return showPeerAddress(config.http);
+  if (setting === "http" || setting === "hookListen") return addressText(config[setting]);
   if (setting === "slots" && config.slotsMin !== undefined)
     return `auto:${config.slotsMin}-${config.slots}`;
   if (isBatchSystem(setting)) return batchText(config[setting]);
@@ -79,6 +80,10 @@ function valueText(config: ConfigView, setting: (typeof settings)[keyof ConfigFi
       .join(", ");
   }
   return [config[setting] ?? []].flat().join(", ");
+}
+
+function addressText(address: ConfigView["hookListen"]): string {
+  return address === undefined ? "-" : showPeerAddress(address);
 }
 
 function containerText({ runtime, mounts }: ConfigView["container"]): string {

@@ -44,6 +44,12 @@ export const configFileSchema = Type.Object(
         "`HOST:PORT` of the REST API. A bare port means 127.0.0.1, and port 0 picks a free port. Requests from other machines need an [access token](security.md#access-tokens).",
       unset: "`127.0.0.1:8773` (this machine only)",
     }),
+    hook_listen: text({
+      holds: "address",
+      description:
+        "`HOST:PORT` of a second server that takes only [webhooks](webhooks.md#let-the-sender-reach-a-node). A bare port means 127.0.0.1.",
+      unset: "none",
+    }),
     join: texts({
       description:
         "The cluster to join. Each entry is a join token, `HOST:PORT`, a multiaddr, or `@FILE` to read entries from a file.",

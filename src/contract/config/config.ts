@@ -18,6 +18,8 @@ export interface NodeConfig extends BatchConfigs {
   /** Absolute path of the data directory. */
   readonly dataDirectory: string;
   readonly http: { readonly host: string; readonly port: number };
+  /** A second address, which serves only webhooks. */
+  readonly hookListen: NodeConfig["http"] | undefined;
   /** Whom to join; nobody is a cluster of its own. */
   readonly join: JoinOptions;
   /** The cluster's secret, 32 bytes, where it was given beside the addresses. */

@@ -59,6 +59,7 @@ const groups: Readonly<Record<string, string>> = {
   task: "Tasks",
   results: "Tasks",
   task_type: "Task types",
+  hook: "Task types",
   worker: "Workers",
   node: "Nodes",
   cluster: "Nodes",

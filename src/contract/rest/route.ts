@@ -19,6 +19,11 @@ export interface Route {
   readonly scope?: Scope;
   /** Needs no access token, because it reveals nothing about the cluster. */
   readonly isOpen?: true;
+  /**
+   * Its handler checks the sender against a hook's secret. So any Host is accepted, `Authorization`
+   * is not read as an access token, and the body arrives as bytes whatever its type.
+   */
+  readonly isHook?: true;
   /** A GET that opens a WebSocket. It is admitted and audited as a change. */
   readonly isWebSocket?: true;
   /** A page for browsers: other sites may link to it, and the API reference omits it. */

@@ -8,6 +8,7 @@ import { readCleanup } from "./cleanup.ts";
 import { readCommand } from "./command.ts";
 import { checkPer } from "./concurrency.ts";
 import { checkDriverKeys } from "./drivers/keys.ts";
+import { readHooks } from "./hooks.ts";
 import { taskTypeWords } from "./messages.ts";
 import { readSchedules } from "./schedules.ts";
 import { taskTypeSchema, type TaskTypeDocument } from "./schema.ts";
@@ -63,6 +64,7 @@ export function parseTaskType(name: string, document: unknown): TaskTypeReading 
   }
   const cleanup = readCleanup(document.cleanup, settings, report);
   const schedules = readSchedules(type, document.schedule ?? [], note);
+  const hooks = readHooks(type, document, note);
   if (type.steps === undefined) checkMemoryGrowth(type, note);
   const runLimits = readRunLimits(document, note);
   if (problems.length > 0) return refused(problems);
@@ -71,7 +73,7 @@ export function parseTaskType(name: string, document: unknown): TaskTypeReading 
     ...(schedules.length > 0 && { schedules }),
     ...(tables.some(hasPipelineKey) && ({ hasPipelineKeys: true } as const)),
   };
-  return { kind: "type", type: { ...type, ...cleanup, ...runLimits, ...extras } };
+  return { kind: "type", type: { ...type, ...cleanup, ...hooks, ...runLimits, ...extras } };
 }
 
 function readRunLimits(

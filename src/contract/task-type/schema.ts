@@ -7,6 +7,7 @@ import { resourcesSchema } from "../schema/resources.ts";
 import { retentionSchema } from "../schema/retention.ts";
 import { concurrencySchema } from "./concurrency.ts";
 import { driverKeys } from "./drivers/keys.ts";
+import { hookTables } from "./hooks.ts";
 import { scheduleTables } from "./schedules.ts";
 
 export const typeDefaults = {
@@ -259,6 +260,7 @@ export const taskTypeSchema = Type.Object(
     cleanup: Type.Optional(cleanup),
     retention: Type.Optional(retentionSchema),
     schedule: Type.Optional(scheduleTables),
+    hook: Type.Optional(hookTables),
     notify: Type.Optional(notifyTable),
   },
   closed,

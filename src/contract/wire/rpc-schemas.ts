@@ -1,6 +1,7 @@
 import Type from "typebox";
 
 import { errorKinds, type ErrorCode } from "../../core/errors.ts";
+import { outcomes } from "../../core/hook/hook.ts";
 import { keyring } from "../records/keyring-schema.ts";
 import {
   count,
@@ -139,8 +140,18 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("evacuation") }),
   Type.Object({ kind: Type.Literal("take-over"), id: Type.Optional(taskId) }),
   Type.Object({ kind: Type.Literal("test-channel"), name: text }),
+  Type.Object({ kind: Type.Literal("deliveries") }),
   Type.Object({ kind: Type.Literal("cordon"), isCordoned: Type.Boolean() }),
 ]);
+
+const delivery = Type.Object({
+  hook: text,
+  at: text,
+  node: text,
+  outcome: Type.Enum([...outcomes]),
+  task: Type.Union([text, Type.Null()]),
+  reason: Type.Union([text, Type.Null()]),
+});
 
 const branch = Type.Union([
   Type.Object({
@@ -263,6 +274,7 @@ export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("usage"), runs: listOf(runUsage) }),
   Type.Object({ kind: Type.Literal("spec"), spec }),
   Type.Object({ kind: Type.Literal("channel-test"), id: text, channel: text, node: text }),
+  Type.Object({ kind: Type.Literal("deliveries"), deliveries: listOf(delivery) }),
   Type.Object({ kind: Type.Literal("type"), entry: Type.Optional(typeEntry) }),
   Type.Object({ kind: Type.Literal("workers"), workers: listOf(worker), isCut }),
   Type.Object({ kind: Type.Literal("tokens"), tokens: listOf(accessToken) }),

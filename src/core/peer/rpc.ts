@@ -1,6 +1,7 @@
 import type { AccessToken } from "../access/access-token.ts";
 import type { Keyring } from "../access/keyring.ts";
 import type { ErrorCode, ErrorDetails } from "../errors.ts";
+import type { Delivery } from "../hook/hook.ts";
 import type { TaskId } from "../ids.ts";
 import type { LogHole } from "../log/hole.ts";
 import type { LogTail } from "../log/tail.ts";
@@ -157,6 +158,8 @@ export type NodeRequest =
   | { readonly kind: "take-over"; readonly id?: TaskId }
   /** Sends a test message to a channel that the node announces. Responds with `channel-test`. */
   | { readonly kind: "test-channel"; readonly name: string }
+  /** Responds with `deliveries`. Needs the feature `hooks`. */
+  | { readonly kind: "deliveries" }
   /** Cordons or uncordons the node. Responds with `done`. */
   | { readonly kind: "cordon"; readonly isCordoned: boolean };
 
@@ -204,6 +207,7 @@ export type RpcResponse =
   | { readonly kind: "keyring"; readonly keyring: Keyring }
   | { readonly kind: "evacuation"; readonly progress: EvacuationProgress }
   | ({ readonly kind: "channel-test" } & ChannelTest)
+  | { readonly kind: "deliveries"; readonly deliveries: readonly Delivery[] }
   | { readonly kind: "done" }
   /** An error that the caller passes on to its user as if it had occurred locally. */
   | {

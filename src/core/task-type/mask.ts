@@ -110,13 +110,14 @@ export function maskTypeDocument(document: Table): Table {
 function maskKeys({ secrets, ...document }: Table): Table {
   // `secrets` lists names, not values.
   const shown = Array.isArray(secrets) ? secrets.map(maskAny) : masked;
-  const { schedule, as: itemName, each } = document;
+  const { schedule, hook, as: itemName, each } = document;
   const hasSecretItems = typeof itemName === "string" && isSecretName(itemName);
   return {
     ...maskTable(document),
     ...(secrets === undefined ? {} : { secrets: shown }),
     ...(hasSecretItems && Array.isArray(each) && { each: each.map(() => masked) }),
     ...(Array.isArray(schedule) && { schedule: schedule.map(maskSchedule) }),
+    ...(Array.isArray(hook) && { hook: hook.map(maskHook) }),
   };
 }
 
@@ -125,6 +126,14 @@ function maskSchedule(table: unknown): unknown {
   if (typeof table !== "object" || table === null || !("name" in table)) return maskItem(table);
   const { name, ...rest } = table;
   return { name: maskAny(name), ...maskTable(rest) };
+}
+
+/** `secret` is a name. If it does not look like one, the value may have been pasted there. */
+function maskHook(table: unknown): unknown {
+  const shown = maskSchedule(table);
+  const secret = isTable(table) && table["secret"];
+  const isName = typeof secret === "string" && /^[A-Z][A-Z\d_]*$/.test(secret);
+  return isName && isTable(shown) ? { ...shown, secret } : shown;
 }
 
 function maskTable(table: Table): Table {

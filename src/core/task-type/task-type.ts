@@ -3,6 +3,7 @@ import type { TypeDriver } from "../driver/choice.ts";
 import type { ArrayLimits, InlineItems, StepItems } from "../group/array.ts";
 import type { Condition } from "../group/dependency.ts";
 import type { StepControls } from "../group/step-controls.ts";
+import type { Hook } from "../hook/hook.ts";
 import type { NotifyRule } from "../notify/rule.ts";
 import type { PoolRule } from "../pool/rule.ts";
 import type { Resources } from "../resources/resources.ts";
@@ -74,6 +75,8 @@ export interface TaskType extends TypeDriver {
   readonly retention: RetentionRule;
   /** The `[[schedule]]` tables, absent if there are none. Only a cluster type's take effect. */
   readonly schedules?: readonly TypeSchedule[];
+  /** The `[[hook]]` tables. Only a cluster type's take effect. */
+  readonly hooks?: readonly Hook[];
   readonly notify?: NotifyRule;
   /** Globs of the files that dependents receive. Absent if there are none. */
   readonly outputs?: readonly string[];

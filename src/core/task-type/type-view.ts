@@ -26,6 +26,7 @@ export interface TaskTypeView {
   readonly tags?: unknown;
   readonly timeout?: unknown;
   readonly schedule?: unknown;
+  readonly hook?: unknown;
   readonly steps?: unknown;
 }
 

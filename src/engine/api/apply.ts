@@ -3,11 +3,13 @@ import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
 import {
   alwaysFeature,
+  hooksFeature,
   pipelinesFeature,
   shmSizeFeature,
   streamsFeature,
 } from "../../core/features.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
+import { describeUnavailable } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
 import { namedSpec } from "../../core/named/named.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
@@ -32,6 +34,7 @@ import type { ApplyControl, TypeUpdate } from "../../ports/control/task-types.ts
 import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
 import { openBlob } from "../files/open-upload.ts";
+import type { AppliedHooks } from "../hooks/applied-hooks.ts";
 import { callNode } from "../membership/call-node.ts";
 import { channelNodes } from "../membership/channel-nodes.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
@@ -45,6 +48,7 @@ interface ApplyApiDeps extends TypeSchedulesDeps {
   readonly session: Session;
   readonly replica: Replica;
   readonly members: Members;
+  readonly appliedHooks: AppliedHooks;
 }
 
 export function createApplyApi(deps: ApplyApiDeps): ApplyControl {
@@ -77,6 +81,7 @@ async function applyType(
   const loaded = ports.types.parse(name, toml);
   const type = checkedType(deps, update, loaded);
   assertClusterSupports(deps, { requires: featuresOfKeys(type) }, `the type ${name}`);
+  assertHookNamesFree(deps, type);
   const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
   assertSpecSize(namedSpec("type", name, value));
   const wanted = { type: name, schedules: type.schedules ?? [], by, owner, moving };
@@ -119,6 +124,7 @@ function featuresOfKeys(type: TaskType): readonly string[] {
   return [
     ...(type.hasPipelineKeys ? [pipelinesFeature] : []),
     ...(hasShmSize ? [shmSizeFeature] : []),
+    ...(type.hooks ? [hooksFeature] : []),
     ...(type.schedules?.some(({ definition }) => isAlways(definition)) ? [alwaysFeature] : []),
     ...([type, ...steps].some((each) => (each.tty ?? each.ports) !== undefined)
       ? [streamsFeature]
@@ -155,6 +161,15 @@ function checkedType(
   return type;
 }
 
+function assertHookNamesFree({ appliedHooks }: ApplyApiDeps, { name, hooks = [] }: TaskType): void {
+  for (const [index, hook] of hooks.entries()) {
+    const twin = appliedHooks.all().find((one) => one.name === hook.name && one.type !== name);
+    if (twin === undefined) continue;
+    const message = `the type ${twin.type} already has a hook named ${hook.name}: use another name, or remove that hook first.`;
+    throw invalidType(name, [{ message, key: `hook[${index}].name` }]);
+  }
+}
+
 function invalidType(name: string, problems: LoadedType["problems"]): BlanketError {
   const [first = ""] = problems.map((problem) => placedProblem(`${name}.toml`, problem));
   const message = `the task type ${name} is invalid; fix ${first}`;
@@ -183,6 +198,10 @@ async function warningsFor(deps: ApplyApiDeps, type: TaskType): Promise<readonly
       : []),
     ...(missing.length > 0 ? [describeMissingSecrets(name, missing)] : []),
     ...unknownChannels(deps, type).map(describeNoChannel),
+    ...(type.hooks ?? []).flatMap((hook) => {
+      const problem = deps.appliedHooks.problemOf({ ...hook, type: name });
+      return problem === undefined ? [] : describeUnavailable(hook.name, problem);
+    }),
   ];
 }
 

@@ -38,7 +38,9 @@ export function createSecretApi({ ports, named, namedRecords }: SecretApiDeps): 
 }
 
 function viewOf(name: string, secret: Secret, types: readonly TypeEntry[]): SecretView {
-  const users = types.filter(({ type }) => type?.secrets.includes(name) === true);
+  const users = types.filter(
+    ({ type }) => type?.secrets.includes(name) || type?.hooks?.some((hook) => hook.secret === name),
+  );
   const usedBy = users.map((entry) => entry.name);
   return { name, updatedAt: rfc3339(secret.updatedAt), updatedBy: secret.updatedBy, usedBy };
 }

@@ -12,6 +12,7 @@ import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts
 import { fetchFiles } from "../files/file-lists.ts";
 import { localHolding } from "../files/holders.ts";
 import type { TaskTakeover } from "../groups/task-takeover.ts";
+import type { DeliveryLog } from "../hooks/delivery-log.ts";
 import type { Members } from "../membership/members.ts";
 import { type SendDeps, sendTest } from "../notifications/send.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
@@ -35,6 +36,7 @@ interface NodeRequestsDeps extends ProgressDeps, SendDeps, RetimeDeps {
   readonly usageMeter: UsageMeter;
   readonly taskTakeover: TaskTakeover;
   readonly typeVersions: TypeVersions;
+  readonly deliveryLog: DeliveryLog;
 }
 
 /**
@@ -80,7 +82,6 @@ async function dispatch(
   from: NodeId,
   request: NodeRequest,
 ): Promise<RpcResponse> {
-  const { types } = deps.ports;
   if (isAboutFiles(request)) return dispatchFiles(deps, from, request);
   if (isAboutWorkers(request)) return dispatchWorkers(deps, request);
   switch (request.kind) {
@@ -89,12 +90,8 @@ async function dispatch(
         kind: "spec",
         spec: await localSpec(deps, request.submission, request.submittedBy, request.context),
       };
-    case "type": {
-      const found = types.lookup(request.name);
-      if (found === undefined) return { kind: "type" };
-      const { type: _type, ...entry } = found;
-      return { kind: "type", entry };
-    }
+    case "type":
+      return typeResponse(deps, request.name);
     case "usage":
       return { kind: "usage", runs: await deps.usageMeter(request.ids) };
     case "keyring":
@@ -114,10 +111,19 @@ async function dispatch(
       return { kind: "done" };
     case "test-channel":
       return { kind: "channel-test", ...(await sendTest(deps, request.name)) };
+    case "deliveries":
+      return { kind: "deliveries", deliveries: deps.deliveryLog.list() };
     case "cordon":
       await deps.localStatus.cordon(request.isCordoned);
       return { kind: "done" };
   }
+}
+
+function typeResponse({ ports }: NodeRequestsDeps, name: string): RpcResponse {
+  const found = ports.types.lookup(name);
+  if (found === undefined) return { kind: "type" };
+  const { type: _type, ...entry } = found;
+  return { kind: "type", entry };
 }
 
 const workerRequestKinds = ["workers", "add-workers", "change-worker"] as const;

@@ -93,6 +93,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   "take-over": true,
   cordon: true,
   "test-channel": true,
+  deliveries: true,
 };
 
 function isNodeRequest(request: RpcRequest): request is NodeRequest {

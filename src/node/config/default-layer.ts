@@ -20,6 +20,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     name: defaultName(machine.hostName),
     dataDirectory: normalize(defaultDataDirectory(environment, machine)),
     http: { host: "127.0.0.1", port: 8_773 },
+    hookListen: undefined,
     join: { secret: undefined, addresses: [] },
     secret: undefined,
     listen: ["/ip4/0.0.0.0/tcp/8774"],

@@ -42,6 +42,7 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     name: given(file.name, (value) => readName(value, named("name"))),
     dataDirectory: given(file.data, (value) => readDataPath(value, named("data"), directory, note)),
     http: given(file.http, (value) => readAddress(value, named("http"))),
+    hookListen: given(file.hook_listen, (value) => readAddress(value, named("hook_listen"))),
     join: given(file.join, (words) => readJoin(words, named("join"), directory)),
     secret: given(pathAt("secret_file"), (value) => readSecretFile(value, named("secret_file"))),
     listen: given(file.listen, (texts) => readListenAddresses(texts, named("listen"))),

@@ -45,6 +45,7 @@ export function mergeLayers(layers: Layers): Settings & Pick<NodeConfig, "source
     name: pick("name"),
     dataDirectory: pick("dataDirectory"),
     http: pick("http"),
+    hookListen: pick("hookListen"),
     join: pick("join"),
     secret: pick("secret"),
     listen: pick("listen"),

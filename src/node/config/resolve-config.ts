@@ -111,6 +111,7 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     name: read("BLANKET_NAME", readName),
     dataDirectory: read("BLANKET_DATA", (text, named) => readDataPath(text, named, here, note)),
     http: read("BLANKET_HTTP", readAddress),
+    hookListen: read("BLANKET_HOOK_LISTEN", readAddress),
     join: read("BLANKET_JOIN", (text, named) => readJoin(readNames(text), named, here)),
     secret:
       read("BLANKET_SECRET", readSecret) ??

@@ -26,6 +26,7 @@ export function asTemporary(config: NodeConfig): NodeConfig {
   const parent = isDefault("dataDirectory") ? tmpdir() : config.dataDirectory;
   return {
     ...config,
+    hookListen: undefined,
     dataDirectory: join(parent, `blanket-${suffix}`),
     ...(isDefault("name") && { name: `${config.name.slice(0, 56)}-${suffix.slice(0, 6)}` }),
     ...(isDefault("http") && { http: { ...config.http, port: 0 } }),

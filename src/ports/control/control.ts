@@ -4,6 +4,7 @@ import type { ChannelControl } from "./channels.ts";
 import type { EventControl } from "./events.ts";
 import type { ExportControl } from "./export-import.ts";
 import type { ExternalControl } from "./external-workers.ts";
+import type { HookControl } from "./hooks.ts";
 import type { LogControl } from "./logs.ts";
 import type { NodeControl } from "./nodes.ts";
 import type { OwnerControl } from "./owners.ts";
@@ -43,6 +44,7 @@ export interface Control
     ScheduleControl,
     PoolControl,
     ChannelControl,
+    HookControl,
     OwnerControl,
     RestrictionControl,
     StatsControl,

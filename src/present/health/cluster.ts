@@ -1,4 +1,5 @@
 import type { Finding } from "../../core/health/finding.ts";
+import { describeUnavailable, type HookView } from "../../core/hook/hook.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { ChannelView } from "../../core/notify/view.ts";
@@ -166,6 +167,14 @@ export function channelFindings({ name, nodes, pending, error }: ChannelView): r
   if (pending === 0) return [findingOn("channel", name)("bad", "notify", error)];
   const text = `the channel ${name} has ${counted(pending, "undelivered message")}: ${error}`;
   return [findingOn("channel", name)("bad", "notify", text)];
+}
+
+export function hookFindings(hooks: readonly HookView[] = []): readonly Finding[] {
+  return hooks.flatMap(({ name, type, problem }) =>
+    problem === null
+      ? []
+      : findingOn("type", type)("bad", "types", describeUnavailable(name, problem)),
+  );
 }
 
 /** Reports the records that have no quorum. `preview` is that of removing no node. */

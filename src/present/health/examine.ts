@@ -1,6 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { checks, type Finding } from "../../core/health/finding.ts";
+import type { HookView } from "../../core/hook/hook.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { ChannelView } from "../../core/notify/view.ts";
@@ -14,6 +15,7 @@ import { counted } from "../count.ts";
 import {
   approvalFindings,
   channelFindings,
+  hookFindings,
   poolFindings,
   restoreFindings,
   scheduleFindings,
@@ -33,6 +35,7 @@ export interface Facts extends OwnFacts {
   readonly schedules?: readonly ScheduleView[] | undefined;
   readonly channels?: readonly ChannelView[] | undefined;
   readonly pools?: readonly PoolView[] | undefined;
+  readonly hooks?: readonly HookView[] | undefined;
   /** The oldest unfinished workflow runs. */
   readonly runs?: readonly TaskView[] | undefined;
   /** The oldest tasks that wait for a node or in a batch system, if a driver may hold some up. */
@@ -60,6 +63,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...others.flatMap((node) => nodeFindings(node, status.node, now)),
     ...live.map((node) => peerFinding(node, now)),
     ...typeFindings(facts.types, status.node, own?.tags ?? []),
+    ...hookFindings(facts.hooks),
     ...restoreFindings(status.restore),
     ...[own ?? [], live].flat().flatMap((node) => driverFindings(node, facts.unstarted ?? [])),
     ...approvalFindings(facts.runs ?? []),
@@ -117,6 +121,7 @@ interface Source {
   readonly schedules: Read<"schedules">;
   readonly channels: Read<"channels">;
   readonly pools: Read<"pools">;
+  readonly hooks: (query: { deliveries: false }) => Promise<readonly HookView[]>;
   readonly tasks: (filter: {
     types?: readonly string[];
     states: readonly TaskState[];
@@ -125,7 +130,7 @@ interface Source {
 }
 
 export async function readFacts(source: Source): Promise<Facts> {
-  const [version, status, config, nodes, types, quorums, schedules, channels, pools] =
+  const [version, status, config, nodes, types, quorums, schedules, channels, pools, hooks] =
     await Promise.all([
       source.version(),
       source.status(),
@@ -136,6 +141,7 @@ export async function readFacts(source: Source): Promise<Facts> {
       ifAvailable(source.schedules),
       ifAvailable(source.channels),
       ifAvailable(source.pools),
+      ifAvailable(() => source.hooks({ deliveries: false })),
     ]);
   const workflows = types.flatMap((type) => (stepNamesOf(type).length > 0 ? type.name : []));
   const filter = { types: workflows, states: unfinishedStates };
@@ -143,7 +149,7 @@ export async function readFacts(source: Source): Promise<Facts> {
   const held = { states: ["WAITING", "CLAIMED"], members: true } as const;
   const unstarted = nodes.some(mayHoldTasks) ? await ifAvailable(() => source.tasks(held)) : [];
   const facts = { version, status, config, nodes, types, quorums, schedules, channels, pools };
-  return { url: source.url, ...facts, runs, unstarted };
+  return { url: source.url, ...facts, hooks, runs, unstarted };
 }
 
 /** The node may be too old for a request, or still loading its store, which its status says. */

@@ -106,7 +106,9 @@ describe.each(closedRoutes.map((route) => [`${route.method} ${route.path}`, rout
 
 describe("the description of REST", () => {
   it("is for anybody, since a browser sends no token, and alone in that", async () => {
-    const open = routes.filter(({ isOpen }) => isOpen === true);
+    // A hook asks for its own secret instead; see webhooks.test.ts.
+    expect(routes.filter(({ isHook }) => isHook).map(({ path }) => path)).toEqual(["/hook/:name"]);
+    const open = routes.filter(({ isOpen, isHook }) => isOpen === true && !isHook);
     expect(open.map(({ path }) => path).toSorted()).toEqual(["/docs", "/openapi.json"]);
     for (const route of open) {
       for (const headers of [outside(), outside("read"), outside("task")]) {

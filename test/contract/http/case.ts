@@ -5,7 +5,12 @@ import type { ErrorCode } from "../../../src/core/errors.ts";
  * what else live-rest.ts offers stand for the id of a new task in that state. A body is sent as
  * JSON, but text and bytes as they are.
  */
-export type Case = readonly [path: string, expected: number | ErrorCode, body?: unknown];
+export type Case = readonly [
+  path: string,
+  expected: number | ErrorCode,
+  body?: unknown,
+  headers?: Readonly<Record<string, string>>,
+];
 
 /** Of each operation: asked well, asked wrongly, and at the edge of what it takes. */
 export interface OperationCases {

@@ -42,6 +42,7 @@ const refusedHere: Readonly<Record<string, number>> = {
   "DELETE /token/{id}": 404,
   "DELETE /secret/{name}": 404,
   "DELETE /task_type/{name}": 404,
+  "POST /hook/{name}": 404,
   "GET /export/definitions/{sha256}": 404,
   // No task here was restored.
   "PUT /restore/results/{task}/{attempt}": 409,

@@ -1,10 +1,17 @@
-import type { OperationCases } from "./case.ts";
+import { signed } from "../../support/hooks.ts";
+import { justAsked, type OperationCases } from "./case.ts";
 
 const frogs = "ef2d542423cd092ea3a1426607b42606d55bcc1751cb4734f957128323a42875";
 const task = { type: "bash_task" };
 
 /** The operations on named records. They run in this order, on one node. */
 export const namedCases: Readonly<Record<string, OperationCases>> = {
+  ...justAsked("/hook/"),
+  "POST /hook/{name}": {
+    right: ["/hook/push", 201, "{}", signed("{}").headers],
+    wrong: ["/hook/push", "SIGNATURE_INVALID", "{}"],
+    boundary: ["/hook/constructor", "HOOK_UNKNOWN", "{}"],
+  },
   "PUT /secret/{name}": {
     right: ["/secret/DB_PASSWORD", 201, { value: "hunter2" }],
     wrong: ["/secret/db-password", "FIELD_INVALID", { value: "hunter2" }],

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { OpenapiDocument } from "../../../src/contract/openapi/document.ts";
 import type { ErrorCode } from "../../../src/core/errors.ts";
 import { readDescription, type DescribedOperation } from "../../support/description.ts";
+import { hookSecret, hookTable } from "../../support/hooks.ts";
 import { offeredStates, startLiveRest, type LiveRest } from "../../support/live-rest.ts";
 import type { Case } from "./case.ts";
 import { operationCases } from "./operation-cases.ts";
@@ -17,6 +18,8 @@ let live: LiveRest;
 let described: ReturnType<typeof readDescription>;
 beforeAll(async () => {
   live = await startLiveRest({ knowsBadger: true });
+  await live.ask("PUT", "/secret/GIT_HOOK", bodyOf({ value: hookSecret }));
+  await live.ask("PUT", "/task_type/hooked", bodyOf({ toml: `command = "true"${hookTable()}` }));
   const document = (await live.ask("GET", "/openapi.json")).json() as OpenapiDocument;
   described = readDescription(document);
 });
@@ -38,8 +41,11 @@ it("has cases for every operation of the document, and for no other", () => {
 
 describe.each(Object.entries(operationCases))("%s", (name, cases) => {
   it.each(Object.entries(cases))("takes what is %s", async (_kind, asked: Case) => {
-    const [path, expected, body] = asked;
-    const answer = await live.ask(methodOf(name), await withTask(path), bodyOf(body));
+    const [path, expected, body, headers] = asked;
+    const answer = await live.ask(methodOf(name), await withTask(path), {
+      ...bodyOf(body),
+      headers,
+    });
     const code = answer.status < 400 ? answer.status : (answer.json() as { code: unknown }).code;
     expect(code, answer.text).toBe(expected);
     expect(described.faultOf(operationOf(name).operation, answer)).toBeUndefined();
@@ -47,7 +53,10 @@ describe.each(Object.entries(operationCases))("%s", (name, cases) => {
 
   it("answers no stranger", async () => {
     const { operation } = operationOf(name);
-    for (const [headers, code] of strangers) {
+    for (const [headers, usual] of strangers) {
+      // A hook takes any host name, and asks for a signature instead of a token.
+      const isHook = name === "POST /hook/{name}";
+      const code = isHook && usual !== "ORIGIN_FOREIGN" ? "SIGNATURE_INVALID" : usual;
       // Who only reads how REST is used needs no token.
       if (code === "TOKEN_REQUIRED" && operation.security.length === 0) continue;
       const answer = await live.ask(methodOf(name), cases.right[0], { headers });

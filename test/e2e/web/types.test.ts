@@ -5,6 +5,7 @@ import { expect } from "vitest";
 import { createClient } from "../../../src/client/index.ts";
 import type { Definitions } from "../../../src/core/task-type/applied.ts";
 import { expectAccessible, test } from "../../support/browser.ts";
+import { hookSecret, hookTable, signed } from "../../support/hooks.ts";
 
 const smoke = { tags: ["smoke"] };
 
@@ -106,4 +107,17 @@ test("the editor overwrites no unseen change", smoke, async ({ open, nodes }) =>
   expect(await put(2)).toMatchObject({ result: "changed" });
   client.close();
   await node.request("DELETE", "/task_type/ui-raced");
+});
+
+test("a type shows its hooks, and their deliveries as text", smoke, async ({ open, node }) => {
+  const toml = `command = "true"${hookTable()}match = { "/ref" = "main" }`;
+  await node.request("PUT", "/secret/GIT_HOOK", { value: hookSecret });
+  await node.request("PUT", "/task_type/ui-hooked", { toml });
+  for (const ref of ["main", "<b>other</b>"]) {
+    await fetch(`${node.url}/hook/push`, { method: "POST", ...signed({ ref }) });
+  }
+  const page = await open("types/ui-hooked");
+  await page.getByText('/ref is "<b>other</b>", not "main"').waitFor();
+  expect(await page.getByText("POST /hook/push").count()).toBe(1);
+  await expectAccessible(page);
 });

@@ -45,6 +45,7 @@ describe("docs/config.md", () => {
     name: "rabbit",
     data: "/data",
     http: "1",
+    hook_listen: "2",
     join: "otter:1",
     secret_file: "secret",
     listen: "0.0.0.0:1",

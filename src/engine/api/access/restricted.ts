@@ -223,7 +223,7 @@ async function assertTreesAllowed(deps: RestrictedApiDeps, files: readonly FileR
 }
 
 /** The token chooses the names of its dependencies and the columns of its tables. */
-function settable(rules: InputRules): readonly string[] {
+export function settable(rules: InputRules): readonly string[] {
   return rules.variables.flatMap(({ name }) => (isPassed(rules, name) ? [] : name));
 }
 

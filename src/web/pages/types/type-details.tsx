@@ -19,6 +19,7 @@ import { Loaded } from "../../ui/states.tsx";
 import { WorkflowGraph } from "../group/graph.tsx";
 import { Code } from "./code.tsx";
 import { documentOf, stepsOf, textOf, tomlOf, variablesOf } from "./document.ts";
+import { Hooks } from "./hooks.tsx";
 import { TypeBadge, typesTrail } from "./parts.tsx";
 
 interface TypeProps {
@@ -60,6 +61,7 @@ function Content({ type }: TypeProps) {
             </Card>
           )}
           <Variables type={type} />
+          <Hooks type={type} />
           {toml && (
             <Card
               title="TOML"

@@ -30,7 +30,9 @@ function keysOf(node: SchemaNode, path = ""): string[] {
   return Object.entries(node.properties ?? {}).flatMap(([key, below]) => {
     const here = path === "" ? key : `${path}.${key}`;
     const names = Object.keys(below.items?.properties ?? {});
-    const entries = here === "schedule" ? names.map((name) => `schedule.${name}`) : names;
+    const entries = ["schedule", "hook"].includes(here)
+      ? names.map((name) => `${here}.${name}`)
+      : names;
     return [here, ...keysOf(below, here), ...entries];
   });
 }

@@ -1,0 +1,68 @@
+// Incoming webhooks. @see docs/webhooks.md
+
+export const schemes = ["github", "gitea", "gitlab", "standard", "token"] as const;
+export type Scheme = (typeof schemes)[number];
+
+/** The upload that holds a delivery's body. */
+export const payloadPath = "payload";
+
+/** A `[[hook]]` table. */
+export interface Hook {
+  readonly name: string;
+  readonly verify: Scheme;
+  /** The name of a cluster secret. */
+  readonly secret: string;
+  /** The accepted values, by JSON pointer. */
+  readonly match: Readonly<Record<string, readonly string[]>>;
+  /** JSON pointers, by variable. */
+  readonly variables: Readonly<Record<string, string>>;
+}
+
+export interface HookRequest {
+  /** The names are in lower case. */
+  readonly headers: Readonly<Record<string, string | undefined>>;
+  readonly body: Uint8Array;
+}
+
+/** A `rejected` delivery could not be verified. A `failed` one was, but has no task. */
+export const outcomes = ["started", "held", "duplicate", "ignored", "failed", "rejected"] as const;
+
+export interface DeliveryResult {
+  readonly outcome: (typeof outcomes)[number];
+  readonly task: string | null;
+  readonly reason: string | null;
+}
+
+export interface Delivery extends DeliveryResult {
+  readonly hook: string;
+  /** RFC 3339. */
+  readonly at: string;
+  readonly node: string;
+}
+
+export interface HookView extends Pick<Hook, "name" | "verify" | "secret"> {
+  readonly type: string;
+  /** Why it refuses every delivery. */
+  readonly problem: string | null;
+  /** Newest first. */
+  readonly deliveries: readonly Delivery[];
+  /** The nodes whose deliveries are missing. */
+  readonly unanswered: readonly string[];
+}
+
+/** The `submittedBy` and the owner of a hook's tasks. No token's name has a space. */
+export function hookSubmitter(name: string): string {
+  return `hook ${name}`;
+}
+
+export function unappliedHooks(file: string): string {
+  return `a node's own file serves no hooks: the [[hook]] tables in ${file} take effect only through \`blanket apply\` or \`blanket node --apply\`.`;
+}
+
+export function describeUnanswered(nodes: readonly string[]): string {
+  return `${nodes.join(", ")} did not answer, so deliveries may be missing`;
+}
+
+export function describeUnavailable(name: string, problem: string): string {
+  return `the hook ${name} refuses deliveries: ${problem}`;
+}

@@ -1,0 +1,204 @@
+import { createRateLimit, type RateLimit } from "../../core/access/rate-limit.ts";
+import { assertInputAllowed } from "../../core/access/restriction.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { hooksFeature } from "../../core/features.ts";
+import {
+  type Delivery,
+  type DeliveryResult,
+  type HookRequest,
+  hookSubmitter,
+  payloadPath,
+} from "../../core/hook/hook.ts";
+import { readPayload } from "../../core/hook/payload.ts";
+import { verifyDelivery } from "../../core/hook/verify.ts";
+import { type NodeId, type TaskId, taskIdOf } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
+import type { HookControl } from "../../ports/control/hooks.ts";
+import type { SubmitControl, Submitted } from "../../ports/control/submit.ts";
+import type { Secrets } from "../access/secrets.ts";
+import { assertLoaded, assertReady, type Session } from "../base/session.ts";
+import type { AppliedHook, AppliedHooks } from "../hooks/applied-hooks.ts";
+import type { DeliveryLog } from "../hooks/delivery-log.ts";
+import { callNode } from "../membership/call-node.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { Replica } from "../replica/replica.ts";
+import { settable } from "./access/restricted.ts";
+import { fetchAllRules, type InputRulesDeps } from "./input-rules.ts";
+
+interface HookApiDeps extends InputRulesDeps {
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly secrets: Secrets;
+  readonly appliedHooks: AppliedHooks;
+  readonly deliveryLog: DeliveryLog;
+  readonly submitApi: SubmitControl;
+}
+
+/** A verified delivery, with its idempotency key. */
+interface HookEvent extends HookRequest {
+  readonly hook: AppliedHook;
+  readonly key: string | undefined;
+}
+
+export function createHookApi(deps: HookApiDeps): HookControl {
+  const { appliedHooks, deliveryLog } = deps;
+  const perMinute = { countMax: limits.hookTasksPerMinuteMax, windowMs: 60_000 };
+  const rate = createRateLimit(perMinute, limits.callersCountedMax);
+  const find = (name: string) => appliedHooks.all().find((hook) => hook.name === name);
+  return {
+    async hooks({ deliveries: isGathered = true } = {}) {
+      assertLoaded(deps);
+      const hooks = appliedHooks.all().toSorted((a, b) => (a.name < b.name ? -1 : 1));
+      const gathered = isGathered && hooks.length > 0 ? await gather(deps) : undefined;
+      return hooks.map((hook) => ({
+        name: hook.name,
+        type: hook.type,
+        verify: hook.verify,
+        secret: hook.secret,
+        problem: appliedHooks.problemOf(hook) ?? null,
+        deliveries: gathered?.deliveries.filter((each) => each.hook === hook.name) ?? [],
+        unanswered: gathered?.unanswered ?? [],
+      }));
+    },
+    async deliver(name, request) {
+      assertReady(deps);
+      const hook = find(name);
+      if (hook === undefined) throw unknownHook(deps, name);
+      let event: HookEvent | undefined;
+      try {
+        event = verify(deps, hook, request);
+        const result = (await findEarlier(deps, event)) ?? (await accept(deps, rate, event));
+        deliveryLog.add(name, result);
+        return result;
+      } catch (error) {
+        const reason = error instanceof BlanketError ? error.message : "internal error";
+        deliveryLog.add(name, { outcome: event ? "failed" : "rejected", task: null, reason });
+        throw error;
+      }
+    },
+    noteRefusedDelivery(name, { message: reason }) {
+      if (find(name)) deliveryLog.add(name, { outcome: "rejected", task: null, reason });
+    },
+  };
+}
+
+/** Anybody can get this error, so it suggests no other name. */
+function unknownHook({ session }: HookApiDeps, name: string): BlanketError {
+  if (session.isSyncing) {
+    return new BlanketError("NODE_SYNCING", "this node does not know all hooks yet; try again.");
+  }
+  const message = `no applied task type has the hook ${JSON.stringify(name.slice(0, 80))}; see \`blanket ls hooks\`.`;
+  return new BlanketError("HOOK_UNKNOWN", message);
+}
+
+function verify(deps: HookApiDeps, hook: AppliedHook, request: HookRequest): HookEvent {
+  const { cipher: signer, clock, hash } = deps.ports;
+  const secret = deps.secrets.valueOf(hook.secret);
+  if (secret === undefined || deps.appliedHooks.problemOf(hook) !== undefined) {
+    const message = `the hook ${hook.name} is not set up correctly; run \`blanket doctor\`.`;
+    throw new BlanketError("HOOK_UNAVAILABLE", message);
+  }
+  const verdict = verifyDelivery(hook.verify, { ...request, signer, secret, now: clock.now() });
+  if (verdict.kind === "rejected")
+    throw new BlanketError("SIGNATURE_INVALID", `${verdict.reason}.`);
+  const { identity } = verdict;
+  return { ...request, hook, key: identity && `hook/${hook.name}/${hash(identity)}` };
+}
+
+/** Comes before the payload is read, because the hook or its type may have changed since. */
+async function findEarlier(
+  deps: HookApiDeps,
+  { hook, key, body }: HookEvent,
+): Promise<DeliveryResult | undefined> {
+  const { ports, replica, members } = deps;
+  if (key === undefined) return undefined;
+  const id = taskIdOf(ports.hash, { kind: "key", namespace: "", key });
+  await replica.live(id)?.committed;
+  const record = replica.isOver(id, members.time()) ? undefined : await replica.fetch(id);
+  // A user's task with this key is a conflict, which the submission reports.
+  if (record?.decided.spec.owner !== hookSubmitter(hook.name)) return undefined;
+  const first = record.decided.spec.files.find(({ path }) => path === payloadPath);
+  const differs = first !== undefined && first.sha256 !== ports.hash(body);
+  const reason = differs ? "the task has the same event id, but another payload" : null;
+  return ifHeld(deps, id) ?? { outcome: "duplicate", task: id, reason };
+}
+
+function ifHeld({ pendingSubmissions }: HookApiDeps, task: TaskId): DeliveryResult | undefined {
+  const reason = pendingSubmissions.reasonFor(task);
+  return reason === undefined ? undefined : { outcome: "held", task, reason };
+}
+
+async function accept(
+  deps: HookApiDeps,
+  rate: RateLimit,
+  event: HookEvent,
+): Promise<DeliveryResult> {
+  const { hook } = event;
+  const reading = readPayload(hook, event);
+  if (reading.kind === "ignored") return { outcome: "ignored", task: null, reason: reading.reason };
+  countTask(rate, hook.name, deps.ports.clock.monotonic());
+  const gaps = reading.unset.map(
+    (name) => `the payload has no ${hook.variables[name]} for ${name}`,
+  );
+  try {
+    const { task, created, warnings } = await submit(deps, event, reading.environment);
+    const reason = [...gaps, ...warnings].join("; ") || null;
+    const outcome = created ? "started" : "duplicate";
+    return ifHeld(deps, task.id as TaskId) ?? { outcome, task: task.id, reason };
+  } catch (error) {
+    // Another node may have taken the event meanwhile, with another version of the type.
+    const earlier = await findEarlier(deps, event);
+    if (earlier !== undefined) return earlier;
+    const isMissing = error instanceof BlanketError && error.code === "VARIABLE_MISSING";
+    if (!isMissing || gaps.length === 0) throw error;
+    throw new BlanketError(error.code, [...gaps, error.message].join("; "), error.details);
+  }
+}
+
+function countTask(rate: RateLimit, name: string, now: number): void {
+  const retryAfterSeconds = Math.ceil(rate.waitMs(name, now) / 1_000);
+  if (retryAfterSeconds === 0) return rate.count(name, now);
+  const message = `the hook ${name} has reached ${limits.hookTasksPerMinuteMax} tasks a minute on this node; deliver it again in ${retryAfterSeconds} s.`;
+  throw new BlanketError("REQUESTS_TOO_MANY", message, { retryAfterSeconds });
+}
+
+/** Follows the rules of a token that is restricted to the type, and may upload only the payload. */
+async function submit(
+  deps: HookApiDeps,
+  { hook: { name, type }, key, body }: HookEvent,
+  environment: Environment,
+): Promise<Submitted> {
+  const rules = { ...(await fetchAllRules(deps, type)), uploadPaths: [payloadPath] };
+  assertInputAllowed(rules, { environment, files: [{ path: payloadPath }] });
+  const { sha256, sizeBytes } = await deps.submitApi.upload(chunksOf(body));
+  const files = [{ path: payloadPath, sha256, sizeBytes }];
+  const owner = hookSubmitter(name);
+  const submission = { type, environment, tags: [], files, inherits: settable(rules), owner };
+  return deps.submitApi.submit({ ...submission, ...(key && { key }) }, owner);
+}
+
+async function* chunksOf(body: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield body;
+}
+
+async function gather(deps: HookApiDeps) {
+  const { members, options, deliveryLog } = deps;
+  const others = members
+    .all()
+    .filter(({ status, member }) => status !== "left" && member.features?.includes(hooksFeature))
+    .map(({ member }) => member.id)
+    .filter((id) => id !== options.nodeId && !members.isRetired(id));
+  const ask = (id: NodeId) =>
+    callNode(deps, id, { kind: "deliveries" }, "deliveries").catch(undefinedIf("NODE_AWAY"));
+  const answers = await Promise.all(others.map(ask));
+  const all: Delivery[] = [
+    ...deliveryLog.list(),
+    ...answers.flatMap((one) => one?.deliveries ?? []),
+  ];
+  return {
+    deliveries: all.toSorted((a, b) => b.at.localeCompare(a.at)),
+    unanswered: others.filter((_id, index) => !answers[index]).map(members.nameOf),
+  };
+}

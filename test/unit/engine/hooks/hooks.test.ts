@@ -1,0 +1,159 @@
+import { expect, test } from "vitest";
+
+import { limits } from "../../../../src/core/limits.ts";
+import { examine, readFacts } from "../../../../src/present/health/examine.ts";
+import { hookSecret, hookTable, signed } from "../../../support/hooks.ts";
+import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
+
+const plain = 'command = "true"\n';
+const declared = 'environment.required = [{ name = "COMMIT" }]\n';
+const commit = 'variables = { COMMIT = "/after" }\n';
+const build = `${plain}${declared}${hookTable()}${commit}match = { "/deleted" = false }`;
+const push = (after?: string) => signed({ deleted: false, after });
+
+async function start(...others: string[]) {
+  const names = ["rabbit", ...others];
+  const cluster = await startVirtualCluster(Object.fromEntries(names.map((name) => [name, {}])));
+  const at = (act, name = "rabbit") => cluster.ask(name, act);
+  const apply = (toml: string, name = "job") => at((api) => api.applyType({ name, toml }, "test"));
+  await at((api) => api.setSecret("GIT_HOOK", hookSecret, "test"));
+  await apply(build);
+  await cluster.pass(1_000);
+  return {
+    cluster,
+    at,
+    apply,
+    deliver: (request, node?: string) => at((api) => api.deliver("push", request), node),
+    listed: async () => (await at((api) => api.hooks()))[0],
+    starts: () => names.reduce((sum, name) => sum + cluster.starts(name), 0),
+  };
+}
+
+test("an event has one task: on two nodes, after a change of the type, and after rm", async () => {
+  const { cluster, at, apply, deliver, starts } = await start("otter", "badger");
+  const send = (name) => cluster.machines[name].ask((api) => api.deliver("push", push("a")));
+  const results = await at(() => Promise.all(["otter", "badger"].map(send)));
+  expect(results.map(({ outcome }) => outcome).toSorted()).toEqual(["duplicate", "started"]);
+  const [{ task }] = results;
+  const done = await cluster.reaches("rabbit", task, "SUCCESS");
+  expect(done).toMatchObject({ submittedBy: "hook push", owner: "hook push" });
+
+  const duplicate = { outcome: "duplicate", task, reason: null };
+  await apply(build.replace("/after", "/absent"));
+  expect(await deliver(push("a"))).toEqual(duplicate);
+  await at((api) => api.remove(task));
+  await cluster.pass(600_000);
+  expect(await deliver(push("a"))).toEqual(duplicate);
+  expect(starts()).toBe(1);
+});
+
+test("without a quorum a delivery is held, and the list names the missing nodes", async () => {
+  const { cluster, deliver, listed, starts } = await start("otter", "badger");
+  await deliver(signed({ deleted: true }), "otter");
+  const ignored = { node: "otter", outcome: "ignored", reason: '/deleted is "true", not "false"' };
+  expect(await listed()).toMatchObject({ deliveries: [ignored], unanswered: [] });
+  await cluster.pass(30_000);
+  for (const name of ["otter", "badger"]) cluster.machines[name].killDaemon();
+  await cluster.pass(30_000);
+  const held = await deliver(push("a"));
+  expect(held.outcome).toBe("held");
+  expect(await deliver(push("a"))).toEqual(held);
+  expect((await listed()).unanswered.toSorted()).toEqual(["badger", "otter"]);
+  await cluster.start("otter", "badger");
+  await cluster.reaches("rabbit", held.task, "SUCCESS");
+  expect(starts()).toBe(1);
+});
+
+test("wrong signatures and replays use up neither the rate nor the list", async () => {
+  const { cluster, at, deliver, listed } = await start();
+  const flood = (requestOf) =>
+    at(async (api) => {
+      const all = Array.from({ length: limits.hookTasksPerMinuteMax }, (_, index) =>
+        api.deliver("push", requestOf(`${index}`)).catch(({ code }) => ({ outcome: code })),
+      );
+      return (await Promise.all(all)).map(({ outcome }) => outcome);
+    });
+  await deliver(push("a"));
+  expect(new Set(await flood(() => signed("{", "wrong")))).toEqual(new Set(["SIGNATURE_INVALID"]));
+  expect(new Set(await flood(() => push("a")))).toEqual(new Set(["duplicate"]));
+  const { deliveries } = await listed();
+  expect(deliveries).toHaveLength(limits.deliveriesKeptMax);
+  expect(deliveries.at(-1).outcome).toBe("started");
+  await at((api) => api.cordon("rabbit", true));
+  expect((await flood(push)).filter((each) => each !== "started")).toEqual(["REQUESTS_TOO_MANY"]);
+  await cluster.pass(60_000);
+  expect((await deliver(push("b"))).outcome).toBe("started");
+});
+
+test("a ping is ignored, and a delivery that lacks a value can be repeated after a fix", async () => {
+  const { apply, deliver, listed } = await start();
+  expect((await deliver(signed({ zen: "Calm.", hook_id: 1 }))).reason).toContain("ping");
+  await expect(deliver(push())).rejects.toMatchObject({ code: "VARIABLE_MISSING" });
+  const reason = expect.stringContaining("no /after for COMMIT");
+  expect((await listed()).deliveries[0]).toMatchObject({ outcome: "failed", reason });
+  await apply(build.replace("required", "optional"));
+  expect(await deliver(push())).toMatchObject({ outcome: "started", reason });
+});
+
+test("a missing secret refuses every delivery, and apply and doctor say so", async () => {
+  const { at, apply, deliver } = await start();
+  expect((await at((api) => api.removeSecret("GIT_HOOK"))).usedBy).toEqual(["job"]);
+  await expect(deliver(signed({}, ""))).rejects.toMatchObject({ code: "HOOK_UNAVAILABLE" });
+  const text = expect.stringContaining("blanket secret set GIT_HOOK");
+  expect((await apply(build)).warnings).toEqual([text]);
+  const facts = await at((api) => readFacts({ ...api, taskTypes: async () => [] }));
+  expect(examine(facts, 0)).toContainEqual(expect.objectContaining({ severity: "bad", text }));
+});
+
+test("a name is taken until its type is removed, and every node must know hooks", async () => {
+  const { cluster, at, apply, deliver } = await start("otter");
+  await expect(apply(build, "other")).rejects.toThrow("job already has a hook named push");
+  await at((api) => api.removeType("job"));
+  await expect(deliver(push("a"))).rejects.toMatchObject({ code: "HOOK_UNKNOWN" });
+  await apply(build, "other");
+  const { otter } = cluster.machines;
+  otter.killDaemon();
+  otter.install(otter.features().filter((name) => name !== "hooks"));
+  await cluster.start("otter");
+  await cluster.pass(10_000);
+  await expect(apply(build, "other")).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED" });
+});
+
+test("a workflow run in a pool stays the event's task after a retry", async () => {
+  const { cluster, at, apply, deliver, starts } = await start();
+  const steps = `concurrency.limit = 1\n[steps.all]\neach = { variable = "COMMIT" }\n${plain}`;
+  await apply(declared + steps + hookTable() + commit);
+  await at((api) => api.cordon("rabbit", true));
+  const { task } = await deliver(push("a b"));
+  await at((api) => api.cancel(task));
+  await cluster.reaches("rabbit", task, "STOPPED");
+  await at((api) => api.cordon("rabbit", false));
+  await at((api) => api.retry(task, "somebody"));
+  await cluster.reaches("rabbit", task, "SUCCESS");
+  expect(await deliver(push("a b"))).toMatchObject({ outcome: "duplicate", task });
+  expect(starts()).toBe(2);
+});
+
+test("a payload cannot replace a value that a nested workflow passes to a type", async () => {
+  const { apply, deliver } = await start();
+  await apply(plain + declared, "leaf");
+  const passed = 'environment.default = [{ name = "COMMIT", value = "fixed" }]';
+  await apply(`[steps.a]\ntype = "leaf"\n${passed}`, "inner");
+  await apply(`${declared}[steps.a]\ntype = "inner"${hookTable()}${commit}`);
+  await expect(deliver(push("a"))).rejects.toMatchObject({ code: "SCOPE_EXCEEDED" });
+});
+
+test.each([
+  ["not a valid name", hookTable("a/b")],
+  ["two hooks", hookTable() + hookTable()],
+  ["github", hookTable("push", "none")],
+  ["must be a name", hookTable().replace("GIT_HOOK", "4a-7f")],
+  ["could forge", `secrets = ["GIT_HOOK"]${hookTable()}`],
+  ["only declared", `${hookTable()}variables = { BASH_ENV = "/a" }`],
+  ["needs the variable COMMIT", declared + hookTable()],
+  ["JSON pointer", `${declared}${hookTable()}variables = { COMMIT = "$.after" }`],
+  ["JSON pointer", `${hookTable()}match = { ref = "main" }`],
+  ["needs a string", `${hookTable()}match = { "/version" = 1.10 }`],
+])("apply refuses a table: %s", async (words, toml) => {
+  await expect((await start()).apply(plain + toml)).rejects.toThrow(words);
+});
