@@ -117,6 +117,7 @@ describe("a bad task type file", () => {
       "echo_task",
       "fine",
       "flaky_task",
+      "inbox_example",
       "python_hello",
       "samples_example",
       "sleep_task",

@@ -4,7 +4,15 @@
  * with nothing in its environment but what the type gives and a node would.
  */
 import { spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -89,6 +97,7 @@ describe("the shipped task types", () => {
         "deploy_example",
         "echo_task",
         "flaky_task",
+        "inbox_example",
         "python_hello",
         "samples_example",
         "sleep_task",
@@ -230,5 +239,32 @@ describe("the commands of the workflows", () => {
       await runStep("workflow_example/count", member, { BLANKET_ITEM: part });
     }
     expect(await runStep("workflow_example/total", cwd, { SPLIT_PARTS: "3" })).toBe("WORDS=29\n");
+  });
+});
+
+describe("inbox_example", () => {
+  async function take(INBOX: string, BLANKET_GROUP: string, QUIET_SECONDS = "0") {
+    const cwd = directory();
+    const ended = await run("inbox_example/take", { INBOX, QUIET_SECONDS }, cwd, { BLANKET_GROUP });
+    expect(ended.code, ended.stderr).toBe(0);
+    return readFileSync(join(cwd, "files.txt"), "utf8").split("\0").slice(0, -1);
+  }
+
+  it("leaves a file that has just changed, even if its modification time is old", async () => {
+    const INBOX = directory();
+    writeFileSync(join(INBOX, "growing"), "half");
+    utimesSync(join(INBOX, "growing"), 1, 1);
+    expect((await run("inbox_example/take.wait", { INBOX, QUIET_SECONDS: "3600" })).code).toBe(1);
+    expect(await take(INBOX, "a", "3600")).toEqual([]);
+    expect((await run("inbox_example/take.wait", { INBOX, QUIET_SECONDS: "0" })).code).toBe(0);
+  });
+
+  it("gives each file to one of several runs, and to that run's retry", async () => {
+    const inbox = directory();
+    for (let i = 0; i < 30; i += 1) writeFileSync(join(inbox, `${i}.csv`), "");
+    const [a, b] = await Promise.all([take(inbox, "a"), take(inbox, "b")]);
+    expect([...a, ...b]).toHaveLength(30);
+    expect(await take(inbox, "a")).toEqual(a);
+    expect(await take(inbox, "c")).toEqual([]);
   });
 });

@@ -105,7 +105,7 @@ describe("node", () => {
     onTestFinished(() => one.dispose());
     await eventually("it greets", () => one.output().includes(`REST   ${one.url} `));
     expect(one.output()).toMatch(/blanket \d+\.\d+\.\d+ · node otter · cluster of 1\n/);
-    expect(one.output()).toMatch(/\nruns {3}1 slot · 9 task types · tags .*node:otter/);
+    expect(one.output()).toMatch(/\nruns {3}1 slot · 10 task types · tags .*node:otter/);
     const task = await one.submit({
       type: "bash_task",
       environment: { DEFAULT_COMMAND: "exec sleep 600" },

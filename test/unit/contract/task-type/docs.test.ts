@@ -58,6 +58,7 @@ describe("docs/task-types.md", () => {
       "workflow_example",
       "samples_example",
       "deploy_example",
+      "inbox_example",
     ];
     expect(known.filter((key) => !keys.has(key))).toEqual(shipped);
   });
