@@ -1,3 +1,4 @@
+import { BlanketError } from "../../core/errors.ts";
 import type { Upload } from "../blobs.ts";
 import { hasCode } from "../failures.ts";
 import type { UploadFile } from "../multipart.ts";
@@ -14,16 +15,18 @@ export async function withFiles<T>(
   options: SendOptions,
   send: Send<T>,
 ): Promise<T> {
-  const given = [files]
-    .flat()
-    .map((file) =>
-      typeof file === "string"
-        ? readUpload(file)
-        : { ...file, destination: withoutSlashes(file.destination) },
-    );
+  const given = [files].flat().map(uploadOf);
   if (given.length === 0) return send({}, []);
   const { sendUploads } = await import("./send-uploads.ts");
   return uploadingAgain(client, () => sendUploads(client, given, options, send));
+}
+
+function uploadOf(file: Partial<UploadFile> | string | null): UploadFile {
+  if (typeof file === "string") return readUpload(file);
+  const { path, destination } = file ?? {};
+  if (path && destination) return { path, destination: withoutSlashes(destination) };
+  const message = `cannot upload ${JSON.stringify(file)}; pass a path, or { path, destination }.`;
+  throw new BlanketError("UPLOAD_INVALID", message);
 }
 
 /** Uploads again if the client has moved to a node that lacks what the lost one had received. */

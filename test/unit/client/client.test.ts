@@ -148,6 +148,8 @@ describe("tasks", () => {
     const error = await failureOf(client.submit({ type: "bash_task" }, [missing]));
     expect(error).toMatchObject({ code: "UPLOAD_INVALID" });
     expect(error.message).toContain("(no such file)");
+    const unplaced = client.submit({ type: "bash_task" }, [{ path: directory }]);
+    expect(await failureOf(unplaced)).toMatchObject({ code: "UPLOAD_INVALID" });
     const device = { path: "/dev/null", destination: "d" };
     expect((await failureOf(client.submit({ type: "bash_task" }, [device]))).message).toContain(
       "(it is not a regular file)",
