@@ -5,6 +5,7 @@ import { type Hook, schemes } from "../../core/hook/hook.ts";
 import { isPointer } from "../../core/hook/payload.ts";
 import { limits } from "../../core/limits.ts";
 import { secretNameFault } from "../../core/named/secret.ts";
+import { readEnvironment } from "../../core/task-type/environment.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 
 type Table = Readonly<Record<string, unknown>>;
@@ -69,17 +70,20 @@ function hasOneSpelling(value: unknown): boolean {
   return typeof value === "string" || typeof value === "boolean" || Number.isSafeInteger(value);
 }
 
-/** A hook may set the same variables as a token that is restricted to the type. */
+/** Like a restricted token, a hook cannot override what a step decides. */
 function* variableFaults(type: TaskType, document: object, variables: Table): Generator<string> {
   const rules = inputRulesOf(type.name, document);
   for (const [name, pointer] of Object.entries(variables)) {
     if (typeof pointer !== "string" || !isPointer(pointer)) {
       yield `the value of ${quoted(name)} ${pointerRule}.`;
     }
+    const reading = readEnvironment({ [name]: "" });
+    if (reading.kind === "problems") yield* reading.problems.map(({ message }) => message);
+    const isDeclared = rules.variables.some((one) => one.name === name);
     if (isPassed(rules, name)) {
       yield `a hook cannot set ${name}, because a step passes its own value to another type: use another name.`;
-    } else if (rules.stepOnly.includes(name) || rules.variables.every((one) => one.name !== name)) {
-      yield `a hook sets only declared variables: add environment.required = [{ name = ${quoted(name)} }] at the top of the file.`;
+    } else if (rules.stepOnly.includes(name) || (type.isStrict && !isDeclared)) {
+      yield `this type takes only declared variables: add environment.required = [{ name = ${quoted(name)} }] at the top of the file.`;
     }
   }
   // A step's required variable may be the result of another step.

@@ -167,11 +167,24 @@ function countTask(rate: RateLimit, name: string, now: number): void {
 /** Follows the rules of a token that is restricted to the type, and may upload only the payload. */
 async function submit(
   deps: HookApiDeps,
-  { hook: { name, type }, key, body }: HookEvent,
+  { hook: { name, type, variables }, key, body }: HookEvent,
   environment: Environment,
 ): Promise<Submitted> {
   const rules = { ...(await fetchAllRules(deps, type)), uploadPaths: [payloadPath] };
-  assertInputAllowed(rules, { environment, files: [{ path: payloadPath }] });
+  // The hook's table declares any other variable, as a required one.
+  const own = Object.keys(variables).filter(
+    (each) => !rules.variables.some((one) => one.name === each),
+  );
+  const variable = own.find((each) => !Object.hasOwn(environment, each));
+  if (variable !== undefined) {
+    const message = `${type} needs the variable ${variable}; to make it optional, give it a default.`;
+    throw new BlanketError("VARIABLE_MISSING", message, { variable });
+  }
+  const declared = [...rules.variables, ...own.map((each) => ({ name: each }))];
+  assertInputAllowed(
+    { ...rules, variables: declared },
+    { environment, files: [{ path: payloadPath }] },
+  );
   const { sha256, sizeBytes } = await deps.submitApi.upload(chunksOf(body));
   const files = [{ path: payloadPath, sha256, sizeBytes }];
   const owner = hookSubmitter(name);

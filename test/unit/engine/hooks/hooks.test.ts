@@ -8,7 +8,7 @@ import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 const plain = 'command = "true"\n';
 const declared = 'environment.required = [{ name = "COMMIT" }]\n';
 const commit = 'variables = { COMMIT = "/after" }\n';
-const build = `${plain}${declared}${hookTable()}${commit}match = { "/deleted" = false }`;
+const build = `${plain}${hookTable()}${commit}match = { "/deleted" = false }`;
 const push = (after?: string) => signed({ deleted: false, after });
 
 async function start(...others: string[]) {
@@ -91,7 +91,7 @@ test("a ping is ignored, and a delivery that lacks a value can be repeated after
   await expect(deliver(push())).rejects.toMatchObject({ code: "VARIABLE_MISSING" });
   const reason = expect.stringContaining("no /after for COMMIT");
   expect((await listed()).deliveries[0]).toMatchObject({ outcome: "failed", reason });
-  await apply(build.replace("required", "optional"));
+  await apply(declared.replace("required", "optional") + build);
   expect(await deliver(push())).toMatchObject({ outcome: "started", reason });
 });
 
@@ -149,7 +149,8 @@ test.each([
   ["github", hookTable("push", "none")],
   ["must be a name", hookTable().replace("GIT_HOOK", "4a-7f")],
   ["could forge", `secrets = ["GIT_HOOK"]${hookTable()}`],
-  ["only declared", `${hookTable()}variables = { BASH_ENV = "/a" }`],
+  ["only declared", `strict_environment = true\n${hookTable()}variables = { BASH_ENV = "/a" }`],
+  ["a b", `${hookTable()}variables = { "a b" = "/a" }`],
   ["needs the variable COMMIT", declared + hookTable()],
   ["JSON pointer", `${declared}${hookTable()}variables = { COMMIT = "$.after" }`],
   ["JSON pointer", `${hookTable()}match = { ref = "main" }`],
