@@ -2,7 +2,13 @@
 
     python3 worker.py http://127.0.0.1:8773 linux,bash
 """
-import json, os, signal, subprocess, sys, tempfile, time
+import json
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import time
 from pathlib import Path
 from urllib.error import HTTPError
 from urllib.parse import quote
