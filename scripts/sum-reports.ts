@@ -28,6 +28,7 @@ const reports = [
   { step: "compute", suites: ["unit", "property", "sim", "proof"] },
   { step: "smoke", suites: ["contract", "e2e", "heavy", ...ifRoot("faults")] },
   { step: "compat", suites: ["compat"] },
+  { step: "python", suites: ["python"] },
   { step: "systems", suites: ifRoot("systems") },
 ];
 

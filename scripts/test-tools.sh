@@ -1,5 +1,5 @@
 #!/bin/sh
-# Usage: test-tools.sh cron|docker|nginx|pbs|promtool|python|rocksdb|sshd|typescript...
+# Usage: test-tools.sh cron|docker|nginx|pbs|promtool|pytest|python|rocksdb|sshd|typescript...
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
@@ -46,6 +46,15 @@ for name; do
     dpkg-deb --extract ./*.deb .
     ;;
   promtool) debian usr/bin/promtool promtool prometheus ;;
+  pytest)
+    # For `npm run test:python`, which installs from `wheels` and so needs no network.
+    python3 -m venv .
+    bin/pip install --quiet ruff==0.17.8 mypy==2.5.0 pytest==9.2.0 pytest-timeout==2.4.0 \
+      hatchling==1.33.0 uv==0.13.15 cloudpickle==3.1.3 joblib==1.6.0 scikit-learn==1.9.1 \
+      snakemake==9.27.2 snakemake-interface-executor-plugins==9.4.0 \
+      dask==2026.11.0 distributed==2026.11.0 dask-jobqueue==0.9.0 --no-compile
+    bin/pip download --quiet --dest wheels cloudpickle==3.1.3 humanize==4.12.3
+    ;;
   python)
     python3 -m venv .
     bin/pip install --quiet openapi-python-client==0.29.1 httpx==0.28.1

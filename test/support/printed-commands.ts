@@ -54,6 +54,7 @@ export const exceptions: readonly (Selection & { readonly why: string })[] = [
   { page: "docs/migration.md", start: "blanket node", why: "runs until it is stopped" },
   { page: "docs/migration.md", section: "Steps", start: "curl ", why: "needs the original server" },
   { ...quickStart, why: "has its own test, which also checks the responses" },
+  { page: "docs/python.md", why: "see test/python/test_docs.py" },
   { page: "docs/rest.md", start: "curl -H", why: remote },
   { page: "docs/rest.md", start: "curl -N 'localhost:8773/events", why: "never ends" },
   { page: "docs/security.md", section: "Access tokens", why: remote },

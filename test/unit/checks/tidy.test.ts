@@ -100,4 +100,5 @@ test("every to-do marker names an issue", () => {
 test("the source, the package and the lock file have the same version", () => {
   expect(version).toBe(JSON.parse(textOf("package.json")).version);
   expect(version).toBe(JSON.parse(textOf("package-lock.json")).version);
+  expect(textOf("clients/python/pyproject.toml")).toContain(`\nversion = "${version}"\n`);
 });

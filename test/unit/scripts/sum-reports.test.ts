@@ -14,6 +14,7 @@ let directory: string;
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "blanket-reports-"));
   report("compute");
+  report("python");
   report("systems");
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
@@ -24,6 +25,7 @@ const suites = {
   compute: ["unit", "property", "sim", "proof"],
   smoke: ["contract", "e2e", "heavy", ...(isRoot ? ["faults"] : [])],
   compat: ["compat"],
+  python: ["python"],
   systems: isRoot ? ["systems"] : [],
 };
 const all = Object.values(suites).flat().length;

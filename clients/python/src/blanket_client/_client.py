@@ -1,0 +1,347 @@
+"""Submitting tasks, and what can be done with one."""
+
+from __future__ import annotations
+
+import base64
+import codecs
+import json
+import math
+import os
+import re
+import shlex
+import time
+import uuid
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
+from functools import partial
+from pathlib import Path
+from typing import Any, Literal
+from urllib.parse import quote, unquote
+
+from ._blobs import Blob, send_missing, timeout_for
+from ._connection import Node
+from ._download import make_directory, unpack
+from ._errors import BlanketError, Json, TaskFailed, failure_of, log, refusal
+from ._http import NODE_FAILURES, PAUSE_SECONDS, Cluster, ask, request, with_query
+from ._settings import resolve
+from ._uploads import Files, LocalPath, Upload, sources_of, uploads_of
+
+Stream = Literal["both", "stdout", "stderr"]
+
+FINAL_STATES = {"SUCCESS", "ERROR", "TIMEDOUT", "STOPPED", "EXPIRED", "SKIPPED", "LOST"}
+# That many fit into the 8 KiB that proxies allow for a request line.
+IDS_PER_REQUEST = 200
+# A cancel is answered once the processes have exited.
+CANCEL_TIMEOUT_SECONDS = 300
+WARNINGS_REMEMBERED_MAX = 100
+
+
+@dataclass(frozen=True)
+class Submission:
+    fields: Json
+    uploads: Sequence[Upload] = ()
+    # The files of an array's members.
+    item_blobs: Sequence[Blob] = ()
+
+    def to_json(self) -> Json:
+        uploads = [upload.to_json() for upload in self.uploads]
+        return self.fields | ({"uploads": uploads} if uploads else {})
+
+    def blobs(self) -> list[Blob]:
+        return [*(upload.blob for upload in self.uploads), *self.item_blobs]
+
+    def adding(self, *uploads: Upload, **variables: str) -> Submission:
+        fields = self.fields | {"environment": self.fields.get("environment", {}) | variables}
+        return replace(self, fields=fields, uploads=[*self.uploads, *uploads])
+
+
+def fields_of(options: Mapping[str, Any]) -> Json:
+    """Turns keyword arguments into the fields of a submission. The node checks them."""
+    fields = _camel_case(options)
+    if "env" in fields:
+        fields["environment"] = fields.get("environment", {}) | fields.pop("env")
+    for name in ("cpus", "memory", "gpus", "pids"):
+        if name in fields:
+            fields.setdefault("resources", {})[name] = fields.pop(name)
+    if isinstance(fields.get("array"), dict):
+        fields["array"] = _camel_case(fields["array"])
+    return fields
+
+
+def _camel_case(options: Mapping[str, Any]) -> Json:
+    plain = json.loads(json.dumps(options, default=_plain, allow_nan=False))
+    return {
+        re.sub("_(.)", lambda match: match[1].upper(), name): value
+        for name, value in plain.items()
+        if value is not None
+    }
+
+
+def _plain(value: Any) -> Any:
+    match value:
+        case Task():
+            return value.id
+        case timedelta():
+            return value.total_seconds()
+        case datetime():
+            return value.astimezone().isoformat(timespec="milliseconds")
+        case os.PathLike():
+            return os.fspath(value)
+        case Mapping():
+            return dict(value)
+        case set() | range():
+            return sorted(value)
+    raise TypeError(f"a task option cannot be {value!r}; pass a string or a number")
+
+
+class Client:
+    """A cluster, found as the `blanket` command finds it. Threads can share one client."""
+
+    def __init__(
+        self,
+        url: str | Sequence[str] | None = None,
+        *,
+        token: str | None = None,
+        ca: LocalPath | None = None,
+        context: str | None = None,
+    ) -> None:
+        text = url if url is None or isinstance(url, str) else ",".join(url)
+        self._cluster = Cluster(resolve(text, token, os.fspath(ca) if ca else None, context))
+        self._warnings: set[str] = set()
+
+    @property
+    def urls(self) -> list[str]:
+        return [node.url for node in self._cluster.nodes]
+
+    def run(self, command: str | Sequence[LocalPath], *, files: Files = (), **options: Any) -> Task:
+        """Submits a bash command line, or a program and its arguments. Options are as for `submit`."""
+        line = command if isinstance(command, str) else shlex.join(map(os.fsdecode, command))
+        if not line.strip():
+            raise ValueError("the command is empty")
+        options["env"] = {**(options.get("env") or {}), "DEFAULT_COMMAND": line}
+        return self.submit("bash_task", files=files, **options)
+
+    def submit(self, type: str, *, files: Files = (), **options: Any) -> Task:
+        """Submits a task of this type.
+
+        The options are `env`, `cpus`, `memory`, `gpus`, `pids`, and every field of `POST /task/`
+        in snake case, such as `name`, `tags`, `timeout`, `retries`, `on_lost` and `after`.
+        """
+        fields = fields_of({"type": type, **options})
+        [result] = self._submit([Submission(fields, uploads_of(sources_of(files)))])
+        if isinstance(result, BlanketError):
+            raise result
+        return Task(self, result)
+
+    def task(self, reference: str) -> Task:
+        """Finds a task by its id, a prefix of that, its name or its key."""
+        if not reference:
+            raise ValueError("the task's id or name is empty")
+        return Task(self, self.request("GET", f"/task/{quote(reference, safe='')}"))
+
+    def tasks(self, *, ids: Sequence[str] | None = None, **filters: Any) -> Iterator[Task]:
+        """All tasks that match these filters of `GET /task/`, or the first `limit` of them."""
+        query = _camel_case(filters)
+        if ids is None:
+            yield from self._list(query)
+            return
+        for start in range(0, len(ids), IDS_PER_REQUEST):
+            yield from self._list(query | {"ids": ids[start : start + IDS_PER_REQUEST]})
+
+    def cancel(self, **filters: Any) -> None:
+        """Cancels the unfinished tasks that match these filters, and waits for them to stop."""
+        body = {"action": "cancel", "filter": _camel_case(filters)}
+        if not filters or None in filters.values():
+            raise ValueError("cancel needs a filter, such as label= or ids=, and none may be None")
+        while True:
+            answer = self._cluster.through(
+                lambda node: ask(node, "POST", "/task/bulk", body, CANCEL_TIMEOUT_SECONDS)
+            )
+            failures = {failure["id"]: failure for failure in answer["failures"]}
+            for task in self.tasks(ids=list(failures)):
+                if not task.ended:
+                    raise refusal(failures[task.id])
+            if "limit" in filters or answer["matched"] <= answer["done"] + len(failures):
+                return
+
+    def request(self, method: str, path: str, body: Any = None, **query: Any) -> Any:
+        """Calls any route that answers in JSON. Only a GET is repeated if it may have arrived."""
+        target = with_query(path, _camel_case(query))
+        return self._cluster.through(lambda node: ask(node, method, target, body), method == "GET")
+
+    def _list(self, query: Json) -> Iterator[Task]:
+        def page(cursor: str | None, node: Node) -> tuple[list[Json], str]:
+            path = with_query("/task/", {"limit": 1000, **query, "cursor": cursor})
+            with request(node, "GET", path) as response:
+                return response.json(), response.headers.get("Link", "")
+
+        cursor = None
+        while True:
+            found, link = self._cluster.through(partial(page, cursor))
+            yield from (Task(self, fields) for fields in found)
+            if "limit" in query or not (match := re.search("[?&]cursor=([^&>]+)", link)):
+                return
+            cursor = unquote(match[1])
+            query.pop("offset", None)
+
+    def _submit(self, submissions: Sequence[Submission]) -> list[Json | BlanketError]:
+        bodies = [submission.to_json() for submission in submissions]
+        if len(self._cluster.nodes) > 1:
+            bodies = [{"key": f"auto-{uuid.uuid4()}"} | body for body in bodies]
+        is_keyed = all("key" in body for body in bodies)
+        blobs = [blob for submission in submissions for blob in submission.blobs()]
+
+        def upload(node: Node) -> Node:
+            send_missing(node, blobs)
+            return node
+
+        holder = self._cluster.through(upload) if blobs else None
+        was_sent = False
+
+        def post(node: Node) -> list[Json]:
+            nonlocal was_sent
+            if node is not holder:
+                upload(node)
+            was_sent = True
+            if len(bodies) == 1:
+                return [{"task": ask(node, "POST", "/task/", bodies[0], timeout_for(blobs))}]
+            results: list[Json] = ask(node, "POST", "/task/", bodies, timeout_for(blobs))
+            for result in results:
+                if is_keyed and result.get("code") in NODE_FAILURES:
+                    raise refusal(result)
+            return results
+
+        try:
+            results = self._cluster.through(post, is_keyed)
+        except BlanketError as error:
+            if is_keyed and was_sent and error.code in NODE_FAILURES:
+                error.args = (f"{error}; a node may have accepted the task {bodies[0]['key']}.",)
+            raise
+        if len(self._warnings) > WARNINGS_REMEMBERED_MAX:
+            self._warnings.clear()
+        for result in results:
+            for warning in set(result.get("task", {}).get("warnings", ())) - self._warnings:
+                self._warnings.add(warning)
+                log.warning("task %s: %s", result["task"]["id"][:8], warning)
+        return [result.get("task") or refusal(result) for result in results]
+
+
+class Task:
+    """A task or a group. `fields` is what REST returned at the last `wait` or `refresh`."""
+
+    def __init__(self, client: Client, fields: Json) -> None:
+        self.id: str = fields["id"]
+        self.fields = fields
+        self._client = client
+        self._cluster = client._cluster
+
+    def __repr__(self) -> str:
+        return f"<Task {self.id[:8]} {self.state}>"
+
+    @property
+    def state(self) -> str:
+        return str(self.fields["state"])
+
+    @property
+    def ended(self) -> bool:
+        return self.state in FINAL_STATES
+
+    def refresh(self) -> Task:
+        try:
+            self.fields = self._client.request("GET", f"/task/{self.id}")
+        except BlanketError as error:
+            raise BlanketError(f"task {self.id}: {error}", error.code, error.details) from None
+        return self
+
+    def wait(self, timeout: float | None = None, *, check: bool = True) -> Task:
+        """Waits for the end. Raises TaskFailed unless the task succeeded or `check` is false."""
+        start = time.monotonic()
+        limit = math.inf if timeout is None else timeout
+        while not self.refresh().ended:
+            waited = time.monotonic() - start
+            if waited >= limit:
+                raise TimeoutError(f"task {self.id} is still {self.state} after {timeout} s")
+            time.sleep(min(0.02 + waited / 10, 1, limit - waited))
+        if check and self.state != "SUCCESS":
+            raise self.failure()
+        return self
+
+    def failure(self) -> TaskFailed:
+        """The exception for a task that did not succeed, with the end of its stderr."""
+        stderr = b""
+        if self.state in ("ERROR", "TIMEDOUT"):
+            with suppress(BlanketError):
+                stderr = self._cluster.read(f"/task/{self.id}/log/tail?stream=stderr&n=20")
+        return failure_of(self.fields, stderr[-4000:].decode(errors="replace"))
+
+    def cancel(self) -> None:
+        self._client.cancel(ids=[self.id])
+        self.refresh()
+
+    def members(self) -> list[Task]:
+        """The members that a group has launched, by step and index."""
+        found = list(self._client.tasks(parent=self.id, retried=False))
+        steps = list(dict.fromkeys(task.fields["step"] for task in found))
+        return sorted(found, key=lambda t: (steps.index(t.fields["step"]), t.fields["index"] or 0))
+
+    def logs(self, stream: Stream = "both") -> str:
+        """The output so far. For a group, that of its members in order."""
+        if self.fields.get("group"):
+            return "".join(member.logs(stream) for member in self._started_members())
+        return "".join(self._log(stream, follow=False))
+
+    def follow(self, stream: Stream = "both") -> Iterator[str]:
+        """Yields the output as it is written, until the task ends. Not for a group."""
+        return self._log(stream, follow=True)
+
+    def read(self, path: str) -> bytes:
+        """The content of one file in the task's directory."""
+        return self._cluster.read(f"/results/{self.id}/{quote(os.fsencode(path))}")
+
+    def download(self, directory: LocalPath, *, changed: bool = False) -> Path:
+        """Copies the task's directory. A local file that differs is kept as NAME.~1~."""
+        root = Path(directory)
+        path = with_query(f"/task/{self.id}/archive.tar.gz", {"changed": changed or None})
+
+        def fetch(node: Node) -> None:
+            with request(node, "GET", path) as response:
+                unpack(response, root)
+
+        if not self.fields.get("group"):
+            self._cluster.through(fetch)
+            return root
+        root.mkdir(parents=True, exist_ok=True)
+        for member in self._started_members():
+            folder = root
+            for part in (member.fields["step"], member.fields["index"]):
+                if part not in (None, ""):
+                    folder = make_directory(folder / re.sub(r"^\.|/", "_", str(part)))
+            member.download(folder, changed=changed)
+        return root
+
+    def _started_members(self) -> list[Task]:
+        return [task for task in self.members() if task.fields["group"] or task.fields["attempt"]]
+
+    def _log(self, stream: Stream, follow: bool) -> Iterator[str]:
+        path = with_query(f"/task/{self.id}/log/bytes", {"stream": stream, "follow": follow})
+        decoder = codecs.getincrementaldecoder("utf-8")
+        decoders = {"stdout": decoder("replace"), "stderr": decoder("replace")}
+        position = ""
+        while True:
+            with self._cluster.stream(path, position) as response:
+                for event in response.events():
+                    name, data = event.get("event"), event["data"]
+                    position = event.get("id", position)
+                    if name in decoders:
+                        yield decoders[name].decode(base64.b64decode(data))
+                    elif name == "cut":
+                        yield f"\n[cut: {json.loads(data)['sizeBytes']} bytes]\n"
+                    elif name == "end":
+                        follow = False
+                # The log of an unfinished task has no `end` event.
+                if not follow:
+                    yield from filter(None, (one.decode(b"", True) for one in decoders.values()))
+                    return
+            time.sleep(PAUSE_SECONDS)

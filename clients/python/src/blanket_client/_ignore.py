@@ -1,0 +1,84 @@
+"""The patterns of `.blanketignore`, which are those of `.gitignore`."""
+
+import re
+import string
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+TOKEN = re.compile(r"\\.|\*+|\[[!^]?(?:\[:\w+:\]|\\.|[^\\])(?:\[:\w+:\]|\\.|[^\]\\])*\]|.")
+SET_ITEM = re.compile(r"\[:(\w+):\]|\\?(.)(?:-\\?(.))?")
+CLASSES = {
+    "alnum": "a-zA-Z0-9",
+    "alpha": "a-zA-Z",
+    "blank": r" \t",
+    "cntrl": r"\x00-\x1f\x7f",
+    "digit": "0-9",
+    "graph": "!-~",
+    "lower": "a-z",
+    "print": " -~",
+    "punct": re.escape(string.punctuation),
+    "space": r"\s",
+    "upper": "A-Z",
+    "xdigit": "0-9a-fA-F",
+}
+NEVER = "(?!)"
+
+
+@dataclass(frozen=True)
+class Rule:
+    pattern: re.Pattern[str]
+    is_negated: bool
+    is_for_directories: bool
+
+
+def parse_rules(text: str, prefix: str = "") -> list[Rule]:
+    """`prefix` is the directory of the file with a trailing slash, or empty."""
+    rules = []
+    for line in re.split(r"\r\n?|\n", text):
+        tokens = TOKEN.findall(line.removeprefix("!"))
+        while tokens[-1:] == [" "]:
+            tokens.pop()
+        if is_for_directories := tokens[-1:] == ["/"]:
+            tokens.pop()
+        if tokens and not line.startswith("#"):
+            pattern = re.compile(re.escape(prefix) + _translate(tokens), re.DOTALL)
+            rules.append(Rule(pattern, line.startswith("!"), is_for_directories))
+    return rules
+
+
+def is_ignored(rules: Sequence[Rule], path: str, is_directory: bool) -> bool:
+    """The last rule that matches decides."""
+    for rule in reversed(rules):
+        if (is_directory or not rule.is_for_directories) and rule.pattern.fullmatch(path):
+            return not rule.is_negated
+    return False
+
+
+def _translate(tokens: list[str]) -> str:
+    segments: list[list[str]] = [[]]
+    for token in tokens[1:] if tokens[0] == "/" else tokens:
+        if token == "/":
+            segments.append([])
+        else:
+            segments[-1].append(token)
+    pattern = "" if "/" in tokens else "(?:.*/)?"
+    for segment in segments:
+        is_last = segment is segments[-1]
+        if len(segment) == 1 and segment[0].startswith("**"):
+            pattern += ".+" if is_last else "(?:.*/)?"
+        else:
+            pattern += "".join(map(_translate_token, segment)) + ("" if is_last else "/")
+    return pattern
+
+
+def _translate_token(token: str) -> str:
+    if token in ("[", "\\"):
+        return NEVER
+    if token[0] != "[":
+        return {"*": "[^/]*", "?": "[^/]"}.get(token[0]) or re.escape(token[-1])
+    is_negated = token[1] in "!^"
+    items = "".join(
+        CLASSES.get(name, "") if name else f"{re.escape(low)}-{re.escape(max(low, high))}"
+        for name, low, high in SET_ITEM.findall(token[1 + is_negated : -1])
+    )
+    return f"(?!/)[{'^' * is_negated}{items}]" if items else NEVER

@@ -1,0 +1,91 @@
+"""Importing this module registers the joblib backend "blanket"."""
+
+import math
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any
+
+from joblib.parallel import (
+    AutoBatchingMixin,
+    FallbackToBackend,
+    ParallelBackendBase,
+    SequentialBackend,
+    register_parallel_backend,
+)
+
+from ._client import Client
+from ._executor import Executor
+
+
+class BlanketBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
+    """Takes the options of `Executor`."""
+
+    supports_retrieve_callback = True
+    supports_inner_max_num_threads = True
+    default_n_jobs = -1
+    # In seconds. Each batch starts Python and imports its libraries.
+    MIN_IDEAL_BATCH_DURATION = 10
+    MAX_IDEAL_BATCH_DURATION = 60
+
+    def __init__(
+        self, nesting_level: int | None = None, client: Client | None = None, **options: Any
+    ) -> None:
+        super().__init__(nesting_level=nesting_level)
+        self._client = client or Client()
+        self._options = options
+        self._executor: Executor | None = None
+        self._n_jobs = 1
+        # Several `Parallel` objects share the backend if one consumes another's generator.
+        self._users = 0
+
+    def effective_n_jobs(self, n_jobs: int | None) -> int:
+        if n_jobs == 0:
+            raise ValueError("n_jobs cannot be 0")
+        if n_jobs is not None and n_jobs > 0:
+            return n_jobs
+        nodes = self._client.request("GET", "/node/")
+        slots: int = sum(node["slots"]["total"] for node in nodes if node["state"] == "alive")
+        # With 1, joblib would run everything in the caller's process.
+        return max(2, slots + 1 + (n_jobs or -1))
+
+    def configure(self, n_jobs: int | None = 1, parallel: Any = None, **_: Any) -> int:
+        count = self.effective_n_jobs(n_jobs)
+        if count == 1:
+            raise FallbackToBackend(SequentialBackend(nesting_level=self.nesting_level))
+        self.parallel, self._n_jobs = parallel, count
+        self._executor = self._executor or self._new_executor()
+        self._users += 1
+        return count
+
+    def submit(
+        self, func: Callable[[], Any], callback: Callable[[Future[Any]], object] | None = None
+    ) -> Future[Any]:
+        assert self._executor is not None
+        future = self._executor.submit(func)
+        if callback is not None:
+            future.add_done_callback(callback)
+        return future
+
+    def retrieve_result_callback(self, out: Future[Any]) -> Any:
+        return out.result()
+
+    def abort_everything(self, ensure_ready: bool = True) -> None:
+        if self._executor is not None:
+            self._executor.terminate()
+        self._executor = self._new_executor() if ensure_ready or self._users > 1 else None
+
+    def terminate(self) -> None:
+        self._users = max(0, self._users - 1)
+        if self._users == 0:
+            self.abort_everything(ensure_ready=False)
+            self.reset_batch_stats()
+
+    def _new_executor(self) -> Executor:
+        # Otherwise each task's BLAS would start a thread for every core of its node.
+        threads = self.inner_max_num_threads or math.ceil(float(self._options.get("cpus") or 1))
+        env = {**dict.fromkeys(self.MAX_NUM_THREADS_VARS, threads), **self._options.get("env", {})}
+        options = {"name": "joblib", **self._options, "env": env}
+        return Executor(self._n_jobs, client=self._client, **options)
+
+
+register_parallel_backend("blanket", BlanketBackend)

@@ -1,0 +1,83 @@
+import json
+import os
+import signal
+import venv
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+
+from blanket_client import Client
+from support import TOOLS, Node, Relay, eventually
+
+
+@pytest.fixture(scope="session")
+def nodes(tmp_path_factory):
+    root = tmp_path_factory.mktemp("nodes")
+    # A shell starts a background job with SIGINT ignored, and children would inherit that.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    for name in list(os.environ):
+        if name.startswith(("BLANKET_", "UV_")) or name.lower().endswith("_proxy"):
+            del os.environ[name]
+    # The nodes have a Python without any package, and uv.
+    venv.create(root / "bare", symlinks=True)
+    (root / "bare/bin/uv").symlink_to(TOOLS / "pytest/bin/uv")
+    (root / "uv.toml").write_text(f"no-index = true\nfind-links = ['{TOOLS}/pytest/wheels']\n")
+    os.environ.update(
+        PATH=f"{root}/bare/bin:{os.environ['PATH']}",
+        XDG_CONFIG_HOME=f"{root}/config",
+        UV_CACHE_DIR=f"{root}/uv",
+        UV_CONFIG_FILE=f"{root}/uv.toml",
+        UV_OFFLINE="1",
+    )
+    with ExitStack() as stack:
+
+        def start(name, *flags):
+            node = Node(root / name, *flags)
+            stack.callback(node.stop)
+            return node
+
+        first = start("rabbit")
+        token = Client(first.url).request("POST", "/cluster/join-token")["token"]
+        started = [first, start("otter", "--join", token), start("badger", "--join", token)]
+        client = Client([node.url for node in started])
+        eventually(lambda: len(client.run("true").wait().fields["voters"]) == 3)
+        os.environ["BLANKET_URL"] = ",".join(client.urls)
+        yield started
+
+
+@pytest.fixture(autouse=True)
+def client(nodes, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    client = Client()
+    yield client
+    client.cancel(types="bash_task")
+
+
+@pytest.fixture
+def relay(nodes):
+    with Relay(nodes[0].url) as relay:
+        yield relay
+
+
+def pytest_collection_modifyitems(items):
+    items.sort(key=lambda item: item.path.name == "test_lost_node.py")
+
+
+def pytest_addoption(parser):
+    parser.addoption("--report", help="write the results to this file, for scripts/sum-reports.ts")
+
+
+def pytest_terminal_summary(terminalreporter, config):
+    if path := config.getoption("--report"):
+        files = [
+            {
+                "name": str(config.rootpath / report.fspath),
+                "status": status,
+                "message": "",
+                "assertionResults": [{"status": status, "fullName": report.head_line}],
+            }
+            for kind, status in {"passed": "passed", "failed": "failed", "error": "failed"}.items()
+            for report in terminalreporter.stats.get(kind, [])
+        ]
+        Path(path).write_text(json.dumps({"testResults": files}))
