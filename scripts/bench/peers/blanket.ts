@@ -61,7 +61,7 @@ export const threeNodes: Tool = {
     }),
 };
 
-function withOneNode<T>(workload: Workload, act: (url: string) => Promise<T>): Promise<T> {
+export function withOneNode<T>(workload: Workload, act: (url: string) => Promise<T>): Promise<T> {
   return inDirectory(async (directory) => {
     const type = `command = ${JSON.stringify(workload.command)}\nexecutor = "sh"\n`;
     writeFileSync(join(directory, "types", `${workload.name}.toml`), type);

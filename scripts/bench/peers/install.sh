@@ -11,7 +11,7 @@ cd "$cache"
 echo '{"private": true}' >package.json
 npm install --prefix . --no-audit --no-fund --save-exact bullmq@6.7.6 ioredis@6.1.0
 python3 -m venv python
-python/bin/pip install --quiet hyperqueue==0.27.0 'celery[redis]==5.7.0'
+python/bin/pip install --quiet hyperqueue==0.27.0 'celery[redis]==5.7.0' cloudpickle==3.1.3
 
 missing=
 command -v tsp >/dev/null || missing="$missing task-spooler"

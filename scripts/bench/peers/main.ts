@@ -11,7 +11,7 @@ import { runBench } from "../run-bench.ts";
 import { oneNode, oneNodeByRequest, oneNodeLatency, threeNodes } from "./blanket.ts";
 import { bullmq } from "./bullmq.ts";
 import { compare, type Comparison } from "./compare.ts";
-import { celery, hyperQueue } from "./python-tools.ts";
+import { celery, hyperQueue, processPool, pythonExecutor } from "./python-tools.ts";
 import { gnuParallel, taskSpooler, taskSpoolerLatency, xargs } from "./shell-tools.ts";
 import type { Tool, Workload } from "./tool.ts";
 
@@ -82,6 +82,18 @@ const comparisons: readonly Comparison[] = [
     tasks: 128,
     warmUpTasks: 64,
     rounds: 2,
+  },
+  {
+    id: "python",
+    title: "Python calls of 50 ms in chunks of 50, two at a time",
+    workload: { name: "calls", command: "0.05", slots: 2, outputBytes: 0 },
+    subject: pythonExecutor,
+    others: [processPool],
+    tasks: 1_000,
+    warmUpTasks: 100,
+    rounds: 2,
+    // At most 1.2 times as long.
+    budget: { atLeast: 0.834 },
   },
 ];
 

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { inDirectory } from "../bench-node.ts";
+import { oneNode, withOneNode } from "./blanket.ts";
 import { withRedis, withService } from "./service.ts";
 import { versionOf } from "./shell-tools.ts";
 import { cacheDirectory, expectCount, type Round, type Tool, type Workload } from "./tool.ts";
@@ -31,6 +32,24 @@ export const celery: Tool = {
         withClient("run_celery.py", [`${port}`], directory, workload, act),
       ),
     ),
+};
+
+/** For this tool and the next, the workload's command is the seconds of CPU time for each call. */
+export const pythonExecutor: Tool = {
+  ...oneNode,
+  name: "Executor.map",
+  use: (workload, act) =>
+    withOneNode(workload, (url) =>
+      inDirectory((directory) => withClient("run_executor.py", [url], directory, workload, act)),
+    ),
+};
+
+export const processPool: Tool = {
+  name: "ProcessPoolExecutor",
+  durability: "records nothing",
+  version: () => packageVersion("cloudpickle") && versionOf(python, "--version"),
+  use: (workload, act) =>
+    inDirectory((directory) => withClient("run_executor.py", [], directory, workload, act)),
 };
 
 function packageVersion(name: string): string | undefined {
