@@ -23,6 +23,9 @@ export const gpuSharesFeature = "gpu-shares";
 /** The `[[hook]]` tables of a type, and the request `deliveries`. */
 export const hooksFeature = "hooks";
 
+/** The node searches its logs for another node. */
+export const logSearchFeature = "log-search";
+
 /** Access tokens with a user, `own` or `maxPriority`. */
 export const ownersFeature = "owners";
 
@@ -90,6 +93,7 @@ export const supportedFeatures: readonly string[] = [
   amendFeature,
   gpuSharesFeature,
   hooksFeature,
+  logSearchFeature,
 ];
 
 /** A spec, or anything else that may require features. */

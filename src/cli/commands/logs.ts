@@ -3,7 +3,7 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import type { LogOptions } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
-import { undefinedIf } from "../../core/errors.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -11,9 +11,11 @@ import { mergedLogs } from "../actions/merged-logs.ts";
 import { printJsonLines, printOutput, tailOnlyNotice } from "../actions/print-output.ts";
 import { followTask } from "../actions/wait-for-task.ts";
 import { connect } from "../connect/connect.ts";
-import { connectionFlags, type FlagTable } from "../flags/flag-table.ts";
+import { filterNames } from "../flags/filter.ts";
+import { connectionFlags, filterFlags, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readAttempt, readWholeNumber, refuseFlags } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
 import { resolveRun, runArgument } from "../schedule/find.ts";
 import { print } from "../terminal/terminal.ts";
 
@@ -35,31 +37,44 @@ const logsFlags = {
   attempt: { kind: "text", value: "N", summary: "Attempt number.", fallback: "the latest" },
   step: { kind: "text", value: "NAME", summary: "For a workflow run, print only this step." },
   failed: { kind: "switch", summary: "For a group, print only the members that failed." },
+  grep: {
+    kind: "text",
+    value: "TEXT",
+    summary: "Print only the lines that contain this literal, case-sensitive text.",
+  },
+  ...filterFlags,
   ...connectionFlags,
   json: { kind: "switch", summary: "Print each line as a JSON object with `stream` and `text`." },
 } as const satisfies FlagTable;
 
 export class Logs extends Command {
-  static override summary = "Print a task's output.";
+  static override summary = "Print a task's output, or search that of many.";
   static override description =
-    "For a group, it prints each member's output in turn, in the order of the items or steps. A header for each member goes to stderr, so stdout has only the output. --tail applies to each member, and --json adds the member's `id`, `step`, `index` and `item`.";
+    "For a group, it prints each member's output in turn, in the order of the items or steps. A header for each member goes to stderr, so stdout has only the output. --tail applies to each member, and --json adds the member's `id`, `step`, `index` and `item`.\n\nWith --grep and no id, it searches the latest attempt of all tasks that match the filter flags, including the members of groups. Each node searches its own logs. A match is printed as TASK:STREAM:LINE:TEXT. The exit code is 1 if a log could not be searched in full, and otherwise 0, even without a match.";
   static override examples = [
     "blanket logs 0e4f",
     "blanket logs --tail 20 0e4f",
     "blanket logs -f last --stream stderr",
+    "blanket logs --grep 'out of memory' -s failed --since yesterday",
   ];
-  static override args = { id: runArgument };
+  static override args = {
+    id: wordArgument({ description: `${runArgument.description} Required without --grep.` }),
+  };
   static override flags = oclifFlags(logsFlags);
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Logs);
     const stream = readStream(flags.stream);
     const attempt = readAttempt(flags.attempt);
-    const tail =
-      flags.tail === undefined
-        ? undefined
-        : readWholeNumber("--tail", flags.tail, 0, limits.logTailLinesMax);
+    const tail = readTail(flags.tail);
     const client = connect(flags);
+    if (flags.grep !== undefined) {
+      const { printMatches } = await import("../groups/grep.ts");
+      return printMatches(client, args.id, { ...flags, grep: flags.grep }, { stream, attempt });
+    }
+    refuseFlags(flags, filterNames, "can be used only with --grep");
+    if (args.id === undefined)
+      throw new BlanketError("COMMAND_INVALID", "ID is missing; pass a task, or --grep TEXT.");
     const id = await resolveRun(client, args.id);
     const options = { stream, attempt, tail, onTailOnly: tailOnlyNotice(id) };
     const group = await findGroup(client, id);
@@ -111,6 +126,12 @@ async function printLog(
       process[part.stream].write(part.bytes, resolve);
     });
   }
+}
+
+function readTail(text: string | undefined): number | undefined {
+  return text === undefined
+    ? undefined
+    : readWholeNumber("--tail", text, 0, limits.logTailLinesMax);
 }
 
 function readStream(text: string | undefined): LogChoice {

@@ -1,8 +1,10 @@
 import { BlanketError } from "../../core/errors.ts";
 import { encodedName } from "../../core/file-name.ts";
+import type { LogFinding } from "../../core/log/search.ts";
 import type { ArchivePart } from "../../core/task/results.ts";
-import { endpoint } from "../api/endpoint.ts";
+import { type Answer, endpoint } from "../api/endpoint.ts";
 import type { Http } from "../http.ts";
+import { findInLog, type SearchOptions } from "./search-log.ts";
 
 /** All files of a task as a tar.gz. */
 export interface FetchedArchive {
@@ -18,11 +20,21 @@ export interface FetchedFile extends AsyncIterable<Uint8Array> {
   rest(offset: number): Promise<AsyncIterable<Uint8Array>>;
 }
 
+export interface FetchedDirectory {
+  readonly entries: Answer<"GET /results/:id">;
+  /** The directory has more entries than a node lists. */
+  readonly isCut: boolean;
+}
+
 export interface ResultRequests {
   /** @throws FEATURE_UNSUPPORTED if the node is too old to send a `part` */
   archive(id: string, attempt?: number, part?: ArchivePart): Promise<FetchedArchive>;
   /** Streams one file from a task's directory. Returns undefined if `path` is a directory. */
   resultFile(id: string, path: string, attempt?: number): Promise<FetchedFile | undefined>;
+  /** Lists a directory of a task. An empty `path` is the top one. @throws FILE_UNKNOWN */
+  resultDirectory(id: string, path: string, attempt?: number): Promise<FetchedDirectory>;
+  /** The lines of a task's log that contain literal text, and the parts that are missing. */
+  searchLog(id: string, text: string, options?: SearchOptions): AsyncGenerator<LogFinding>;
 }
 
 /** To continue a tarball, the node packs its beginning again without sending it. */
@@ -31,8 +43,7 @@ const packedBytesPerMs = 10_000;
 export function resultRequests(http: Http): ResultRequests {
   return {
     async resultFile(id, path, attempt) {
-      const encoded = path.split("/").map(encodedName).join("/");
-      const request = endpoint("GET /results/:id/*", { id, "*": encoded, attempt });
+      const request = resultEndpoint(id, path, attempt);
       const answer = await http.open(request);
       const { etag = "", "content-length": length, "content-disposition": isFile } = answer.headers;
       // A listing is JSON, but so are some files. Only files have a disposition.
@@ -41,6 +52,16 @@ export function resultRequests(http: Http): ResultRequests {
         http.open({ ...request, headers: { range: `bytes=${offset}-`, "if-match": etag } });
       return Object.assign(answer, { sizeBytes: Number(length), rest });
     },
+    async resultDirectory(id, path, attempt) {
+      const answer = await http.open(resultEndpoint(id, path, attempt));
+      if (answer.headers["content-disposition"] !== undefined) {
+        answer.destroy();
+        throw new BlanketError("FILE_UNKNOWN", `${path} is a file; pass a directory.`);
+      }
+      const entries = JSON.parse(Buffer.concat(await answer.toArray()).toString());
+      return { entries, isCut: "x-blanket-cut" in answer.headers };
+    },
+    searchLog: (id, text, options) => findInLog(http, id, text, options),
     async archive(id, attempt, { changed, have = [], offset = 0 } = {}) {
       const part = {
         ...(changed && { changed }),
@@ -59,4 +80,9 @@ export function resultRequests(http: Http): ResultRequests {
       return { bytes, tarBytes: Number(bytes.headers["x-blanket-tar-bytes"]) || undefined };
     },
   };
+}
+
+function resultEndpoint(id: string, path: string, attempt: number | undefined) {
+  const encoded = path.split("/").map(encodedName).join("/");
+  return endpoint("GET /results/:id/*", { id, "*": encoded, attempt });
 }

@@ -147,7 +147,7 @@ async function* selectedLeaves(
 }
 
 /** @throws COMMAND_INVALID */
-async function checkStep(
+export async function checkStep(
   client: MemberSource,
   { id, group }: TaskView,
   step: string,

@@ -152,6 +152,34 @@ export const rawLog = {
   errors: outputErrors,
 } as const satisfies Route;
 
+export const searchLog = {
+  method: "GET",
+  path: "/task/:id/log/search",
+  scope: "read",
+  isForRestricted: true,
+  summary: "Stream the lines of a task's log that contain a text, as server-sent events.",
+  params: IdParams,
+  query: Type.Object(
+    {
+      text: Type.String({
+        description: `Literal, case-sensitive text: one line of up to ${limits.logSearchCharactersMax} characters.`,
+        examples: ["frogs"],
+      }),
+      stream: Type.Optional(StreamChoice),
+      attempt,
+    },
+    { additionalProperties: false },
+  ),
+  answers: {
+    200: plainBody(
+      "text/event-stream",
+      "An event stream of `match` and `cut` events. It is complete only if the last event is `end`.",
+      'event: match\ndata: {"stream":"stdout","line":1,"text":"frogs = 5","isExcerpt":false}\n\nevent: end\ndata: {}\n\n',
+    ),
+  },
+  errors: ["STREAMS_TOO_MANY", ...outputErrors],
+} as const satisfies Route;
+
 export const logOrder = {
   method: "GET",
   path: "/task/:id/log/order",

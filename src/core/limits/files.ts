@@ -60,6 +60,12 @@ export const fileLimits = {
   copiesReceivedMax: 16,
   /** The last lines at which a log stream can start. Their offsets are held in memory. */
   logTailLinesMax: 100_000,
+  /** The text of a search. Percent-encoded, it must fit in a request's head. */
+  logSearchCharactersMax: 1_000,
+  /** What a search returns of a line, on each side of its first match. */
+  logExcerptCharacters: 1_000,
+  /** The logs that one command searches at once: enough to hide the round trips. */
+  logSearchesAheadMax: 8,
   /** An attempt's log order file: a few thousand entries. Beyond that, older ones are thinned. */
   logOrderBytesMax: 64 * 1024,
   /**

@@ -1,6 +1,14 @@
 import { isTaskId, type TaskId } from "../ids.ts";
 import { type StreamRequest, streamVerbs } from "../stream/request.ts";
-import type { ArchivePart } from "../task/results.ts";
+import type { ArchivePart, LogStream } from "../task/results.ts";
+
+/** A search for literal text in one log file. */
+export interface LogSearch {
+  readonly id: TaskId;
+  readonly stream: LogStream;
+  readonly attempt?: number;
+  readonly text: string;
+}
 
 /** A request that gets its own stream, separate from the control stream. */
 export type BulkRequest =
@@ -14,6 +22,8 @@ export type BulkRequest =
     }
   /** The task's directory, as a tar.gz. A node without the feature `transfers` sends all of it. */
   | ({ readonly kind: "archive"; readonly id: TaskId; readonly attempt?: number } & ArchivePart)
+  /** The findings, as lines of JSON. Needs the feature `log-search`. */
+  | ({ readonly kind: "search" } & LogSearch)
   /** An uploaded file, by the SHA-256 of its content. */
   | { readonly kind: "blob"; readonly sha256: string }
   /** The bytes of an uploaded file from `start` to `end`. */
@@ -62,6 +72,7 @@ function readTaskRequest({
   if (typeof id !== "string" || !isTaskId(id)) return undefined;
   const task = { id, ...(typeof attempt === "number" ? { attempt } : {}) };
   if (kind === "stream") return readStreamRequest(id, rest);
+  if (kind === "search") return readSearchRequest(task, rest);
   if (kind === "archive") return { kind, ...task, ...readArchivePart(rest) };
   if (kind !== "result" || typeof path !== "string" || typeof start !== "number") return undefined;
   return { kind, ...task, path, start };
@@ -70,6 +81,14 @@ function readTaskRequest({
 function readStreamRequest(id: TaskId, fields: Fields): BulkRequest | undefined {
   const verb = streamVerbs.find((each) => each === fields["verb"]);
   return verb && { kind: "stream", verb, id, isAdmin: fields["isAdmin"] === true };
+}
+
+function readSearchRequest(
+  task: Pick<LogSearch, "id" | "attempt">,
+  { stream, text }: Fields,
+): BulkRequest | undefined {
+  if (typeof text !== "string" || (stream !== "stdout" && stream !== "stderr")) return undefined;
+  return { kind: "search", ...task, stream, text };
 }
 
 function readArchivePart({ changed, have, offset }: Fields): ArchivePart {

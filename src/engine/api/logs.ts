@@ -2,9 +2,15 @@ import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { logRest, offsetInRest } from "../../core/log/rest.ts";
+import { newestAttemptOf } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
-import type { LogRequest, LogControl, LogPosition } from "../../ports/control/logs.ts";
+import type {
+  LogRequest,
+  LogControl,
+  LogPosition,
+  SearchRequest,
+} from "../../ports/control/logs.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { StreamSlots } from "../base/stream-slots.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
@@ -59,6 +65,7 @@ export function createLogApi(deps: LogApiDeps): LogControl {
       if (file?.kind !== "file") return undefined;
       return logRest(file, offset, await files.logHole(id, stream, attempt));
     },
+    searchLog: (...request) => searchLog(deps, ...request),
     async logOrder(idOrPrefix, attempt) {
       const files = createLogFiles(deps);
       const id = await findAttempt(deps, idOrPrefix, attempt);
@@ -97,6 +104,30 @@ export function createLogApi(deps: LogApiDeps): LogControl {
       return { id, tarBytes, bytes: withSlot(bytes, deps.streamSlots.take(signal)) };
     },
   };
+}
+
+async function searchLog(
+  deps: LogApiDeps,
+  idOrPrefix: string,
+  { text, streams, attempt: given }: SearchRequest,
+  signal: AbortSignal,
+) {
+  const files = createLogFiles(deps);
+  const id = await findAttempt(deps, idOrPrefix, given);
+  const record = await deps.lookup.record(id);
+  // The search must stay with its attempt if another one starts now.
+  const attempt = given ?? Math.max(1, newestAttemptOf(record));
+  // As for a stream of lines, an unreachable node must fail the request before it has a status.
+  const isEmpty = (await files.logSize(id, "stdout", attempt)) === 0;
+  if (isEmpty && attempt in record.started && isFinal(deps.presenter.stateOf(record))) {
+    // A log that was removed must not count as one without a match.
+    const log = await files.open(id, "blanket.stdout.log", attempt);
+    if ((log ?? (await files.open(id, "", attempt))) === undefined) throw noResult(id, "");
+  }
+  async function* findings() {
+    for (const stream of streams) yield* await files.searchLog({ id, stream, attempt, text });
+  }
+  return withSlot(findings(), deps.streamSlots.take(signal));
 }
 
 type Read<Event> = (deps: ReaderDeps, reading: LogReading) => AsyncGenerator<Event>;
@@ -191,12 +222,9 @@ function noResult(id: TaskId, path: string): BlanketError {
   return new BlanketError("FILE_UNKNOWN", message, { id, path: shownName(path) });
 }
 
-async function* withSlot(
-  bytes: AsyncIterable<Uint8Array>,
-  releaseSlot: () => void,
-): AsyncGenerator<Uint8Array> {
+async function* withSlot<T>(items: AsyncIterable<T>, releaseSlot: () => void): AsyncGenerator<T> {
   try {
-    yield* bytes;
+    yield* items;
   } finally {
     releaseSlot();
   }

@@ -1,7 +1,9 @@
 import { skipBytes } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { logSearchFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import type { BulkAnswer, BulkRequest } from "../../core/peer/bulk.ts";
+import type { LogFindings } from "../../core/log/search.ts";
+import type { BulkAnswer, BulkRequest, LogSearch } from "../../core/peer/bulk.ts";
 import { changesUnknown, type LogStream } from "../../core/task/results.ts";
 import type { Files, ResultNode } from "../../ports/files.ts";
 import type { EnginePorts } from "../base/ports.ts";
@@ -9,6 +11,7 @@ import { callNode } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
 import { requestBulk } from "../membership/request-bulk.ts";
 import { hasTransfers } from "./holders.ts";
+import { decodeFindings } from "./search-log.ts";
 
 interface RemoteFilesDeps {
   readonly ports: EnginePorts;
@@ -19,7 +22,10 @@ interface RemoteFilesDeps {
 export type ResultFiles = Pick<
   Files,
   "logSize" | "readLog" | "logHole" | "open" | "pack" | "tarBytes"
->;
+> & {
+  /** Absent if the log must be read to search it. */
+  searchLog?(search: LogSearch): Promise<LogFindings>;
+};
 
 /** The files on another node, which may have any version. Any call may throw NODE_AWAY. */
 export function remoteFiles(deps: RemoteFilesDeps, node: NodeId): ResultFiles {
@@ -38,7 +44,12 @@ export function remoteFiles(deps: RemoteFilesDeps, node: NodeId): ResultFiles {
     return (await callNode(deps, node, request, "results")).found;
   }
 
+  async function searchLog(search: LogSearch): Promise<LogFindings> {
+    return decodeFindings(readRemote(deps, node, { kind: "search", ...search }));
+  }
+
   return {
+    ...(deps.members.find(node)?.member.features?.includes(logSearchFeature) && { searchLog }),
     logSize: async (id, stream, attempt) => (await readLog(id, stream, attempt)).sizeBytes,
     readLog: async (id, stream, offset, bytesMax, attempt) =>
       (await readLog(id, stream, attempt, { offset, bytesMax })).bytes,

@@ -8,6 +8,7 @@ import { nodeAway } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { remoteFiles, type ResultFiles } from "./remote-files.ts";
+import { searchFile } from "./search-log.ts";
 
 export interface ResultFilesDeps {
   readonly ports: EnginePorts;
@@ -28,7 +29,10 @@ export type Substitute = (
  * with the holder that it has chosen, because times and offsets can differ between copies.
  * Any call may throw NODE_AWAY or FILES_GONE.
  */
-export function createResultFiles(deps: ResultFilesDeps, substitute?: Substitute): ResultFiles {
+export function createResultFiles(
+  deps: ResultFilesDeps,
+  substitute?: Substitute,
+): Required<ResultFiles> {
   const { replica, options, members, ports } = deps;
   const chosen = new Map<number, ResultFiles>();
 
@@ -60,6 +64,11 @@ export function createResultFiles(deps: ResultFilesDeps, substitute?: Substitute
     readLog: (id, stream, offset, bytesMax, attempt) =>
       read(id, attempt, (from, n) => from.readLog(id, stream, offset, bytesMax, n)),
     logHole: (id, stream, attempt) => read(id, attempt, (from, n) => from.logHole(id, stream, n)),
+    searchLog: (search) =>
+      read(search.id, search.attempt, async (from, attempt) => {
+        const named = { ...search, ...(attempt !== undefined && { attempt }) };
+        return from.searchLog?.(named) ?? searchFile(from, named);
+      }),
     open: (id, path, attempt) => read(id, attempt, (from, n) => from.open(id, path, n)),
     pack: (id, attempt, part) => read(id, attempt, (from, n) => from.pack(id, n, part)),
     tarBytes: (id, attempt, part) => read(id, attempt, (from, n) => from.tarBytes(id, n, part)),

@@ -20,7 +20,10 @@ import { logTail } from "./tail.ts";
  * Like `createResultFiles`, but only for logs. If no reachable node has the whole log, it reads the
  * tail that another node keeps, and calls `onTailOnly` if that is less than the whole log.
  */
-export function createLogFiles(deps: ResultFilesDeps, onTailOnly?: () => void): ResultFiles {
+export function createLogFiles(
+  deps: ResultFilesDeps,
+  onTailOnly?: () => void,
+): Required<ResultFiles> {
   return createResultFiles(deps, async (record, attempt, error) => {
     const tail = await findTail(deps, record, attempt, error);
     if (logStreams.some((stream) => holeBefore(tail[stream]) !== undefined)) onTailOnly?.();

@@ -1,9 +1,10 @@
-import { readBulkRequest, type BulkAnswer } from "../../core/peer/bulk.ts";
+import { readBulkRequest, type BulkAnswer, type BulkRequest } from "../../core/peer/bulk.ts";
 import { bytesOfFrames, framesOf } from "../../core/stream/frames.ts";
 import type { BulkHandler, BulkReply } from "../../ports/network.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import type { Workers } from "../execution/workers.ts";
+import { encodeFindings, searchFile } from "../files/search-log.ts";
 import type { Members } from "../membership/members.ts";
 import type { StreamServer } from "../streams/serve.ts";
 import { createWorkerStreamHandler } from "./worker-streams.ts";
@@ -40,14 +41,23 @@ export function createBulkHandler(deps: BulkRequestsDeps): BulkHandler {
       if (!files.isArriving(sha256) && !(await has(sha256))) return absent;
       return { head: bytes, body: files.readBlob(sha256, slice) };
     }
-    if (request.kind === "archive") {
-      const body = await files.pack(request.id, request.attempt, request);
-      return body === undefined ? absent : { head: bytes, body };
-    }
-    const { id, path, attempt, start } = request;
-    const found = await files.open(id, path, attempt);
-    return found?.kind === "file" ? { head: bytes, body: found.read(start) } : absent;
+    return serveResults(files, request);
   };
+}
+
+async function serveResults(
+  files: EnginePorts["files"],
+  request: Extract<BulkRequest, { kind: "search" | "archive" | "result" }>,
+): Promise<BulkReply> {
+  if (request.kind === "search")
+    return { head: bytes, body: encodeFindings(searchFile(files, request)) };
+  if (request.kind === "archive") {
+    const body = await files.pack(request.id, request.attempt, request);
+    return body === undefined ? absent : { head: bytes, body };
+  }
+  const { id, path, attempt, start } = request;
+  const found = await files.open(id, path, attempt);
+  return found?.kind === "file" ? { head: bytes, body: found.read(start) } : absent;
 }
 
 const bytes: BulkAnswer = "bytes";

@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { LogOrder } from "../../core/log/order.ts";
+import type { LogFindings } from "../../core/log/search.ts";
 import type { ArchivePart } from "../../core/task/results.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
@@ -60,6 +61,10 @@ export interface LogRequest {
   readonly attempt?: number;
 }
 
+export interface SearchRequest extends Pick<LogRequest, "streams" | "attempt"> {
+  readonly text: string;
+}
+
 /** A task's directory as a tar.gz. */
 export interface Archive {
   readonly id: TaskId;
@@ -95,6 +100,8 @@ export interface LogControl {
     attempt?: number,
     onTailOnly?: OnTailOnly,
   ): Promise<ResultFile | undefined>;
+  /** Searches on the node that has the log. @throws TASK_UNKNOWN, STREAMS_TOO_MANY */
+  searchLog(idOrPrefix: string, request: SearchRequest, signal: AbortSignal): Promise<LogFindings>;
   /** How stdout and stderr interleave, as offsets into the output of `rawLog` from offset 0. */
   logOrder(idOrPrefix: string, attempt?: number): Promise<LogOrder>;
   logTail(

@@ -1,6 +1,7 @@
 import { endedTask, taskIdAt } from "../../support/stored.ts";
 import { backupCases } from "./backup-cases.ts";
 import { justAsked, type OperationCases } from "./case.ts";
+import { logCases } from "./log-cases.ts";
 import { namedCases } from "./named-cases.ts";
 import { streamCases } from "./stream-cases.ts";
 
@@ -167,31 +168,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/task/WAITING/progress?progress=5", "TRANSITION_ILLEGAL"],
     boundary: ["/task/RUNNING/progress", "FIELD_INVALID", { progress: 100.5 }],
   },
-  "GET /task/{id}/log": {
-    right: ["/task/SUCCESS/log?follow=true", 200],
-    wrong: ["/task/SUCCESS/log?stream=stdin", "QUERY_INVALID"],
-    boundary: ["/task/WAITING/log", 200],
-  },
-  "GET /task/{id}/log/tail": {
-    right: ["/task/SUCCESS/log/tail?n=1", 200],
-    wrong: ["/task/SUCCESS/log/tail?n=-1", "QUERY_INVALID"],
-    boundary: ["/task/SUCCESS/log/tail?n=0", 200],
-  },
-  "GET /task/{id}/log/raw": {
-    right: ["/task/SUCCESS/log/raw?offset=8", 200],
-    wrong: ["/task/SUCCESS/log/raw?stream=both", "QUERY_INVALID"],
-    boundary: [`/task/SUCCESS/log/raw?offset=${Number.MAX_SAFE_INTEGER}`, 200],
-  },
-  "GET /task/{id}/log/bytes": {
-    right: ["/task/SUCCESS/log/bytes?tail=1", 200],
-    wrong: ["/task/SUCCESS/log/bytes?tail=-1", "QUERY_INVALID"],
-    boundary: ["/task/WAITING/log/bytes?tail=0", 200],
-  },
-  "GET /task/{id}/log/order": {
-    right: ["/task/SUCCESS/log/order", 200],
-    wrong: ["/task/SUCCESS/log/order?attempt=9", "FILE_UNKNOWN"],
-    boundary: ["/task/WAITING/log/order", 200],
-  },
+  ...logCases,
   "GET /task/{id}/archive.tar.gz": {
     right: ["/task/SUCCESS/archive.tar.gz", 200],
     wrong: ["/task/WAITING/archive.tar.gz", "FILE_UNKNOWN"],

@@ -8,12 +8,14 @@ import {
   logOrder,
   packResults,
   rawLog,
+  searchLog,
   showResult,
   tailLog,
   followLogBytes,
 } from "../../../contract/routes/output.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { encodedName, hasNul, hasRawBytes, shownName } from "../../../core/file-name.ts";
+import { isSearchText, type LogFindings, searchTextAdvice } from "../../../core/log/search.ts";
 import { rfc3339 } from "../../../core/rfc3339.ts";
 import type { LogStream } from "../../../core/task/results.ts";
 import type {
@@ -25,7 +27,7 @@ import type {
   OnTailOnly,
 } from "../../../ports/control/logs.ts";
 import type { ResultNode } from "../../../ports/files.ts";
-import { formatLogEvent, heartbeat, sendEvents } from "../event-stream.ts";
+import { formatEvent, formatLogEvent, heartbeat, sendEvents } from "../event-stream.ts";
 import { plainText, sendArchive, sendFile } from "../file-answer.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
@@ -35,6 +37,7 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
   const { control } = deps;
   serveFollow(app, deps, followLog, "log");
   serveFollow(app, deps, followLogBytes, "logBytes");
+  serveSearch(app, deps);
 
   serve(app, tailLog, async ({ params, query }, reply) => {
     const { stream = "both", n = tailDefault, attempt } = query;
@@ -109,6 +112,33 @@ function serveFollow(
       throw error;
     }
   });
+}
+
+function serveSearch(app: FastifyInstance, { control, holds }: RouteDeps<LogControl>): void {
+  serve(app, searchLog, async ({ params, query: { stream = "both", ...query } }, reply) => {
+    if (!isSearchText(query.text)) throw invalid("text", `text is not valid; ${searchTextAdvice}.`);
+    const hold = holds.hold(reply);
+    try {
+      const request = { ...query, streams: streamsOf(stream) };
+      const findings = await control.searchLog(params.id, request, hold.signal);
+      return sendEvents(reply, hold, findingEvents(findings));
+    } catch (error) {
+      hold.release();
+      throw error;
+    }
+  });
+}
+
+async function* findingEvents(findings: LogFindings): AsyncGenerator<string> {
+  // With the headers sent, a client cannot mistake a failed search for the loss of this node.
+  yield heartbeat;
+  for await (const batch of findings) {
+    const events = batch.map(({ kind, ...data }) =>
+      formatEvent({ name: kind, data: JSON.stringify(data) }),
+    );
+    yield events.join("") || heartbeat;
+  }
+  yield formatEvent({ name: "end", data: "{}" });
 }
 
 interface RangeQuery {

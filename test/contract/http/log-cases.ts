@@ -1,0 +1,32 @@
+export const logCases = {
+  "GET /task/{id}/log": {
+    right: ["/task/SUCCESS/log?follow=true", 200],
+    wrong: ["/task/SUCCESS/log?stream=stdin", "QUERY_INVALID"],
+    boundary: ["/task/WAITING/log", 200],
+  },
+  "GET /task/{id}/log/tail": {
+    right: ["/task/SUCCESS/log/tail?n=1", 200],
+    wrong: ["/task/SUCCESS/log/tail?n=-1", "QUERY_INVALID"],
+    boundary: ["/task/SUCCESS/log/tail?n=0", 200],
+  },
+  "GET /task/{id}/log/raw": {
+    right: ["/task/SUCCESS/log/raw?offset=8", 200],
+    wrong: ["/task/SUCCESS/log/raw?stream=both", "QUERY_INVALID"],
+    boundary: [`/task/SUCCESS/log/raw?offset=${Number.MAX_SAFE_INTEGER}`, 200],
+  },
+  "GET /task/{id}/log/bytes": {
+    right: ["/task/SUCCESS/log/bytes?tail=1", 200],
+    wrong: ["/task/SUCCESS/log/bytes?tail=-1", "QUERY_INVALID"],
+    boundary: ["/task/WAITING/log/bytes?tail=0", 200],
+  },
+  "GET /task/{id}/log/search": {
+    right: ["/task/SUCCESS/log/search?text=frogs", 200],
+    wrong: ["/task/SUCCESS/log/search?text=a%0Ab", "QUERY_INVALID"],
+    boundary: ["/task/WAITING/log/search?text=%20", 200],
+  },
+  "GET /task/{id}/log/order": {
+    right: ["/task/SUCCESS/log/order", 200],
+    wrong: ["/task/SUCCESS/log/order?attempt=9", "FILE_UNKNOWN"],
+    boundary: ["/task/WAITING/log/order", 200],
+  },
+} as const;
