@@ -63,7 +63,7 @@ const layers = {
       "plugins",
       "cli",
     ],
-    packages: ["@oclif/core"],
+    packages: ["@modelcontextprotocol/server", "@oclif/core"],
     builtins: true,
   },
 };

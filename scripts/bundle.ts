@@ -34,6 +34,7 @@ const withRequire = {
 const errors = resolve("dist/core/errors.js");
 const libp2p = "dist/adapters/network-libp2p/libp2p-node.js";
 const cli = "dist/cli/main.js";
+const mcp = "dist/cli/mcp/serve.js";
 const node = "dist/node/start.js";
 /** Fastify's default schema compilers, Ajv's formats, and the library behind `app.inject`. */
 const unusedByFastify =
@@ -46,9 +47,12 @@ const unusedByFastify =
 await bundle(cli, {
   ...withRequire,
   minify: false,
-  external: [errors, resolve(node), "msgpackr-extract", "typescript"],
+  external: [errors, resolve(node), resolve(mcp), "msgpackr-extract", "typescript"],
   plugins: [lazyBuiltins(), originalUrls(cli)],
 });
+
+/** Separate, so that other commands do not read the MCP library. */
+await bundle(mcp, { ...withRequire, external: [errors] });
 
 /**
  * libp2p, which a node loads only if it has peers. Bundled, it takes 150 ms of CPU time and

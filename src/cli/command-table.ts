@@ -53,6 +53,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     login: async () => (await import("./commands/login.ts")).Login,
     context: async () => (await import("./commands/context.ts")).Context,
     whoami: async () => (await import("./commands/whoami.ts")).Whoami,
+    mcp: async () => (await import("./commands/mcp.ts")).Mcp,
   },
   "Manage the cluster": {
     node: async () => (await import("./commands/node.ts")).Node,

@@ -37,6 +37,9 @@ test("two nodes join, run a task and serve the web UI", { tags: "smoke" }, async
   expect(await run("blanket", "run", "-u", rabbit.url, ...task)).toBe(userId);
   const report = await rabbit.request("GET", "/health/report");
   expect(await report.text()).toContain("koffi is loaded");
+  const ping = `echo '{"jsonrpc":"2.0","id":1,"method":"ping"}'; until [ -s pong ]; do sleep 0.1; done`;
+  const ask = `(${ping}) | blanket mcp -u ${rabbit.url} >pong 2>&1; cat pong`;
+  expect(JSON.parse(await run("sh", "-c", ask))).toMatchObject({ id: 1, result: {} });
 
   await run("blanket", "web", "install", "--data", rabbit.dataDirectory);
   const page = await (await rabbit.request("GET", "/ui/")).text();

@@ -6,7 +6,16 @@ const root = join(import.meta.dirname, "../..");
 
 /** The directory of a third-party program. Installs it if necessary, and throws if that fails. */
 export async function testTool(
-  name: "cron" | "docker" | "nginx" | "promtool" | "python" | "rocksdb" | "sshd" | "typescript",
+  name:
+    | "cron"
+    | "docker"
+    | "mcp"
+    | "nginx"
+    | "promtool"
+    | "python"
+    | "rocksdb"
+    | "sshd"
+    | "typescript",
 ) {
   await promisify(execFile)("sh", [join(root, "scripts/test-tools.sh"), name]);
   return join(root, "node_modules/.test-tools", name);

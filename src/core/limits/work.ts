@@ -115,4 +115,16 @@ export const workLimits = {
   resultBytesMax: 4 * 1024,
   /** The variables that a task inherits from all of its dependencies. */
   inheritedBytesMax: 12 * 1024,
+  /** One result of an MCP tool: about 5,000 tokens of a model's context. */
+  toolResultCharactersMax: 20_000,
+  /** One description, error or field in it. */
+  toolTextCharactersMax: 1_000,
+  /** Clients allow 64 characters, including a prefix such as `mcp__blanket__`. */
+  toolNameMax: 48,
+  /** Clients reject a longer name of an argument. */
+  toolArgumentNameMax: 64,
+  /** Task types with a tool of their own. Some clients take 128 tools from all servers together. */
+  typeToolsMax: 64,
+  /** Many clients give up on a call after a minute. */
+  toolWaitSecondsMax: 50,
 } as const;

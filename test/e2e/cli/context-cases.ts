@@ -8,6 +8,11 @@ export const contextCases = {
     wrong: [`${empty}; blanket login $OTHER,$BLANKET_URL </dev/null`, 2],
     boundary: [`${stored}; blanket login $OTHER --name lab </dev/null`, 2],
   },
+  mcp: {
+    right: ["blanket mcp </dev/null", 0],
+    wrong: ["blanket mcp --context nowhere", 2],
+    boundary: ["echo | blanket mcp --read-only", 0],
+  },
   whoami: {
     right: ["blanket whoami", 0],
     wrong: ["blanket whoami --context nowhere", 2],

@@ -1,0 +1,128 @@
+import { isUtf8 } from "node:buffer";
+
+import type { FetchedFile } from "../../client/files/results.ts";
+import type { OutputItem } from "../../client/log.ts";
+import type { LogChoice } from "../../contract/rest/log-position.ts";
+import { gapText, matchText, searchLogs, tasksIn } from "../groups/search-logs.ts";
+import {
+  compact,
+  firstLines,
+  inputOf,
+  refuse,
+  room,
+  taskId,
+  text,
+  type Tool,
+  whole,
+} from "./tool.ts";
+
+interface OfAttempt {
+  readonly id: string;
+  readonly attempt?: number;
+}
+
+const ofAttempt = { id: taskId, attempt: whole("Default: the latest.", 1) };
+
+export const logs: Tool<OfAttempt & { stream?: LogChoice; lines?: number; grep?: string }> = {
+  name: "logs",
+  description: "Read the last lines of a task's output, or search the output of a task or a group.",
+  annotations: { readOnlyHint: true },
+  inputSchema: inputOf(
+    {
+      ...ofAttempt,
+      stream: { ...text("Default: both."), enum: ["stdout", "stderr", "both"] },
+      lines: whole("The most lines to return. Default: 100.", 1, 1_000),
+      grep: text("Return the first lines that contain this literal, case-sensitive text."),
+    },
+    "id",
+  ),
+  async run({ client, signal }, { id, attempt, stream = "both", lines = 100, grep }) {
+    const task = await client.task(id);
+    const options = { stream, attempt, signal };
+    async function* matches(wanted: string) {
+      for await (const found of searchLogs(client, tasksIn(client, task), wanted, options))
+        yield found.kind === "match" ? matchText(found) : `[${found.text}]`;
+    }
+    if (grep !== undefined) return firstLines(matches(grep), () => "narrow the search", lines);
+    if (task.group)
+      refuse(`${task.id} is a group; pass grep, or call list with group for its members.`);
+    // One more line shows whether anything came before.
+    const output = client.readOutput(task.id, { ...options, tail: lines + 1, follow: false });
+    return (await lastLines(output, lines)) || `[no output; the task is ${task.state}]`;
+  },
+};
+
+async function lastLines(output: AsyncIterable<OutputItem>, count: number): Promise<string> {
+  const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
+  let [end, stream] = ["", ""];
+  for await (const item of output) {
+    if (item.kind === "end") continue;
+    // The node counts the unfinished last line of each stream as a line.
+    if (item.stream !== stream && end !== "" && !end.endsWith("\n")) end += "\n";
+    ({ stream } = item);
+    if (item.kind === "cut") end += `\n[cut: ${gapText(item)}]\n`;
+    else end += decoders[item.stream].decode(item.bytes, { stream: true });
+    end = end.slice(-room - 1);
+  }
+  const shown = end
+    .split(/(?<=\n)/)
+    .slice(-count)
+    .join("")
+    .slice(-room)
+    .toWellFormed();
+  if (shown.length === end.length) return shown;
+  return `[cut: earlier output is left out; pass grep, or read blanket.stdout.log or blanket.stderr.log with files]\n${shown}`;
+}
+
+export const files: Tool<OfAttempt & { path?: string; offset?: number }> = {
+  name: "files",
+  description: "List a directory, or read a text file, in a task's working directory.",
+  annotations: { readOnlyHint: true },
+  inputSchema: inputOf(
+    {
+      ...ofAttempt,
+      path: { type: "string", description: "A relative path. Default: the top directory." },
+      offset: whole("The bytes of a file, or the entries of a directory, to skip.", 0),
+    },
+    "id",
+  ),
+  async run({ client }, { id: word, attempt, path: given = "", offset = 0 }) {
+    // A proxy would resolve "..", and so reach other routes with the token.
+    if (given.split("/").includes("..")) refuse('path must stay in the directory; remove "..".');
+    const path = given.replace(/^\.(?:\/|$)/, "");
+    const { id, group } = await client.task(word);
+    if (group) refuse(`${id} is a group; call list with group for its members.`);
+    const file = await client.resultFile(id, path, attempt);
+    if (file !== undefined) return readPart(file, offset);
+    const { entries, isCut } = await client.resultDirectory(id, path, attempt);
+    const note = isCut ? [`[cut: the node lists only ${entries.length} entries]`] : [];
+    const lines = [...entries.slice(offset).map(compact), ...note];
+    return firstLines(lines, (shown) => `pass the offset ${offset + shown}`);
+  },
+};
+
+async function readPart(file: FetchedFile, offset: number): Promise<string> {
+  const { sizeBytes } = file;
+  // Reading the first response also closes it.
+  const start = await firstBytes(file);
+  if (offset >= sizeBytes) return `[the file has ${sizeBytes} bytes]`;
+  const bytes = offset === 0 ? start : await firstBytes(await file.rest(offset));
+  let end = Math.min(bytes.length, room);
+  // Cut before a character, not between its bytes.
+  while (end > room - 3 && (bytes[end] ?? 0) >> 6 === 0b10) end -= 1;
+  const part = bytes.subarray(0, end);
+  if (part.includes(0))
+    refuse(`this is a binary file of ${sizeBytes} bytes; download it with \`blanket get\`.`);
+  const replaced = isUtf8(part) ? "" : "\n[bytes that are not UTF-8 were replaced]";
+  const more = `\n[cut: the file has ${sizeBytes} bytes; pass the offset ${offset + end}]`;
+  return part.toString() + replaced + (end < bytes.length ? more : "");
+}
+
+async function firstBytes(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of chunks) {
+    bytes = Buffer.concat([bytes, chunk]);
+    if (bytes.length > room) break;
+  }
+  return bytes;
+}

@@ -1,0 +1,147 @@
+import { hash } from "node:crypto";
+
+import type { NewTask } from "../../client/submit.ts";
+import type { CallerView } from "../../core/access/caller.ts";
+import { inputRulesOf, isPassed } from "../../core/access/restriction.ts";
+import { limits } from "../../core/limits.ts";
+import type { TaskTypeView } from "../../core/task-type/type-view.ts";
+import {
+  type Call,
+  compact,
+  firstLines,
+  inputOf,
+  refuse,
+  room,
+  shortened,
+  summaryOf,
+  text,
+  texts,
+  type Tool,
+  whole,
+} from "./tool.ts";
+
+type Variables = Readonly<Record<string, unknown>>;
+
+interface Declared {
+  readonly name: string;
+  readonly type?: string;
+  readonly description?: string;
+  readonly value?: unknown;
+}
+
+const commandType = "bash_task";
+
+export const types: Tool<{ offset?: number }> = {
+  name: "types",
+  description: "List the task types, with their variables.",
+  annotations: { readOnlyHint: true },
+  inputSchema: inputOf({ offset: whole("The types to skip.", 0) }),
+  async run({ client }, { offset = 0 }) {
+    const caller = await client.whoami();
+    const lines = (await client.taskTypes()).slice(offset).map((type) => {
+      const { name, description, valid, problems } = type;
+      return compact(
+        valid ? { name, description, ...variablesOf(caller, type) } : { name, problems },
+      );
+    });
+    return firstLines(lines, (shown) => `pass the offset ${offset + shown}`);
+  },
+};
+
+/** `submit`, and one tool for each type. The node lists only the types that the caller may use. */
+export function submitTools(caller: CallerView, all: readonly TaskTypeView[]): readonly Tool[] {
+  const valid = all.filter((type) => type.valid);
+  const tools = valid.flatMap((type) => typeTool(caller, type) ?? []).slice(0, limits.typeToolsMax);
+  return [submitTool(caller, valid.length - tools.length), ...tools];
+}
+
+function submitTool(
+  { types: allowed }: CallerView,
+  withoutTool: number,
+): Tool<{ type?: string; command?: string; variables?: Variables }> {
+  const takesCommand = allowed?.includes(commandType) ?? true;
+  const properties = {
+    ...(takesCommand && { command: text("A bash command line, instead of a type.") }),
+    type: text("The task type."),
+    variables: { type: "object", description: "Environment variables, by name." },
+    name: text("A name for the task."),
+    key: text("An idempotency key: a repeated call returns the first task."),
+    tags: texts("Tags that the node must have."),
+    timeout: text("Such as 90s or 2h."),
+    after: texts("The ids of tasks that must succeed first."),
+    ...(!allowed && {
+      resources: {
+        type: "object",
+        description: 'Such as {"cpus": 2, "memory": "4GB", "gpus": 1}.',
+      },
+    }),
+  };
+  const others = ` Task types without a tool of their own: ${withoutTool}; call types to see all.`;
+  return {
+    name: "submit",
+    description: `Submit a task, and return its id without waiting.${withoutTool > 0 ? others : ""}`,
+    annotations: { readOnlyHint: false },
+    inputSchema: takesCommand ? inputOf(properties) : inputOf(properties, "type"),
+    run(call, { type, command, variables, ...fields }) {
+      if ((type === undefined) === (command === undefined)) refuse("pass either command or type.");
+      const environment = { ...variables, ...(command && { DEFAULT_COMMAND: command }) };
+      return submit(call, { ...fields, type: type ?? commandType, environment });
+    },
+  };
+}
+
+/** Undefined if its schema could make a client reject the whole list of tools. */
+function typeTool(caller: CallerView, type: TaskTypeView): Tool<Variables> | undefined {
+  const { variables, required } = variablesOf(caller, type);
+  const isTooLong = Object.keys(variables).some(
+    ({ length }) => length > limits.toolArgumentNameMax,
+  );
+  if (isTooLong || JSON.stringify(variables).length > room) return undefined;
+  const { name, description, documentation } = type as TaskTypeView & { documentation?: string };
+  const purpose = `Submit a task of the type ${name}, and return its id without waiting.`;
+  return {
+    name: toolNameOf(name),
+    description: shortened([purpose, description, documentation].filter(Boolean).join("\n")),
+    annotations: { readOnlyHint: false },
+    inputSchema: inputOf(variables, ...required),
+    run: (call, environment) => submit(call, { type: name, environment }),
+  };
+}
+
+/**
+ * Clients reject dots and long names. A changed name gets another prefix and a hash, so it cannot
+ * be that of another type. It depends on no other type, because users approve tools by name.
+ */
+export function toolNameOf(type: string): string {
+  const plain = `run_${type}`;
+  if (plain.length <= limits.toolNameMax && !type.includes(".")) return plain;
+  const suffix = `-${hash("sha256", type).slice(0, 16)}`;
+  return `run-${type.replaceAll(".", "_")}`.slice(0, limits.toolNameMax - suffix.length) + suffix;
+}
+
+function variablesOf(caller: CallerView, view: TaskTypeView) {
+  const rules = inputRulesOf(view.name, view);
+  const isAllowed = ({ name }: Declared) =>
+    !caller.types || !(isPassed(rules, name) || rules.stepOnly.includes(name));
+  const variables = new Map<string, object>();
+  for (const declared of rules.variables.filter(isAllowed)) {
+    const { name, type = "string", description, value }: Declared = declared;
+    // Not as `default`: some clients would send it back, and it may be masked.
+    const fallback = value === undefined ? "" : `Default: ${JSON.stringify(value)}.`;
+    if (!variables.has(name))
+      variables.set(name, {
+        type,
+        description: shortened([description, fallback].join("\n").trim()),
+      });
+  }
+  // What only a step requires may come from the result of an earlier step.
+  const { environment } = view as { environment?: { required?: readonly Declared[] } };
+  const required = (environment?.required ?? []).filter(isAllowed).map(({ name }) => name);
+  return { variables: Object.fromEntries(variables), required };
+}
+
+async function submit({ client, signal }: Call, request: NewTask): Promise<string> {
+  signal.throwIfAborted();
+  const { task, created, warnings } = await client.submit(request);
+  return compact({ ...summaryOf(task), created, warnings });
+}

@@ -1,0 +1,94 @@
+import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { taskName } from "../../present/task-name.ts";
+
+export interface Call {
+  readonly client: Client;
+  readonly signal: AbortSignal;
+}
+
+export interface Tool<Input = never> {
+  readonly name: string;
+  readonly description: string;
+  readonly inputSchema: object;
+  readonly annotations: { readonly readOnlyHint: boolean };
+  run(call: Call, input: Input): Promise<string>;
+}
+
+// Some clients reject unions and references, so each argument has one plain type.
+
+export const text = (description: string) => ({ type: "string", minLength: 1, description });
+export const texts = (description: string) => ({
+  type: "array",
+  items: { type: "string" },
+  description,
+});
+export const whole = (description: string, minimum: number, maximum?: number) => ({
+  type: "integer",
+  minimum,
+  ...(maximum !== undefined && { maximum }),
+  description,
+});
+export const taskId = text("A task's id, or a unique prefix, name or key.");
+
+export function inputOf(properties: object, ...required: readonly string[]): object {
+  return { type: "object", properties, required, additionalProperties: false };
+}
+
+export function refuse(message: string): never {
+  throw new BlanketError("FIELD_INVALID", message);
+}
+
+/** What a result may hold beside the note that says how to get the rest. */
+export const room = limits.toolResultCharactersMax - 500;
+
+export function shortened(full: string, most: number = limits.toolTextCharactersMax): string {
+  if (full.length <= most) return full;
+  const note = ` [cut from ${full.length} characters]`;
+  return full.slice(0, most - note.length).toWellFormed() + note;
+}
+
+/** Leaves out null fields and shortens long strings, so that none hides the fields after it. */
+export function compact(value: object): string {
+  return JSON.stringify(value, (_key, inner: unknown) =>
+    typeof inner === "string" ? shortened(inner) : (inner ?? undefined),
+  );
+}
+
+export function summaryOf(task: TaskView): object {
+  const { id, type, state, reason, exitCode, node, step, index, item, createdAt, group } = task;
+  const name = taskName(task);
+  return {
+    id,
+    name,
+    type,
+    state,
+    reason,
+    exitCode,
+    node,
+    step,
+    index,
+    item,
+    createdAt,
+    group: group?.kind,
+  };
+}
+
+/** The first lines that fit. If there are more, `advice` gets the number of those shown. */
+export async function firstLines(
+  lines: Iterable<string> | AsyncIterable<string>,
+  advice: (shown: number) => string,
+  most = Infinity,
+): Promise<string> {
+  let [result, shown] = ["", 0];
+  for await (const full of lines) {
+    const line = shortened(full, room);
+    if (shown === most || result.length + line.length > room)
+      return `${result}[cut: there are more; ${advice(shown)}]`;
+    result += `${line}\n`;
+    shown += 1;
+  }
+  return result || "[none]";
+}
