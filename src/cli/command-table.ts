@@ -47,6 +47,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     get: async () => (await import("./commands/get.ts")).Get,
     events: async () => (await import("./commands/events.ts")).Events,
     validate: async () => (await import("./commands/validate.ts")).Validate,
+    schema: async () => (await import("./commands/schema.ts")).Schema,
     version: async () => (await import("./commands/version.ts")).Version,
   },
   Connect: {

@@ -55,6 +55,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
   INSTALL: ["install"],
   VERB: ["install", "remove"],
   CHANGE: workerChanges,
+  SCHEMA: ["type", "config"],
   SHELL: shells,
 };
 

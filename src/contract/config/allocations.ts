@@ -15,6 +15,7 @@ import { readResources } from "../../core/resources/parse-resources.ts";
 import { millicoresPerCpu, type Resources, sharesGpu } from "../../core/resources/resources.ts";
 import { relax } from "../schema/relax.ts";
 import { schemaProblems } from "../schema/schema-problems.ts";
+import { described } from "./checked-table.ts";
 
 // The `[allocations.NAME]` tables.
 
@@ -42,6 +43,19 @@ const schema = Type.Object(
   },
   { additionalProperties: false },
 );
+
+export const allocationSchema = described(schema, {
+  driver: "The driver that runs the jobs.",
+  driver_options: "The job's options, as for --driver-option.",
+  resources: "The cpus, memory and gpus of each job. Default: one CPU for each slot.",
+  wall_time: "The job's time limit. Default: 4h.",
+  idle_timeout: "A node leaves after this long without a task. Default: 2m.",
+  grace: "The time between SIGTERM and SIGKILL for the tasks of a node that stops. Default: 4s.",
+  slots: "How many tasks each node runs at once. Default: one for each CPU.",
+  tags: "Further tags of the nodes.",
+  max_nodes: "The most jobs at once, queued or running. Default: 1.",
+  command: "Starts Blanket on a compute host. Default: this node's own program.",
+});
 
 type Refuse = (key: string, sentence: string) => never;
 type ReadTags = (tags: readonly string[], named: string) => readonly string[];

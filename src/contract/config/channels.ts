@@ -15,7 +15,7 @@ import {
 } from "../../core/notify/channel.ts";
 import { describeBadChannelName, isChannelName } from "../../core/notify/rule.ts";
 import { isTypeName } from "../../core/task-type/type-name.ts";
-import { checked, type TableReader } from "./checked-table.ts";
+import { checked, described, type TableReader } from "./checked-table.ts";
 
 // The `[channels.NAME]` tables. No error quotes a URL, a secret or a password.
 
@@ -56,6 +56,32 @@ const mail = Type.Object(
 );
 const task = Type.Object({ kind, ...folding, type: text }, closed);
 const heartbeat = Type.Object({ kind, ...endpoint }, closed);
+
+const descriptions = {
+  kind: "How the channel delivers its messages.",
+  url: "The address to call.",
+  headers: "Further HTTP headers, by name.",
+  fold: "Fold repeated failures into reminders. Default: false.",
+  remind: `The time between the reminders of folded failures. Default: ${remindDefault}.`,
+  secret: "The key that signs each request.",
+  format: "The form of the body, for the service that gets it. Default: json.",
+  host: "The SMTP server.",
+  port: "Default: 25, or 587 with a password, or 465 with implicit TLS.",
+  tls: "How the connection is encrypted.",
+  ca: "A PEM file with the certificates to trust.",
+  user: "The user name for the SMTP server.",
+  password: "The password for the SMTP server.",
+  from: "The sender's address.",
+  to: "The recipients' addresses.",
+  type: "The task type to submit for each message.",
+};
+
+export const channelSchemas = {
+  webhook: described(webhook, descriptions),
+  mail: described(mail, descriptions),
+  task: described(task, descriptions),
+  heartbeat: described(heartbeat, descriptions),
+} satisfies Record<Static<typeof kind>, unknown>;
 
 export interface ChannelReader extends TableReader {
   /** The text of the file that a key names. */

@@ -24,3 +24,15 @@ export function checked<T extends Type.TObject>(
   });
   return reader.refuse(first?.key ?? "kind", first?.message ?? "a key is not valid.");
 }
+
+/** A table's schema with a description for each key, for editors. */
+export function described<T extends Type.TObject>(
+  schema: T,
+  descriptions: NoInfer<Readonly<Record<keyof T["properties"], string>>>,
+): T {
+  const properties = Object.entries(schema.properties).map(([key, property]) => [
+    key,
+    { ...property, description: descriptions[key] },
+  ]);
+  return { ...schema, properties: Object.fromEntries(properties) };
+}

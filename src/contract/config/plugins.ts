@@ -6,7 +6,7 @@ import { parseDuration } from "../../core/duration.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { pluginDefaults, pluginKinds, type PluginConfig } from "../../core/plugin/plugin.ts";
 import { isTypeName } from "../../core/task-type/type-name.ts";
-import { checked, type TableReader } from "./checked-table.ts";
+import { checked, described, type TableReader } from "./checked-table.ts";
 
 // The `[plugins.NAME]` tables. No error quotes an option or a variable, which may be a password.
 
@@ -29,6 +29,18 @@ const schema = Type.Object(
   },
   { additionalProperties: false },
 );
+
+export const pluginSchema = described(schema, {
+  kind: "What the plug-in provides.",
+  command: "The program and its arguments. No shell is involved.",
+  options: "Any table. The plug-in gets it in the handshake.",
+  environment: "Variables for the plug-in.",
+  timeout: "The deadline of each call. Default: 30s.",
+  max_tasks: "For a driver: how many tasks it gets at once. Default: 16.",
+  secrets: "For a driver: whether it gets tasks that have secrets. Default: false.",
+  types: "For a queue: the only task types that it may submit. Default: all.",
+  outcomes: "For a queue: whether it gets the outcomes of its tasks. Default: false.",
+});
 
 export function parsePlugins(
   tables: Readonly<Record<string, unknown>>,

@@ -13,11 +13,13 @@ export function splitCommas(text: string): readonly string[] {
     .filter((part) => part !== "");
 }
 
+export const switchWords = { on: ["1", "true", "yes", "on"], off: ["0", "false", "no", "off"] };
+
 /** Parses the usual spellings of true and false, in any case. */
 export function parseSwitch(text: string): boolean | undefined {
   const word = text.trim().toLowerCase();
-  if (["1", "true", "yes", "on"].includes(word)) return true;
-  return ["0", "false", "no", "off"].includes(word) ? false : undefined;
+  if (switchWords.on.includes(word)) return true;
+  return switchWords.off.includes(word) ? false : undefined;
 }
 
 /**

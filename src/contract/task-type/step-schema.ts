@@ -22,7 +22,7 @@ export type EachTable = Readonly<
   Partial<Record<"step" | "file" | "files" | "follow" | "variable", string>>
 >;
 
-const word = { type: "string" };
+const word = (description: string) => ({ type: "string", description });
 
 export const eachForms =
   'a list such as ["a", "b"], { file = "samples.csv" }, { files = "data/*.fq" }, { variable = "HOSTS" }, { step = "list", file = "items.txt" }, { step = "split", files = "parts/*" } or { follow = "align" }';
@@ -44,7 +44,13 @@ export const stepSchema = Type.Object(
     each: Type.Optional(
       Type.Unsafe<EachTable | unknown[]>({
         type: ["object", "array"],
-        properties: { step: word, file: word, files: word, follow: word, variable: word },
+        properties: {
+          step: word("The step whose outputs have the file or files."),
+          file: word("A file with one item on each line, or a table."),
+          files: word("A glob. Each match is an item."),
+          follow: word("A step whose items this step takes over, one by one."),
+          variable: word("A variable that lists the items."),
+        },
         additionalProperties: false,
         description: "A list of items, or a table that says where they come from.",
       }),

@@ -5,6 +5,7 @@ import { enterCases } from "./enter-cases.ts";
 import { installCases } from "./install-cases.ts";
 import { poolCases } from "./pool-cases.ts";
 import { removalCases } from "./removal-cases.ts";
+import { schemaCases } from "./schema-cases.ts";
 import { webCases } from "./web-cases.ts";
 import { workerCases } from "./worker-cases.ts";
 
@@ -375,6 +376,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket validate bash_taks", 4],
     boundary: ["blanket validate bash_task echo_task", 0],
   },
+  ...schemaCases,
   version: {
     right: ["blanket version", 0],
     wrong: ["blanket version 2", 2],
