@@ -3,6 +3,7 @@ import { backupCases } from "./backup-cases.ts";
 import { contextCases } from "./context-cases.ts";
 import { enterCases } from "./enter-cases.ts";
 import { installCases } from "./install-cases.ts";
+import { listCases } from "./list-cases.ts";
 import { poolCases } from "./pool-cases.ts";
 import { removalCases } from "./removal-cases.ts";
 import { schemaCases } from "./schema-cases.ts";
@@ -58,6 +59,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
   },
   ...removalCases,
   ...contextCases,
+  ...listCases,
   edit: {
     right: ["blanket edit $WAITING --priority 5", 0],
     wrong: ["blanket edit $RUNNING --priority 5", 5],
@@ -87,46 +89,6 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     right: ["blanket logs $SUCCESS", 0],
     wrong: [`blanket logs ${unknown}`, 4],
     boundary: ["blanket logs $WAITING", 0],
-  },
-  ls: {
-    right: ["blanket ls tasks", 0],
-    wrong: ["blanket ls machines", 2],
-    boundary: ["blanket ls nodes -s WAITING", 2],
-  },
-  "ls owners": {
-    right: ["blanket ls owners", 0],
-    wrong: ["blanket ls owners --mine", 2],
-    boundary: ["blanket ls owners -l 1 --json", 0],
-  },
-  "ls allocations": {
-    right: ["blanket ls allocations", 0],
-    wrong: ["blanket ls allocations short", 2],
-    boundary: ["blanket ls allocations --json", 0],
-  },
-  "ls nodes": {
-    right: ["blanket ls nodes", 0],
-    wrong: ["blanket ls nodes -t echo_task", 2],
-    boundary: ["blanket ls nodes --requiredTags nowhere", 0],
-  },
-  "ls schedules": {
-    right: ["blanket ls schedules", 0],
-    wrong: ["blanket ls schedules -t echo_task", 2],
-    boundary: ["blanket ls schedules -s paused -l 1", 0],
-  },
-  "ls tasks": {
-    right: ["blanket ls tasks -s WAITING", 0],
-    wrong: ["blanket ls tasks -s idle", 2],
-    boundary: ["blanket ls tasks -l 0", 2],
-  },
-  "ls types": {
-    right: ["blanket ls types", 0],
-    wrong: ["blanket ls types -s WAITING", 2],
-    boundary: ["blanket ls types --maxTags ''", 0],
-  },
-  "ls workers": {
-    right: ["blanket ls workers", 0],
-    wrong: ["blanket ls workers --archived", 2],
-    boundary: [`blanket ls workers ${nobody}`, 3],
   },
   node: {
     right: ["exec blanket node --data here --http 0 --name badger", 0, "REST"],

@@ -58,9 +58,9 @@ describe("a row", () => {
     rows.put(task(2, closed()));
     expect(rows.get(taskIdAt(2))?.finishedAt).toBe(noon + 2);
     rows.put(task(3, claimed()));
-    expect(rows.get(taskIdAt(3))).toMatchObject({ finishedAt: 0, owner: ada });
+    expect(rows.get(taskIdAt(3))).toMatchObject({ finishedAt: 0, node: ada });
     rows.put(task(4, open()));
-    expect(rows.get(taskIdAt(4))).toMatchObject({ finishedAt: 0, owner: undefined });
+    expect(rows.get(taskIdAt(4))).toMatchObject({ finishedAt: 0, node: undefined });
   });
 });
 
