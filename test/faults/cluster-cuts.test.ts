@@ -60,6 +60,10 @@ describe("five hosts", () => {
   it("work on both sides of a cut, and hold tasks that need both", { tags: "smoke" }, async () => {
     const { network, hosts, nodes } = cluster;
     const across = await submitWaiting(nodes, 10);
+    await eventually("both sides know these tasks", async () => {
+      const views = await Promise.all(nodes.map((node) => viewOf(node)));
+      return views.every((view) => across.every(({ id }) => view.has(id)));
+    });
     await network.have(...parted(hosts.slice(0, 3), hosts.slice(3)));
     await Promise.all(nodes.map((node, index) => untilSeen(node, index < 3 ? 3 : 2)));
 
