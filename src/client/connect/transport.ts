@@ -1,4 +1,4 @@
-import type { BlanketError } from "../../core/errors.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { authorizationFor, parseBaseUrl, splitAddresses } from "../base-url.ts";
 import { createHttp, type Http } from "../http.ts";
 import { proxyFor } from "../proxy.ts";
@@ -12,7 +12,7 @@ export interface ClientOptions {
    * Credentials in it are sent if there is no token. Without it, the variables and the stored
    * contexts apply, as in the CLI.
    */
-  readonly url?: string | undefined;
+  readonly url?: string | URL | readonly string[] | undefined;
   /** The name of a context that `blanket login` has stored. */
   readonly context?: string | undefined;
   readonly token?: string | undefined;
@@ -30,10 +30,15 @@ export interface ClientOptions {
 
 /** @throws COMMAND_INVALID, CONFIG_INVALID */
 export function createTransport(options: ClientOptions): Http {
+  // A program without types would otherwise reach the cluster of its variables.
+  if (typeof options !== "object" || options instanceof URL) {
+    const message = 'pass the address as createClient({ url: "HOST:PORT" }).';
+    throw new BlanketError("COMMAND_INVALID", message);
+  }
   const isExplicit = options.url !== undefined && options.context === undefined;
   // oxlint-disable-next-line node/no-process-env -- For a program, this is the entry point.
   const { environment = isExplicit ? {} : process.env } = options;
-  const settings = resolveSettings(options, environment);
+  const settings = resolveSettings({ ...options, url: options.url?.toString() }, environment);
   const ca = options.ca ?? caOf(settings);
   const toNode = (address: string): Http => {
     const url = parseBaseUrl(address);
