@@ -214,7 +214,7 @@ async function allTasks(client: Client, all: AllOf | undefined): Promise<readonl
   // These filters take free text, so an empty result may be a typo.
   const text = query.name ?? query.schedule ?? query.label ?? query.search ?? query.owner;
   if (found.length + retried === 0 && text !== undefined) {
-    say("no task matches the filter");
+    say(`no task matches the filter${states ? ` in the states ${states.join(", ")}` : ""}`);
   }
   await confirmAll(client, all, found);
   return found.toReversed();

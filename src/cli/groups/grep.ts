@@ -3,6 +3,7 @@ import type { SearchOptions } from "../../client/files/search-log.ts";
 import { checkStep } from "../../client/follow/follow.ts";
 import { isSearchText, searchTextAdvice } from "../../core/log/search.ts";
 import { hasFailed, taskStates } from "../../core/task/state.ts";
+import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { filterNames, readFilter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
@@ -28,9 +29,17 @@ export async function printMatches(
 ): Promise<void> {
   if (!isSearchText(flags.grep)) throw invalidFlag("--grep", flags.grep, searchTextAdvice);
   refuseFlags(flags, ["follow", "tail"], "cannot be used with --grep; pipe the log into grep");
-  const tasks = await select(client, word, flags);
+  const selected = await select(client, word, flags);
+  let [count, skipsAttempts] = [0, false];
+  async function* tasks() {
+    for await (const task of selected) {
+      count += 1;
+      skipsAttempts ||= task.attempt > 1;
+      yield task;
+    }
+  }
   let isEmpty = true;
-  for await (const found of searchLogs(client, tasks, flags.grep, options)) {
+  for await (const found of searchLogs(client, tasks(), flags.grep, options)) {
     isEmpty = false;
     if (found.kind === "problem") {
       process.exitCode = 1;
@@ -44,7 +53,9 @@ export async function printMatches(
       await print(`${JSON.stringify({ id, step, index, item, ...match })}\n`);
     } else await print(`${matchText(found)}\n`);
   }
-  if (isEmpty) say("no log of the selected tasks contains this text");
+  if (isEmpty)
+    say(count === 0 ? "no task matches the filter" : `no match in ${counted(count, "task")}`);
+  if (isEmpty && skipsAttempts) say("only one attempt of each task was searched; see --attempt");
 }
 
 async function select(client: Client, word: string | undefined, flags: GrepFlags) {

@@ -136,6 +136,7 @@ function unknownMessage(path: string, key: string, known: readonly string[]): st
   const close = didYouMean(key, known);
   const where = path === "" ? "" : ` in ${path}`;
   if (close !== undefined) return `unknown key ${key}${where}: did you mean ${close}?`;
+  if (known.length === 0) return `unknown key ${key}${where}: remove it.`;
   return `unknown key ${key}${where}: remove it, or use one of ${known.join(", ")}.`;
 }
 

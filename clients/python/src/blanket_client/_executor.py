@@ -51,6 +51,8 @@ class Executor(concurrent.futures.Executor):
             raise ValueError(f"max_workers must be at least 1, not {max_workers}")
         if refused := options.keys() & {"type", "key", "array", "gang", "initializer"}:
             raise TypeError(f"an executor does not take {min(refused)}=")
+        if misplaced := options.keys() & {"url", "token", "context"}:
+            raise TypeError(f"pass client=Client({min(misplaced)}=...) instead")
         fields = {"type": "bash_task", "timeout": 0, "onLost": on_lost} | fields_of(options)
         client = client or Client()
         self._shared = template(fields, python, requirements, modules, files)
