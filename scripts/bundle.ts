@@ -39,6 +39,8 @@ const node = "dist/node/start.js";
 /** Fastify's default schema compilers, Ajv's formats, and the library behind `app.inject`. */
 const unusedByFastify =
   /^(@fastify\/(ajv|fast-json-stringify)-compiler|ajv-formats|light-my-request)$/;
+/** These files import oclif's help, errors and logger, which a valid command line does not need. */
+const oclifParser = /@oclif\/core\/lib\/(args|flags|parser\/(help|parse|validate))\.js$/;
 
 /**
  * All other commands. Unbundled, each loads about 270 files and takes up to twice the CPU time. A
@@ -48,7 +50,7 @@ await bundle(cli, {
   ...withRequire,
   minify: false,
   external: [errors, resolve(node), resolve(mcp), "msgpackr-extract", "typescript"],
-  plugins: [lazyBuiltins(), originalUrls(cli)],
+  plugins: [lazyBuiltins(), lazyRequires(oclifParser), originalUrls(cli)],
 });
 
 /** Separate, so that other commands do not read the MCP library. */
@@ -112,6 +114,26 @@ function lazyBuiltins(): Plugin {
       onLoad({ filter: /./, namespace }, ({ path }) => ({
         contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});`,
       }));
+    },
+  };
+}
+
+/** In CommonJS files that tsc wrote, moves each `require` to the places that use its module. */
+function lazyRequires(filter: RegExp): Plugin {
+  return {
+    name: "lazy-requires",
+    setup({ onLoad }) {
+      onLoad({ filter }, ({ path }) => {
+        let contents = readFileSync(path, "utf8");
+        for (const [line, name, call] of contents.matchAll(
+          /^const (\w+_1) = (require\(.+\));$/gm,
+        )) {
+          contents = contents
+            .replace(line, "")
+            .replaceAll(new RegExp(`\\b${name}\\b`, "g"), `(${call})`);
+        }
+        return { contents };
+      });
     },
   };
 }

@@ -1,9 +1,7 @@
-import type { Command } from "@oclif/core/command";
-import type { Config } from "@oclif/core/config";
-
+import type { Command, Declaration } from "./command.ts";
 import { scheduleCommands } from "./schedule/subcommands.ts";
 
-type CommandClass = typeof Command & (new (argv: string[], config: Config) => Command);
+type CommandClass = Declaration & (new (id: string, argv: readonly string[]) => Command);
 
 type CommandLoaders = Readonly<Record<string, () => Promise<CommandClass>>>;
 

@@ -1,28 +1,10 @@
-import { fileURLToPath } from "node:url";
-
-import type { PJSON } from "@oclif/core/interfaces";
-
 import { didYouMean } from "../core/did-you-mean.ts";
 import { BlanketError } from "../core/errors.ts";
-import { version } from "../core/version.ts";
 import { aliases } from "./command-aliases.ts";
 import { commands, subcommands } from "./command-table.ts";
 import { reportFailure } from "./terminal/report-failure.ts";
 import { readScreen } from "./terminal/screen.ts";
 import { endWithoutReaders, print } from "./terminal/terminal.ts";
-
-const root = fileURLToPath(new URL("../..", import.meta.url));
-
-/** Package metadata for oclif. It lists no commands, because the table loads them on demand. */
-const pjson = {
-  name: "@blanket-project/blanket",
-  version,
-  type: "module",
-  oclif: { bin: "blanket", dirname: "blanket", topicSeparator: " " },
-} as unknown as PJSON;
-
-/** Otherwise oclif looks for plugins in the user's own directories, which may be unreadable. */
-const noPlugins = { userPlugins: false, devPlugins: false };
 
 /** Runs one command line. Never throws: an error goes to stderr and sets the exit code. */
 export async function main(argv: readonly string[]): Promise<void> {
@@ -52,11 +34,8 @@ async function runCommand(id: string, argv: readonly string[]): Promise<void> {
   if (load === undefined) throw unknownCommand(id);
   // Do this before any slow step: `ps` and /proc expose arguments, including join tokens.
   if (id === "node") process.title = "blanket node";
-  const command = await load();
-  command.id = id;
-  const { settings } = await import("@oclif/core/settings");
-  settings.enableAutoTranspile = false;
-  await command.run([...argv], { root, pjson, ...noPlugins });
+  const Loaded = await load();
+  await new Loaded(id, argv).run();
 }
 
 /** What other tools call these commands. */

@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { nodeFlags } from "../flags/node-flags.ts";

@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import { isNestingProblem } from "../../core/group/nesting.ts";
 import {
@@ -12,6 +10,7 @@ import { asJson } from "../actions/submit.ts";
 import type { LocalType } from "../apply/read-types.ts";
 import { changeLines, sayWarnings } from "../apply/report.ts";
 import { sendMissing } from "../apply/requests.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";

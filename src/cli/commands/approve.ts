@@ -1,7 +1,6 @@
-import { Command } from "@oclif/core/command";
-
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,8 +1,7 @@
-import { Command } from "@oclif/core/command";
-
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal } from "../../core/task/state.ts";
 import { resolveId } from "../actions/task-ids.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { attachTo } from "../enter/attach.ts";
 import { detachKeys } from "../enter/detach-keys.ts";

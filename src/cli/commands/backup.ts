@@ -1,11 +1,10 @@
-import { Command } from "@oclif/core/command";
-
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { untilStopped } from "../actions/save.ts";
 import { asJson } from "../actions/submit.ts";
 import { saveBackup } from "../backup/file.ts";
 import { readPassphrase } from "../backup/passphrase.ts";
 import { contentsText, reportLeftOut } from "../backup/report.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";

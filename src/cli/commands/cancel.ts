@@ -1,8 +1,7 @@
-import { Command } from "@oclif/core/command";
-
 import { actionStates, isSkippedError } from "../../core/task/bulk-action.ts";
 import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
 import { idsArgument } from "../actions/task-ids.ts";
+import { Command } from "../command.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { cancelledSentence, teardownSentence } from "../present/sentence.ts";

@@ -2,10 +2,10 @@ import { existsSync, realpathSync } from "node:fs";
 import { relative, resolve } from "node:path";
 
 import { string } from "@oclif/core/args";
-import { Command } from "@oclif/core/command";
 import { string as stringFlag } from "@oclif/core/flags";
 
 import { BlanketError } from "../../core/errors.ts";
+import { Command } from "../command.ts";
 import { acrossRestart, ownTask } from "../connect/own-task.ts";
 import { connectionFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

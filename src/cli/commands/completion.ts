@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 
-import { Command } from "@oclif/core/command";
-
+import { Command } from "../command.ts";
 import { shells } from "../complete/values.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag } from "../flags/read-flag.ts";

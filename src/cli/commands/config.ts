@@ -1,6 +1,5 @@
-import { Command } from "@oclif/core/command";
-
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { jsonFlag } from "../flags/flag-table.ts";
 import { nodeFlags, readNodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

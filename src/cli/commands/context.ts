@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import { withoutCredentials } from "../../client/base-url.ts";
 import {
   contextNamed,
@@ -10,6 +8,7 @@ import {
 import { BlanketError } from "../../core/errors.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { changeContexts, warnIfOverridden } from "../connect/change-contexts.ts";
 import { jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,6 +1,5 @@
-import { Command } from "@oclif/core/command";
-
 import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-nodes.ts";
+import { Command } from "../command.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 
 export class Cordon extends Command {

@@ -4,8 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Command } from "@oclif/core/command";
-
+import { Command } from "../command.ts";
 import { startDevNode, untilReady, type DevNode } from "../dev/dev-node.ts";
 import { endProcesses } from "../dev/end-processes.ts";
 import { findFreePorts, type NodePorts } from "../dev/free-ports.ts";

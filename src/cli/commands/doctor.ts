@@ -1,8 +1,7 @@
-import { Command } from "@oclif/core/command";
-
 import type { Finding } from "../../core/health/finding.ts";
 import { examine, readFacts } from "../../present/health/examine.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, type FlagTable, type GivenFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,7 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
@@ -11,6 +9,7 @@ import { evacuate } from "../actions/evacuate.ts";
 import { previewIfSupported } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { holdingsNote, pinnedText } from "../present/removal.ts";

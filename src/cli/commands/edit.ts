@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import type { TaskChanges } from "../../client/edit.ts";
 import { withoutSlashes } from "../../client/uploads/upload-word.ts";
@@ -9,6 +7,7 @@ import { changesIn, editableText } from "../actions/edit-text.ts";
 import { asJson } from "../actions/submit.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
 import { checkUploads, withUploads } from "../actions/with-uploads.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { readEnvFiles } from "../flags/env-file.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";

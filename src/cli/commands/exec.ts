@@ -1,7 +1,7 @@
 import { string } from "@oclif/core/args";
-import { Command } from "@oclif/core/command";
 
 import { resolveId } from "../actions/task-ids.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { execIn } from "../enter/exec.ts";
 import { taskArgument } from "../enter/task-argument.ts";

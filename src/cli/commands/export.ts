@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import type { StatusView } from "../../contract/routes/operations.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
@@ -9,6 +7,7 @@ import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
 import { definitionsText, exportDefinitions } from "../apply/export-definitions.ts";
 import { sayNotExported } from "../backup/report.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

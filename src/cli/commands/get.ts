@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import { watchOmissions } from "../../archive/watch-omissions.ts";
 import type { Client } from "../../client/client.ts";
 import { findStep } from "../../client/files/download.ts";
@@ -11,6 +9,7 @@ import { reportOmissions } from "../actions/omissions.ts";
 import { savedSentence, untilStopped, saveShown } from "../actions/save.ts";
 import { asJson } from "../actions/submit.ts";
 import { createObserver } from "../actions/transfer-progress.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,8 +1,6 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 
-import { Command } from "@oclif/core/command";
-
 import { readLines, readLinesOf } from "../../archive/read-lines.ts";
 import type { Client } from "../../client/client.ts";
 import type { ImportedTask } from "../../client/export-import.ts";
@@ -21,6 +19,7 @@ import { reportTransferProgress } from "../actions/transfer-progress.ts";
 import { type DefinitionCounts, definitionsText } from "../apply/export-definitions.ts";
 import { importDefinitions } from "../apply/import-definitions.ts";
 import { sayNotExported } from "../backup/report.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

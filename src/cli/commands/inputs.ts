@@ -1,6 +1,5 @@
-import { Command } from "@oclif/core/command";
-
 import { harmless } from "../../present/harmless.ts";
+import { Command } from "../command.ts";
 import type { FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";

@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import { fullAddress, parseBaseUrl, splitAddresses } from "../../client/base-url.ts";
 import { createClient } from "../../client/client.ts";
 import {
@@ -15,6 +13,7 @@ import { mayPass, hasCode } from "../../client/failures.ts";
 import type { CallerView } from "../../core/access/caller.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { harmless } from "../../present/harmless.ts";
+import { Command } from "../command.ts";
 import { changeContexts, warnIfOverridden } from "../connect/change-contexts.ts";
 import { clientOptions } from "../connect/client-options.ts";
 import { explainOldNode } from "../connect/failures.ts";

@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import type { LogOptions } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
@@ -10,6 +8,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { mergedLogs } from "../actions/merged-logs.ts";
 import { printJsonLines, printOutput, tailOnlyNotice } from "../actions/print-output.ts";
 import { followTask } from "../actions/wait-for-task.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { filterNames } from "../flags/filter.ts";
 import { connectionFlags, filterFlags, type FlagTable } from "../flags/flag-table.ts";

@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import type { TaskList } from "../../client/follow/task-pages.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
@@ -12,6 +10,7 @@ import { tagsMatch } from "../../core/task/filter.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { workerStates } from "../../core/worker.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { filterNames, readFilter, type Filter } from "../flags/filter.ts";

@@ -1,5 +1,4 @@
-import { Command } from "@oclif/core/command";
-
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags } from "../flags/flag-table.ts";

@@ -1,9 +1,8 @@
 import { flushCompileCache } from "node:module";
 
-import { Command } from "@oclif/core/command";
-
 import type { RunningNode, TemporaryNode } from "../../contract/config/config.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { Command } from "../command.ts";
 import { nodeFlags, readNodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readTemporaryFlags, temporaryFlags } from "../flags/temporary-flags.ts";

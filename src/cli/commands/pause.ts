@@ -1,8 +1,7 @@
-import { Command } from "@oclif/core/command";
-
 import { actionStates } from "../../core/task/bulk-action.ts";
 import { changeFlags, changeTasks } from "../actions/change-tasks.ts";
 import { idsArgument } from "../actions/task-ids.ts";
+import { Command } from "../command.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { explainLoneType, namesTypes, setTypesPaused } from "../pools/pause-types.ts";
 

@@ -1,5 +1,4 @@
 import { string } from "@oclif/core/args";
-import { Command } from "@oclif/core/command";
 
 import { parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -7,6 +6,7 @@ import { pluginDefaults, pluginKinds } from "../../core/plugin/plugin.ts";
 import type { Candidate, CheckResult } from "../../plugins/conformance/conformance.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { print } from "../terminal/terminal.ts";

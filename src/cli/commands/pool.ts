@@ -1,10 +1,9 @@
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isPoolLimit, limitAdvice } from "../../core/pool/rule.ts";
 import type { PoolView } from "../../core/pool/view.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";

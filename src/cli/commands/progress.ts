@@ -1,6 +1,6 @@
 import { string } from "@oclif/core/args";
-import { Command } from "@oclif/core/command";
 
+import { Command } from "../command.ts";
 import { acrossRestart, ownTask } from "../connect/own-task.ts";
 import { connectionFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,7 +1,6 @@
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { psFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,11 +1,10 @@
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { examine, readFacts } from "../../present/health/examine.ts";
 import { recoveryRows } from "../../present/recovery.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

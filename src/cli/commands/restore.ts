@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
@@ -9,6 +7,7 @@ import { verifyFile } from "../backup/file.ts";
 import { readPassphrase } from "../backup/passphrase.ts";
 import { contentsText, reportLeftOut } from "../backup/report.ts";
 import { sendBackup } from "../backup/send.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";

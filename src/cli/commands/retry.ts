@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import type { RetryChanges } from "../../client/edit.ts";
 import type { UploadFile } from "../../client/multipart.ts";
@@ -9,6 +7,7 @@ import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/chan
 import { followToEnd } from "../actions/submit.ts";
 import { idsArgument } from "../actions/task-ids.ts";
 import { checkUploads, withUploads } from "../actions/with-uploads.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { changeFlags } from "../actions/change-tasks.ts";
@@ -8,6 +6,7 @@ import { confirmRemoval, removeNode } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
 import { idsArgument, readAllFilter, resolveBatches, resolveIds } from "../actions/task-ids.ts";
 import { changeLines, sayWarnings } from "../apply/report.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { filterNames } from "../flags/filter.ts";

@@ -1,10 +1,10 @@
 import { string } from "@oclif/core/args";
-import { Command } from "@oclif/core/command";
 
 import type { NewTask } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { withTypedCommand } from "../../present/task-name.ts";
 import { checkReportFlags, submitAndReport, reportFlags } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

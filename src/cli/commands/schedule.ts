@@ -1,7 +1,6 @@
-import { Command } from "@oclif/core/command";
-
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { Command } from "../command.ts";
 import { scheduleCommands } from "../schedule/subcommands.ts";
 
 /** Runs only if no subcommand matches. Each of those is a file in `cli/schedule/`. */

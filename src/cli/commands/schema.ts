@@ -1,7 +1,6 @@
-import { Command } from "@oclif/core/command";
-
 import { nodeConfigSchema, typeFileSchema } from "../../contract/schema/for-editors.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { print } from "../terminal/terminal.ts";
 

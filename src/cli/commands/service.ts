@@ -1,6 +1,5 @@
-import { Command } from "@oclif/core/command";
-
 import { BlanketError } from "../../core/errors.ts";
+import { Command } from "../command.ts";
 import type { FlagTable } from "../flags/flag-table.ts";
 import { nodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

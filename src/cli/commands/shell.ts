@@ -1,6 +1,5 @@
-import { Command } from "@oclif/core/command";
-
 import { resolveId } from "../actions/task-ids.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { execIn } from "../enter/exec.ts";
 import { taskArgument } from "../enter/task-argument.ts";

@@ -1,7 +1,6 @@
-import { Command } from "@oclif/core/command";
-
 import { asJson } from "../actions/submit.ts";
 import { resolveId } from "../actions/task-ids.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { taskArgument } from "../enter/task-argument.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";

@@ -1,11 +1,10 @@
 import { basename } from "node:path";
 
-import { Command } from "@oclif/core/command";
-
 import { hasCode } from "../../client/failures.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shellWord } from "../../present/shell-word.ts";
 import { submitAndReport, reportFlags, withLastResolved } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,5 +1,4 @@
-import { Command } from "@oclif/core/command";
-
+import { Command } from "../command.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { forEachHost, hostFlags, refuse } from "../install/hosts.ts";

@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import { unappliedHooks } from "../../core/hook/hook.ts";
 import { unappliedSchedules } from "../../core/task-type/applied.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
@@ -8,6 +6,7 @@ import { harmless } from "../../present/harmless.ts";
 import { differingNodes, typeDifference } from "../../present/type-difference.ts";
 import { asJson } from "../actions/submit.ts";
 import type { TypeReport } from "../actions/validate-files.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,7 +1,6 @@
-import { Command } from "@oclif/core/command";
-
 import { commit, version } from "../../core/version.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { print } from "../terminal/terminal.ts";

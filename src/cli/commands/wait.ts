@@ -1,9 +1,8 @@
-import { Command } from "@oclif/core/command";
-
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal, taskStates, type TaskState } from "../../core/task/state.ts";
 import { idsArgument, readAllFilter, resolveIds } from "../actions/task-ids.ts";
 import { waitForAll } from "../actions/wait-for-all.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, filterFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,8 +1,7 @@
-import { Command } from "@oclif/core/command";
-
 import { createClient } from "../../client/client.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { clientOptions } from "../connect/client-options.ts";
 import { configuredUrl } from "../connect/configured-url.ts";
 import { readConnection } from "../connect/connection.ts";

@@ -1,7 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import { mayPass } from "../../client/failures.ts";
 import type { NewWorkers } from "../../client/workers.ts";
@@ -10,6 +8,7 @@ import { limits } from "../../core/limits.ts";
 import type { WorkerView } from "../../core/worker.ts";
 import { changeWorkers } from "../actions/change-workers.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,7 +1,5 @@
 import { hostname } from "node:os";
 
-import { Command } from "@oclif/core/command";
-
 import { parseAnacrontab } from "../../calendar/anacrontab.ts";
 import { parseCrontab, type Crontab } from "../../calendar/crontab.ts";
 import type { Client } from "../../client/client.ts";
@@ -9,6 +7,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

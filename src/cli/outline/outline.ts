@@ -1,4 +1,4 @@
-import type { Command } from "@oclif/core/command";
+import type { Declaration } from "../command.ts";
 
 /** A command's self-description, shared by help, completion and docs/cli.md. */
 export interface Outline {
@@ -49,7 +49,7 @@ export function subcommandOf({ subcommands = {} }: Outline, word = ""): Outline 
   return Object.hasOwn(subcommands, word) ? subcommands[word] : undefined;
 }
 
-export function outlineOf(id: string, group: string, command: typeof Command): Outline {
+export function outlineOf(id: string, group: string, command: Declaration): Outline {
   const args = Object.entries(command.args).map(([name, argument]) => ({
     name,
     isMany: argument.multiple === true,
@@ -58,8 +58,8 @@ export function outlineOf(id: string, group: string, command: typeof Command): O
   }));
   return {
     group,
-    summary: command.summary ?? "",
-    usage: String(command.usage ?? [id, ...args.map(labelOf)].join(" ")),
+    summary: command.summary,
+    usage: command.usage ?? [id, ...args.map(labelOf)].join(" "),
     description: command.description ?? "",
     args,
     flags: Object.entries(command.flags).map(([name, flag]) => ({
@@ -68,7 +68,7 @@ export function outlineOf(id: string, group: string, command: typeof Command): O
       ...(flag.type === "option" ? { value: flag.helpValue?.toString() ?? "VALUE" } : {}),
       summary: flag.summary ?? "",
     })),
-    examples: (command.examples ?? []).map(String),
+    examples: command.examples,
   };
 }
 

@@ -1,9 +1,9 @@
 import { string } from "@oclif/core/args";
-import { Command } from "@oclif/core/command";
 
 import { timetable } from "../../calendar/calendar.ts";
 import type { ScheduleTask } from "../../client/schedules.ts";
 import { withUploads } from "../actions/with-uploads.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

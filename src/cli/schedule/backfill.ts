@@ -1,9 +1,8 @@
-import { Command } from "@oclif/core/command";
-
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { BackfillView, ScheduleView } from "../../core/schedule/view.ts";
 import { counted } from "../../present/count.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,7 +1,5 @@
 // The subcommands that do one thing to each of several schedules.
 
-import { Command } from "@oclif/core/command";
-
 import type { Client } from "../../client/client.ts";
 import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
@@ -9,6 +7,7 @@ import { isFinal } from "../../core/task/state.ts";
 import { counted } from "../../present/count.ts";
 import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,5 +1,3 @@
-import { Command } from "@oclif/core/command";
-
 import { canonicalZone } from "../../calendar/calendar.ts";
 import type { Upload } from "../../client/blobs.ts";
 import type { ScheduleEdit as Edit } from "../../client/schedules.ts";
@@ -8,6 +6,7 @@ import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import { withUploads } from "../actions/with-uploads.ts";
+import { Command } from "../command.ts";
 import { editFlags as taskEditFlags, readChanges } from "../commands/edit.ts";
 import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";

@@ -1,6 +1,5 @@
-import { Command } from "@oclif/core/command";
-
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { readOwners } from "../flags/filter.ts";
 import { connectionFlags, jsonFlag, outputFlag, ownerFlags } from "../flags/flag-table.ts";

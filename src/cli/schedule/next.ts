@@ -1,5 +1,4 @@
 import { string } from "@oclif/core/args";
-import { Command } from "@oclif/core/command";
 
 import { timetable } from "../../calendar/calendar.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -7,6 +6,7 @@ import { limits } from "../../core/limits.ts";
 import { midnightUtc, splitTime } from "../../core/parse-time.ts";
 import { hasTicks } from "../../core/schedule/schedule.ts";
 import { asJson } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readWholeNumber } from "../flags/read-flag.ts";

@@ -1,11 +1,10 @@
 import { join } from "node:path";
 
-import { Command } from "@oclif/core/command";
-
 import { shortIdDigits } from "../../core/ids.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { isFinal } from "../../core/task/state.ts";
 import { checkReportFlags, reportFlags, reportSubmitted } from "../actions/submit.ts";
+import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";

@@ -1,5 +1,4 @@
 import { once } from "node:events";
-import { createInterface } from "node:readline/promises";
 
 import { BlanketError } from "../../core/errors.ts";
 import { escaped, escapedKeepingColour } from "../../present/escape.ts";
@@ -97,6 +96,7 @@ export async function confirm(question: string): Promise<void> {
       `${question} Cannot prompt without a terminal; pass -y to confirm.`,
     );
   }
+  const { createInterface } = process.getBuiltinModule("node:readline/promises");
   const asking = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C, Ctrl-D and end of input all mean no.
   const closed = once(asking, "close").then(() => "");
