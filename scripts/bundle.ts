@@ -5,11 +5,13 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 
 import { build, type BuildOptions, type Plugin } from "esbuild";
 
 import { originalUrls } from "./original-urls.ts";
+
+const librariesDirectory = "dist/cli/libraries";
 
 removeStale("dist", "src");
 writeCommit("dist/core/version.js");
@@ -41,6 +43,8 @@ const unusedByFastify =
   /^(@fastify\/(ajv|fast-json-stringify)-compiler|ajv-formats|light-my-request)$/;
 /** These files import oclif's help, errors and logger, which a valid command line does not need. */
 const oclifParser = /@oclif\/core\/lib\/(args|flags|parser\/(help|parse|validate))\.js$/;
+/** Few commands use these, but in the CLI's bundle every command would have to read them. */
+const largeLibraries = /^(croner|ignore|msgpackr|typebox|ws)(\/|$)/;
 
 /**
  * All other commands. Unbundled, each loads about 270 files and takes up to twice the CPU time. A
@@ -50,7 +54,12 @@ await bundle(cli, {
   ...withRequire,
   minify: false,
   external: [errors, resolve(node), resolve(mcp), "msgpackr-extract", "typescript"],
-  plugins: [lazyBuiltins(), lazyRequires(oclifParser), originalUrls(cli)],
+  plugins: [
+    lazyBuiltins(),
+    lazyRequires(oclifParser),
+    separateLibraries(largeLibraries, cli),
+    originalUrls(cli),
+  ],
 });
 
 /** Separate, so that other commands do not read the MCP library. */
@@ -138,12 +147,64 @@ function lazyRequires(filter: RegExp): Plugin {
   };
 }
 
+/**
+ * Gives each package a bundle of its own, which `entry` loads when a module that imports it runs.
+ * esbuild's own splitting is slower than no splitting, because a command then loads 100 files.
+ */
+function separateLibraries(filter: RegExp, entry: string): Plugin {
+  const imported = new Set<string>();
+  return {
+    name: "separate-libraries",
+    setup({ onResolve, onLoad, onEnd }) {
+      // An import passes through two modules: only CommonJS can export names that are unknown at
+      // build time, and only an ES module can have a separate default export.
+      onResolve({ filter: /./, namespace: "library" }, ({ path }) => ({
+        path,
+        namespace: "loader",
+      }));
+      onResolve({ filter: /./, namespace: "loader" }, () => ({ external: true }));
+      onResolve({ filter }, ({ path }) => ({ path, namespace: "library" }));
+      onLoad({ filter: /./, namespace: "library" }, ({ path }) => ({
+        contents: `export * from "${path}"; export default require("${path}").default;`,
+      }));
+      onLoad({ filter: /./, namespace: "loader" }, ({ path }) => {
+        imported.add(path);
+        const file = relative(dirname(entry), libraryFile(path));
+        return { contents: `module.exports = require("./${file}")["${path}"];` };
+      });
+      onEnd(async () => {
+        const files = Map.groupBy([...imported].toSorted(), libraryFile);
+        for (const [file, paths] of files) await bundleLibrary(file, paths);
+      });
+    },
+  };
+}
+
+/** `typebox` and `typebox/compile` share state, so they must share a file. */
+function libraryFile(path: string): string {
+  return join(librariesDirectory, `${path.split("/")[0]}.cjs`);
+}
+
+function bundleLibrary(file: string, paths: readonly string[]): Promise<void> {
+  const contents = paths.map((path) => `export * as "${path}" from "${path}";`).join("\n");
+  return bundle(file, {
+    entryPoints: [],
+    stdin: { contents, resolveDir: "." },
+    format: "cjs",
+    banner: { js: '"use strict";' },
+    minify: false,
+    external: ["msgpackr-extract"],
+    // msgpackr passes it to `createRequire`, which also accepts a path.
+    define: { "import.meta.url": "__filename" },
+  });
+}
+
 /** Keeps current files in place, because a node may be running from `output` during the build. */
 function removeStale(output: string, source: string): void {
   for (const entry of readdirSync(output, { withFileTypes: true })) {
     const path = join(output, entry.name);
     const origin = join(source, entry.name.replace(/\.(?:d\.ts|js|js\.map)$/, ".ts"));
-    if (origin === join("src", "web")) continue;
+    if (origin === join("src", "web") || path === librariesDirectory) continue;
     if (!existsSync(origin) && !existsSync(`${origin}x`)) rmSync(path, { recursive: true });
     else if (entry.isDirectory()) removeStale(path, origin);
   }

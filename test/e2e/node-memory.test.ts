@@ -1,13 +1,15 @@
 /**
- * Goal: an idle node does not pay memory for code that it never uses.
- * Method: the built bundles, and V8's record of the scripts and functions that a real node ran.
+ * Goal: an idle node and a command do not pay for code that they never use.
+ * Method: the built bundles, and V8's record of the scripts and functions that a real process ran.
  *
  * @module-tag smoke
  */
 import { isAscii } from "node:buffer";
+import { execFile } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import type { Profiler } from "node:inspector";
 import { join } from "node:path";
+import { promisify } from "node:util";
 
 import { expect, it, onTestFinished } from "vitest";
 
@@ -31,11 +33,7 @@ it("an idle node has not loaded unused libraries or compiled most schemas", asyn
   });
   onTestFinished(() => node.dispose());
   await node.kill("SIGTERM");
-  const file = readdirSync(directory).find((name) => name.includes(`-${node.process.pid}-`));
-  const { result } = JSON.parse(readFileSync(join(directory, `${file}`), "utf8")) as {
-    result: Profiler.ScriptCoverage[];
-  };
-  const ran = result.flatMap(({ functions }) => functions).filter(({ ranges }) => ranges[0]?.count);
+  const ran = functionsRun(readCoverage(directory, `-${node.process.pid}-`));
   // In a bundle, the function that loads a module is named after the module's path.
   const loaded = ran.map(({ functionName }) => functionName).join("\n");
   expect(loaded).toContain("node_modules/fastify/");
@@ -52,3 +50,32 @@ it("tasks do not inherit the node's malloc setting", async () => {
   const { id } = await node.submit(bashTask('[ -z "$MALLOC_MMAP_THRESHOLD_" ]'));
   expect(await node.reaches(id, "SUCCESS", "ERROR")).toMatchObject({ state: "SUCCESS" });
 });
+
+it("`run --wait` loads no large library, and of oclif only the parser", async () => {
+  const directory = await tempDirectory();
+  const node = await startTestNode();
+  onTestFinished(() => node.dispose());
+  const argv = ["run", "-u", node.url, "--wait", "--", "true"];
+  await promisify(execFile)(join(checkout, "bin/blanket"), argv, {
+    env: { PATH: process.env["PATH"], NODE_V8_COVERAGE: directory },
+  });
+  const scripts = readCoverage(directory, ".json");
+  expect(scripts.map(({ url }) => url).filter((url) => url.includes("/cli/libraries/"))).toEqual(
+    [],
+  );
+  const loaded = functionsRun(scripts)
+    .map(({ functionName }) => functionName)
+    .join("\n");
+  expect(loaded).toContain("@oclif/core/lib/parser/");
+  expect(loaded.match(/@oclif\/core\/lib\/(config|errors|help|ux)\/.*/g)).toBeNull();
+});
+
+function readCoverage(directory: string, namePart: string): Profiler.ScriptCoverage[] {
+  const file = readdirSync(directory).find((name) => name.includes(namePart));
+  const text = readFileSync(join(directory, `${file}`), "utf8");
+  return (JSON.parse(text) as { result: Profiler.ScriptCoverage[] }).result;
+}
+
+function functionsRun(scripts: readonly Profiler.ScriptCoverage[]): Profiler.FunctionCoverage[] {
+  return scripts.flatMap(({ functions }) => functions).filter(({ ranges }) => ranges[0]?.count);
+}
