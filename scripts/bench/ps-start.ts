@@ -4,10 +4,10 @@ import type { Figure } from "./figure.ts";
 import { median } from "./statistics.ts";
 import { submitMany, untilSucceeded } from "./submit-many.ts";
 
-/** The most common command, compared with the startup time of Node itself. */
+/** The most common commands, compared with the startup time of Node itself. */
 export const psStart: Figure = {
   id: "ps",
-  title: "CLI run time: blanket ps with 20 tasks",
+  title: "CLI run time: blanket ps with 20 tasks, and blanket run --wait",
   measure: ({ quick }) =>
     withNode(2, async (node) => {
       await submitMany(node, 20, 2);
@@ -18,6 +18,15 @@ export const psStart: Figure = {
         bare.push(await timed(() => run(process.execPath, ["-e", "0"])));
         ps.push(await timed(() => run(launcher, ["ps", "-u", node.url])));
       }
+      // In rounds of its own, because each one adds a task to those that `ps` lists.
+      const waited: number[] = [];
+      const beside: number[] = [];
+      for (let round = 0; round < (quick ? 5 : 40); round += 1) {
+        beside.push(await timed(() => run(process.execPath, ["-e", "0"])));
+        waited.push(
+          await timed(() => run(launcher, ["run", "-u", node.url, "--wait", "--", "true"])),
+        );
+      }
       return [
         { what: "node -e 0", value: median(bare), unit: "ms" },
         { what: "blanket ps", value: median(ps), unit: "ms" },
@@ -26,6 +35,13 @@ export const psStart: Figure = {
           value: median(ps) / median(bare),
           unit: "×",
           budget: { atMost: 1.45 },
+        },
+        { what: "blanket run --wait -- true", value: median(waited), unit: "ms" },
+        {
+          what: "blanket run --wait -- true / node -e 0",
+          value: median(waited) / median(beside),
+          unit: "×",
+          budget: { atMost: 2.2 },
         },
       ];
     }),
