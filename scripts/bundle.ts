@@ -96,6 +96,13 @@ await bundle("dist/keeper/main.js", {
   plugins: [lazyBuiltins()],
 });
 
+/** The runner starts once for each pack. */
+await bundle("dist/keeper/pack/main.js", {
+  minify: false,
+  external: ["koffi"],
+  plugins: [lazyBuiltins()],
+});
+
 /** Replaces packages with empty ones, because even code that never runs stays in memory. */
 function leaveOut(filter: RegExp): Plugin {
   const namespace = "left-out";

@@ -13,7 +13,12 @@ import { type Files, pathsIn } from "./files.ts";
 import { nativePackages } from "./packages.ts";
 
 /** Nothing in dist/ imports these. */
-const entryPoints = ["dist/cli/entry.js", "dist/keeper/main.js", "dist/client/index.js"];
+const entryPoints = [
+  "dist/cli/entry.js",
+  "dist/keeper/main.js",
+  "dist/keeper/pack/main.js",
+  "dist/client/index.js",
+];
 /** It loads every command, and runs only if the build has not written outlines.json. */
 const sourceOnly = "dist/cli/outline/make-outlines.js";
 

@@ -29,6 +29,9 @@ export const logSearchFeature = "log-search";
 /** Access tokens with a user, `own` or `maxPriority`. */
 export const ownersFeature = "owners";
 
+/** Arrays whose members each run several items, and the key `pack` of a step. */
+export const packsFeature = "packs";
+
 /**
  * Workflow runs with one version of their files, and the keys of type files that came with them.
  */
@@ -94,6 +97,7 @@ export const supportedFeatures: readonly string[] = [
   gpuSharesFeature,
   hooksFeature,
   logSearchFeature,
+  packsFeature,
 ];
 
 /** A spec, or anything else that may require features. */

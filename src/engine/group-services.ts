@@ -4,6 +4,7 @@ import { createCascade } from "./groups/cascade.ts";
 import { createGroupDriver } from "./groups/driver.ts";
 import { createGangBarrier, createGangCleanupHook } from "./groups/gang-barrier.ts";
 import { createGangWatch } from "./groups/gang-watch.ts";
+import { createPackHook } from "./groups/packs/start-hook.ts";
 
 /** The cluster services, plus those of the module `groups`. */
 export type GroupServices = ReturnType<typeof createGroupServices>;
@@ -16,5 +17,6 @@ export function createGroupServices(cluster: ClusterServices) {
   lifecycle.add(createGangWatch({ ...services, groupDriver }));
   services.startHooks.add(createGangBarrier(services));
   services.startHooks.add(createGangCleanupHook(services));
+  services.startHooks.add(createPackHook(services));
   return { ...services, groupDriver };
 }

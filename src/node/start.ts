@@ -1,7 +1,6 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 
 import { createNodeCipher } from "../adapters/cipher-node/cipher-node.ts";
 import { createSystemClock } from "../adapters/clock-system/clock-system.ts";
@@ -53,6 +52,7 @@ import { admitTaskUser } from "./local/task-user.ts";
 import { createLoadProbe } from "./machine-load.ts";
 import { createPlugins } from "./plugins.ts";
 import { createQueues, type Queues } from "./plugins/queues.ts";
+import { keeperEntry, packRunner } from "./programs.ts";
 import { assertNoRunningOriginal } from "./running-original.ts";
 import { withSecondNode } from "./second-node.ts";
 import { sha256 } from "./sha256.ts";
@@ -130,6 +130,7 @@ async function build(
     allocations: allocationsOf(config, detectedTags),
     channels: { ...config.channels, ...queues.channels },
     daemonPid: process.pid,
+    packRunner: packRunner(environment["LD_LIBRARY_PATH"]),
     features: supportedFeatures,
     version: versionInfo,
     config: { ...shownConfig(config), userId: users.nodeUserId },
@@ -333,11 +334,6 @@ const versionInfo: VersionInfo = {
   node: process.version,
   platform: `${process.platform}-${process.arch}`,
 };
-
-/** The keeper's program, in the same form as this file: source or compiled. */
-const keeperEntry = fileURLToPath(
-  new URL(`../keeper/main${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`, import.meta.url),
-);
 
 function once(act: () => Promise<void>): () => Promise<void> {
   let running: Promise<void> | undefined;

@@ -35,6 +35,8 @@ test("two nodes join, run a task and serve the web UI", { tags: "smoke" }, async
 
   const task = ["-t", "node:otter", "--follow", "--", "blanket progress 50 && id -u"];
   expect(await run("blanket", "run", "-u", rabbit.url, ...task)).toBe(userId);
+  const packed = ["--array", "1-2", "--pack", "2", "--follow", "--", "printf {}"];
+  expect(await run("blanket", "run", "-u", rabbit.url, ...packed)).toBe("12");
   const report = await rabbit.request("GET", "/health/report");
   expect(await report.text()).toContain("koffi is loaded");
   const ping = `echo '{"jsonrpc":"2.0","id":1,"method":"ping"}'; until [ -s pong ]; do sleep 0.1; done`;

@@ -160,6 +160,7 @@ const engineOptions: EngineOptions = {
   logBytesMax: 1_000_000,
   retention: {},
   daemonPid: 4_242,
+  packRunner: { argv: ["pack-runner"], environment: {} },
   features: supportedFeatures,
   version: { version: "0", commit: null, node: "v24", platform: "test" },
   config: {},

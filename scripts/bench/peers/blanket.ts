@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import manifest from "../../../package.json" with { type: "json" };
+import { createClient } from "../../../src/client/client.ts";
 import { inDirectory, startNode } from "../bench-node.ts";
 import { withCluster } from "../cluster/with-cluster.ts";
 import { timed } from "../command.ts";
@@ -60,6 +61,33 @@ export const threeNodes: Tool = {
       return act(roundOn(urls, workload, inLists));
     }),
 };
+
+/** One array with `pack = "auto"`. */
+export const oneNodePacked: Tool = {
+  ...oneNode,
+  name: "one node, packed",
+  durability: "syncs the claim and outcome of each pack",
+  use: (workload, act) => withOneNode(workload, (url) => act(sweepOn(url, workload))),
+};
+
+export const threeNodesPacked: Tool = {
+  ...oneNode,
+  name: "three nodes, packed",
+  durability: "syncs the claim and outcome of each pack on 2 of 3 nodes",
+  use: (workload, act) =>
+    withCluster(3, workload.slots, ([first]) => act(sweepOn(first?.url ?? "", workload))),
+};
+
+function sweepOn(url: string, { name }: Workload): Round {
+  const client = createClient({ url });
+  return (tasks) =>
+    timed(async () => {
+      const array = { range: `1-${tasks}`, pack: "auto" } as const;
+      const { task } = await client.submit({ type: name, array });
+      const { group } = await client.wait(task.id);
+      expectCount("successful items", group?.succeeded ?? 0, tasks);
+    });
+}
 
 export function withOneNode<T>(workload: Workload, act: (url: string) => Promise<T>): Promise<T> {
   return inDirectory(async (directory) => {

@@ -8,7 +8,14 @@ import { spawnSync } from "node:child_process";
 
 import { keepDirectoriesUntilExit, noopType } from "../bench-node.ts";
 import { runBench } from "../run-bench.ts";
-import { oneNode, oneNodeByRequest, oneNodeLatency, threeNodes } from "./blanket.ts";
+import {
+  oneNode,
+  oneNodeByRequest,
+  oneNodeLatency,
+  oneNodePacked,
+  threeNodes,
+  threeNodesPacked,
+} from "./blanket.ts";
 import { bullmq } from "./bullmq.ts";
 import { compare, type Comparison } from "./compare.ts";
 import { celery, hyperQueue, processPool, pythonExecutor } from "./python-tools.ts";
@@ -20,6 +27,9 @@ const peers = [xargs, taskSpooler, hyperQueue, bullmq, gnuParallel, celery];
 const usual = { workload: noop, subject: oneNode, tasks: 2_000, warmUpTasks: 4_000, rounds: 3 };
 /** For peers that take several seconds for the usual round. */
 const short = { tasks: 500, warmUpTasks: 500, rounds: 3 };
+
+/** Long enough for packs to reach their full size. */
+const sweep = { workload: noop, tasks: 20_000, warmUpTasks: 2_000, rounds: 3 };
 
 function noopAgainst(id: string, peer: Tool): Comparison {
   return { ...usual, id, title: `No-op tasks, two at a time: ${peer.name}`, others: [peer] };
@@ -42,6 +52,30 @@ const comparisons: readonly Comparison[] = [
     title: "No-op tasks on three nodes with 2 slots each, on the same cores",
     subject: threeNodes,
     budget: { atLeast: 1.2 },
+  },
+  {
+    ...sweep,
+    id: "packs",
+    title: "A packed sweep of no-op items, two at a time",
+    subject: oneNodePacked,
+    others: [xargs],
+    budget: { atLeast: 0.6 },
+  },
+  {
+    ...sweep,
+    id: "packs-cluster",
+    title: "A packed sweep on three nodes with 2 slots each, on the same cores",
+    subject: threeNodesPacked,
+    others: [xargs],
+    budget: { atLeast: 0.5 },
+  },
+  {
+    ...sweep,
+    id: "packs-peers",
+    title: "A packed sweep against other tools, two at a time",
+    subject: oneNodePacked,
+    others: [gnuParallel, hyperQueue],
+    tasks: 10_000,
   },
   {
     ...usual,

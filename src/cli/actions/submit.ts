@@ -10,6 +10,7 @@ import { refuseFlags } from "../flags/read-flag.ts";
 import type { EachFile } from "../groups/each-file.ts";
 import { sayFailures } from "../groups/failures.ts";
 import type { GroupFlags } from "../groups/flags.ts";
+import { packHint } from "../groups/pack-hint.ts";
 import { submittedSentence, taskSentence } from "../present/sentence.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
@@ -169,6 +170,8 @@ async function finish(client: Client, task: TaskView, tell: Tell): Promise<void>
   await download(client, task, tell);
   reportEnd(task, tell["exit-code"] === true);
   if (task.state !== "SUCCESS") await sayFailures(client, task);
+  const hint = tell.quiet === true || tell.json === true ? undefined : await packHint(client, task);
+  if (hint !== undefined) say(hint);
 }
 
 async function download(client: Client, task: TaskView, tell: Tell): Promise<void> {

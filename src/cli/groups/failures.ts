@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { placeOf, type MemberSource } from "../../client/follow/members.ts";
 import type { StepView } from "../../core/group/view.ts";
+import { itemCodes } from "../../core/pack/pack.ts";
 import { hasFailed, isFinal, taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
@@ -47,7 +48,9 @@ export async function failureLines(
   const lines = [...unlaunchedFailures(steps), ...(await Promise.all(described)).flat()];
   const more = first.length < shownMax ? 0 : (await source.countTasks(query)) - shownMax;
   if (more > 0) {
-    lines.push(`and ${countText(more)} more: blanket ps --group ${shortId(id)} -s failed`);
+    lines.push(
+      `and ${countText(more)} more${group.pack ? " packs" : ""}: blanket ps --group ${shortId(id)} -s failed`,
+    );
   }
   const cause = first.find(({ step }) => !allowed.has(step));
   const hint = cause && failureHint(cause);
@@ -67,7 +70,10 @@ export function retryAdvice({ id, state, group }: TaskView): string | undefined 
   if (!group || !isFinal(state) || state === "SUCCESS") return undefined;
   if (group.failed + group.cancelled === 0 && state !== "TIMEDOUT") return undefined;
   if (group.gang) return `To rerun the whole gang: blanket retry ${shortId(id)}`;
-  const what = group.kind === "array" ? "rerun the members" : "resume at the steps";
+  const what =
+    group.kind === "array"
+      ? `rerun the ${group.pack ? "items" : "members"}`
+      : "resume at the steps";
   return `To ${what} that did not succeed: blanket retry ${shortId(id)}`;
 }
 
@@ -83,8 +89,12 @@ export async function sayFailures(client: Client, task: TaskView): Promise<void>
 }
 
 /** The last line that a member of an array wrote to stderr, if there is one. */
-async function lastError(client: Client, { id, index }: TaskView): Promise<readonly string[]> {
-  if (index === null) return [];
+async function lastError(
+  client: Client,
+  { id, index, pack }: TaskView,
+): Promise<readonly string[]> {
+  // The last line of a pack may be from an item that succeeded.
+  if (index === null || pack?.items.includes(itemCodes.succeeded)) return [];
   const signal = AbortSignal.timeout(errorWaitMs);
   let last = "";
   // Some programs end their message with blank lines.

@@ -3,6 +3,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { ItemFormat } from "../../core/group/array.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { limits } from "../../core/limits.ts";
+import { isPackSize, packSizes } from "../../core/pack/pack.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { invalidFlag, readList, readWholeNumber, refuseFlags } from "../flags/read-flag.ts";
 
@@ -69,6 +70,12 @@ export const groupFlags = {
     value: "N",
     summary: "Start no further members once N have failed.",
   },
+  pack: {
+    kind: "text",
+    value: "N|auto",
+    summary:
+      "Run N items in each member, one after another, which is faster for short commands. auto aims at a second for each.",
+  },
 } as const satisfies FlagTable;
 
 export type GroupFlags = GivenFlags<typeof groupFlags> & {
@@ -94,7 +101,7 @@ export function readGroupFields(flags: GroupFlags): GroupFields {
       "requires --gang; for independent tasks, use --on-every-node or --array",
     );
   } else {
-    const others = [...itemFlags, "max-parallel", "max-failures"] as const;
+    const others = [...itemFlags, "max-parallel", "max-failures", "pack"] as const;
     refuseFlags(flags, others, "cannot be used with --gang, whose members all run at once");
   }
   const array = readArray(flags);
@@ -137,11 +144,11 @@ function readArray(flags: GroupFlags): NewArray | undefined {
   if (first !== "each") refuseFlags(flags, ["upload-items", "each-format"], "requires --each");
   if (first === undefined) {
     const why = "requires --array, --matrix, --each or --on-every-node";
-    refuseFlags(flags, ["max-parallel", "max-failures"], why);
+    refuseFlags(flags, ["max-parallel", "max-failures", "pack"], why);
     return undefined;
   }
   if (flags.each === "-") refuseFlags(flags, ["stdin"], "and --each - cannot both read stdin");
-  return { ...readItems(flags), ...readLimits(flags) };
+  return { ...readItems(flags), ...readLimits(flags), ...readPack(flags) };
 }
 
 /** The format of the file of `--each`. @throws COMMAND_INVALID */
@@ -194,6 +201,13 @@ function readLimits({ "max-parallel": parallel, "max-failures": failures }: Grou
     ...(parallel === undefined ? {} : { maxParallel: readLimit("--max-parallel", parallel) }),
     ...(failures === undefined ? {} : { maxFailures: readLimit("--max-failures", failures) }),
   };
+}
+
+function readPack({ pack: text }: GroupFlags): NewArray {
+  if (text === undefined) return {};
+  const pack = /^\d+$/.test(text) ? Number(text) : text;
+  if (isPackSize(pack)) return { pack };
+  throw invalidFlag("--pack", text, `use ${packSizes}`);
 }
 
 function readLimit(flag: string, text: string): number {

@@ -1,7 +1,8 @@
 import type { Client } from "../../client/client.ts";
 import { type Selection, visitMembers, readMember } from "../../client/follow/follow.ts";
-import { untilEnded, type Leaf } from "../../client/follow/members.ts";
-import type { LogOptions } from "../../client/log.ts";
+import { untilEnded, type Leaf, type Piece } from "../../client/follow/members.ts";
+import { bytesOf, inLines, selectOutput } from "../../client/follow/pack-items.ts";
+import type { LogOptions, LogItem } from "../../client/log.ts";
 import { isFinal, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -75,7 +76,9 @@ async function printMember(client: Client, leaf: Leaf, options: GroupLogOptions)
   const { task } = leaf;
   const follow = options.following !== undefined;
   let isLineOpen = false;
-  const items = client.readOutput(task.id, { ...logOptions(task, options), follow });
+  const items = leaf.output
+    ? itemOutput(leaf, options)
+    : client.readOutput(task.id, { ...logOptions(task, options), follow });
   for await (const item of leaf.isRank ? withPrefix(items, `[${task.index}] `) : items) {
     await printOutput(item, options.stream);
     if (item.kind === "bytes" && item.bytes.length > 0) isLineOpen = item.bytes.at(-1) !== newline;
@@ -84,16 +87,30 @@ async function printMember(client: Client, leaf: Leaf, options: GroupLogOptions)
   if (isLineOpen && process.stdout.isTTY) say("");
 }
 
+async function* itemOutput({ output }: Leaf, options: GroupLogOptions): AsyncGenerator<Piece> {
+  yield* selectOutput((await output?.()) ?? [], options);
+}
+
+async function* itemLines(leaf: Leaf, options: GroupLogOptions): AsyncGenerator<LogItem> {
+  for (const line of inLines(selectOutput((await leaf.output?.()) ?? [], options))) {
+    const text = Buffer.from(bytesOf(line))
+      .toString()
+      .replace(/\r?\n$/, "");
+    yield { kind: "line", stream: line.stream, text };
+  }
+}
+
 function header({ task, path }: Leaf): string {
   const isFailure = isFinal(task.state) && task.state !== "SUCCESS";
   const end = isFailure ? `, ${harmless(taskDetail(task, Date.now())) || task.state}` : "";
   return `==> ${memberLabel(task, path)}: ${shortId(task.id)}${end} <==`;
 }
 
-function printAsJson(client: Client, { task }: Leaf, options: GroupLogOptions): Promise<void> {
-  const { id, step, index, item } = task;
+function printAsJson(client: Client, leaf: Leaf, options: GroupLogOptions): Promise<void> {
+  const { id, step, index, item } = leaf.task;
   const read = options.following === undefined ? client.logLines : client.followLog;
-  return printJsonLines(read(id, logOptions(task, options)), { id, step, index, item });
+  const lines = leaf.output ? itemLines(leaf, options) : read(id, logOptions(leaf.task, options));
+  return printJsonLines(lines, { id, step, index, item });
 }
 
 function logOptions({ id }: TaskView, { stream, tail, following }: GroupLogOptions): LogOptions {

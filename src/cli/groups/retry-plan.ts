@@ -64,14 +64,21 @@ function share({ group, steps }: Retried): string {
     const more = group.kind === "workflow" ? ", and the steps that need them" : "";
     return `${countText(group.total - group.succeeded)} of ${sizeText(group)}${more}`;
   }
-  if (group.kind === "array") return memberShare(first.members ?? { total: group.total, kept: 0 });
+  if (group.kind === "array")
+    return memberShare(
+      first.members ?? { total: group.total, kept: 0 },
+      group.pack ? "item" : "member",
+    );
   const current = steps.filter(({ action }) => action !== "drop");
   const { length } = current.filter(({ action }) => action === "run");
   return `${countText(length)} of ${counted(current.length, "step")}`;
 }
 
-function memberShare({ total, kept }: NonNullable<StepRetryView["members"]>): string {
-  return `${countText(total - kept)} of ${counted(total, "member")}`;
+function memberShare(
+  { total, kept }: NonNullable<StepRetryView["members"]>,
+  noun = "member",
+): string {
+  return `${countText(total - kept)} of ${counted(total, noun)}`;
 }
 
 const namedMax = 8;

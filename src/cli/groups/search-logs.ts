@@ -7,6 +7,7 @@ import { bytesText } from "../../core/bytes.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { LogGap, LogMatch } from "../../core/log/search.ts";
+import { itemCodes } from "../../core/pack/pack.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { Filter } from "../flags/filter.ts";
 import { shortId } from "../present/short-id.ts";
@@ -23,12 +24,20 @@ export async function* tasksIn(
   root: TaskView,
   { states, nodes, step }: Filter & { readonly step?: string | undefined } = {},
 ): AsyncGenerator<TaskView> {
-  if (!root.group) return yield root;
+  if (!root.group) return yield* withKeptPacks(client, root);
   // The node would apply these filters to nested groups too, and hide their members.
   for await (const { task } of leavesOf(client, root, { filter: { step } })) {
-    if (states?.includes(task.state) !== false && nodes?.includes(task.node ?? "") !== false)
-      yield task;
+    if (states?.includes(task.state) === false) continue;
+    for await (const one of withKeptPacks(client, task))
+      if (nodes?.includes(one.node ?? "") !== false) yield one;
   }
+}
+
+/** Adds the packs that ran a pack's kept items. A match may be in any item, so it has no index. */
+async function* withKeptPacks(client: Client, task: TaskView): AsyncGenerator<TaskView> {
+  if (task.pack?.items.includes(itemCodes.kept))
+    yield* withKeptPacks(client, await client.task(task.retryOf ?? ""));
+  yield task.pack ? { ...task, index: null } : task;
 }
 
 /** Oldest first. A member counts if it matches, or if its group does. */

@@ -86,13 +86,14 @@ function reasonRows(task: TaskView, now: number): readonly Row[] {
 
 function groupRows({ id, group }: TaskView): readonly Row[] {
   if (!group) return [];
-  const { kind, maxParallel, maxFailures, gang } = group;
+  const { kind, maxParallel, maxFailures, gang, pack } = group;
   return [
     [gang ? "gang" : kind, `${sizeText(group)} (blanket ps --group ${shortId(id)})`],
     ...(gang?.hosts.length ? [["hosts", harmless(gang.hosts.join(","))] as const] : []),
     ...(gang && gang.tries > 1 ? [["tries", String(gang.tries)] as const] : []),
     ...(maxParallel === null ? [] : [["max parallel", String(maxParallel)] as const]),
     ...(maxFailures === null ? [] : [["max failures", String(maxFailures)] as const]),
+    ...(pack === undefined ? [] : [["pack", String(pack)] as const]),
   ];
 }
 

@@ -12,7 +12,8 @@ import { countText } from "../../present/count.ts";
 import { escaped } from "../../present/escape.ts";
 import { invalidFlag, refuseFlags } from "../../present/invalid-flag.ts";
 import type { Observer } from "../api/observer.ts";
-import { isAboutMember, leavesOf, type Leaf, type MemberSource } from "../follow/members.ts";
+import { isAboutMember, leavesOf, type Leaf } from "../follow/members.ts";
+import { itemsOf, type OutputSource } from "../follow/pack-items.ts";
 import { eachAtOnce } from "../follow/requests.ts";
 import { fetchArchive } from "./fetch.ts";
 import type { ResultRequests } from "./results.ts";
@@ -22,8 +23,9 @@ import {
   saveDirectory,
   isArchiveName,
 } from "./save-archive.ts";
+import { savePack } from "./save-pack.ts";
 
-export type FileSource = MemberSource & ResultRequests;
+export type FileSource = OutputSource & ResultRequests;
 
 export interface Downloaded extends Unpacked {
   /** For a group, the number of folders: one for each member that has files. */
@@ -121,16 +123,30 @@ async function saveGroup(
   const sum = { members: 0, files: 0, bytes: 0 };
   const rows: string[] = [];
 
-  async function save({ task, path: whole }: Leaf): Promise<void> {
-    const path = step === undefined ? whole : whole.slice(1);
-    if (group.group?.kind === "array" || task.index !== null) rows.push(itemRow({ task, path }));
-    if (wanted.outputs === true && task.outputs.length === 0) return;
-    if (task.startedAt === null) return onUnstarted?.({ task, path });
-    const folder = path.join("/");
+  /** Each list has one member, or items that one pack ran. */
+  async function* downloads(): AsyncGenerator<readonly Leaf[]> {
+    for await (const { task, path } of leavesOf(client, group, { filter: { step } })) {
+      const member = { task, path: step === undefined ? path : path.slice(1) };
+      const leaves = task.pack ? await itemsOf(client, member) : [member];
+      if (group.group?.kind === "array" || task.index !== null) rows.push(...leaves.map(itemRow));
+      if (wanted.outputs === true && task.outputs.length === 0) continue;
+      for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);
+      yield* Map.groupBy(leaves.filter(hasRun), (leaf) => leaf.task.id).values();
+    }
+  }
+
+  async function save(leaves: readonly Leaf[]): Promise<void> {
+    if (leaves[0] === undefined) return;
+    const { task, path, output } = leaves[0];
+    const folder = output ? path.slice(0, -1).join("/") || "." : path.join("/");
     try {
       const place = join(directory, folder);
-      const { files, bytes, omissions } = await saveOne(client, task, place, wanted, folder);
-      sum.members += 1;
+      // It rejects with the reason why the items of this pack are unknown.
+      if (task.pack) await output?.();
+      const { files, bytes, omissions } = await (output
+        ? savePack(client, task, leaves, place, wanted)
+        : saveOne(client, task, place, wanted, folder));
+      sum.members += leaves.length;
       sum.files += files;
       sum.bytes += bytes;
       if (omissions !== undefined) {
@@ -139,13 +155,13 @@ async function saveGroup(
       }
     } catch (error) {
       if (!isAboutMember(error)) throw error;
-      omitted.add({ path: `${folder}/`, reason: error.message, isLoss: true });
+      omitted.add({ path: `${path.join("/")}/`, reason: error.message, isLoss: true });
     }
     onProgress?.({ phase: "members", done: sum.members });
   }
 
   try {
-    await eachAtOnce(leavesOf(client, group, { filter: { step } }), save);
+    await eachAtOnce(downloads(), save);
     if (rows.length > 0) await saveItems(join(directory, "items.tsv"), rows);
   } catch (error) {
     await removeDownload(directory, isThere);
@@ -153,6 +169,11 @@ async function saveGroup(
   }
   const omissions = omitted.result();
   return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
+}
+
+/** A pack without a report has started no item. */
+function hasRun({ task, output }: Leaf): boolean {
+  return task.startedAt !== null && (task.pack === undefined || output !== undefined);
 }
 
 const escapes: Readonly<Record<string, string>> = {

@@ -9,7 +9,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { invalidFlag, refuseFlags } from "../../present/invalid-flag.ts";
 import type { Observer, Notice } from "../api/observer.ts";
 import { hasCode } from "../failures.ts";
-import type { LogOptions, OutputItem } from "../log.ts";
+import type { LogOptions } from "../log.ts";
 import {
   isAboutMember,
   leavesOf,
@@ -19,6 +19,7 @@ import {
   type MemberSource,
   pollMs,
 } from "./members.ts";
+import { itemsOf, type OutputSource, selectOutput } from "./pack-items.ts";
 import { patiently } from "./requests.ts";
 
 export interface Selection {
@@ -42,10 +43,6 @@ export type Output = Pick<Leaf, "task" | "path"> & {
   readonly bytes: Uint8Array;
 };
 
-export interface OutputSource extends MemberSource {
-  readOutput(id: string, options: LogOptions & { follow: boolean }): AsyncIterable<OutputItem>;
-}
-
 export async function followOutput(
   client: OutputSource,
   id: string,
@@ -54,7 +51,7 @@ export async function followOutput(
 ): Promise<TaskView> {
   const { stream = "both", tail, step, failed, signal, onNotice } = options;
   const failures: BlanketError[] = [];
-  async function visit({ task, path }: Leaf): Promise<void> {
+  async function visit({ task, path, output }: Leaf): Promise<void> {
     const tell = (kind: Notice["kind"], text: string) =>
       onNotice?.({ kind, message: `${task.id}: ${text}` });
     if (task.startedAt === null && isFinal(task.state)) return tell("skipped", "it did not run.");
@@ -62,7 +59,8 @@ export async function followOutput(
     const onTailOnly = () => tell("skipped", "only the end of the log is available.");
     const log = { stream, tail, signal, onAway, onTailOnly, follow: true };
     async function read(): Promise<void> {
-      for await (const item of client.readOutput(task.id, log)) {
+      const items = output ? selectOutput(await output(), log) : client.readOutput(task.id, log);
+      for await (const item of items) {
         if (item.kind === "cut")
           tell("skipped", `${item.sizeBytes} bytes of ${item.stream} are missing.`);
         if (item.kind === "bytes")
@@ -89,7 +87,7 @@ export async function followOutput(
  * followed all at once.
  */
 export async function visitMembers(
-  client: MemberSource,
+  client: OutputSource,
   group: TaskView,
   selection: Selection,
   visit: (leaf: Leaf) => Promise<void>,
@@ -129,20 +127,22 @@ export async function readMember(
 }
 
 async function* selectedLeaves(
-  client: MemberSource,
+  client: OutputSource,
   group: TaskView,
   { following, step, failed }: Selection,
 ): AsyncGenerator<Leaf> {
   if (step !== undefined) await checkStep(client, group, step);
   const keepsGangs = following !== undefined && failed !== true;
   for await (const leaf of leavesOf(client, group, { following, filter: { step }, keepsGangs })) {
-    if (failed !== true) {
+    if (failed !== true && !leaf.task.pack) {
       yield leaf;
       continue;
     }
     const mustWait = following !== undefined && !isFinal(leaf.task.state);
     const task = mustWait ? await untilEnded(client, leaf.task.id, following) : leaf.task;
-    if (hasFailed(task.state)) yield { ...leaf, task };
+    if (failed === true && task.state === "SUCCESS") continue;
+    const leaves = task.pack ? await itemsOf(client, { ...leaf, task }) : [{ ...leaf, task }];
+    yield* leaves.filter((one) => failed !== true || hasFailed(one.task.state));
   }
 }
 

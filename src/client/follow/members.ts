@@ -5,6 +5,7 @@ import type { StepView } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import type { OutputItem } from "../log.ts";
 import type { TaskQuery } from "../task-query.ts";
 import { patiently } from "./requests.ts";
 import { cursorAfter, pagesOf } from "./task-pages.ts";
@@ -31,7 +32,11 @@ export interface Leaf {
   readonly path: readonly string[];
   /** It is followed together with the other ranks of its gang. */
   readonly isRank?: true;
+  /** Set for an item of a pack, whose output is a part of the log of `task`. */
+  readonly output?: () => Promise<readonly Piece[]>;
 }
+
+export type Piece = Exclude<OutputItem, { kind: "end" }>;
 
 export const pollMs = 200;
 
@@ -200,7 +205,8 @@ async function* liveRun(list: List, from: Cursor): Run {
     // Asked first, so that the listing has every member if the answer is yes.
     const isComplete = await list.hasEnded();
     for await (const member of run(list, cursor, undefined)) {
-      const step = last === undefined ? stride : indexOf(member) - indexOf(last);
+      const step =
+        last === undefined ? stride : (indexOf(member) - indexOf(last)) / (last.pack?.size ?? 1);
       // Records may reach this node out of order, so look again before passing a gap.
       if (step !== stride && !isComplete && doubted !== member.id && member.retryOf === null) {
         doubted = member.id;

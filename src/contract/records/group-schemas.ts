@@ -34,7 +34,11 @@ const matrix = Type.Object({
   axes: listOf(Type.Object({ name: text, values: texts })),
 });
 const list = Type.Object({ kind: Type.Literal("list"), items: texts });
-const arrayLimits = { maxParallel: Type.Optional(count), maxFailures: Type.Optional(count) };
+const arrayLimits = {
+  maxParallel: Type.Optional(count),
+  maxFailures: Type.Optional(count),
+  pack: Type.Optional(Type.Union([count, Type.Literal("auto")])),
+};
 
 const array = Type.Object({
   ...arrayLimits,
@@ -74,6 +78,9 @@ const member = Type.Object({
   item: Type.Optional(text),
   isLimited: Type.Optional(Type.Literal(true)),
   gang: Type.Optional(Type.Object({ size: count, number: count })),
+  pack: Type.Optional(
+    Type.Object({ position: count, items: text, failuresMax: Type.Optional(count) }),
+  ),
 });
 
 const launch = Type.Object({
@@ -81,6 +88,8 @@ const launch = Type.Object({
   seq: count,
   positions: listOf(count),
   replaces: Type.Optional(texts),
+  packs: Type.Optional(texts),
+  failuresMax: Type.Optional(count),
   inputs: Type.Optional(listOf(fileReference)),
   variables: Type.Optional(namedTexts),
   fast: Type.Optional(nodeId),
@@ -97,6 +106,14 @@ const tally = Type.Object({
   cancelled: count,
   skipped: Type.Optional(count),
   later: Type.Optional(listOf(count)),
+  packs: Type.Optional(
+    Type.Object({
+      active: Type.Record(text, count),
+      ended: count,
+      earlier: count,
+      itemUs: Type.Optional(count),
+    }),
+  ),
 });
 
 const approval = Type.Object({

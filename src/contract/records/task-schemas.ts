@@ -38,6 +38,13 @@ export const outcome = Type.Object({
   result: Type.Optional(namedTexts),
   outputs: Type.Optional(Type.Object({ sha256: text, sizeBytes: count })),
   usage: Type.Optional(Type.Object({ cpuMs: count, memoryBytesPeak: count })),
+  pack: Type.Optional(
+    Type.Object({
+      items: text,
+      itemUs: Type.Optional(count),
+      results: Type.Optional(Type.Object({ sha256: text, sizeBytes: count })),
+    }),
+  ),
 });
 
 const checkpoint = Type.Object({

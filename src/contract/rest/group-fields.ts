@@ -8,6 +8,7 @@ import { isTable } from "../../core/input/is-table.ts";
 import { dependencyFields } from "../../core/input/task-list.ts";
 import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
+import { isPackSize, packSizes } from "../../core/pack/pack.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { isVariableName, nameAdvice, scalarText } from "../../core/task-type/variable.ts";
 import { invalid } from "../schema/text-checks.ts";
@@ -65,11 +66,21 @@ export function parseArray(given: unknown, environment: Environment): ArrayReque
   const [source, second] = sources.filter((name) => names.includes(name) && given[name] !== false);
   if (source === undefined) throw refused(`array has no items; set one of ${sources.join(", ")}.`);
   if (second !== undefined) throw refused(`array has both ${source} and ${second}; keep one.`);
-  return { items: parseItems(source, given[source], environment), ...parseLimits(given) };
+  return {
+    items: parseItems(source, given[source], environment),
+    ...parseLimits(given),
+    ...parsePack(given["pack"] ?? undefined),
+  };
+}
+
+function parsePack(pack: unknown): ArrayLimits {
+  if (pack === undefined) return {};
+  if (isPackSize(pack)) return { pack };
+  throw refused(`array.pack must be ${packSizes}.`);
 }
 
 function assertKnown(names: readonly string[]): void {
-  const known: readonly string[] = [...sources, ...limitNames];
+  const known: readonly string[] = [...sources, ...limitNames, "pack"];
   const unknown = names.find((name) => !known.includes(name));
   if (unknown === undefined) return;
   const close = didYouMean(unknown, known);

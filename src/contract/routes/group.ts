@@ -23,6 +23,12 @@ const countProperties = {
   waiting: count("Those that have yet to start, or wait for a retry."),
 };
 
+const pack = Type.Optional(
+  Type.Union([Type.Integer({ minimum: 1, maximum: limits.packItemsMax }), Type.Enum(["auto"])], {
+    description: "How many items each member runs, one after another. Counts are still by item.",
+  }),
+);
+
 /** The fields of a task that concern groups and dependencies. */
 export const groupProperties = {
   group: Type.Union(
@@ -32,6 +38,7 @@ export const groupProperties = {
         ...countProperties,
         maxParallel: maybeInteger("How many members may run at once."),
         maxFailures: maybeInteger("After how many failures no further member starts."),
+        pack,
         gang: Type.Union(
           [
             Type.Object({
@@ -52,7 +59,20 @@ export const groupProperties = {
   parent: maybeText("The group, if this task is one of its members."),
   step: maybeText("For a member of a workflow run: its step."),
   index: maybeInteger("For a member of an array: its `BLANKET_INDEX`."),
-  item: maybeText("For a member of an array: its `BLANKET_ITEM`."),
+  item: maybeText("For a member of an array: its `BLANKET_ITEM`, or `pack of N`."),
+  pack: Type.Optional(
+    Type.Object(
+      {
+        size: count("Its items. `index` is that of the first."),
+        items: Type.String({
+          description:
+            "A letter for each item; a number repeats the next letter. `s` succeeded, `k` succeeded in the pack of `retryOf` or before, `f` failed, `t` timed out, `c` cancelled, `l` lost, `.` not known to have started.",
+          examples: ["16sf83s"],
+        }),
+      },
+      { description: "Set if the member is a pack of items." },
+    ),
+  ),
   after: Type.Array(
     Type.Object({
       id: Type.String(),
@@ -103,6 +123,7 @@ const ArrayBody = Type.Object(
     everyNode: Type.Optional(Type.Boolean({ description: "One member on each eligible node." })),
     maxParallel: limit("How many members may run at once."),
     maxFailures: limit("After how many failures no further member starts."),
+    pack,
   },
   {
     additionalProperties: false,

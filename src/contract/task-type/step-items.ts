@@ -3,6 +3,7 @@ import type { Axis, InlineItems, StepItems } from "../../core/group/array.ts";
 import { inlineItems, parseRanges } from "../../core/group/inline-items.ts";
 import { limits } from "../../core/limits.ts";
 import { outputPatternProblem } from "../../core/output/patterns.ts";
+import { isPackSize, packSizes } from "../../core/pack/pack.ts";
 import type { Step } from "../../core/task-type/task-type.ts";
 import { isVariableName, nameAdvice, scalarText } from "../../core/task-type/variable.ts";
 import { quoted } from "./messages.ts";
@@ -43,23 +44,25 @@ export function itemsStepOf(table: StepTable): string | undefined {
 export function readArray(
   table: StepTable,
   note: Note,
-): Pick<Step, "items" | "itemName" | "maxParallel" | "maxFailures"> {
+): Pick<Step, "items" | "itemName" | "maxParallel" | "maxFailures" | "pack"> {
   const [key, second] = itemKeys.filter((each) => table[each] !== undefined);
   if (key === undefined) {
-    for (const limit of ["as", "max_parallel", "max_failures"] as const) {
+    for (const limit of ["as", "max_parallel", "max_failures", "pack"] as const) {
       if (table[limit] === undefined) continue;
       note(limit, `${limit} applies only to an array: add each, matrix or array, or remove it.`);
     }
     return {};
   }
   if (second !== undefined) note(second, `${second} cannot be combined with ${key}: remove one.`);
-  const { max_parallel: maxParallel, max_failures: maxFailures } = table;
+  const { max_parallel: maxParallel, max_failures: maxFailures, pack } = table;
+  if (pack !== undefined && !isPackSize(pack)) note("pack", `pack must be ${packSizes}.`);
   try {
     return {
       items: readItems(table, note),
       ...(table.as !== undefined && { itemName: checkOwnName("as", table.as, note) }),
       ...(maxParallel !== undefined && { maxParallel }),
       ...(maxFailures !== undefined && { maxFailures }),
+      ...(isPackSize(pack) && { pack }),
     };
   } catch (error) {
     if (!(error instanceof BlanketError)) throw error;

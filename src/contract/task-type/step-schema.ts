@@ -4,6 +4,7 @@ import { Compile } from "typebox/compile";
 import { durationAdvice } from "../../core/duration.ts";
 import { variablePrefix } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
+import { packSizes } from "../../core/pack/pack.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import { relax } from "../schema/relax.ts";
 import { schemaProblems, type KeyWords } from "../schema/schema-problems.ts";
@@ -65,6 +66,12 @@ export const stepSchema = Type.Object(
     as: text("The name of a variable that holds a member's item."),
     max_parallel: count("The members that may run at once."),
     max_failures: count("No further member starts once this many have failed."),
+    pack: Type.Optional(
+      Type.Unsafe<number | string>({
+        type: ["integer", "string"],
+        description: `The items that each member runs: ${packSizes}.`,
+      }),
+    ),
     gang: Type.Optional(
       Type.Integer({
         minimum: 1,
@@ -186,6 +193,7 @@ function stepWords(root: string): KeyWords {
   function misfit(key: string): string | undefined {
     if (key === "") return `${root} must be a table: start it with [${root}].`;
     if (key === "poll") return `poll is not a valid duration: ${durationAdvice}.`;
+    if (key === "pack") return `pack must be ${packSizes}.`;
     if (key === "array") return 'array must be a string of ranges, such as "1-10".';
     if (key === "matrix") return "matrix must be a table, such as { SIZE = [320, 640] }.";
     if (key === "each") return `each must be ${eachForms}.`;

@@ -1,5 +1,6 @@
 // How a group's progress follows from the ends of its members. @see docs/protocol.md#groups
 
+import { withPackEnd } from "../pack/tally.ts";
 import type { Decided } from "../task/record.ts";
 import type { StateOf } from "./member-state.ts";
 import type { Plan, PlanStep } from "./plan.ts";
@@ -26,10 +27,11 @@ export function countEnds(progress: Progress, stateOf: StateOf): Progress {
   const active: Active[] = [];
   for (const member of progress.active) {
     const state = stateOf(member);
-    const [, , step] = member;
+    const [, , step, position] = member;
     const tally = tallies[step];
     if ("tries" in state) active.push(member);
     else if (tally === undefined) steps = withCode(steps, step, stepCodes[state.kind]);
+    else if (tally.packs) tallies[step] = withPackEnd(tally, position, state);
     else tallies[step] = { ...tally, [state.kind]: tally[state.kind] + 1 };
   }
   return { ...progress, steps, tallies, active };

@@ -1,5 +1,7 @@
 // An array: one task for each of a list of items. @see docs/workflows.md#arrays
 
+import type { PackSize } from "../pack/pack.ts";
+
 /** The numbers from `from` to `to`, inclusive. The ranges of an array ascend and do not overlap. */
 export type Range = readonly [from: number, to: number, step: number];
 
@@ -20,6 +22,8 @@ export type ArrayLimits = {
   readonly maxParallel?: number;
   /** No further member starts once this many have failed. */
   readonly maxFailures?: number;
+  /** Each member runs this many items, one after another. */
+  readonly pack?: PackSize;
 };
 
 /** An array as a user submits it. */

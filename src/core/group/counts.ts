@@ -23,10 +23,14 @@ export function groupView(spec: TaskSpec, isOver: boolean, seen: StateOf): Group
   return {
     kind: array === undefined ? "workflow" : "array",
     ...(counts ?? unstarted),
-    maxParallel: array?.maxParallel ?? null,
-    maxFailures: array?.maxFailures ?? null,
+    ...limitsView(spec),
     gang: gangView(spec),
   };
+}
+
+function limitsView({ array }: TaskSpec) {
+  const { maxParallel = null, maxFailures = null, pack } = array ?? {};
+  return { maxParallel, maxFailures, ...(pack !== undefined && { pack }) };
 }
 
 function gangView({ array, progress }: TaskSpec): GroupView["gang"] {

@@ -79,12 +79,16 @@ export function openings(
   });
   // Arrays share the limit, so that one whose members cannot start does not starve the others.
   const arrays = ready.filter(([, { items }]) => items !== undefined).length;
-  const share = Math.floor(limits.activeMembersMax / Math.max(arrays, 1));
+  const share = Math.floor(activeMax(plan) / Math.max(arrays, 1));
   return ready.flatMap(([number, step]) => {
     const window = step.items === undefined ? 1 : Math.min(windowOf(step, slotsFor(step)), share);
     const room = window - (busy.get(number) ?? 0);
     return room > 0 ? { step: number, room } : [];
   });
+}
+
+export function activeMax(plan: Plan): number {
+  return plan.some(({ pack }) => pack) ? limits.activePacksMax : limits.activeMembersMax;
 }
 
 function isReady(progress: Progress, number: number, step: PlanStep): boolean {
@@ -98,8 +102,10 @@ function isReady(progress: Progress, number: number, step: PlanStep): boolean {
 }
 
 /** With `maxFailures` nothing is queued ahead, or it would start before a failure is counted. */
-function windowOf({ maxParallel = Infinity, maxFailures }: PlanStep, slots: number): number {
-  const window = maxFailures === undefined ? Math.max(windowMin, 2 * slots) : Math.max(slots, 1);
+function windowOf({ maxParallel = Infinity, maxFailures, pack }: PlanStep, slots: number): number {
+  // Packs last longer, and `auto` sizes each from those that have ended.
+  const queued = Math.max(pack === undefined ? windowMin : 2, 2 * slots);
+  const window = maxFailures === undefined ? queued : Math.max(slots, 1);
   return Math.min(window, maxParallel);
 }
 
@@ -115,8 +121,7 @@ export function takeItems(
 ): { readonly progress: Progress; readonly positions: readonly number[] } {
   const steps = withCode(progress.steps, step, stepCodes.running);
   if (items === undefined) return { progress: { ...progress, steps }, positions: [0] };
-  const fresh = { total: items.count, next: 0, succeeded: 0, failed: 0, cancelled: 0 };
-  const tally: Tally = progress.tallies[step] ?? fresh;
+  const tally = progress.tallies[step] ?? firstTally(items.count);
   const positions: number[] = [];
   let { next, skipped = 0 } = tally;
   for (; next < tally.total && positions.length < room; next += 1) {
@@ -130,6 +135,10 @@ export function takeItems(
   const counts = { ...tally, next, ...(skipped > 0 && { skipped }) };
   const tallies = { ...progress.tallies, [step]: counts };
   return { progress: { ...progress, steps, tallies }, positions };
+}
+
+export function firstTally(total: number): Tally {
+  return { total, next: 0, succeeded: 0, failed: 0, cancelled: 0 };
 }
 
 /** The position of the item that has this turn. */

@@ -1,9 +1,17 @@
+import { keeperDriverName } from "../driver/names.ts";
 import { assert } from "../errors.ts";
+import { packsFeature } from "../features.ts";
 import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
 import { nodeTag, scheduleVariables } from "../schedule/runs.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { firstRecord, type TaskRecord } from "../task/record.ts";
-import { featuresOfFiles, type TaskSpec, withRequirements } from "../task/spec.ts";
+import {
+  featuresOfFiles,
+  type TaskSpec,
+  withRequirements,
+  noRetry,
+  requiring,
+} from "../task/spec.ts";
 import type { Item, Items } from "./items.ts";
 import { isGroupFile, isPlanFile, type Plan, type PlanStep } from "./plan.ts";
 import type { Launch, Membership } from "./progress.ts";
@@ -27,7 +35,10 @@ export function memberRecords(
     const step = plan[launch.step];
     assert(step !== undefined, `${group.id} has no step ${launch.step}`);
     for (const [offset, position] of launch.positions.entries()) {
-      const spec = memberSpec(group, step, launch, placeIn(items.get(launch.step), position));
+      const place = placeIn(items.get(launch.step), position);
+      const spec = launch.packs
+        ? packSpec(group, step, launch, offset, place)
+        : memberSpec(group, step, launch, place);
       const seq = launch.seq + offset;
       const id = taskIdOf(hash, { kind: "origin", origin, boot, seq });
       const createdAt = outbox.createdAt + records.length;
@@ -59,19 +70,17 @@ function memberSpec(
 ): TaskSpec {
   const { spec } = group.decided;
   const { inputs = [], variables } = launch;
-  const { file, node = launch.node, variables: own } = place?.item ?? {};
+  const { file, node = launch.node } = place?.item ?? {};
   const notBefore = spec.progress?.gang?.notBefore;
   const isNested = step.spec.workflow !== undefined;
   const shared = spec.files.filter((each) => !isGroupFile(each) || (isNested && isPlanFile(each)));
   const files = [...shared, ...inputs, ...(file ? [file] : [])];
   const inherited = { ...spec.inherited, ...contextOf(spec), ...variables };
   const tags = [...step.spec.tags, ...spec.tags, ...(node === undefined ? [] : [nodeTag(node)])];
-  const wired = step.templates && wiredVariables(step, stepVariables(spec, step, variables, place));
-  const given = accepted(step, spec.environment);
   const member = {
     ...step.spec,
     ...(step.spec.workflow?.given && nestedRun(spec, launch)),
-    environment: { ...step.spec.environment, ...wired, ...given, ...own },
+    environment: memberEnvironment(spec, step, variables, place),
     tags: [...new Set(tags)],
     files,
     ...(Object.keys(inherited).length > 0 && { inherited }),
@@ -80,6 +89,37 @@ function memberSpec(
   };
   const requires = step.spec.requires ?? [];
   return withRequirements(member, [...requires, "groups", ...featuresOfFiles(files)]);
+}
+
+export function memberEnvironment(
+  group: TaskSpec,
+  step: PlanStep,
+  results: Environment | undefined,
+  place: Place | undefined,
+): Environment {
+  const wired = step.templates && wiredVariables(step, stepVariables(group, step, results, place));
+  const given = accepted(step, group.environment);
+  return { ...step.spec.environment, ...wired, ...given, ...place?.item.variables };
+}
+
+/** Its runner retries single items. The driver is named, or an external worker could take it. */
+function packSpec(
+  group: TaskRecord,
+  step: PlanStep,
+  launch: Launch,
+  offset: number,
+  first: Place | undefined,
+): TaskSpec {
+  const { positions, packs, failuresMax } = launch;
+  const [position, items] = [positions[offset], packs?.[offset]];
+  assert(
+    position !== undefined && items !== undefined && first !== undefined,
+    `${group.id} has a pack without items`,
+  );
+  const { retries: _retries, ...spec } = memberSpec(group, step, launch, undefined);
+  const pack = { position, items, ...(failuresMax !== undefined && { failuresMax }) };
+  const member = { ...membership(group, step), index: first.index, pack };
+  return requiring({ ...spec, member, retry: noRetry, driver: keeperDriverName }, packsFeature);
 }
 
 function nestedRun(

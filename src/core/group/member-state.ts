@@ -1,8 +1,14 @@
+import type { PackEnd } from "../pack/pack.ts";
 import type { Active } from "./progress.ts";
+
+export interface MemberEnd {
+  readonly kind: "succeeded" | "failed" | "cancelled";
+  readonly pack?: PackEnd | undefined;
+}
 
 /** What a node knows about an active member. A member that it has not seen yet is `waiting`. */
 export type MemberState =
-  | { readonly kind: "succeeded" | "failed" | "cancelled" }
+  | MemberEnd
   /** `tries` counts the attempts that were retried. `delayed` waits for its next one. */
   | { readonly kind: "waiting" | "running" | "delayed"; readonly tries: number };
 

@@ -72,6 +72,10 @@ export function isGroup({ array, workflow }: TaskSpec): boolean {
   return array !== undefined || workflow !== undefined;
 }
 
+export function isPack({ member }: TaskSpec): boolean {
+  return member?.pack !== undefined;
+}
+
 /** A task's files, without those that a group keeps for itself. */
 export function uploadsOf(spec: TaskSpec): readonly FileReference[] {
   return isGroup(spec) ? spec.files.filter((file) => !isGroupFile(file)) : spec.files;

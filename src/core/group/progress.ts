@@ -1,6 +1,7 @@
 import type { GangTry } from "../gang/try.ts";
 import type { NodeId, TaskId } from "../ids.ts";
 import type { NotifyRule } from "../notify/rule.ts";
+import type { Pack, PackTally } from "../pack/pack.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import type { UserFields } from "../task/user-fields.ts";
 
@@ -33,6 +34,8 @@ export type Membership = {
   readonly isLimited?: true;
   /** Set in a gang, where `index` is the rank: its size, and the number of its try. */
   readonly gang?: { readonly size: number; readonly number: number };
+  /** Set if it runs several items. `index` is that of the first, and `item` is absent. */
+  readonly pack?: Pack;
 };
 
 /** The counts of an array, or of a step that is one. */
@@ -43,10 +46,14 @@ export type Tally = {
   readonly succeeded: number;
   readonly failed: number;
   readonly cancelled: number;
-  /** In an array that follows another: the items whose member did not succeed there. */
+  /**
+   * In an array that follows another: the items whose member did not succeed there.
+   * In a packed one: those that their pack did not start.
+   */
   readonly skipped?: number;
   /** The positions that come after all others, because they have failed before. Ascending. */
   readonly later?: readonly number[];
+  readonly packs?: PackTally;
 };
 
 /** Members with an index from `first` to `last` count only from this round on. */
@@ -79,6 +86,9 @@ export type Launch = {
   readonly positions: readonly number[];
   /** For each position, the member of an earlier round that it replaces, or "". */
   readonly replaces?: readonly string[];
+  /** In a packed array: the codes of the items at each position, and the failures left. */
+  readonly packs?: readonly string[];
+  readonly failuresMax?: number;
   /** The outputs and results of the steps that it needs. */
   readonly inputs?: readonly FileReference[];
   readonly variables?: Readonly<Record<string, string>>;

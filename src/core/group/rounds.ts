@@ -122,6 +122,9 @@ function rewound(tally: Tally, { redo, later = [] }: StepChange): Tally {
     failed: 0,
     cancelled: 0,
     ...(later.length > 0 && { later }),
+    ...(tally.packs && {
+      packs: { active: {}, ended: tally.packs.ended, earlier: tally.packs.ended },
+    }),
   };
 }
 

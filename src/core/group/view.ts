@@ -1,3 +1,4 @@
+import type { PackSize } from "../pack/pack.ts";
 import type { TaskEdit } from "../task/edit.ts";
 import type { TaskState } from "../task/state.ts";
 import type { Condition } from "./dependency.ts";
@@ -18,6 +19,8 @@ export interface GroupView extends GroupCounts {
   readonly kind: "array" | "workflow";
   readonly maxParallel: number | null;
   readonly maxFailures: number | null;
+  /** Set if the array is packed. Its counts are still by item. */
+  readonly pack?: PackSize;
   /** Set if the array is a gang. `hosts` is by rank, and is empty until its latest try starts. */
   readonly gang: { readonly tries: number; readonly hosts: readonly string[] } | null;
 }
@@ -124,6 +127,8 @@ export interface GroupFieldsView {
   readonly step: string | null;
   readonly index: number | null;
   readonly item: string | null;
+  /** Set if the member is a pack. `items` has the code of each, run-length encoded. */
+  readonly pack?: { readonly size: number; readonly items: string };
   readonly after: readonly DependencyView[];
   /** The `NAME=value` lines that the command wrote to `$BLANKET_OUTPUT`. */
   readonly result: Readonly<Record<string, string>> | null;

@@ -61,6 +61,10 @@ export const workLimits = {
   poolWaitersShown: 10,
   /** Members of one array. Each that has ended keeps an index row of about 500 bytes. */
   arrayItemsMax: 1_000_000,
+  /** Items in one pack. Its spec and its outcome have up to one character for each. */
+  packItemsMax: 1_000,
+  /** Unfinished packs of one group. Its spec has about twice as much for each as for a member. */
+  activePacksMax: 500,
   /** A file of items. It is in memory while its array runs. */
   itemsBytesMax: 64 * 1024 * 1024,
   /** One item, or one row of a table. It becomes part of its member's spec. */

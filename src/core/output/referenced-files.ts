@@ -19,10 +19,12 @@ export function referencedFiles(record: TaskRecord): readonly FileReference[] {
   const files = withCheckpoint(record);
   const outputs = outputsOf(record);
   const launches = progress?.outbox?.launches;
-  if (outputs === undefined && launches === undefined) return files;
+  const results = finalOutcome(record)?.pack?.results;
+  if ((outputs ?? results ?? launches) === undefined) return files;
   return [
     ...files,
     ...(outputs === undefined ? [] : [{ path: "outputs", ...outputs }]),
+    ...(results === undefined ? [] : [{ path: "results", ...results }]),
     ...(launches ?? []).flatMap(({ inputs = [] }) => inputs),
   ];
 }

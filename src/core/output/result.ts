@@ -11,6 +11,9 @@ export type ResultReading =
     }
   | { readonly kind: "problem"; readonly reason: string };
 
+export const secretInResult =
+  "warning: its result contained a secret, so dependents get *** in its place; give them the secret itself";
+
 const quotedCharsMax = 60;
 
 /** Parses `NAME=value` lines. Blank lines are skipped, and the last value of a name wins. */

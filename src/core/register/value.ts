@@ -1,5 +1,6 @@
 import type { NodeId } from "../ids.ts";
 import type { Checkpoint } from "../output/checkpoint.ts";
+import type { PackEnd } from "../pack/pack.ts";
 import type { Usage } from "../resources/usage.ts";
 import type { TaskSpec } from "../task/spec.ts";
 
@@ -48,6 +49,7 @@ export interface Outcome {
   readonly outputs?: { readonly sha256: string; readonly sizeBytes: number };
   /** Absent if nothing measured the attempt. */
   readonly usage?: Usage;
+  readonly pack?: PackEnd;
 }
 
 /**

@@ -109,11 +109,15 @@ export function unlaunched({ decided: { value, spec }, removed }: TaskRecord): n
   if (value.phase === "CLOSED" || removed || (array && workflow)) return 0;
   if (progress === undefined) return array?.total ?? 0;
   let sum = 0;
-  for (const [key, { total, succeeded, failed, cancelled }] of Object.entries(progress.tallies)) {
+  for (const [key, { total, succeeded, failed, cancelled, next, packs }] of Object.entries(
+    progress.tallies,
+  )) {
     const step = Number(key);
     if (!isUnfinished(progress.steps[step])) continue;
     const active = progress.active.filter((member) => member[2] === step).length;
-    sum += total - succeeded - failed - cancelled - active;
+    const left = total - succeeded - failed - cancelled;
+    const packed = Object.values(packs?.active ?? {}).reduce((all, size) => all + size, 0);
+    sum += packs ? Math.min(total - next, left - packed) : left - active;
   }
   return sum;
 }

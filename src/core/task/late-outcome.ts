@@ -21,7 +21,7 @@ export function withLateOutcome(record: TaskRecord, n: number, outcome: Outcome)
 export function withAttemptEnd(record: TaskRecord, n: number, outcome: Outcome): TaskRecord {
   if (record.ended[n] !== undefined) return record;
   // The results of all kept attempts would not fit in a frame, and only the last one is used.
-  const { result: _result, outputs: _outputs, ...brief } = outcome;
+  const { result: _result, outputs: _outputs, pack: _pack, ...brief } = outcome;
   return { ...record, ended: newestAttempts({ ...record.ended, [n]: brief }) };
 }
 

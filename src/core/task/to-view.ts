@@ -4,6 +4,8 @@ import { userTags } from "../features.ts";
 import { isGroupFile } from "../group/plan.ts";
 import type { GroupView } from "../group/view.ts";
 import type { NodeId } from "../ids.ts";
+import { decodeCodes } from "../pack/pack.ts";
+import { knownPack } from "../pack/states.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
@@ -85,6 +87,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     actions: actionsOf(record),
     ...scheduleFields(record),
     ...groupFields(record, context, shown),
+    ...packFields(record),
     result: outcome?.result ?? null,
     notifications: context.notifications,
     retryOf: record.retryOf ?? null,
@@ -132,6 +135,13 @@ function groupFields({ decided: { spec } }: TaskRecord, { group }: ViewFacts, sh
     item: member?.item === undefined ? null : (shown.variables["BLANKET_ITEM"] ?? member.item),
     after: after.map(({ id, on, name, ended }) => ({ id, on, name, ended: ended !== undefined })),
   };
+}
+
+function packFields(record: TaskRecord): Partial<Pick<TaskView, "pack" | "item">> {
+  const items = knownPack(record)?.items;
+  if (items === undefined) return {};
+  const size = decodeCodes(items).length;
+  return { item: `pack of ${size}`, pack: { size, items } };
 }
 
 function percentOf({ total, running, waiting }: GroupView): number {

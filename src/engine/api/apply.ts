@@ -7,6 +7,7 @@ import {
   pipelinesFeature,
   shmSizeFeature,
   streamsFeature,
+  packsFeature,
 } from "../../core/features.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
 import { describeUnavailable } from "../../core/hook/hook.ts";
@@ -124,6 +125,7 @@ function featuresOfKeys(type: TaskType): readonly string[] {
   return [
     ...(type.hasPipelineKeys ? [pipelinesFeature] : []),
     ...(hasShmSize ? [shmSizeFeature] : []),
+    ...(type.steps?.some(({ pack }) => pack) ? [packsFeature] : []),
     ...(type.hooks ? [hooksFeature] : []),
     ...(type.schedules?.some(({ definition }) => isAlways(definition)) ? [alwaysFeature] : []),
     ...([type, ...steps].some((each) => (each.tty ?? each.ports) !== undefined)

@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { isPack } from "../../core/group/plan.ts";
 import { firstRoundOf } from "../../core/group/rounds.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
@@ -164,7 +165,8 @@ async function reportProgress(
 ): ReturnType<TaskControl["progress"]> {
   const { presenter, runs } = deps;
   const record = await deps.lookup.record(idOrPrefix);
-  if (attempt !== undefined) fence(deps, record, attempt);
+  // An item names its own attempt, not that of its pack.
+  if (attempt !== undefined && !isPack(record.decided.spec)) fence(deps, record, attempt);
   const state = presenter.stateOf(record);
   // A command can report progress before the keeper has reported its start.
   if (state !== "RUNNING" && !runs.ofTask(record.id).some(writesDirectory)) {

@@ -19,7 +19,7 @@ import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
 import type { Network } from "../../ports/network.ts";
 import type { Random } from "../../ports/random.ts";
-import type { Runner } from "../../ports/runner.ts";
+import type { Runner, RunRequest } from "../../ports/runner.ts";
 import type { Sockets } from "../../ports/sockets.ts";
 import type { Store } from "../../ports/store.ts";
 import type { Types } from "../../ports/types.ts";
@@ -95,6 +95,8 @@ export interface EngineOptions {
   /** The jobs that this node submits to get temporary nodes. */
   readonly allocations?: readonly Allocation[];
   readonly daemonPid: number;
+  /** The command that runs the items of a pack, and the variables that it needs for itself. */
+  readonly packRunner: Pick<RunRequest, "argv" | "environment">;
   readonly version: VersionInfo;
   /** Returns the token with which another machine can join this cluster. */
   readonly joinToken: () => string;

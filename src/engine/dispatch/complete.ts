@@ -1,6 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { attemptKey, type RunEnd } from "../../core/journal.ts";
 import { interrupted } from "../../core/membership/temporary.ts";
+import { itemCodes } from "../../core/pack/pack.ts";
 import { neverStarted, type Command } from "../../core/register/commands.ts";
 import { isClaimedBy, isStopping, type Outcome } from "../../core/register/value.ts";
 import { backoffMs, commandAfter, growsMemory, outcomeOf } from "../../core/retry.ts";
@@ -14,7 +15,8 @@ import { canSettle, type Session } from "../base/session.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";
 import type { ChangeResult, Decisions } from "../consensus/decisions.ts";
 import type { Drivers } from "../drivers/drivers.ts";
-import { collectOutputs, hasAnythingToCollect } from "../execution/collect-outputs.ts";
+import { hasAnythingToCollect } from "../execution/collect-outputs.ts";
+import { collectAttempt } from "../execution/collect-pack.ts";
 import { collectLate, storeLateOutcome } from "../execution/late-outcome.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Health } from "../health/health.ts";
@@ -146,7 +148,7 @@ async function collectAndConclude(
     task.working.decided.value.n === attempt &&
     !isStopping(task.working.decided.value);
   const record = task.working;
-  const outcome = await collectOutputs(deps, { record, attempt, outcome: exit, isWanted });
+  const outcome = await collectAttempt(deps, { record, attempt, outcome: exit, isWanted });
   if (growsMemory(record.decided.spec.retry, outcome) && isWanted()) {
     await growMemory(deps, task, attempt).catch((error: unknown) =>
       deps.ports.log.warn("could not raise a memory limit", { task: task.id, error }),
@@ -176,7 +178,9 @@ function concludeWith(
     retry: spec.retry,
     createdAt: task.working.createdAt,
   };
-  deps.health.endedHere(task.working, attempt, outcome);
+  // A few failed items are no sign of a bad node.
+  const isMixed = outcome.kind === "error" && outcome.pack?.items.includes(itemCodes.succeeded);
+  if (!isMixed) deps.health.endedHere(task.working, attempt, outcome);
   deps.claimAhead.observe(task.working, attempt, outcome);
   conclude(deps, task, attempt, commandAfter(attemptEnd, members.time(), ports.random.float()));
 }
@@ -257,8 +261,9 @@ async function decideEnd(
 
 /** No record refers to the outputs until the outcome is decided, which can take hours. */
 async function keepOutputs({ ports }: CompleterDeps, command: Command): Promise<void> {
-  const outputs = outcomeIn(command)?.outputs;
-  if (outputs !== undefined) await ports.files.keepBlob(outputs.sha256).catch(() => undefined);
+  const { outputs, pack } = outcomeIn(command) ?? {};
+  for (const blob of [outputs, pack?.results])
+    if (blob !== undefined) await ports.files.keepBlob(blob.sha256).catch(() => undefined);
 }
 
 /** Publishes the attempt's end, so that no node shows it as running while its lease runs out. */

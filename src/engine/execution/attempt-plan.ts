@@ -1,6 +1,6 @@
 import { keeperDriverName } from "../../core/driver/names.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { isInputFile } from "../../core/group/plan.ts";
+import { isInputFile, isPack } from "../../core/group/plan.ts";
 import { attemptKey, type JournalStarting, markBootId, noBootId } from "../../core/journal.ts";
 import { namedId } from "../../core/named/named.ts";
 import type { TypeFault } from "../../core/placement/why.ts";
@@ -20,11 +20,11 @@ import { fetchFiles } from "../files/file-lists.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { fetchTypeVersion, type FetchTypeDeps } from "./fetch-type.ts";
-import { planRun, type RunPlan } from "./run-plan.ts";
+import { planRun, type RunPlan, type ReadyPlan } from "./run-plan.ts";
 import type { Prepared } from "./start-hooks.ts";
 import type { Worker, Workers } from "./workers.ts";
 
-interface AttemptPlanDeps extends FetchTypeDeps {
+export interface AttemptPlanDeps extends FetchTypeDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -118,11 +118,21 @@ const transientErrnos: ReadonlySet<unknown> = new Set([
  * the disk is full, the task keeps its worker and waits, since any other task would have to wait
  * too.
  */
-export async function makeDirectory(
+export function makeDirectory(
   deps: AttemptPlanDeps,
   { task, plan }: AttemptPlan,
 ): Promise<Prepared> {
-  if (plan.kind === "impossible") return { kind: "failed", reason: plan.reason };
+  if (plan.kind === "impossible") return Promise.resolve({ kind: "failed", reason: plan.reason });
+  // The start hook of a pack fills its directory, once it has the items.
+  if (isPack(task.working.decided.spec)) return Promise.resolve({ kind: "ready" });
+  return fillDirectory(deps, task, plan);
+}
+
+export async function fillDirectory(
+  deps: AttemptPlanDeps,
+  task: LiveTask,
+  plan: ReadyPlan,
+): Promise<Prepared> {
   const { files, clock, log } = deps.ports;
   for (;;) {
     try {

@@ -3,7 +3,12 @@ import { BlanketError } from "../../core/errors.ts";
 import { supports } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { parseResult, resultFileName, type ResultReading } from "../../core/output/result.ts";
+import {
+  parseResult,
+  resultFileName,
+  type ResultReading,
+  secretInResult,
+} from "../../core/output/result.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { backoffMs } from "../../core/retry.ts";
@@ -40,15 +45,13 @@ const peerWaitMs = 3_000;
 const patternsNamedMax = 3;
 const patternCharsMax = 100;
 
-const secretInResult =
-  "warning: its result contained a secret, so dependents get *** in its place; give them the secret itself";
-
 /** Whether the task's current attempt left anything to collect. It runs for every task. */
 export function hasAnythingToCollect(
   { ports }: CollectDeps,
   { id, decided }: TaskRecord,
   { kind }: Outcome,
 ): boolean {
+  if (decided.spec.member?.pack !== undefined) return true;
   if (kind === "lost") return false;
   if (kind === "success" && decided.spec.outputs !== undefined) return true;
   return ports.files.hasResultFile(id);
@@ -175,7 +178,11 @@ function unmatched({ cwd }: TaskSpec, patterns: readonly string[]): string {
 }
 
 /** Retries while another node is alive, or is about to be. */
-async function copyToSecondNode(deps: CollectDeps, run: EndedRun, blob: StoredBlob): Promise<void> {
+export async function copyToSecondNode(
+  deps: CollectDeps,
+  run: EndedRun,
+  blob: StoredBlob,
+): Promise<void> {
   const { ports, members } = deps;
   const files = [{ path: "outputs", ...blob }];
   for (let waits = 0; run.isWanted(); waits += 1) {

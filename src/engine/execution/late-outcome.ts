@@ -5,7 +5,8 @@ import { awaitsLateOutcome, withLateOutcome } from "../../core/task/late-outcome
 import type { EnginePorts } from "../base/ports.ts";
 import { canSettle, type Session } from "../base/session.ts";
 import type { Replica } from "../replica/replica.ts";
-import { collectOutputs, type CollectDeps } from "./collect-outputs.ts";
+import type { CollectDeps } from "./collect-outputs.ts";
+import { collectAttempt } from "./collect-pack.ts";
 
 interface LateOutcomeDeps {
   readonly ports: EnginePorts;
@@ -23,7 +24,7 @@ export async function collectLate(
   const record = replica.live(id)?.working ?? (await replica.fetch(id));
   if (record === undefined || record.removed || !awaitsLateOutcome(record, attempt)) return outcome;
   const isWanted = (): boolean => canSettle(session) && replica.rows.get(id) !== undefined;
-  return collectOutputs(deps, { record, attempt, outcome, isWanted });
+  return collectAttempt(deps, { record, attempt, outcome, isWanted });
 }
 
 /**

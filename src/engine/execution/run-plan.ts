@@ -1,4 +1,5 @@
 import { optionsFor, tableOf } from "../../core/driver/choice.ts";
+import { isPack } from "../../core/group/plan.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import { gpuVariables, type Reservation, runLimits } from "../../core/resources/ledger.ts";
@@ -36,11 +37,16 @@ export type RunPlan =
       readonly kind: "ready";
       readonly request: DriverRequest;
       readonly directory: DirectoryPlan;
+      readonly type: TaskType;
+      /** The variables that the node sets, whatever the task says. */
+      readonly fixed: readonly string[];
       readonly typeEnvironment: Readonly<Record<string, string>>;
       /** The attempt succeeds without running if this path exists. */
       readonly creates: string | undefined;
     }
   | { readonly kind: "impossible"; readonly reason: string };
+
+export type ReadyPlan = Extract<RunPlan, { kind: "ready" }>;
 
 interface PlannedRun {
   readonly record: TaskRecord;
@@ -63,37 +69,33 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
   if (type === undefined || type.steps !== undefined) {
     return { kind: "impossible", reason: whyNoCommand(spec) };
   }
-  const variables = runVariables(type, spec, options.strictEnvironment);
-  const [first] = checkRunVariables(type, spec, variables);
-  if (first !== undefined) {
-    const reason = `its variables do not fit the current task type: ${first.message}`;
-    return { kind: "impossible", reason };
-  }
-  const merged = { ...variables.defaults, ...variables.given };
-  // After a failure, the path may be what is left of the attempt that failed.
-  const isRepeat = record.retryOf !== undefined || record.decided.value.ended !== undefined;
+  const { argv, defaults, merged, problem } = planCommand(options, type, spec);
+  // A pack lacks the variables of its items, which are checked one by one.
+  if (problem !== undefined && !isPack(spec)) return { kind: "impossible", reason: problem };
   const creates =
-    spec.creates === undefined || isRepeat ? undefined : createdPath(spec.creates, merged);
+    spec.creates === undefined || isRepeat(record) ? undefined : createdPath(spec.creates, merged);
   if (creates?.kind === "problem") return { kind: "impossible", reason: creates.reason };
   const directory = ports.files.directoryOf(record.id);
-  const own = {
-    ...merged,
+  const fixed = {
     ...deps.secrets.environmentOf(type.secrets),
     ...gpuVariables(run.reserved),
     ...portVariables(run.reserved?.ports),
     ...blanketVariables(deps, served, run, directory),
   };
+  const own = { ...merged, ...fixed };
   const inherited = () =>
     Object.keys(options.baseEnvironment).filter((name) => !Object.hasOwn(own, name));
   return {
     kind: "ready",
-    typeEnvironment: variables.defaults,
+    type,
+    fixed: Object.keys(fixed),
+    typeEnvironment: defaults,
     creates: creates?.path,
     directory: planDirectory(run, type),
     request: {
       id: record.id,
       attempt,
-      argv: withStdinAndCwd(argvOf(type.executor, commandOf(type, merged)), spec),
+      argv,
       environment: { ...defaultVariables(spec), ...options.baseEnvironment, ...own },
       ...(type.secrets.length === 0 ? {} : { masked: type.secrets }),
       directory,
@@ -103,6 +105,24 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
       ...(tableOf(spec.driver) && { input: driverInput(type, run, inherited()) }),
       ...ioOf(spec),
     },
+  };
+}
+
+/** After a failure, the path of `creates` may be what is left of the attempt that failed. */
+function isRepeat({ retryOf, decided }: TaskRecord): boolean {
+  return retryOf !== undefined || decided.value.ended !== undefined;
+}
+
+/** With a `problem`, `argv` is empty. */
+export function planCommand({ strictEnvironment }: EngineOptions, type: TaskType, spec: TaskSpec) {
+  const variables = runVariables(type, spec, strictEnvironment);
+  const [first] = checkRunVariables(type, spec, variables);
+  const merged = { ...variables.defaults, ...variables.given };
+  return {
+    argv: first ? [] : withStdinAndCwd(argvOf(type.executor, commandOf(type, merged)), spec),
+    defaults: variables.defaults,
+    merged,
+    problem: first && `its variables do not fit the current task type: ${first.message}`,
   };
 }
 

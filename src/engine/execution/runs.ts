@@ -1,3 +1,4 @@
+import { isPack } from "../../core/group/plan.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { attemptKey, type JournalStarting, type RunEnd } from "../../core/journal.ts";
 import type { RunSeen } from "../../core/recovery.ts";
@@ -230,7 +231,7 @@ async function prepare(
     if (!isCurrent || isGivenUp(task, attempt)) run.waiting.abort();
     return run.waiting.signal;
   }
-  return deps.startHooks.run({ task, attempt, worker, request: plan.request, signal });
+  return deps.startHooks.run({ task, attempt, worker, request: plan.request, plan, signal });
 }
 
 /** Tasks are released at shutdown, so that other nodes need not wait for this one to return. */
@@ -239,8 +240,8 @@ function isLeaving({ deps: { session, members } }: State): boolean {
 }
 
 function completed(
-  request: RunRequest,
-  { environment: added, io }: Extract<Prepared, { kind: "ready" }>,
+  planned: RunRequest,
+  { environment: added, io, request = planned }: Extract<Prepared, { kind: "ready" }>,
   leaseMs: number,
   maxRunning: number | undefined,
 ): RunRequest {
@@ -283,7 +284,7 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
 
 function retime({ deps, runs }: State, { id, decided: { value, spec } }: TaskRecord): void {
   const { timeoutMs } = spec;
-  if (value.rev === 0 || timeoutMs === undefined) return;
+  if (value.rev === 0 || timeoutMs === undefined || isPack(spec)) return;
   const run = runs.get(attemptKey(id, value.n));
   if (run?.stopNotes === undefined || !run.traits.isLocal || run.timeoutMs === timeoutMs) return;
   run.timeoutMs = timeoutMs;

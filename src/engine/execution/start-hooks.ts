@@ -1,5 +1,6 @@
 import type { RunRequest } from "../../ports/runner.ts";
 import type { LiveTask } from "../replica/replica.ts";
+import type { ReadyPlan } from "./run-plan.ts";
 import type { Worker } from "./workers.ts";
 
 /** A claimed attempt whose directory is ready. */
@@ -8,14 +9,17 @@ export interface StartingAttempt {
   readonly attempt: number;
   readonly worker: Worker;
   readonly request: RunRequest;
+  readonly plan: ReadyPlan;
   /** Aborts when the attempt is cancelled or superseded, or when the store is reloaded. */
   signal(): AbortSignal;
 }
 
 /** How far the work before a start got. */
 export type Prepared =
-  /** `environment` is added to the command's, and `io` replaces it. */
-  | ({ readonly kind: "ready" } & Partial<Pick<RunRequest, "environment" | "io">>)
+  /** `environment` is added to the command's, and `io` and `request` replace those planned. */
+  | ({ readonly kind: "ready"; readonly request?: RunRequest } & Partial<
+      Pick<RunRequest, "environment" | "io">
+    >)
   /** The attempt ends as an error, or as a success, without running. */
   | { readonly kind: "failed" | "skipped"; readonly reason: string }
   /** The task is released for any node to claim. */

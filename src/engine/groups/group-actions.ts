@@ -201,8 +201,10 @@ export function assertNotMember(
   id: TaskId,
   command: "retry" | "rm",
 ): void {
-  const { group, gang } = replica.rows.get(id)?.details?.member ?? {};
-  if (group === undefined || replica.rows.get(group) === undefined) return;
+  const { group, gang, pack } = replica.rows.get(id)?.details?.member ?? {};
+  // Only its group has the items of a pack.
+  const needsGroup = pack !== undefined && command === "retry";
+  if (group === undefined || (replica.rows.get(group) === undefined && !needsGroup)) return;
   const rerun = gang === undefined ? "the members that failed" : "the whole gang";
   const effect =
     command === "rm"

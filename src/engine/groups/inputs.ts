@@ -20,7 +20,8 @@ import { tarEndBytes } from "../files/fetch-slice.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
 import { lagging } from "./availability.ts";
 import { currentRows, indexOf, type StepOf, successfulRows } from "./member-rows.ts";
-import { membersTable } from "./members-table.ts";
+import { membersTable, endsOf } from "./members-table.ts";
+import { packedData } from "./packs/data.ts";
 import type { Plans, PlansDeps } from "./plans.ts";
 
 export interface InputsDeps extends PlansDeps {
@@ -116,25 +117,27 @@ export async function inputsFromStep(deps: InputsDeps, of: StepOf, plan: Plan): 
 async function inputsFromArray(deps: InputsDeps, of: StepOf, plan: Plan): Promise<Inputs> {
   const { spec } = of.step;
   const hasFiles = spec.outputs !== undefined || isGroup(spec);
+  const data = await (of.step.pack ? packedData(deps, of, plan) : memberData(deps, of));
+  const { ends, files, ...rest } = data;
+  const isEmpty = hasFiles && ![...ends.values()].some(({ state }) => state === "SUCCESS");
+  const directory = isEmpty ? await emptyDirectory(deps, of) : files;
+  const text = await membersTable(deps, of, plan, ends);
+  const { sha256, sizeBytes } = await storeText(deps.ports, text);
+  return { ...rest, files: directory, variables: {}, tables: [{ path: ".", sha256, sizeBytes }] };
+}
+
+async function memberData(deps: InputsDeps, of: StepOf) {
   const rows = successfulRows(deps.replica, of);
   const files: (readonly FileReference[])[] = [];
   const results = new Map<number, Environment>();
   let skipped: string | undefined;
-  if (hasFiles && rows.length === 0) files.push(await emptyDirectory(deps, of));
   for (const row of rows) {
     const own = await inputsFromMember(deps, row.id);
     files.push(below(String(indexOf(row)), own.files));
     results.set(indexOf(row), own.variables);
     skipped ??= own.skipped;
   }
-  const text = await membersTable(deps, of, plan, results);
-  const { sha256, sizeBytes } = await storeText(deps.ports, text);
-  return {
-    files: files.flat(),
-    variables: {},
-    tables: [{ path: ".", sha256, sizeBytes }],
-    skipped,
-  };
+  return { files: files.flat(), ends: await endsOf(deps, of, results), skipped };
 }
 
 /** A join finds the directory of an array even if no member has succeeded. @throws NODE_AWAY */

@@ -1,14 +1,21 @@
 import { canonicalBytes } from "../../core/canonical.ts";
-import { failStep } from "../../core/group/advance.ts";
-import { type Fate, type Opening, openings, takeItems } from "../../core/group/launch.ts";
+import { failStep, withCode } from "../../core/group/advance.ts";
+import {
+  type Fate,
+  type Opening,
+  openings,
+  takeItems,
+  activeMax,
+  firstTally,
+} from "../../core/group/launch.ts";
 import { placeIn, stepVariables } from "../../core/group/member-records.ts";
 import type { StateOf } from "../../core/group/member-state.ts";
 import { type Plan, variablePrefix } from "../../core/group/plan.ts";
-import type { Launch, Progress } from "../../core/group/progress.ts";
+import { type Launch, type Progress, stepCodes } from "../../core/group/progress.ts";
 import { assertDefined, placeholdersIn } from "../../core/group/step-controls.ts";
 import { type NodeId, taskIdOf } from "../../core/ids.ts";
-import { limits } from "../../core/limits.ts";
 import { reportsApprovals } from "../../core/notify/rule.ts";
+import { takePacks } from "../../core/pack/tally.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
@@ -68,7 +75,7 @@ export async function planLaunches(
     ...base,
     decided: { ...base.decided, spec: { ...base.decided.spec, progress: start } },
   };
-  const members = Math.min(outboxMembersMax, limits.activeMembersMax - start.active.length);
+  const members = Math.min(outboxMembersMax, activeMax(plan) - start.active.length);
   const draft: Draft = { progress: start, launches: [], members, bytes: outboxBytesMax };
   let stall: string | undefined;
   for (const opening of openings(start, plan, stateOf, (step) =>
@@ -83,7 +90,7 @@ export async function planLaunches(
       if ("steps" in ready) draft.progress = ready;
       else {
         if (ready.items !== undefined) prepared.set(opening.step, ready);
-        await fill(deps, draft, { of, ready, plan, start }, opening);
+        await (step.pack ? fillPacks : fill)(deps, draft, { of, ready, plan, start }, opening);
       }
     } catch (error) {
       // Other steps go on while this one waits for its data.
@@ -122,6 +129,40 @@ async function fill(deps: LauncherDeps, draft: Draft, due: Due, opening: Opening
     draft.bytes -= canonicalBytes(launch).length;
     left = followed.length > 0 ? left - 1 : 0;
   }
+}
+
+async function fillPacks(
+  deps: LauncherDeps,
+  draft: Draft,
+  due: Due,
+  { room }: Opening,
+): Promise<void> {
+  const { of, ready } = due;
+  const { pack: size = 1, maxParallel = Infinity, maxFailures } = of.step;
+  const { steps, tallies } = draft.progress;
+  const { tally, packs } = takePacks(tallies[of.number] ?? firstTally(ready.items?.count ?? 0), {
+    size,
+    slots: Math.min(slotsFor(deps, needsFor(of)) || 1, maxParallel),
+    room: Math.min(room, draft.members),
+    bytes: draft.bytes,
+    earlier: ready.packs,
+  });
+  if (packs.length > 0) {
+    const positions = packs.map(({ position }) => position);
+    const launch = {
+      ...(await launchOf(deps, due, positions)),
+      packs: packs.map(({ items }) => items),
+      ...(maxFailures !== undefined && { failuresMax: maxFailures - tally.failed }),
+    };
+    draft.launches.push(launch);
+    draft.members -= packs.length;
+    draft.bytes -= canonicalBytes(launch).length;
+  }
+  draft.progress = {
+    ...draft.progress,
+    steps: withCode(steps, of.number, stepCodes.running),
+    tallies: { ...tallies, [of.number]: tally },
+  };
 }
 
 /**

@@ -34,6 +34,11 @@ function rowsOf(replica: Replica, of: StepOf): readonly Row[] {
   return listsOf(replica, of).flatMap((list) => list.filter((row) => belongsTo(of, row)));
 }
 
+/** Those of them that count, including the ones that a retry has replaced. */
+export function countingRows(replica: Replica, of: StepOf): readonly Row[] {
+  return rowsOf(replica, of).filter((row) => counts(of, row));
+}
+
 /** Visits the step's members that count, newest first, until `isWanted` accepts one. */
 export function findNewest(
   replica: Replica,
@@ -101,8 +106,12 @@ function newestRows(replica: Replica, of: StepOf, isWanted: (row: Row) => boolea
 export function successfulRows(replica: Replica, of: StepOf): readonly Row[] {
   const { rows, missing } = successesOf(replica, of);
   if (missing <= 0) return rows;
-  if (replica.damaged.size === 0) throw lagging(`all members of ${of.group.id}`);
-  throw new BlanketError(
+  throw missingMembers(replica, of);
+}
+
+export function missingMembers(replica: Replica, of: StepOf): BlanketError {
+  if (replica.damaged.size === 0) return lagging(`all members of ${of.group.id}`);
+  return new BlanketError(
     "NODE_SYNCING",
     `the record of a successful member of ${of.group.id} is missing, and this node has damaged records; wait for a copy from another node, or submit the group again.`,
   );
@@ -124,7 +133,7 @@ export function successesOf(
 export function earlierMembers(replica: Replica, of: StepOf): Earlier {
   const round = of.group.decided.spec.progress?.round ?? 0;
   if (round === 0) return new Map();
-  const kept = of.step.items === undefined ? [] : successfulRows(replica, of);
+  const kept = of.step.items === undefined || of.step.pack ? [] : successfulRows(replica, of);
   return new Map([
     ...rowsOf(replica, of).map((row) => earlierEntry(row, false)),
     ...kept.map((row) => earlierEntry(row, true)),

@@ -5,12 +5,14 @@ import { isGroup, type Plan } from "../../core/group/plan.ts";
 import { stepCodes } from "../../core/group/progress.ts";
 import type { GroupCounts, MembersQuery, MembersView, MemberView } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
+import { decodeCodes, itemCodes } from "../../core/pack/pack.ts";
+import { itemStates } from "../../core/pack/states.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
-import { forEachStanding, type StepOf } from "./member-rows.ts";
+import { forEachStanding, type StepOf, countingRows, roundOf } from "./member-rows.ts";
 import type { Plans } from "./plans.ts";
 
 interface MemberViewsDeps {
@@ -57,8 +59,7 @@ export async function memberViews(
   }
 
   let place = 0;
-  forEachStanding(deps.replica, of, (row, index) => {
-    const state = stateOf(deps, row);
+  function count(row: Row, index: number, state = stateOf(deps, row)): void {
     if (page.has(index)) page.set(index, { index, state, task: row.id });
     // Members come almost in order, so the part is near that of the previous one.
     while (index < (firstIndexes[place] ?? -Infinity)) place -= 1;
@@ -66,9 +67,31 @@ export async function memberViews(
     const part = parts[place];
     if (part === undefined) return;
     part[rest] -= 1;
-    part[countedAs(state)] += 1;
-  });
+    part[of.step.pack && state === "SKIPPED" ? "skipped" : countedAs(state)] += 1;
+  }
+  if (of.step.pack === undefined) forEachStanding(deps.replica, of, count);
+  else forEachItem(deps, of, (row, position, state) => count(row, indexAt(position), state));
   return { total, members: [...page.values()], parts };
+}
+
+/** Like `forEachStanding`, for the items of a packed array. Each has the pack that ran it. */
+function forEachItem(
+  deps: MemberViewsDeps,
+  of: StepOf,
+  visit: (row: Row, position: number, state: TaskState) => void,
+): void {
+  const { round, steps } = of.group.decided.spec.progress ?? { round: 0, steps: "" };
+  const isSeen = new Uint8Array(extentOf(deps, of).total);
+  for (const row of countingRows(deps.replica, of).toReversed()) {
+    const { position = 0, items = "" } = row.details?.member?.pack ?? {};
+    const stands = roundOf(row) >= round || steps[of.number] === stepCodes.excused;
+    const codes = decodeCodes(items);
+    for (const [offset, state] of itemStates(items, stateOf(deps, row)).entries()) {
+      if (codes[offset] === itemCodes.kept || isSeen[position + offset]) continue;
+      isSeen[position + offset] = 1;
+      if (stands || state === "SUCCESS") visit(row, position + offset, state);
+    }
+  }
 }
 
 function extentOf({ presenter }: MemberViewsDeps, { group, number }: StepOf) {

@@ -7,25 +7,24 @@ import { currentRows, indexOf, type StepOf } from "./member-rows.ts";
 import type { PlansDeps } from "./plans.ts";
 import { readItems } from "./read-items.ts";
 
-interface End {
+export interface End {
   readonly state: string;
   readonly result: Environment;
 }
 
 /**
  * The text of `blanket.inputs/STEP.tsv`: the index, state, item and result of each member of an
- * array that has ended. `successes` has the results of its successful members, by index.
+ * array that has ended.
  * @throws NODE_SYNCING, NODE_AWAY
  */
 export async function membersTable(
   deps: PlansDeps,
   of: StepOf,
   plan: Plan,
-  successes: ReadonlyMap<number, Environment>,
+  ends: ReadonlyMap<number, End>,
 ): Promise<string> {
   const tally = of.group.decided.spec.progress?.tallies[of.number];
   const items = tally && (await readItems(deps, of, plan));
-  const ends = await endsOf(deps, of, successes);
   const isComplete = !tally || ends.size >= tally.succeeded + tally.failed + tally.cancelled;
   if (!isComplete && deps.replica.damaged.size === 0)
     throw lagging(`all members of ${of.group.id}`);
@@ -42,7 +41,8 @@ export async function membersTable(
   return tsvLine(["index", "state", "item", ...columns]) + lines.join("");
 }
 
-async function endsOf(
+/** By index. `successes` has the results of the array's successful members. */
+export async function endsOf(
   { replica }: PlansDeps,
   of: StepOf,
   successes: ReadonlyMap<number, Environment>,

@@ -27,6 +27,7 @@ import {
   type StepOf,
   successfulRows,
 } from "./member-rows.ts";
+import { allPacks, newestPacks, type PackRow } from "./packs/rows.ts";
 import { readItems } from "./read-items.ts";
 
 /** All that a step's members need. It stays the same during a round. */
@@ -34,6 +35,8 @@ export interface Prepared {
   readonly items: Items | undefined;
   readonly inputs: Inputs;
   readonly earlier: Earlier;
+  /** In a packed array: the newest pack of earlier rounds at each position. */
+  readonly packs: ReadonlyMap<number, PackRow>;
   /** The name of the only node that may run them. */
   readonly node: string | undefined;
   /** The arrays that it follows, nearest first. */
@@ -61,6 +64,7 @@ export async function prepareStep(
     items: await readItems(deps, of, plan),
     inputs: await placeInputs(deps, inputs, votersOf(group)),
     earlier: earlierMembers(deps.replica, of),
+    packs: newestPacks(step.pack ? allPacks(deps.replica, of, "earlier") : []),
     node: hostOf(deps, of, plan),
     followed: others(of, plan, step.follows).map((other) => createFollowed(deps.replica, other)),
   };

@@ -1,5 +1,6 @@
 import { canonicalText } from "../../core/canonical.ts";
 import { sameData } from "../../core/compare.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { indexesOf } from "../../core/group/inline-items.ts";
 import type { Items } from "../../core/group/items.ts";
 import { accepted } from "../../core/group/member-records.ts";
@@ -10,6 +11,7 @@ import { type TaskRecord, withSpec } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { currentRows, indexOf, type StepOf, successfulRows } from "./member-rows.ts";
+import { allPacks } from "./packs/rows.ts";
 import { readItems } from "./read-items.ts";
 import { lostOutputs } from "./retry/lost-outputs.ts";
 
@@ -87,6 +89,10 @@ async function compareSteps(
       changes.push({ was, cause: "changed" });
     else if (before.items === undefined && lost.get(number)?.length)
       changes.push({ was, cause: "lost" });
+    else if (before.pack ?? step.pack)
+      changes.push(
+        await packedChange(deps, versions, { group: last, number: was, step: before }, number),
+      );
     else {
       const old = { group: last, number: was, step: before };
       const followed = changes[step.follows?.[0] ?? -1]?.redo;
@@ -94,6 +100,32 @@ async function compareSteps(
     }
   }
   return changes;
+}
+
+/**
+ * Packs keep their bounds, so a packed step with other items can only run again as a whole. A user
+ * has to ask for that, except in a nested run, whose steps `from` cannot name.
+ * @throws FIELD_INVALID
+ */
+async function packedChange(
+  deps: InputsDeps,
+  versions: Versions,
+  old: StepOf,
+  number: number,
+): Promise<StepChange> {
+  const { last, progress, plan, lost } = versions;
+  const [was, { name, pack }] = [old.number, old.step];
+  const tally = progress.tallies[was];
+  if (tally === undefined) return { was };
+  if (lost.get(number)?.length) return { was, cause: "lost" };
+  if (pack && plan[number]?.pack && !(await changedItems(deps, versions, old, number))) {
+    // Refuses now what the launcher would wait for.
+    allPacks(deps.replica, old, "ended");
+    return { was };
+  }
+  if (tally.succeeded === 0 || last.decided.spec.member) return { was, cause: "changed" };
+  const message = `the step ${name} cannot keep its successful items, because its packed items have changed, or pack was added or removed; undo that, or repeat all of them with --from ${name}.`;
+  throw new BlanketError("FIELD_INVALID", message, { field: "pack" });
 }
 
 /** All that a step's result depends on, except its items and the steps above it. */
@@ -186,6 +218,7 @@ function laterOf(
   const [before, step] = [lastPlan[was], plan[number]];
   if (!before || step?.maxFailures === undefined || cause || !runsAgain(progress.steps, change))
     return {};
+  if (step.pack !== undefined) return {};
   const rows = currentRows(replica, { group: last, number: was, step: before });
   const failed = new Set(
     rows.filter(({ bucket }) => bucket !== "SUCCESS" && bucket !== "STOPPED").map(indexOf),

@@ -60,8 +60,9 @@ export function createMemberStates(deps: MemberStatesDeps): MemberStates {
       return isDeleted ? { kind: "cancelled" } : unseen;
     }
     if (row.finishedAt === 0) return row.record ? unfinishedState(deps, row.record) : unseen;
-    if (row.bucket === "SUCCESS") return { kind: "succeeded" };
-    return { kind: row.bucket === "STOPPED" ? "cancelled" : "failed" };
+    const pack = row.details?.member?.pack;
+    if (row.bucket === "SUCCESS") return { kind: "succeeded", pack };
+    return { kind: row.bucket === "STOPPED" ? "cancelled" : "failed", pack };
   }
 
   return {

@@ -186,10 +186,16 @@ function applyRecovery(
       resumeLease(deps, task, attempt, entry);
       if (recovery.stop) deps.runs.stop(task.id, attempt);
       return;
-    case "change":
-      if (recovery.run !== undefined) adopt(deps, task.id, attempt, entry, recovery.run);
-      deps.completer.conclude(task, attempt, recovery.command);
+    case "change": {
+      const { command, run } = recovery;
+      const outcome = "outcome" in command ? command.outcome : undefined;
+      // The report of a lost pack may still say which of its items succeeded.
+      const isLostPack = outcome?.kind === "lost" && task.working.decided.spec.member?.pack;
+      if (run !== undefined || isLostPack) adopt(deps, task.id, attempt, entry, run);
+      if (isLostPack) deps.completer.ended(task.id, attempt, { ...outcome, cause: "lost" });
+      else deps.completer.conclude(task, attempt, command);
       return;
+    }
     // These cannot occur, because the record shows that this node has claimed the attempt.
     case "ask":
     case "read":

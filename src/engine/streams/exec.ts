@@ -2,6 +2,7 @@
 
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
+import { assertNotPack } from "../../core/pack/refusals.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
 import { execPrefix } from "../../core/stream/request.ts";
 import { readSignal, signalScript } from "../../core/stream/signals.ts";
@@ -63,6 +64,7 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
 export async function signalStream(deps: ExecDeps, target: Target): Promise<RunStream> {
   const { record, driver, open } = target;
   const { id, started, decided } = record;
+  assertNotPack(record, "signalled", "cancel it, or use `blanket exec`");
   const pid = driver.isIsolated ? 1 : (started[decided.value.n]?.pid ?? 0);
   if (pid <= 0) throw refused(`the process of ${id} is unknown; cancel the task instead.`);
   const numbers = [readSignal(open.signal ?? "").number, pid].map(String);

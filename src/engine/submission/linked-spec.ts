@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { packsFeature } from "../../core/features.ts";
 import type { ArrayRequest, ArraySpec } from "../../core/group/array.ts";
 import {
   type Dependency,
@@ -8,10 +9,17 @@ import {
 import { inlineItems } from "../../core/group/inline-items.ts";
 import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
 import type { Items } from "../../core/group/items.ts";
-import { isGroup, isGroupFile, itemsPath, variablePrefix } from "../../core/group/plan.ts";
+import {
+  isGroup,
+  isGroupFile,
+  itemsPath,
+  variablePrefix,
+  arrayPlan,
+} from "../../core/group/plan.ts";
 import { awaitedRound } from "../../core/group/reopen.ts";
 import { checkUploadPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
+import { assertPackable } from "../../core/pack/refusals.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
@@ -82,12 +90,18 @@ export async function linkedSpec(
     ...(after.length > 0 && { after }),
     ...(array && source && arrayFields(deps, array, source, checked)),
   };
+  if (array?.pack && spec.array) assertPackable(arrayPlan(spec, spec.array));
   assertSpecSize(spec);
   return checkedGroup(submission, withRequirements(spec, featuresOf(spec)));
 }
 
 function featuresOf({ requires = [], after, array }: TaskSpec): readonly string[] {
-  return [...requires, ...(after ? ["after"] : []), ...(array ? ["groups"] : [])];
+  return [
+    ...requires,
+    ...(after ? ["after"] : []),
+    ...(array ? ["groups"] : []),
+    ...(array?.pack ? [packsFeature] : []),
+  ];
 }
 
 /** An empty array starts nothing, so it misses no variable. */

@@ -1,9 +1,10 @@
 import { BlanketError } from "../../core/errors.ts";
-import { pipelinesFeature } from "../../core/features.ts";
+import { pipelinesFeature, packsFeature } from "../../core/features.ts";
 import { nestingProblem } from "../../core/group/nesting.ts";
 import { isPlanFile, type Plan, planPath, type PlanStep } from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { amongAbove, assignedIn, createStepFinder, textOf } from "../../core/group/step-text.ts";
+import { assertPackable } from "../../core/pack/refusals.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
@@ -50,6 +51,7 @@ export async function planWorkflow(
   const { plan, kept, workflow } = pins
     ? await pinPlan(deps, run, pins, checked)
     : { plan: checked.map(([, step]) => step), kept: [], workflow: {} };
+  assertPackable(plan);
   const { sha256, sizeBytes } = await storeText(deps.ports, JSON.stringify(plan));
   for (const file of [...kept, { path: planPath(sha256), sha256, sizeBytes }])
     nested.set(file.path, file);
@@ -57,6 +59,7 @@ export async function planWorkflow(
   return requiring(
     { ...spec, files, workflow: { plan: sha256, steps: plan.length, ...workflow } },
     ...featuresOf(plan),
+    ...(plan.some(({ pack }) => pack) ? [packsFeature] : []),
     ...(isPinned ? [pipelinesFeature] : []),
   );
 }
@@ -97,7 +100,7 @@ function stepsInRun(
 }
 
 function linksOf(step: Step, numbers: ReadonlyMap<string, number>): Omit<PlanStep, "spec"> {
-  const { name, condition, sensor, items, maxParallel, maxFailures } = step;
+  const { name, condition, sensor, items, maxParallel, maxFailures, pack } = step;
   const numberOf = (other: string): number => numbers.get(other) ?? 0;
   return {
     name,
@@ -107,5 +110,6 @@ function linksOf(step: Step, numbers: ReadonlyMap<string, number>): Omit<PlanSte
     ...(items && { items: "step" in items ? { ...items, step: numberOf(items.step) } : items }),
     ...(maxParallel !== undefined && { maxParallel }),
     ...(maxFailures !== undefined && { maxFailures }),
+    ...(pack !== undefined && { pack }),
   };
 }

@@ -2,6 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { checkpointFilesFeature } from "../../core/features.ts";
 import { attemptKey } from "../../core/journal.ts";
 import type { Checkpoint } from "../../core/output/checkpoint.ts";
+import { assertNotPack } from "../../core/pack/refusals.ts";
 import type { NodeRequest } from "../../core/peer/rpc.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
@@ -61,6 +62,7 @@ export function createCheckpoints(deps: CheckpointDeps): Checkpoints {
     async save(record, parts, attempt = record.decided.value.n) {
       const { value } = record.decided;
       if (value.phase !== "CLAIMED") throw illegal(record, "given a checkpoint");
+      assertNotPack(record, "given a checkpoint", "submit the array without pack");
       if (parts.files) {
         assertClusterSupports(deps, { requires: [checkpointFilesFeature] }, "saving files");
       }

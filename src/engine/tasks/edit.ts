@@ -2,9 +2,10 @@ import { withChanger } from "../../core/access/caller.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures, pipelinesFeature } from "../../core/features.ts";
 import { answered } from "../../core/group/approval.ts";
-import { isGroup } from "../../core/group/plan.ts";
+import { isGroup, arrayPlan } from "../../core/group/plan.ts";
 import type { Approval } from "../../core/group/progress.ts";
 import { hexOf, shortIdDigits, type TaskId } from "../../core/ids.ts";
+import { assertNotPack, assertPackable } from "../../core/pack/refusals.ts";
 import { assertPoolKnown, cannotLeavePool, ownRule, withPool } from "../../core/pool/membership.ts";
 import type { Command } from "../../core/register/commands.ts";
 import type { Revisions } from "../../core/register/revision.ts";
@@ -122,6 +123,7 @@ export function createEditor(deps: EditorDeps): Editor {
     async edited(before, given) {
       const edit = await withDriverChosen(deps, before, given);
       const spec = editedSpec(deps, before, edit);
+      if (spec.array?.pack) assertPackable(arrayPlan(spec, spec.array));
       await checkEdited(deps, spec, edit);
       return spec;
     },
@@ -132,6 +134,12 @@ async function applyChange(deps: EditorDeps, id: TaskId, change: Change): Promis
   const { picker } = deps;
   const task = await liveTask(deps, id, change.action, change.tooLate);
   assertNotInGang(task.working, change.action);
+  if (change.action === "edited")
+    assertNotPack(
+      task.working,
+      "edited",
+      "cancel its group, and pass the changes to `blanket retry`",
+    );
   const isBusy = task.working.decided.spec.progress !== undefined;
   for (let tries = 0; tries < (isBusy ? groupTriesMax : triesMax); tries += 1) {
     const draft = await draftWithRefresh(deps, task, change);

@@ -18,7 +18,7 @@ const actionsBytes = 256;
 const signalSetBytes = 128;
 
 /** From spawn.h of Linux's C libraries. */
-const setGroup = 2;
+export const setGroup = 2;
 const setDefaultSignals = 4;
 const setSignalMask = 8;
 const setSession = 0x80;
@@ -38,7 +38,7 @@ const endedByItself = 1;
 const waitidNumbers: Partial<Record<string, number>> = { x64: 247, arm64: 95, riscv64: 95 };
 
 /** From sys/prctl.h. */
-const setChildSubreaper = 36;
+export const setChildSubreaper = 36;
 
 const signalNames = namesOf(constants.signals);
 const errorNames = namesOf(constants.errno);
@@ -75,8 +75,7 @@ export function createPosixSpawner(koffi: Koffi): Spawner & { startHelper: Helpe
     variables.push(null);
     const failure: number = spawn(pid, argv[0], actions, attributes, [...argv, null], variables);
     process.chdir("/");
-    if (failure !== 0)
-      return { kind: "failed", code: errorNames.get(failure) ?? `error ${failure}` };
+    if (failure !== 0) return { kind: "failed", code: errorName(failure) };
     const child = pid.readInt32LE(0);
     return { kind: "spawned", pid: child, session: attributes === groupLeader ? session : child };
   }
@@ -98,7 +97,7 @@ export function createPosixSpawner(koffi: Koffi): Spawner & { startHelper: Helpe
 }
 
 /** `posix_spawnp` searches the caller's PATH, and each command has one of its own. */
-function pathSetter(library: Library): (path: string | undefined) => void {
+export function pathSetter(library: Library): (path: string | undefined) => void {
   const set = library.func("int setenv(const char *name, const char *value, int overwrite)");
   const unset = library.func("int unsetenv(const char *name)");
   let present: string | undefined | null = null;
@@ -111,7 +110,7 @@ function pathSetter(library: Library): (path: string | undefined) => void {
 }
 
 /** A new process group or session, without the signals that Node blocks or ignores. */
-function leaderAttributes(library: Library, flag: number): Buffer {
+export function leaderAttributes(library: Library, flag: number): Buffer {
   const attributes = Buffer.alloc(attributesBytes);
   // Not `sigfillset`, which leaves out two of the C library's own: those would stay ignored.
   const all = Buffer.alloc(signalSetBytes, 0xff);
@@ -131,7 +130,7 @@ function leaderAttributes(library: Library, flag: number): Buffer {
 type ChildFiles = readonly (number | string | undefined)[];
 
 /** Each result is valid until the next call. */
-function fileActions(library: Library): (files: ChildFiles) => Buffer {
+export function fileActions(library: Library): (files: ChildFiles) => Buffer {
   const { O_RDONLY, O_WRONLY, O_RDWR } = fileConstants;
   const actions = Buffer.alloc(actionsBytes);
   const init = library.func("int posix_spawn_file_actions_init(void *actions)");
@@ -217,7 +216,11 @@ function waitidOf(library: Library, rusage: Buffer): Waitid {
   return (type, id, info, options) => call(number, type, id, info, options, rusage);
 }
 
-function signalName(number: number): string {
+export function errorName(number: number): string {
+  return errorNames.get(number) ?? `error ${number}`;
+}
+
+export function signalName(number: number): string {
   return signalNames.get(number) ?? `signal ${number}`;
 }
 

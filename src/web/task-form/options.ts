@@ -31,6 +31,8 @@ export interface Option {
   readonly whenCleared?: unknown;
   /** The node masks the values that look secret. */
   readonly hasSecrets?: true;
+  /** An integer option also takes this word. */
+  readonly word?: string;
   readonly placeholder?: string;
   readonly hint?: string;
   readonly choices?: readonly string[];
@@ -192,6 +194,15 @@ const table = {
     ...ofArray,
     placeholder: "No limit",
   },
+  pack: {
+    label: "Items in each member",
+    flag: "pack",
+    kind: "integer",
+    ...ofArray,
+    word: "auto",
+    placeholder: "A number, or auto",
+    hint: "Makes very short commands faster.",
+  },
   everyNode: {
     label: "One member on each node",
     flag: "on-every-node",
@@ -311,7 +322,10 @@ export const sections = [
   { title: "Resources", names: [...resourceNames, "gang"] },
   { title: "Driver", names: driverNames },
   { title: "Dependencies", names: ["after", "afterAny", "afterFailure"] },
-  { title: "Array", names: ["range", "each", "matrix", "maxParallel", "maxFailures", "everyNode"] },
+  {
+    title: "Array",
+    names: ["range", "each", "matrix", "maxParallel", "maxFailures", "pack", "everyNode"],
+  },
   {
     title: "Advanced",
     names: ["cwd", "stdin", "tty", "ports", "outputs", "to", "on", "overdue", "afterFailures"],

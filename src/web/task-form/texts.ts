@@ -22,6 +22,13 @@ export type Reading =
   | { readonly value: unknown; readonly words: readonly string[] }
   | { readonly problem: string };
 
+function readInteger({ word }: Option, text: string): Reading {
+  if (text === word) return { value: text, words: [text] };
+  return /^-?\d{1,15}$/.test(text)
+    ? { value: Number(text), words: [text] }
+    : { problem: "Enter a whole number." };
+}
+
 /** `text` is not empty. The node checks everything that can be sent to it. */
 export function readOption(option: Option, text: string): Reading {
   const { kind } = option;
@@ -32,9 +39,7 @@ export function readOption(option: Option, text: string): Reading {
     case "switch":
       return { value: true, words: [] };
     case "integer":
-      return /^-?\d{1,15}$/.test(text)
-        ? { value: Number(text), words: [text] }
-        : { problem: "Enter a whole number." };
+      return readInteger(option, text);
     case "time": {
       const time = new Date(text).toJSON() as string | null;
       return time === null

@@ -144,6 +144,15 @@ describe("a node that runs as root", () => {
       });
     });
 
+    it("runs the items of a pack as that user", async ({ skip }) => {
+      const { state } = await run(`test -r "${launcher}"`);
+      skip(state !== "SUCCESS", "other users cannot read this checkout");
+      const flags = ["--array", "1-2", "--pack", "2", "-f", `${join(base, "tree")}:tree`];
+      const line = "id -un >> tree/deep/file; cat tree/deep/file";
+      const ended = await createCli(node.url).blanket("run", ...flags, "--follow", "--", line);
+      expect(ended).toMatchObject({ code: 0, out: `up\n${taskUser}\n`.repeat(2) });
+    });
+
     it("applies the loader's variables only after it has changed the user", async () => {
       const { out } = await run("true", "-e", "LD_SHOW_AUXV=1");
       expect(out).toMatch(/AT_EUID: +[1-9]/);

@@ -31,6 +31,7 @@ import { createSimDisk, type SimDisk } from "./sim-disk.ts";
 import { onDisk } from "./sim-files.ts";
 import { createSimKeeper, type SimKeeper } from "./sim-keeper.ts";
 import { openSimKeyring } from "./sim-keyring.ts";
+import { createSimPacks, type ItemRun } from "./sim-packs.ts";
 import { createSimProcess, type SimProcess } from "./sim-process.ts";
 import { connectRunner } from "./sim-runner.ts";
 import { openSimStore, type SimStore } from "./sim-store.ts";
@@ -48,6 +49,8 @@ export interface Machine {
   hasOtherZoneData: boolean;
   readonly disk: () => SimDisk;
   readonly files: () => MemoryFiles;
+  /** The items of packs that have started on it. */
+  readonly itemRuns: readonly ItemRun[];
   readonly keeper: () => SimKeeper;
   /** Another one after its disk, or its key, was lost. */
   readonly nodeId: () => NodeId;
@@ -159,6 +162,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   let identity = 1;
   let copiedKey: NodeId | undefined;
   let disk = createSimDisk(chance, watch.synced);
+  const packs = createSimPacks(watch, () => files);
   let keeper = newKeeper();
   let files = createMemoryFiles({ clock });
   let isOn = true;
@@ -169,7 +173,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   let metrics = createPlainMetrics();
 
   function newKeeper(): SimKeeper {
-    return createSimKeeper({ timeline, chance, clock, witness: watch, crashed: watch.crashed });
+    return createSimKeeper({ timeline, chance, clock, witness: packs, crashed: watch.crashed });
   }
 
   function nodeId(): NodeId {
@@ -265,6 +269,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     slots: options.slots,
     disk: () => disk,
     files: () => files,
+    itemRuns: packs.runs,
     keeper: () => keeper,
     nodeId,
     lostIds: () => Array.from({ length: identity - 1 }, (_, index) => idOf(name, index + 1)),
@@ -360,6 +365,7 @@ const commonOptions = {
   logBytesMax: 1_000_000,
   retention: {},
   daemonPid: 4_242,
+  packRunner: { argv: ["pack-runner"], environment: {} },
 
   joinToken: () => "token",
   version: { version: "0", commit: null, node: "v24", platform: "simulation" },

@@ -15,6 +15,7 @@ import {
   parallelFault,
   runsFault,
 } from "./group-rules.ts";
+import { itemsFault } from "./pack-rules.ts";
 import { runsNow } from "./start-rules.ts";
 import type { TaskBook, TaskFacts } from "./task-facts.ts";
 import type { Votes } from "./votes.ts";
@@ -52,7 +53,8 @@ export function createGroupJudge(tasks: TaskBook, votes: Votes): GroupJudge {
         (isNew && task.group ? newMemberFault(task.group, task) : undefined) ??
         (isAsked || mayBeCutShort(task) ? undefined : haltFault(task)) ??
         (specOf(task).workflow?.maxRuns === undefined ? undefined : runsFault(book, task)) ??
-        countsFault(task);
+        countsFault(task) ??
+        itemsFault(tasks, task);
       return fault && `${record.id}: ${fault}`;
     },
     started(machine, request) {

@@ -177,6 +177,8 @@ function countsOf({ steps, tallies, problems }: Progress, step: number) {
 }
 
 function stepCountsFault(group: Stored, progress: Progress, number: number, name: string) {
+  // `itemsFault` checks these counts.
+  if (specOf(group).array?.pack) return undefined;
   const { succeeded, cancelled, failed } = countsOf(progress, number);
   const since = progress.since?.[number] ?? 0;
   const members = membersOf(group, name).filter((each) => placeOf(each).round >= since);

@@ -37,6 +37,24 @@ export const groupBugs: Bugs = {
       },
     ],
   },
+  "kept-forgotten": {
+    what: "a retry keeps only the items that succeeded in the last round (F73)",
+    story: "packed-sweeps",
+    changes: [
+      {
+        file: "src/core/pack/tally.ts",
+        text: "return successCodes.includes(code);",
+        fault: "return code === succeeded;",
+      },
+    ],
+  },
+  "counted-by-pack": {
+    what: "all items of a pack are counted with the pack's own end (F74)",
+    story: "packed-sweeps",
+    changes: [
+      { file: "src/core/pack/tally.ts", text: "pack ? decodeCodes(pack.items) : ", fault: "" },
+    ],
+  },
   "members-stranded": {
     what: "a recovery takes over groups, but not their members (F66)",
     mode: "disasters",

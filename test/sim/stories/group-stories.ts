@@ -133,7 +133,36 @@ const crowdedRuns: Story = {
   },
 };
 
+/** Packed arrays are retried while daemons die and machines lose their power. */
+const packedSweeps: Story = {
+  machines: 3,
+  async tell(scene) {
+    const { chance, history } = scene.world;
+    const machines = await begin(scene);
+    const bounds = [{ pack: 7 }, { pack: "auto" }, { pack: 5, maxFailures: 1 }] as const;
+    const ids: string[] = [];
+    for (const each of bounds) {
+      const array = arrayOf("plain", 40, varyingEnvironment(1_000, 0.6), each);
+      ids.push(await submit(scene, chance.pick(machines), array));
+    }
+    history.hasLostRuns = true;
+    for (let round = 0; round < 3; round += 1) {
+      await scene.pass(1_000 * chance.float());
+      const victim = chance.pick(machines);
+      if (round === 1) victim.cutPower();
+      else victim.killDaemon();
+      if (round === 1) victim.restorePower();
+      victim.startDaemon();
+      await scene.pass(15_000);
+      for (const id of ids)
+        victim.ask((control) => control.retry(id, "user")).catch(() => undefined);
+    }
+    await scene.rest();
+  },
+};
+
 export const groupStories = {
+  "packed-sweeps": packedSweeps,
   "halted-sweeps": haltedSweeps,
   "crowded-runs": crowdedRuns,
   "lost-after-launch": lostAfterLaunch,

@@ -47,6 +47,7 @@ const samples = {
   matrix: "A=1,2",
   maxParallel: "2",
   maxFailures: "1",
+  pack: "auto",
   everyNode: "on",
   gang: "2",
   cwd: "/srv",

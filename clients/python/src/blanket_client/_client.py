@@ -322,7 +322,11 @@ class Task:
         return root
 
     def _started_members(self) -> list[Task]:
-        return [task for task in self.members() if task.fields["group"] or task.fields["attempt"]]
+        members = self.members()
+        if any("pack" in task.fields for task in members):
+            message = f"task {self.id} has packed items; use `blanket logs` or `blanket get`"
+            raise BlanketError(message, "FEATURE_UNSUPPORTED", {})
+        return [task for task in members if task.fields["group"] or task.fields["attempt"]]
 
     def _log(self, stream: Stream, follow: bool) -> Iterator[str]:
         path = with_query(f"/task/{self.id}/log/bytes", {"stream": stream, "follow": follow})

@@ -1,11 +1,12 @@
 import { countEnds, withCode } from "../../../core/group/advance.ts";
 import type { MemberState } from "../../../core/group/member-state.ts";
 import type { Plan } from "../../../core/group/plan.ts";
-import { type Progress, stepCodes } from "../../../core/group/progress.ts";
+import { type Progress, stepCodes, type Tally } from "../../../core/group/progress.ts";
 import { type TaskRecord, withSpec } from "../../../core/task/record.ts";
 import type { MemberStates } from "../../query/member-states.ts";
 import type { Replica } from "../../replica/replica.ts";
-import { successesOf } from "../member-rows.ts";
+import { successesOf, type StepOf } from "../member-rows.ts";
+import { countSuccesses, knownPacks } from "../packs/rows.ts";
 
 export interface KnownProgressDeps {
   readonly replica: Replica;
@@ -35,12 +36,28 @@ export function knownProgress(
   const tallies = { ...progress.tallies };
   const counted = withSpec(group, { ...group.decided.spec, progress });
   for (const [number, step] of plan.entries()) {
-    const { rows, missing } = successesOf(replica, { group: counted, number, step });
-    const tally = tallies[number];
+    const of = { group: counted, number, step };
+    const tally = withKnownPacks(replica, of, tallies[number]);
+    if (tally) tallies[number] = tally;
+    const missing = tally?.packs
+      ? tally.succeeded - countSuccesses(knownPacks(replica, of))
+      : successesOf(replica, of).missing;
     if (missing <= 0) continue;
     if (tally)
-      tallies[number] = { ...tally, succeeded: rows.length, failed: tally.failed + missing };
+      tallies[number] = {
+        ...tally,
+        succeeded: tally.succeeded - missing,
+        failed: tally.failed + missing,
+      };
     if (steps[number] === stepCodes.succeeded) steps = withCode(steps, number, stepCodes.failed);
   }
   return { ...progress, steps, tallies };
+}
+
+function withKnownPacks(replica: Replica, of: StepOf, tally: Tally | undefined): Tally | undefined {
+  if (tally?.packs === undefined) return tally;
+  const ended = Math.min(tally.packs.ended, knownPacks(replica, of).length);
+  const before = knownPacks(replica, of, of.group.decided.spec.progress?.round);
+  const earlier = Math.min(tally.packs.earlier, before.length);
+  return { ...tally, packs: { ...tally.packs, ended, earlier } };
 }

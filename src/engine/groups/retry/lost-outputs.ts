@@ -4,6 +4,7 @@ import type { NodeId } from "../../../core/ids.ts";
 import { requireBlob } from "../availability.ts";
 import { type InputsDeps, inputsFromMember } from "../inputs.ts";
 import { indexOf, type StepOf, successfulRows } from "../member-rows.ts";
+import { allPacks } from "../packs/rows.ts";
 
 /**
  * The indexes of the step's successful members whose outputs no node has. With `isForced`, only
@@ -21,7 +22,10 @@ export async function lostOutputs(
   if (!members.all().some(({ member }) => isAway(member.id))) return [];
   if (of.step.spec.outputs === undefined && !isGroup(of.step.spec)) return [];
   const lost: number[] = [];
-  for (const row of successfulRows(replica, of)) {
+  const rows = of.step.pack
+    ? allPacks(replica, of, "ended").map(({ row }) => row)
+    : successfulRows(replica, of);
+  for (const row of rows) {
     if (row.node !== undefined && !isAway(row.node)) continue;
     try {
       const { files } = await inputsFromMember(deps, row.id);

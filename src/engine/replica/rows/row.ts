@@ -4,6 +4,7 @@ import { unended } from "../../../core/group/dependency.ts";
 import type { Membership } from "../../../core/group/progress.ts";
 import type { NodeId, TaskId } from "../../../core/ids.ts";
 import { referencedFiles } from "../../../core/output/referenced-files.ts";
+import { type KnownPack, knownPack } from "../../../core/pack/states.ts";
 import type { Value } from "../../../core/register/value.ts";
 import { type ReservedTime, reservedTime } from "../../../core/stats/reserved-time.ts";
 import { hasHoldings } from "../../../core/task/holder.ts";
@@ -46,7 +47,7 @@ interface RowDetails {
   readonly labels?: Readonly<Record<string, string>>;
   readonly retryOf?: TaskId;
   readonly schedule?: NonNullable<TaskSpec["schedule"]>;
-  readonly member?: Omit<Membership, "item" | "isLimited">;
+  readonly member?: Omit<Membership, "item" | "isLimited" | "pack"> & { readonly pack?: KnownPack };
   /** The dependencies that an unfinished task still waits for. */
   readonly awaits?: readonly TaskId[];
   readonly cleanupOf?: CleanupOf;
@@ -135,10 +136,17 @@ function detailsOf(record: TaskRecord): RowDetails | undefined {
   return { name, labels, retryOf, schedule, member, awaits, cleanupOf, ...flags } as RowDetails;
 }
 
-function linksOf({ decided: { value, spec } }: TaskRecord) {
+function linksOf(record: TaskRecord) {
+  const { value, spec } = record.decided;
   const { member, after } = spec;
   return {
-    member: member && { ...member, index: undefined, item: undefined, isLimited: undefined },
+    member: member && {
+      ...member,
+      index: undefined,
+      item: undefined,
+      isLimited: undefined,
+      pack: knownPack(record),
+    },
     awaits: after && value.phase !== "CLOSED" ? unended(spec).map(({ id }) => id) : undefined,
   };
 }

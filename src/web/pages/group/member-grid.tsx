@@ -149,17 +149,17 @@ function Tooltip({ member, cell }: { readonly member: MemberView; readonly cell:
       role="tooltip"
       style={{ left: `${left}px`, top: `${cell.offsetTop}px`, width: `${tooltipWidthPx}px` }}
     >
-      <strong>{memberLabel(task ?? { index, item: null })}</strong>
+      <strong>{memberLabel(task && !task.pack ? task : { index, item: null })}</strong>
       <span class="row muted">
         <StateBadge state={state} />
         {id === null && "Not launched"}
         {task?.startedAt && (
           <span>
-            <Elapsed of={task} /> on {task.node}
+            {task.pack ? "in a pack" : <Elapsed of={task} />} on {task.node}
           </span>
         )}
       </span>
-      {task && reasonOf(task) && <span class="muted">{reasonOf(task)}</span>}
+      {task && !task.pack && reasonOf(task) && <span class="muted">{reasonOf(task)}</span>}
     </div>
   );
 }

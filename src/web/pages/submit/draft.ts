@@ -95,6 +95,12 @@ function optionsOf(task: TaskView, typeTags: readonly string[]): Texts {
     afterFailure: after("failure"),
     ...(group?.gang
       ? { gang: group.total }
-      : { array: { maxParallel: group?.maxParallel, maxFailures: group?.maxFailures } }),
+      : {
+          array: {
+            maxParallel: group?.maxParallel,
+            maxFailures: group?.maxFailures,
+            pack: group?.pack,
+          },
+        }),
   });
 }

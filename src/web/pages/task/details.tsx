@@ -300,6 +300,7 @@ function Options({ task }: Props) {
           ["Expires", timeOf(task.expires)],
           ["Max parallel", task.group?.maxParallel],
           ["Max failures", task.group?.maxFailures],
+          ["Pack", task.group?.pack],
           ["Key", codeOf(task.key)],
           ["Runs in", codeOf(task.cwd)],
           ["Stdin", codeOf(task.stdin)],

@@ -1,0 +1,48 @@
+import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import type { TarEntry } from "../../archive/read-tar.ts";
+import type { Unpacked } from "../../archive/unpack.ts";
+import { logName, logStreams } from "../../core/log/live.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import type { Observer } from "../api/observer.ts";
+import type { Leaf } from "../follow/members.ts";
+import { bytesOf, selectOutput } from "../follow/pack-items.ts";
+import { fetchArchive } from "./fetch.ts";
+import type { ResultRequests } from "./results.ts";
+import { saveDirectory } from "./save-archive.ts";
+
+/** Saves items that one pack ran into `directory`, each in a folder with its files and logs. */
+export async function savePack(
+  client: ResultRequests,
+  { id, outputs: patterns }: TaskView,
+  items: readonly Leaf[],
+  directory: string,
+  { outputs, ...observer }: Observer & { readonly outputs?: boolean | undefined },
+): Promise<Unpacked> {
+  const folders = new Map(items.map((item) => [String(item.task.index), item]));
+  async function* ofItems(entries: AsyncIterable<TarEntry>): AsyncGenerator<TarEntry> {
+    for await (const entry of entries)
+      if (entry.kind === "omissions" || folders.has(entry.name.split("/", 1)[0] ?? "")) yield entry;
+  }
+  const staging = join(directory, `.${id}`);
+  const wanted = outputs ? patterns.map((pattern) => `*/${pattern}`) : undefined;
+  const ask = () => fetchArchive(client, id, undefined, {}, observer);
+  const saved = { ...(await saveDirectory(ask, staging, wanted, ofItems)) };
+  for (const entry of await readdir(staging, { withFileTypes: true }))
+    if (entry.isDirectory()) await rename(join(staging, entry.name), join(directory, entry.name));
+  await rm(staging, { recursive: true });
+  for (const [folder, { output }] of folders) {
+    await mkdir(join(directory, folder), { recursive: true });
+    for (const stream of outputs ? [] : logStreams) {
+      const bytes = Buffer.concat(selectOutput((await output?.()) ?? [], { stream }).map(bytesOf));
+      const path = join(directory, folder, logName(stream));
+      // The item may have left a link of that name.
+      await rm(path, { force: true, recursive: true });
+      await writeFile(path, bytes);
+      saved.files += 1;
+      saved.bytes += bytes.length;
+    }
+  }
+  return saved;
+}

@@ -1,0 +1,163 @@
+import { text as readText } from "node:stream/consumers";
+
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { holeText } from "../../core/log/hole.ts";
+import { decodeCodes, itemCodes } from "../../core/pack/pack.ts";
+import {
+  type ItemRun,
+  parseReport,
+  type ReportedItem,
+  reportName,
+} from "../../core/pack/report.ts";
+import { stateOfCode } from "../../core/pack/states.ts";
+import type { LogStream } from "../../core/task/results.ts";
+import { isFinal, type TaskState } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import type { ResultRequests } from "../files/results.ts";
+import type { LogOptions, OutputItem } from "../log.ts";
+import { isAboutMember, type Leaf, type MemberSource, type Piece } from "./members.ts";
+
+export interface OutputSource extends MemberSource, Pick<ResultRequests, "resultFile"> {
+  readOutput(id: string, options: LogOptions & { follow: boolean }): AsyncIterable<OutputItem>;
+}
+
+/**
+ * The items of a pack in order, each as if it were a task, with the id of the pack that ran it. A
+ * pack without a report stands for its items.
+ */
+export async function itemsOf(client: OutputSource, leaf: Leaf): Promise<readonly Leaf[]> {
+  const leaves: Leaf[] = [];
+  let { task } = leaf;
+  let wanted = Array.from({ length: task.pack?.size ?? 0 }, (_, offset) => offset);
+  for (;;) {
+    const codes = decodeCodes(task.pack?.items ?? "");
+    const own = wanted.filter((offset) => codes[offset] !== itemCodes.kept);
+    if (own.length > 0) leaves.push(...(await ownItems(client, { ...leaf, task }, own)));
+    wanted = wanted.filter((offset) => codes[offset] === itemCodes.kept);
+    if (wanted.length === 0) break;
+    task = await client.task(task.retryOf ?? "");
+  }
+  return leaves.toSorted((a, b) => (a.task.index ?? 0) - (b.task.index ?? 0));
+}
+
+async function ownItems(
+  client: OutputSource,
+  leaf: Leaf,
+  offsets: readonly number[],
+): Promise<readonly Leaf[]> {
+  const { task, path } = leaf;
+  if (task.startedAt === null) return [leaf];
+  const { items = "" } = task.pack ?? {};
+  try {
+    const file = await client.resultFile(task.id, reportName).catch(undefinedIf("FILE_UNKNOWN"));
+    const report = parseReport(file ? await readText(file) : "", items);
+    // Its log says why the runner did not start.
+    if (report.size === 0 && !items.includes(itemCodes.succeeded)) return [leaf];
+    const codes = decodeCodes(items);
+    let log: Promise<readonly OutputItem[]> | undefined;
+    const readLog = () => (log ??= wholeLog(client, task.id));
+    return offsets.map((offset) => {
+      const item = report.get(offset);
+      if (item === undefined)
+        throw new BlanketError("FILES_GONE", `the report of the pack ${task.id} is missing.`);
+      return {
+        task: itemView(task, item, stateOf(task, codes.charAt(offset), item.run)),
+        path: [...path.slice(0, -1), String(item.index)],
+        output: async () => (item.run ? slice(await readLog(), item.run) : []),
+      };
+    });
+  } catch (error) {
+    if (!isAboutMember(error)) throw error;
+    return [{ ...leaf, output: () => Promise.reject(error) }];
+  }
+}
+
+async function wholeLog(client: OutputSource, id: string): Promise<readonly OutputItem[]> {
+  const log: OutputItem[] = [];
+  for await (const piece of client.readOutput(id, { stream: "both", follow: false }))
+    log.push(piece);
+  return log;
+}
+
+function stateOf(pack: TaskView, code: string, run: ItemRun | undefined): TaskState {
+  if (isFinal(pack.state)) return stateOfCode(code) ?? "SKIPPED";
+  return run === undefined ? "WAITING" : (stateOfCode(run.code ?? "") ?? "RUNNING");
+}
+
+function itemView(
+  { pack: _pack, ...task }: TaskView,
+  { index, text, run }: ReportedItem,
+  state: TaskState,
+): TaskView {
+  const own: Partial<ItemRun> = stateOfCode(run?.code ?? "") === state ? { ...run } : {};
+  const reason = own.code === undefined && state !== "SKIPPED" ? task.reason : own.reason;
+  return {
+    ...task,
+    index,
+    item: text,
+    state,
+    reason: reason ?? null,
+    exitCode: state === "SUCCESS" ? 0 : (own.exitCode ?? null),
+    signal: own.signal ?? null,
+    result: own.result ?? null,
+    ...(run ? { attempt: run.attempt } : { attempt: 0, startedAt: null }),
+  };
+}
+
+/** The item's part of the pack's log. */
+function slice(log: readonly OutputItem[], run: ItemRun): readonly Piece[] {
+  const offsets: Record<LogStream, number> = { stdout: 0, stderr: 0 };
+  const pieces: Piece[] = [];
+  for (const piece of log) {
+    if (piece.kind === "end") continue;
+    const start = offsets[piece.stream];
+    const size = piece.kind === "cut" ? piece.sizeBytes : piece.bytes.length;
+    offsets[piece.stream] += size;
+    const [first, last] = run[piece.stream];
+    const [from, to] = [Math.max(0, first - start), Math.min(size, last - start)];
+    if (from >= to) continue;
+    if (piece.kind === "cut") pieces.push({ ...piece, sizeBytes: to - from });
+    else pieces.push({ ...piece, bytes: piece.bytes.subarray(from, to) });
+  }
+  return pieces;
+}
+
+/** Applies the options with which a node would read a task's log. */
+export function selectOutput(
+  pieces: readonly Piece[],
+  { stream, tail }: Pick<LogOptions, "stream" | "tail">,
+): readonly Piece[] {
+  const chosen = pieces.filter((piece) => stream === "both" || piece.stream === stream);
+  if (tail === undefined) return chosen;
+  return tail === 0 ? [] : inLines(chosen).slice(-tail);
+}
+
+/** One piece for each line, with its terminator. */
+export function inLines(pieces: readonly Piece[]): readonly Piece[] {
+  const lines: Piece[] = [];
+  const open: Record<LogStream, Uint8Array[]> = { stdout: [], stderr: [] };
+  function close(stream: LogStream): void {
+    const bytes = Buffer.concat(open[stream].splice(0));
+    if (bytes.length > 0) lines.push({ kind: "bytes", stream, bytes });
+  }
+  for (const piece of pieces) {
+    if (piece.kind === "cut") {
+      close(piece.stream);
+      lines.push(piece);
+      continue;
+    }
+    for (let from = 0, to = 0; from < piece.bytes.length; from = to || Infinity) {
+      to = piece.bytes.indexOf(0x0a, from) + 1;
+      open[piece.stream].push(piece.bytes.subarray(from, to || undefined));
+      if (to > 0) close(piece.stream);
+    }
+  }
+  for (const stream of ["stdout", "stderr"] as const) close(stream);
+  return lines;
+}
+
+/** The bytes of a piece, or the line that stands for those that were cut. */
+export function bytesOf(piece: Piece): Uint8Array {
+  if (piece.kind === "bytes") return piece.bytes;
+  return Buffer.from(`${holeText({ ...piece, from: 0, to: piece.sizeBytes })}\n`);
+}

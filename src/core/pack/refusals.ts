@@ -1,0 +1,45 @@
+import { keeperDriverName } from "../driver/names.ts";
+import { BlanketError } from "../errors.ts";
+import { type Plan, type PlanStep, isPack } from "../group/plan.ts";
+import type { TaskRecord } from "../task/record.ts";
+import { isSensor } from "../task/spec.ts";
+
+/** @throws FIELD_INVALID if a packed array of the plan uses something that works only by task */
+export function assertPackable(plan: Plan): void {
+  for (const step of plan) {
+    const conflict = conflictOf(step, plan);
+    if (conflict === undefined) continue;
+    const place = step.name === "" ? "" : `step ${step.name}: `;
+    const message = `${place}pack cannot be combined with ${conflict}; remove one of them.`;
+    throw new BlanketError("FIELD_INVALID", message, { field: "pack" });
+  }
+}
+
+/** @throws TRANSITION_ILLEGAL */
+export function assertNotPack({ id, decided }: TaskRecord, action: string, advice: string): void {
+  if (!isPack(decided.spec)) return;
+  const message = `${id} is a pack of items, so it cannot be ${action}; ${advice}.`;
+  throw new BlanketError("TRANSITION_ILLEGAL", message, { id });
+}
+
+function conflictOf({ pack, items, spec }: PlanStep, plan: Plan): string | undefined {
+  if (items?.kind === "follow" && (pack ?? plan[items.step]?.pack) !== undefined)
+    return "each.follow, in either of the two steps";
+  if (pack === undefined) return undefined;
+  const { driver = keeperDriverName, retry } = spec;
+  const kind = items?.kind;
+  const conflicts = {
+    "members that are workflow runs or gangs": spec.workflow ?? spec.array,
+    [`the driver ${driver}`]: driver !== keeperDriverName,
+    "a pool": spec.pool ?? spec.concurrency,
+    "a cleanup command": spec.cleanup,
+    "a terminal": spec.tty,
+    ports: spec.ports,
+    creates: spec.creates,
+    wait_for: isSensor(retry),
+    "retry.memory_growth": retry.memoryPercent,
+    "one member on every node": kind === "nodes",
+    "items that are files": kind === "uploads" || kind === "parts" || kind === "glob",
+  };
+  return Object.entries(conflicts).find(([, isUsed]) => Boolean(isUsed))?.[0];
+}

@@ -1,0 +1,164 @@
+// The two files through which a node talks to the runner of a pack. @see docs/protocol.md#packs
+
+import type { Outcome } from "../register/value.ts";
+import type { Environment } from "../task-type/environment.ts";
+import type { RetryPolicy } from "../task/spec.ts";
+import { countCodes, decodeCodes, encodeCodes, failureCodes, itemCodes } from "./pack.ts";
+
+export const reportName = "blanket.pack";
+
+/** The variables that would act on the runner itself reach it with this prefix. */
+export const shieldPrefix = "BLANKET_ITEM_ENV_";
+
+export interface ManifestItem {
+  /** Its place in the pack, from 0. */
+  readonly offset: number;
+  readonly index: number;
+  readonly text: string;
+  /** Set if it differs from the pack's. */
+  readonly argv?: readonly string[];
+  readonly variables?: Environment;
+  /** It fails without a start. */
+  readonly problem?: string;
+}
+
+/** It is on disk, so it has the names of secrets but not their values. */
+export interface Manifest {
+  readonly argv: readonly string[];
+  readonly items: readonly ManifestItem[];
+  readonly masked: readonly string[];
+  readonly timeoutMs: number;
+  readonly killGraceMs: number;
+  readonly retry: RetryPolicy;
+  readonly failuresMax: number;
+  readonly outputs: readonly string[];
+  readonly optionalOutputs: readonly string[];
+}
+
+export type ItemDetails = Pick<Outcome, "exitCode" | "signal" | "reason" | "result">;
+
+/** The report's first line: the items to run. One whose text is its index is only that number. */
+export type HeadLine = readonly (number | readonly [index: number, text: string])[];
+/** A start is a line with the item's offset. Its end has the number of bytes that it logged. */
+export type EndLine = readonly [
+  code: string,
+  durationUs: number,
+  stdout: number,
+  stderr: number,
+  details?: ItemDetails,
+];
+
+type ByteRange = readonly [from: number, to: number];
+
+/** The last attempt of an item. */
+export interface ItemRun extends ItemDetails {
+  /** Absent if it has not ended. */
+  readonly code?: string;
+  readonly attempt: number;
+  readonly durationUs: number;
+  readonly stdout: ByteRange;
+  readonly stderr: ByteRange;
+}
+
+export interface ReportedItem {
+  readonly index: number;
+  readonly text: string;
+  /** Absent if it has not started. */
+  run?: ItemRun;
+}
+
+/** By offset. */
+export type Report = ReadonlyMap<number, Readonly<ReportedItem>>;
+
+const { due, kept, succeeded, failed, timedOut, cancelled, lost } = itemCodes;
+
+/** Reads up to the first line that is incomplete or damaged. `items` are the pack's codes. */
+export function parseReport(text: string, items: string): Report {
+  const [head, ...lines] = text.split("\n").slice(0, -1).map(parseLine);
+  const report = readHead(head, decodeCodes(items));
+  let [out, err] = [0, 0];
+  for (let at = 0; at < lines.length; at += 2) {
+    const [item, end] = [report.get(lines[at] as number), lines[at + 1]];
+    if (item === undefined) break;
+    const attempt = (item.run?.attempt ?? 0) + 1;
+    item.run = { attempt, durationUs: 0, stdout: [out, Infinity], stderr: [err, Infinity] };
+    if (!isEndLine(end)) break;
+    const [code, durationUs, outBytes, errBytes, details] = end;
+    const logs = { stdout: [out, out + outBytes], stderr: [err, err + errBytes] } as const;
+    item.run = { ...details, code, attempt, durationUs, ...logs };
+    [out, err] = [out + outBytes, err + errBytes];
+  }
+  return report;
+}
+
+function parseLine(line: string): unknown {
+  try {
+    return JSON.parse(line);
+  } catch {
+    return undefined;
+  }
+}
+
+function readHead(head: unknown, codes: string): Map<number, ReportedItem> {
+  const offsets = codes.split("").flatMap((code, offset) => (code === kept ? [] : offset));
+  const report = new Map<number, ReportedItem>();
+  if (!Array.isArray(head)) return report;
+  for (const [place, offset] of offsets.entries()) {
+    const [index, text = String(index)]: unknown[] = [head[place]].flat();
+    if (!Number.isSafeInteger(index) || typeof text !== "string") return new Map();
+    report.set(offset, { index: Number(index), text });
+  }
+  return report;
+}
+
+function isEndLine(line: unknown): line is EndLine {
+  if (!Array.isArray(line) || ![succeeded, failed, timedOut, cancelled].includes(line[0]))
+    return false;
+  const { exitCode = 0, signal = "", reason = "", result } = line[4] ?? {};
+  return (
+    [line[1], line[2], line[3], exitCode].every((one) => Number.isSafeInteger(one) && one >= 0) &&
+    [signal, reason, ...Object.values(result ?? {})].every((one) => typeof one === "string")
+  );
+}
+
+const failuresNamedMax = 3;
+const reasonCharactersMax = 200;
+
+/**
+ * The outcome of a pack whose runner has ended with `exit`. An item stays `due` only beside one
+ * that failed, so that an array never succeeds without it.
+ */
+export function packOutcome(items: string, report: Report, exit: Outcome): Outcome {
+  const cutShort = exit.kind === "stopped" ? cancelled : exit.kind === "lost" ? lost : failed;
+  let codes = decodeCodes(items).replaceAll(/\./g, (_, offset: number) => {
+    const { code = cancelled } = report.get(offset)?.run ?? { code: due };
+    return code === cancelled ? cutShort : code;
+  });
+  if (cutShort !== failed || countCodes(codes, ...failureCodes) === 0)
+    codes = codes.replaceAll(due, cutShort);
+  const runs = [...report.values()].flatMap(({ run }) => (run?.code ? run : []));
+  const itemUs = Math.ceil(runs.reduce((sum, run) => sum + run.durationUs / runs.length, 0));
+  const pack = { items: encodeCodes(codes), ...(itemUs > 0 && { itemUs }) };
+  if (codes.includes(cancelled) || codes.includes(lost)) return { ...exit, pack };
+  const own = { at: exit.at, ...(exit.usage && { usage: exit.usage }), pack };
+  if (countCodes(codes, ...failureCodes) === 0) return { kind: "success", exitCode: 0, ...own };
+  return { kind: "error", reason: whyFailed(codes, report, exit), ...own };
+}
+
+function whyFailed(codes: string, report: Report, exit: Outcome): string {
+  const count = countCodes(codes, ...failureCodes);
+  const named = [...report]
+    .filter(([offset]) => failureCodes.includes(codes.charAt(offset)))
+    .slice(0, failuresNamedMax)
+    .map(([, { index, run }]) => `#${index} (${endText(run?.code ? run : exit)})`);
+  const more = count > named.length ? ` and ${count - named.length} more` : "";
+  const list =
+    named.length > 0 ? named.join(", ") + more : `its runner left no report (${endText(exit)})`;
+  return `${count} of ${codes.length - countCodes(codes, kept)} items failed: ${list}`;
+}
+
+function endText({ reason, signal, exitCode = 0 }: ItemDetails): string {
+  return (
+    reason?.slice(0, reasonCharactersMax) ?? (signal ? `signal ${signal}` : `exit ${exitCode}`)
+  );
+}

@@ -1,0 +1,47 @@
+import { finalOutcome } from "../task/late-outcome.ts";
+import type { TaskRecord } from "../task/record.ts";
+import { isFinal, ownState, type TaskState } from "../task/state.ts";
+import { decodeCodes, itemCodes, type Pack, type PackEnd } from "./pack.ts";
+
+/** A pack with the latest codes of its items. */
+export type KnownPack = Pick<Pack, "position" | "items"> & Pick<PackEnd, "itemUs">;
+
+/** If a pack has ended without a report, its own end is that of every item that it had to run. */
+export function knownPack(record: TaskRecord): KnownPack | undefined {
+  const pack = record.decided.spec.member?.pack;
+  if (pack === undefined) return undefined;
+  const { items, itemUs } = finalOutcome(record)?.pack ?? {};
+  return {
+    position: pack.position,
+    items: items ?? pack.items.replaceAll(itemCodes.due, codeOf(ownState(record))),
+    ...(itemUs !== undefined && { itemUs }),
+  };
+}
+
+function codeOf(state: TaskState): string {
+  if (!isFinal(state)) return itemCodes.due;
+  if (state === "STOPPED") return itemCodes.cancelled;
+  return state === "LOST" || state === "SKIPPED" ? itemCodes.lost : itemCodes.failed;
+}
+
+const states: Readonly<Record<string, TaskState>> = {
+  [itemCodes.kept]: "SUCCESS",
+  [itemCodes.succeeded]: "SUCCESS",
+  [itemCodes.failed]: "ERROR",
+  [itemCodes.timedOut]: "TIMEDOUT",
+  [itemCodes.cancelled]: "STOPPED",
+  [itemCodes.lost]: "LOST",
+};
+
+export function stateOfCode(code: string): TaskState | undefined {
+  return states[code];
+}
+
+/** Only its node knows how far a running pack is, so its first item is shown as running. */
+export function itemStates(items: string, packState: TaskState): readonly TaskState[] {
+  const codes = decodeCodes(items);
+  const own = isFinal(packState) ? "SKIPPED" : packState;
+  const rest = own === "RUNNING" || own === "CLAIMED" ? "WAITING" : own;
+  const first = codes.indexOf(itemCodes.due);
+  return codes.split("").map((code, offset) => states[code] ?? (offset === first ? own : rest));
+}

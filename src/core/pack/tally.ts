@@ -1,0 +1,98 @@
+// How a group cuts an array into packs, and counts their items. @see docs/protocol.md#packs
+
+import type { MemberEnd } from "../group/member-state.ts";
+import type { Tally } from "../group/progress.ts";
+import { limits } from "../limits.ts";
+import {
+  countCodes,
+  decodeCodes,
+  encodeCodes,
+  failureCodes,
+  itemCodes,
+  type Pack,
+  type PackSize,
+  type PackTally,
+  successCodes,
+} from "./pack.ts";
+
+const { due, kept, succeeded, cancelled } = itemCodes;
+const noPacks: PackTally = { active: {}, ended: 0, earlier: 0 };
+
+/** `auto` aims at the first, and splits the last items no finer than the second. */
+const packUs = 1_000_000;
+const packUsMin = 200_000;
+/** A few quick items say little about the rest, so a pack is at most this many times as large. */
+const growthMax = 16;
+
+/** Counts the items of the pack at `position`, which has ended. */
+export function withPackEnd(tally: Tally, position: number, { kind, pack }: MemberEnd): Tally {
+  const before = tally.packs ?? noPacks;
+  const { [position]: size = 0, ...active } = before.active;
+  const codes = pack ? decodeCodes(pack.items) : itemCodes[kind].repeat(size);
+  const latest = pack?.itemUs;
+  const pace = latest && { itemUs: Math.ceil((latest + (before.itemUs ?? latest)) / 2) };
+  return {
+    ...tally,
+    succeeded: tally.succeeded + countCodes(codes, succeeded),
+    failed: tally.failed + countCodes(codes, ...failureCodes),
+    cancelled: tally.cancelled + countCodes(codes, cancelled),
+    skipped: (tally.skipped ?? 0) + countCodes(codes, due),
+    packs: { ...before, ...pace, active, ended: before.ended + 1 },
+  };
+}
+
+interface Cut {
+  readonly size: PackSize;
+  /** The packs that can run at once. */
+  readonly slots: number;
+  /** The packs to take, and the room for their codes. */
+  readonly room: number;
+  readonly bytes: number;
+  /** The newest pack of earlier rounds at each position. */
+  readonly earlier: ReadonlyMap<number, Pick<Pack, "items">>;
+}
+
+/** A retry keeps the bounds of each pack, so the newest pack at a position knows all its items. */
+export function takePacks(
+  start: Tally,
+  cut: Cut,
+): { readonly tally: Tally; readonly packs: readonly Pack[] } {
+  const packs: Pack[] = [];
+  const active = { ...start.packs?.active };
+  let [{ next }, { bytes }] = [start, cut];
+  while (next < start.total && packs.length < cut.room && bytes > 0) {
+    const position = next;
+    const codes = codesAt({ ...start, next }, cut);
+    next += codes.length;
+    if (!codes.includes(due)) continue;
+    const items = encodeCodes(codes);
+    packs.push({ position, items });
+    active[position] = countCodes(codes, due);
+    bytes -= items.length;
+  }
+  return { tally: { ...start, next, packs: { ...noPacks, ...start.packs, active } }, packs };
+}
+
+function codesAt(tally: Tally, { size, slots, earlier }: Cut): string {
+  const { next, total } = tally;
+  const last = earlier.get(next);
+  if (last !== undefined)
+    return decodeCodes(last.items).replaceAll(/./g, (code) => (isSuccess(code) ? kept : due));
+  const end = Math.min(total, next + (size === "auto" ? autoSize(tally, slots) : size));
+  let count = 1;
+  while (next + count < end && !earlier.has(next + count)) count += 1;
+  return due.repeat(count);
+}
+
+function isSuccess(code: string): boolean {
+  return successCodes.includes(code);
+}
+
+/** Packs shrink towards the end, as in guided self-scheduling, so that all slots end together. */
+function autoSize(tally: Tally, slots: number): number {
+  const itemUs = tally.packs?.itemUs;
+  if (itemUs === undefined) return 1;
+  const share = Math.max((tally.total - tally.next) / (2 * slots), packUsMin / itemUs);
+  const proven = growthMax * (tally.succeeded + tally.failed);
+  return Math.max(1, Math.round(Math.min(packUs / itemUs, share, proven, limits.packItemsMax)));
+}

@@ -1,0 +1,143 @@
+import { sameData } from "../../../core/compare.ts";
+import { assert } from "../../../core/errors.ts";
+import type { Items } from "../../../core/group/items.ts";
+import { memberEnvironment } from "../../../core/group/member-records.ts";
+import type { Membership } from "../../../core/group/progress.ts";
+import { hexOf } from "../../../core/ids.ts";
+import { decodeCodes, itemCodes, type Pack } from "../../../core/pack/pack.ts";
+import { type Manifest, type ManifestItem, shieldPrefix } from "../../../core/pack/report.ts";
+import type { TaskSpec } from "../../../core/task/spec.ts";
+import type { RunRequest } from "../../../ports/runner.ts";
+import { errorMessage } from "../../base/session.ts";
+import { type AttemptPlanDeps, fillDirectory } from "../../execution/attempt-plan.ts";
+import { planCommand, type ReadyPlan } from "../../execution/run-plan.ts";
+import type { Prepared, StartHook, StartingAttempt } from "../../execution/start-hooks.ts";
+import { storeText } from "../../files/blob-text.ts";
+import { isTemporary, lagging } from "../availability.ts";
+import type { InputsDeps } from "../inputs.ts";
+import type { StepOf } from "../member-rows.ts";
+import { readItems } from "../read-items.ts";
+
+type Deps = InputsDeps & AttemptPlanDeps;
+type Source = StepOf & { readonly items: Items };
+
+/** A file of items is parsed once for all packs that start within this time. */
+const sourceKeptMs = 30_000;
+
+/** Makes the directory of a pack, with the commands of its items, and has the runner start. */
+export function createPackHook(deps: Deps): StartHook {
+  const sources = new Map<string, Source>();
+  async function sourceOf(member: Membership): Promise<Source> {
+    const key = `${member.group}/${member.round}/${member.step}`;
+    const source = sources.get(key) ?? (await readSource(deps, member));
+    if (!sources.has(key)) deps.ports.clock.after(sourceKeptMs, () => sources.delete(key));
+    sources.set(key, source);
+    return source;
+  }
+  return (starting) => {
+    const { member } = starting.task.working.decided.spec;
+    const pack = member?.pack;
+    if (member === undefined || pack === undefined) return undefined;
+    return sourceOf(member)
+      .then((source) => prepare(deps, starting, pack, source))
+      .catch((error: unknown): Prepared => {
+        const reason = errorMessage(error);
+        if (!isTemporary(error)) return { kind: "failed", reason };
+        deps.ports.log.warn("could not prepare a pack", { task: starting.task.id, reason });
+        return { kind: "incomplete" };
+      });
+  };
+}
+
+async function readSource(deps: Deps, member: Membership): Promise<Source> {
+  const group = await deps.replica.fetch(member.group);
+  if (group?.decided.spec.progress?.round !== member.round)
+    throw lagging(`round ${member.round} of ${member.group}`);
+  const plan = await deps.plans.of(group.decided.spec);
+  const number = plan.findIndex(({ name }) => name === (member.step ?? ""));
+  const step = plan[number];
+  // Before that, the record does not say whether the step that writes the items has ended.
+  if (group.decided.spec.progress.tallies[number] === undefined)
+    throw lagging(`the start of ${member.step}`);
+  const items = step && (await readItems(deps, { group, number, step }, plan));
+  assert(step !== undefined && items !== undefined, `${group.id} has no array for its pack`);
+  return { group, number, step, items };
+}
+
+async function prepare(
+  deps: Deps,
+  { task, plan }: StartingAttempt,
+  pack: Pack,
+  source: Source,
+): Promise<Prepared> {
+  const { spec } = task.working.decided;
+  const { argv, masked = [], timeoutMs, killGraceMs } = plan.request;
+  const items = decodeCodes(pack.items)
+    .split("")
+    .flatMap((code, offset) => (code === itemCodes.due ? offset : []))
+    .map((offset) => planItem(deps, { plan, spec, source }, pack, offset));
+  const { outputs = [], optionalOutputs = [], retry } = source.step.spec;
+  const { failuresMax = items.length } = pack;
+  const rules = { timeoutMs, killGraceMs, retry, failuresMax, outputs, optionalOutputs };
+  const manifest: Manifest = { argv, items, masked, ...rules };
+  const { sha256, sizeBytes } = await storeText(deps.ports, JSON.stringify(manifest));
+  // No upload can have this name.
+  const path = `blanket.manifest.${hexOf(deps.ports.random.bytes(8))}`;
+  const files = [...plan.directory.files, { path, sha256, sizeBytes }];
+  const made = await fillDirectory(deps, task, {
+    ...plan,
+    directory: { ...plan.directory, files },
+  });
+  await deps.ports.files.releaseBlob(sha256);
+  return made.kind === "ready"
+    ? { ...made, request: runnerRequest(deps, plan.request, path) }
+    : made;
+}
+
+/** The item gets the command and the variables that it would have as a member of its own. */
+function planItem(
+  { options }: Deps,
+  { plan, spec, source }: { plan: ReadyPlan; spec: TaskSpec; source: Source },
+  { position }: Pack,
+  offset: number,
+): ManifestItem {
+  const { group, step, items } = source;
+  const [index, item] = [items.indexAt(position + offset), items.at(position + offset)];
+  const { argv, merged, problem } = planCommand(options, plan.type, {
+    ...spec,
+    environment: memberEnvironment(group.decided.spec, step, spec.inherited, { index, item }),
+    ...(spec.member && { member: { ...spec.member, index, item: item.text } }),
+  });
+  const own = { offset, index, text: item.text };
+  if (problem !== undefined) return { ...own, problem };
+  const { BLANKET_ITEM: _item, BLANKET_INDEX: _index, ...others } = merged;
+  const changed = Object.entries(others).filter(
+    ([name, value]) => value !== plan.request.environment[name] && !plan.fixed.includes(name),
+  );
+  return {
+    ...own,
+    ...(!sameData(argv, plan.request.argv) && { argv }),
+    ...(changed.length > 0 && { variables: Object.fromEntries(changed) }),
+  };
+}
+
+/** The runner applies the timeout and the masks to each item. */
+function runnerRequest(
+  { options }: Deps,
+  { masked: _masked, ...request }: RunRequest,
+  manifest: string,
+): RunRequest {
+  const variables = Object.entries(request.environment).map(([name, value]) => [
+    /^(?:NODE|UV|LD|OPENSSL)_/.test(name) || name.startsWith(shieldPrefix)
+      ? shieldPrefix + name
+      : name,
+    value,
+  ]);
+  const { argv, environment } = options.packRunner;
+  return {
+    ...request,
+    argv: [...argv, manifest],
+    environment: { ...Object.fromEntries(variables), ...environment },
+    timeoutMs: 0,
+  };
+}

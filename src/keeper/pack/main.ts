@@ -1,0 +1,114 @@
+// The runner of a pack. The keeper starts it in the pack's directory, like any other command.
+// @see docs/protocol.md#packs
+
+import { openSync, readFileSync, unlinkSync } from "node:fs";
+
+import { formsToMask } from "../../core/log/masker.ts";
+import { resultFileName } from "../../core/output/result.ts";
+import { itemCodes } from "../../core/pack/pack.ts";
+import {
+  type EndLine,
+  type HeadLine,
+  type Manifest,
+  type ManifestItem,
+  reportName,
+  shieldPrefix,
+} from "../../core/pack/report.ts";
+import { nextAttempt } from "../../core/retry.ts";
+import { createDirectories } from "./directories.ts";
+import { createItemRunner, type ItemEnd, writeAll } from "./item-runner.ts";
+
+interface Turn {
+  readonly item: ManifestItem;
+  readonly attempt: number;
+  /** On the clock of `performance.now`. */
+  readonly dueMs: number;
+}
+
+const codes = {
+  success: itemCodes.succeeded,
+  error: itemCodes.failed,
+  timedout: itemCodes.timedOut,
+  stopped: itemCodes.cancelled,
+};
+
+const [manifestName = ""] = process.argv.slice(2);
+const manifest = JSON.parse(readFileSync(manifestName, "utf8")) as Manifest;
+unlinkSync(manifestName);
+const shared = packEnvironment();
+const secrets = manifest.masked.flatMap((name) => shared[name] || []).flatMap(formsToMask);
+const directories = createDirectories(process.cwd(), manifest, secrets);
+const runner = createItemRunner(await import("koffi"), manifest, shared, secrets);
+const report = openSync(reportName, "ax");
+note(manifest.items.map(({ index, text }) => (text === String(index) ? index : [index, text])));
+const isSuccess = await runAll();
+directories.close();
+process.exit(isSuccess ? 0 : 1);
+
+function packEnvironment(): Readonly<Record<string, string>> {
+  // That one is for the runner's own Node.js.
+  // oxlint-disable-next-line node/no-process-env -- This is the entry point of a program.
+  const { LD_LIBRARY_PATH: _own, ...variables } = process.env;
+  return Object.fromEntries(
+    Object.entries(variables).map(([name, value = ""]) => [
+      name.startsWith(shieldPrefix) ? name.slice(shieldPrefix.length) : name,
+      value,
+    ]),
+  );
+}
+
+/** A failure ends the runner, because no item may start without its line. */
+function note(line: HeadLine | number | EndLine): void {
+  writeAll(report, Buffer.from(`${JSON.stringify(line)}\n`));
+}
+
+/** Other items run while one waits for its retry. */
+async function runAll(): Promise<boolean> {
+  const fresh = manifest.items.map((item): Turn => ({ item, attempt: 1, dueMs: 0 }));
+  const retries: Turn[] = [];
+  let failures = 0;
+  for (;;) {
+    const isDue = (retries[0]?.dueMs ?? Infinity) <= performance.now();
+    const mayStart = !isDue && failures < manifest.failuresMax;
+    const turn = (mayStart ? fresh.shift() : undefined) ?? retries.shift();
+    if (turn === undefined) return failures === 0;
+    if (turn.attempt > 1) await runner.sleepUntil(turn.dueMs);
+    if (runner.isStopping()) return false;
+    const end = await runNoted(turn);
+    if (end.kind === "success") continue;
+    const next = nextAttempt(manifest.retry, turn.attempt, { ...end, at: 0 }, Math.random());
+    if (next === undefined) failures += 1;
+    else {
+      retries.push({ ...turn, attempt: turn.attempt + 1, dueMs: performance.now() + next.delayMs });
+      retries.sort((a, b) => a.dueMs - b.dueMs);
+    }
+  }
+}
+
+async function runNoted(turn: Turn): Promise<ItemEnd> {
+  const startMs = performance.now();
+  note(turn.item.offset);
+  const end = await runItem(turn).catch((error: Error): ItemEnd => {
+    return { kind: "error", reason: error.message };
+  });
+  const { kind, ...details } = end;
+  const durationUs = Math.ceil(1_000 * (performance.now() - startMs));
+  const line = [codes[kind], durationUs, ...runner.endLogs()] as const;
+  note(kind === "success" && !end.result && !end.reason ? line : [...line, details]);
+  return end;
+}
+
+async function runItem({ item, attempt }: Turn): Promise<ItemEnd> {
+  if (item.problem !== undefined) return { kind: "error", reason: item.problem };
+  const directory = directories.open(item.index, attempt);
+  const environment = {
+    ...item.variables,
+    BLANKET_ITEM: item.text,
+    BLANKET_INDEX: String(item.index),
+    BLANKET_ATTEMPT: String(attempt),
+    BLANKET_OUTPUT: `${directory}/${resultFileName}`,
+    BLANKET_APP_TASK_RESULTS_DIRECTORY: directory,
+  };
+  const end = await runner.run({ argv: item.argv ?? manifest.argv, environment, directory });
+  return directories.collect(directory, end);
+}

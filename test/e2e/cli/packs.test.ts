@@ -1,0 +1,160 @@
+/**
+ * Goal: the items of a packed array behave as members of their own would.
+ * Method: one `blanket node` with the real runner.
+ *
+ * @module-tag smoke
+ */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import { type Client, createClient } from "../../../src/client/client.ts";
+import type { MembersView } from "../../../src/core/group/view.ts";
+import { createCli, type Cli } from "../../support/cli.ts";
+import { eventually } from "../../support/eventually.ts";
+import { startTestNode, type TestNode } from "../../support/node.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
+
+let node: TestNode;
+let cli: Cli;
+let client: Client;
+
+beforeAll(async () => {
+  node = await startTestNode();
+  cli = createCli(node.url);
+  client = createClient({ url: node.url });
+});
+
+afterAll(() => node.dispose());
+
+function submit(command: string, array: object, fields: object = {}) {
+  const environment = { DEFAULT_COMMAND: `i=$BLANKET_ITEM; ${command}` };
+  return node.submit({ type: "bash_task", environment, array, ...fields });
+}
+
+async function statesOf(id: string): Promise<string> {
+  const view = (await (await node.request("GET", `/task/${id}/members`)).json()) as MembersView;
+  return view.members.map(({ state }) => state).join(" ");
+}
+
+/** Waits for the group, and returns the output of each item by its path. */
+async function outputOf(id: string): Promise<Record<string, string>> {
+  const texts: Record<string, string> = {};
+  await client.follow(id, ({ path, bytes }) => {
+    texts[path.join("/")] = (texts[path.join("/")] ?? "") + Buffer.from(bytes).toString();
+  });
+  return texts;
+}
+
+async function apply(name: string, toml: string): Promise<void> {
+  const path = join(await tempDirectory(), `${name}.toml`);
+  writeFileSync(path, toml);
+  expect(await cli.blanket("apply", path)).toMatchObject({ code: 0 });
+}
+
+test("each item has its own exit code, log and directory, also after a retry", async () => {
+  const directory = await tempDirectory();
+  const [mended, seed, saved] = ["mended", "seed", "saved"].map((name) => join(directory, name));
+  writeFileSync(seed, "s");
+  const line = `echo first; echo {}; echo e{} >&2; echo {} >> seed; [ {} != 20 ] || [ -e ${mended} ] || exit 3`;
+  const flags = ["--array", "10-50:10", "--pack", "3", "--name", "sweep", "-f", `${seed}:seed`];
+  const first = await cli.blanket("run", ...flags, "--wait", "--", line);
+  expect(first.err).toMatch(/5 items: 4 succeeded, 1 failed.*\n.*#20 \(exit 3\)/);
+  const failed = await cli.blanket("logs", "sweep", "--failed");
+  expect(failed.out).toBe("first\n20\n");
+  expect(failed.err).toMatch(/^==> 20: \w+, exit 3 <==\ne20\n$/);
+
+  writeFileSync(mended, "");
+  expect(await cli.output("retry", "sweep", "--wait")).toMatch(/1 of 5 items.*\n.*5 succeeded/);
+  const logs = await cli.output("logs", "sweep", "--json", "--stream", "stdout", "--tail", "1");
+  expect(
+    logs
+      .trim()
+      .split("\n")
+      .map((one) => JSON.parse(one)),
+  ).toMatchObject([10, 20, 30, 40, 50].map((index) => ({ index, text: `${index}` })));
+  expect(await cli.output("logs", "sweep", "--grep", "e30")).toMatch(/:stderr:3:e30\n$/);
+  expect((await cli.blanket("get", "sweep", saved)).code).toBe(0);
+  expect(readdirSync(saved)).toEqual(["10", "20", "30", "40", "50", "items.tsv"]);
+  for (const index of ["10", "20", "30"]) {
+    expect(readFileSync(join(saved, index, "seed"), "utf8")).toBe(`s${index}\n`);
+    expect(readFileSync(join(saved, index, "blanket.stderr.log"), "utf8")).toBe(`e${index}\n`);
+  }
+});
+
+test("a timeout, a signal or a leftover process concerns only its item", async () => {
+  const command = "case $i in 1) sleep 600;; 2) kill 0;; 3) (sleep 0.1; echo late) & ;; esac; cat";
+  const { id } = await submit(command, { range: "1-4", pack: 4 }, { timeout: "3s" });
+  expect(await outputOf(id)).toEqual({ 3: "late\n" });
+  expect(await statesOf(id)).toBe("TIMEDOUT ERROR SUCCESS SUCCESS");
+});
+
+test("a pack stops at the limit of failures", async () => {
+  const array = { range: "1-6", pack: 4, maxFailures: 2, maxParallel: 1 };
+  const { id } = await submit("[ $i = 2 ]", array, { timeout: 0 });
+  expect((await client.wait(id)).group).toMatchObject({ succeeded: 1, failed: 2, skipped: 3 });
+  expect(await statesOf(id)).toBe("ERROR SUCCESS ERROR SKIPPED SKIPPED SKIPPED");
+});
+
+test("a cancellation keeps the items that have succeeded", async () => {
+  const held = join(await tempDirectory(), "held");
+  const command = `trap 'exit 0' TERM; [ $i != 2 ] || { sleep 600 & touch ${held}; wait; }`;
+  const { id } = await submit(command, { range: "1-3", pack: 3 });
+  await eventually("the second item runs", () => existsSync(held));
+  await cli.output("cancel", id);
+  expect((await client.wait(id)).group).toMatchObject({ succeeded: 1, cancelled: 2 });
+  expect(await statesOf(id)).toBe("SUCCESS STOPPED STOPPED");
+});
+
+test("the death of the runner fails only the item that it was running", async () => {
+  const { id } = await submit("[ $i != 2 ] || kill -9 $PPID", { range: "1-3", pack: 3 });
+  expect((await client.wait(id)).state).toBe("ERROR");
+  expect(await statesOf(id)).toBe("SUCCESS ERROR SKIPPED");
+});
+
+test("a packed step masks secrets, retries single items and passes on their data", async () => {
+  const directory = await tempDirectory();
+  const [witness, mended] = ["witness", "mended"].map((name) => join(directory, name));
+  const setting = cli.start(["secret", "set", "KEY"]);
+  setting.child.stdin?.end("open-sesame");
+  expect((await setting.ended).code).toBe(0);
+  await apply(
+    "flow",
+    `[steps.list]
+command = 'printf "WORD,N\\na b,1\\nc,2\\nd,3\\n" > rows.csv'
+[steps.work]
+each = { step = "list", file = "rows.csv" }
+pack = 3
+secrets = ["KEY"]
+outputs = ["out"]
+retry = { attempts = 2, delay = "10ms", on_exit = [7] }
+command = '''
+printf {{.N}} >> ${witness}
+[ $N$BLANKET_ATTEMPT != 11 ] || exit 7
+printf %s "$KEY $WORD $NODE_OPTIONS open"
+echo "R=$N$KEY" > $BLANKET_OUTPUT
+if [ $N != 2 ] || [ -e ${mended} ]; then grep ,$N inputs/list/rows.csv > out; fi'''
+[steps.join]
+needs = ["work"]
+command = 'cat inputs/work/*/out blanket.inputs/work.tsv'
+`,
+  );
+  const { id } = await node.submit({ type: "flow", environment: { NODE_OPTIONS: "--odd" } });
+  expect((await client.wait(id)).state).toBe("ERROR");
+  writeFileSync(mended, "");
+  expect((await cli.blanket("retry", id)).code).toBe(0);
+  await client.wait(id);
+  expect(await outputOf(id)).toEqual({
+    "work/1": "*** a b --odd open",
+    "work/2": "*** c --odd open",
+    "work/3": "*** d --odd open",
+    join: "a b,1\nc,2\nd,3\nindex\tstate\titem\tR\n1\tSUCCESS\ta b\t1***\n2\tSUCCESS\tc\t2***\n3\tSUCCESS\td\t3***\n",
+  });
+  expect(readFileSync(witness, "utf8").split("").toSorted().join("")).toBe("11223");
+  const saved = join(directory, "saved");
+  await client.download(id, saved, { step: "work", outputs: true });
+  expect(readdirSync(saved, { recursive: true, encoding: "utf8" }).toSorted().join(" ")).toBe(
+    "1 1/out 2 2/out 3 3/out items.tsv",
+  );
+});

@@ -1,0 +1,79 @@
+/**
+ * Goal: packs cover each item once, and no report makes an item succeed that did not.
+ * Method: fast-check draws the ends of items, and cuts or damages their report.
+ */
+import fc from "fast-check";
+import { expect, it } from "vitest";
+
+import { firstTally } from "../../../src/core/group/launch.ts";
+import { decodeCodes, encodeCodes, type PackSize } from "../../../src/core/pack/pack.ts";
+import { packOutcome, parseReport } from "../../../src/core/pack/report.ts";
+import { takePacks, withPackEnd } from "../../../src/core/pack/tally.ts";
+
+const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300), seed: 1 };
+const anyCodes = fc.string({ unit: fc.constantFrom("s", "s", "s", "f", "t", "k"), maxLength: 40 });
+
+it("decodes what it has encoded", () => {
+  fc.assert(
+    fc.property(anyCodes, (codes) => {
+      expect(decodeCodes(encodeCodes(codes))).toBe(codes);
+    }),
+    runs,
+  );
+});
+
+it("takes exactly the successes that a cut or damaged report has in full", () => {
+  const anyKind = fc.constantFrom("success", "error", "stopped", "lost");
+  const property = fc.property(
+    anyCodes,
+    fc.nat(300),
+    fc.json(),
+    anyKind,
+    (codes, size, junk, kind) => {
+      const own = codes.split("").flatMap((code, offset) => (code === "k" ? [] : { code, offset }));
+      const lines = own.map(({ code, offset }) => `${offset}\n["${code}",1,2,3]\n`);
+      const text = `[${own.map(({ offset }) => offset).join()}]\n${lines.join("")}`.slice(0, size);
+      const items = encodeCodes(codes.replaceAll(/[^k]/g, "."));
+      const report = parseReport(text.endsWith("\n") ? `${text}${junk}\n` : text, items);
+      const outcome = packOutcome(items, report, { kind, at: 0 });
+      const ends = decodeCodes(outcome.pack?.items ?? "");
+      // A number among the junk reads as another start of that item.
+      for (const { offset } of own.filter((item) => item.offset !== JSON.parse(junk)))
+        expect(ends[offset] === "s").toBe(text.includes(`\n${offset}\n["s",1,2,3]\n`));
+      expect(outcome.kind === "success").toBe(/^[sk]*$/.test(ends));
+      expect(!ends.includes(".") || /[ft]/.test(ends)).toBe(true);
+    },
+  );
+  fc.assert(property, runs);
+});
+
+/** The sizes of the packs of an array whose items all succeed. */
+function sizesOf(total: number, size: PackSize, itemUs: number): readonly number[] {
+  const sizes: number[] = [];
+  for (let tally = firstTally(total); tally.succeeded < total;) {
+    const taken = takePacks(tally, { size, slots: 2, room: 4, bytes: 1_000, earlier: new Map() });
+    ({ tally } = taken);
+    for (const { position, items } of taken.packs) {
+      if (position !== tally.succeeded) expect.fail(`a pack begins at ${position}`);
+      sizes.push(decodeCodes(items).length);
+      const pack = { items: items.replace(".", "s"), itemUs };
+      tally = withPackEnd(tally, position, { kind: "succeeded", pack });
+    }
+  }
+  return sizes;
+}
+
+it("cuts an array into consecutive packs", () => {
+  const anySize = fc.oneof(fc.integer({ min: 1, max: 1_000 }), fc.constant("auto" as const));
+  const property = fc.property(fc.nat(1_500), anySize, fc.nat(50_000), (total, size, us) => {
+    expect(sizesOf(total, size, us + 1).reduce((sum, one) => sum + one, 0)).toBe(total);
+  });
+  fc.assert(property, runs);
+});
+
+it("sizes packs for a second, and smaller ones at both ends", () => {
+  const sizes = sizesOf(5_000, "auto", 10_000);
+  expect([sizes[0], Math.max(...sizes), sizes.at(-2)]).toEqual([1, 100, 20]);
+  expect(Math.max(...sizesOf(50_000, "auto", 100))).toBe(1_000);
+  expect(Math.max(...sizesOf(50, "auto", 5_000_000))).toBe(1);
+});

@@ -1,0 +1,91 @@
+/**
+ * Goal: packs are refused wherever they could not work by item, and keep their place in a group.
+ * Method: whole engines in virtual time. test/e2e/cli/packs.test.ts has the real runner.
+ *
+ * @module-tag smoke
+ */
+import { expect, test } from "vitest";
+
+import { packHint } from "../../../../src/cli/groups/pack-hint.ts";
+import { range, startGroupCluster } from "../../../support/group-cluster.ts";
+
+const step = '[steps.work]\ncommand = "work"\npack = 4\n';
+const packed = `${step}array = "1-10"\n`;
+const refusal = { code: "FIELD_INVALID", details: { field: "pack" } };
+
+test("what works only by task is refused at submission, and in a retry", async () => {
+  const { workflow, job, ended, retryWith, apply } = await startGroupCluster(["rabbit"]);
+  for (const toml of [
+    `${packed}creates = "/data/x"`,
+    `${packed}cleanup = { command = "tidy" }`,
+    `${packed}concurrency = { limit = 2 }`,
+    `${packed}[steps.next]\ncommand = "next"\neach = { follow = "work" }`,
+    `${step}each = { files = "*.txt" }`,
+  ])
+    await expect(workflow(toml)).rejects.toMatchObject(refusal);
+  for (const toml of [
+    step,
+    `${step}gang = 2`,
+    packed.replace("4", "1001"),
+    packed.replace("4", '"4"'),
+  ])
+    await expect(apply("flow", toml)).rejects.toThrow(/pack (must be|applies only)/);
+  await apply("flow", packed);
+  const array = range(3, { pack: 2 });
+  const onNodes = { array: { items: { kind: "nodes" }, pack: 2 } } as const;
+  for (const fields of [{ tty: true }, { image: "alpine" }, { type: "flow" }, onNodes])
+    await expect(job("work", { ...array, ...fields })).rejects.toMatchObject(refusal);
+  const group = await ended(await job("work", array));
+  await expect(retryWith(group, { edit: { tty: true } })).rejects.toMatchObject(refusal);
+});
+
+test("packs are refused beside a node without the feature", async () => {
+  const { machines, start, pass, apply, job } = await startGroupCluster(["rabbit", "otter"]);
+  machines.otter.killDaemon();
+  machines.otter.install(machines.otter.features().filter((name) => name !== "packs"));
+  await start("otter");
+  await pass(10_000);
+  const unsupported = { code: "FEATURE_UNSUPPORTED", details: { nodes: ["otter"] } };
+  await expect(apply("flow", packed)).rejects.toMatchObject(unsupported);
+  await expect(job("work", range(3, { pack: 2 }))).rejects.toMatchObject(unsupported);
+});
+
+test("a step whose items have changed repeats its successes only on request", async () => {
+  const cluster = await startGroupCluster(["rabbit"]);
+  const run = await cluster.ended(await cluster.workflow(`${packed}wait_for = "ready"`));
+  await cluster.apply("flow", `${packed.replace("10", "11")}wait_for = "ready"`);
+  await expect(cluster.retry(run)).rejects.toMatchObject(refusal);
+  await cluster.retryWith(run, { from: ["work"] });
+  expect((await cluster.ended(run)).state).toBe("SUCCESS");
+  expect(cluster.machines.rabbit.itemRuns).toHaveLength(21);
+});
+
+test("a pack whose node is lost fails as a whole, and only it is retried", async () => {
+  const { job, script, started, machines, ended, retry, members, pass } = await startGroupCluster();
+  script["work"] = { runMs: 5_000 };
+  const group = await job("work", { ...range(60, { pack: 10 }), onLost: "skip" });
+  await started("work");
+  await pass(3_000);
+  const lost = (await members(group)).filter(({ node }) => node === "otter").length;
+  expect(lost).toBeGreaterThan(0);
+  machines.otter.cutPower();
+  await pass(60_000);
+  expect((await ended(group)).group).toMatchObject({ failed: 10 * lost });
+  await retry(group);
+  expect((await ended(group)).group).toMatchObject({ succeeded: 60 });
+  expect(machines.rabbit.itemRuns.length + machines.badger.itemRuns.length).toBe(60);
+});
+
+test("the hint is for large arrays of very short members", async () => {
+  const { job, ended, script, members } = await startGroupCluster(["rabbit"]);
+  async function hintFor(runMs: number, succeeded: number) {
+    script["work"] = { runMs };
+    const array = await ended(await job("work", range(12)));
+    return packHint(
+      { tasks: () => members(array) },
+      { ...array, group: { ...array.group, succeeded } },
+    );
+  }
+  expect(await hintFor(2, 1_000)).toContain("--pack auto");
+  expect([await hintFor(500, 1_000), await hintFor(2, 12)]).toEqual([undefined, undefined]);
+});
