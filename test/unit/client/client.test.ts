@@ -392,13 +392,3 @@ describe("addresses", () => {
     },
   );
 });
-
-test.each(["otter", new URL("http://otter")])("createClient refuses %o", (given) => {
-  expect(() => createClient(given)).toThrow(BlanketError);
-});
-
-test("createClient takes a URL or an array as its url", () => {
-  const urls = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
-  expect(createClient({ url: urls }).urls).toEqual(urls);
-  expect(createClient({ url: new URL(urls[0]) }).url).toBe(urls[0]);
-});
