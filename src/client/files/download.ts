@@ -131,7 +131,7 @@ async function saveGroup(
       if (group.group?.kind === "array" || task.index !== null) rows.push(...leaves.map(itemRow));
       if (wanted.outputs === true && task.outputs.length === 0) continue;
       for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);
-      yield* Map.groupBy(leaves.filter(hasRun), (leaf) => leaf.task.id).values();
+      yield* byTask(leaves.filter(hasRun));
     }
   }
 
@@ -237,4 +237,17 @@ export function refuseLosses(omissions: Omissions | undefined): void {
     `the download is incomplete: ${lossText(omissions)}; the rest was saved.`,
     { lost: omissions.lost },
   );
+}
+
+/** The client also runs on Node.js 20, which lacks `Map.groupBy`. */
+function byTask<Item extends { readonly task: { readonly id: string } }>(
+  items: readonly Item[],
+): Iterable<Item[]> {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    const group = groups.get(item.task.id) ?? [];
+    group.push(item);
+    groups.set(item.task.id, group);
+  }
+  return groups.values();
 }
