@@ -16,6 +16,7 @@ import { isAboutMember, leavesOf, type Leaf } from "../follow/members.ts";
 import { itemsOf, type OutputSource } from "../follow/pack-items.ts";
 import { eachAtOnce } from "../follow/requests.ts";
 import { fetchArchive } from "./fetch.ts";
+import { groupBy } from "./group-by.ts";
 import type { ResultRequests } from "./results.ts";
 import {
   makeEmptyDirectory,
@@ -131,7 +132,7 @@ async function saveGroup(
       if (group.group?.kind === "array" || task.index !== null) rows.push(...leaves.map(itemRow));
       if (wanted.outputs === true && task.outputs.length === 0) continue;
       for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);
-      yield* byTask(leaves.filter(hasRun));
+      yield* groupBy(leaves.filter(hasRun), (leaf) => leaf.task.id);
     }
   }
 
@@ -237,17 +238,4 @@ export function refuseLosses(omissions: Omissions | undefined): void {
     `the download is incomplete: ${lossText(omissions)}; the rest was saved.`,
     { lost: omissions.lost },
   );
-}
-
-/** The client also runs on Node.js 20, which lacks `Map.groupBy`. */
-function byTask<Item extends { readonly task: { readonly id: string } }>(
-  items: readonly Item[],
-): Iterable<Item[]> {
-  const groups = new Map<string, Item[]>();
-  for (const item of items) {
-    const group = groups.get(item.task.id) ?? [];
-    group.push(item);
-    groups.set(item.task.id, group);
-  }
-  return groups.values();
 }

@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import { tarBytesOf } from "../../archive/pack.ts";
 import { blockBytes } from "../../archive/tar-header.ts";
 import { limits } from "../../core/limits.ts";
+import { groupBy } from "../files/group-by.ts";
 import type { TreeEntry } from "./local-file.ts";
 
 /** Entries that travel as one tar file of exactly `sizeBytes`. */
@@ -48,24 +49,13 @@ function split(items: readonly Item[], target: number): readonly (readonly Item[
   if (sizeOf(items) <= target) return [items];
   const isLarge = ({ tarBytes }: Item) => tarBytes > target / 2;
   const small = items.filter((item) => !isLarge(item));
-  const folders = byFolder(small);
+  const folders = groupBy(small, ({ entry }) => entry.path.split("/", 1)[0]);
   const isOwn = (folder: readonly Item[]) => sizeOf(folder) > target;
   const groups = [folders.filter((folder) => !isOwn(folder)).flat(), ...folders.filter(isOwn)];
   return [
     ...groups.flatMap((group) => buckets(group, target, 0)),
     ...items.filter(isLarge).map((item) => [item]),
   ];
-}
-
-/** Node 20 lacks `Map.groupBy`. */
-function byFolder(items: readonly Item[]): readonly (readonly Item[])[] {
-  const folders = new Map<string | undefined, Item[]>();
-  for (const item of items) {
-    const [name] = item.entry.path.split("/", 1);
-    if (!folders.has(name)) folders.set(name, []);
-    folders.get(name)?.push(item);
-  }
-  return [...folders.values()];
 }
 
 function buckets(
