@@ -49,8 +49,7 @@ async function ownItems(
   if (task.startedAt === null) return [leaf];
   const { items = "" } = task.pack ?? {};
   try {
-    const file = await client.resultFile(task.id, reportName).catch(undefinedIf("FILE_UNKNOWN"));
-    const report = parseReport(file ? await readText(file) : "", items);
+    const report = await readReport(client, task);
     // Its log says why the runner did not start.
     if (report.size === 0 && !items.includes(itemCodes.succeeded)) return [leaf];
     const codes = decodeCodes(items);
@@ -63,13 +62,24 @@ async function ownItems(
       return {
         task: itemView(task, item, stateOf(task, codes.charAt(offset), item.run)),
         path: [...path.slice(0, -1), String(item.index)],
-        output: async () => (item.run ? slice(await readLog(), item.run) : []),
+        async output() {
+          if (item.run === undefined) return [];
+          const whole = await readLog();
+          // A running item may have ended since, and the log then continues with the next one.
+          const latest = item.run.code ? item : (await readReport(client, task)).get(offset);
+          return slice(whole, latest?.run ?? item.run);
+        },
       };
     });
   } catch (error) {
     if (!isAboutMember(error)) throw error;
     return [{ ...leaf, output: () => Promise.reject(error) }];
   }
+}
+
+async function readReport(client: OutputSource, { id, pack }: TaskView) {
+  const file = await client.resultFile(id, reportName).catch(undefinedIf("FILE_UNKNOWN"));
+  return parseReport(file ? await readText(file) : "", pack?.items ?? "");
 }
 
 async function wholeLog(client: OutputSource, id: string): Promise<readonly OutputItem[]> {
