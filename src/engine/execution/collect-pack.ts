@@ -3,6 +3,7 @@ import { itemCodes, type Pack } from "../../core/pack/pack.ts";
 import { packOutcome, parseReport, type Report, reportName } from "../../core/pack/report.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { withSpec } from "../../core/task/record.ts";
+import type { EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
 import { readWhole, storeText } from "../files/blob-text.ts";
 import {
@@ -21,11 +22,12 @@ export function collectAttempt(deps: CollectDeps, run: EndedRun): Promise<Outcom
 /** The items that succeeded pass on their data, however the pack has ended. */
 async function collectPack(deps: CollectDeps, run: EndedRun, { items }: Pack): Promise<Outcome> {
   try {
-    const report = parseReport(await readReport(deps, run), items);
+    const report = await readReport(deps.ports, run, items);
     const { pack, ...outcome } = packOutcome(items, report, run.outcome);
     const packed = await packOutputs(deps, run, report);
     if (packed.kind !== "success") return packed;
-    const [{ outputs }, results] = [packed, await storeResults(deps, run, report)];
+    const [{ outputs }, results] = [packed, await storeResults(deps.ports, report)];
+    if (results) await copyToSecondNode(deps, run, results);
     return {
       ...outcome,
       ...(outputs && { outputs }),
@@ -37,31 +39,39 @@ async function collectPack(deps: CollectDeps, run: EndedRun, { items }: Pack): P
   }
 }
 
-async function readReport({ ports }: CollectDeps, { record, attempt }: EndedRun): Promise<string> {
-  const file = await ports.files.open(record.id, reportName, attempt);
-  if (file?.kind !== "file" || file.sizeBytes > limits.itemsBytesMax) return "";
-  return new TextDecoder().decode(await readWhole(file.read(), file.sizeBytes));
+export async function readReport(
+  { files }: EnginePorts,
+  { record, attempt }: Pick<EndedRun, "record" | "attempt">,
+  items: string,
+): Promise<Report> {
+  const file = await files.open(record.id, reportName, attempt);
+  if (file?.kind !== "file" || file.sizeBytes > limits.itemsBytesMax) return new Map();
+  return parseReport(new TextDecoder().decode(await readWhole(file.read(), file.sizeBytes)), items);
+}
+
+/** The patterns in the directory of each item that succeeded. */
+export function inSuccesses(report: Report, patterns: readonly string[] = []): readonly string[] {
+  return [...report.values()]
+    .filter(({ run }) => run?.code === itemCodes.succeeded)
+    .flatMap(({ index }) => patterns.map((pattern) => `${index}/${pattern}`));
 }
 
 async function packOutputs(deps: CollectDeps, run: EndedRun, report: Report): Promise<Outcome> {
   const { spec } = run.record.decided;
-  const successes = [...report.values()].filter((item) => item.run?.code === itemCodes.succeeded);
-  const inEach = (patterns: readonly string[] = []) =>
-    successes.flatMap(({ index }) => patterns.map((pattern) => `${index}/${pattern}`));
-  const [outputs, optionalOutputs] = [inEach(spec.outputs), inEach(spec.optionalOutputs)];
+  const outputs = inSuccesses(report, spec.outputs);
+  const optionalOutputs = inSuccesses(report, spec.optionalOutputs);
   const outcome = { kind: "success", at: run.outcome.at } as const;
   if (outputs.length === 0) return outcome;
   const record = withSpec(run.record, { ...spec, outputs, optionalOutputs });
   return collectOutputs(deps, { ...run, record, outcome });
 }
 
-async function storeResults(deps: CollectDeps, ended: EndedRun, report: Report) {
+export async function storeResults(ports: EnginePorts, report: Report) {
   const results = [...report.values()].flatMap(({ index, run }) =>
     run?.result ? [[index, run.result] as const] : [],
   );
   if (results.length === 0) return undefined;
   const text = JSON.stringify(Object.fromEntries(results));
-  const { sha256, sizeBytes } = await storeText(deps.ports, text);
-  await copyToSecondNode(deps, ended, { sha256, sizeBytes });
+  const { sha256, sizeBytes } = await storeText(ports, text);
   return { sha256, sizeBytes };
 }

@@ -6,6 +6,7 @@ import { holderOf, withoutHoldings } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { PackedAttempt } from "../../ports/control/export-import.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { inSuccesses, readReport, storeResults } from "../execution/collect-pack.ts";
 import { storeText } from "../files/blob-text.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -60,13 +61,17 @@ export function importTask(
 }
 
 /** Equal files give an equal blob, so the tarball supplies the inputs of new dependents. */
-async function repackOutputs({ ports: { files } }: ImportTaskDeps, record: TaskRecord) {
-  const { id, decided } = record;
-  const blob = outputsOf(record);
-  if (blob === undefined || !(await files.hasAttempt(id, decided.value.n))) return;
-  const { outputs = [] } = decided.spec;
+async function repackOutputs({ ports }: ImportTaskDeps, record: TaskRecord) {
+  const [{ files }, { id, decided }] = [ports, record];
+  const { member, outputs: declared = [] } = decided.spec;
+  const [blob, attempt] = [outputsOf(record), decided.value.n];
+  if (!(blob ?? member?.pack) || !(await files.hasAttempt(id, attempt))) return;
+  const report = member?.pack && (await readReport(ports, { record, attempt }, member.pack.items));
+  if (report) await storeResults(ports, report);
+  if (blob === undefined) return;
+  const outputs = report ? inSuccesses(report, declared) : declared;
   const pack = (patterns: readonly string[]) =>
-    files.packOutputs(id, decided.value.n, patterns, blob.sizeBytes).catch((error: unknown) => {
+    files.packOutputs(id, attempt, patterns, blob.sizeBytes).catch((error: unknown) => {
       // The tarball was replaced with one that has other files.
       if (error instanceof BlanketError && error.code !== "STORE_UNAVAILABLE") return undefined;
       throw error;
