@@ -29,7 +29,7 @@ export async function printMatches(
 ): Promise<void> {
   if (!isSearchText(flags.grep)) throw invalidFlag("--grep", flags.grep, searchTextAdvice);
   refuseFlags(flags, ["follow", "tail"], "cannot be used with --grep; pipe the log into grep");
-  const selected = await select(client, word, flags);
+  const selected = await select(client, word, flags, options);
   let [count, skipsAttempts] = [0, false];
   async function* tasks() {
     for await (const task of selected) {
@@ -58,7 +58,12 @@ export async function printMatches(
   if (isEmpty && skipsAttempts) say("only one attempt of each task was searched; see --attempt");
 }
 
-async function select(client: Client, word: string | undefined, flags: GrepFlags) {
+async function select(
+  client: Client,
+  word: string | undefined,
+  flags: GrepFlags,
+  { attempt }: SearchOptions,
+) {
   const { step, failed } = flags;
   if (failed) refuseFlags(flags, ["states"], "cannot be used with --failed");
   const filter = {
@@ -76,5 +81,5 @@ async function select(client: Client, word: string | undefined, flags: GrepFlags
   if (!task.group) refuseFlags(flags, ofMembers, "applies to a group, not to one task");
   else refuseFlags(flags, ["attempt"], "applies to one task, not to a group; pass a member's id");
   if (step !== undefined) await checkStep(client, task, step);
-  return tasksIn(client, task, { ...filter, step });
+  return tasksIn(client, task, { ...filter, step, attempt });
 }

@@ -2,12 +2,13 @@
 
 import type { Client } from "../../client/client.ts";
 import type { SearchOptions } from "../../client/files/search-log.ts";
-import { isAboutMember, leavesOf, placeOf } from "../../client/follow/members.ts";
+import { isAboutMember, type Leaf, leavesOf, placeOf } from "../../client/follow/members.ts";
+import { itemsOf, selectOutput } from "../../client/follow/pack-items.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import type { LogGap, LogMatch } from "../../core/log/search.ts";
-import { itemCodes } from "../../core/pack/pack.ts";
+import { logStreams } from "../../core/log/live.ts";
+import { type LogFinding, type LogGap, type LogMatch, searchLog } from "../../core/log/search.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { Filter } from "../flags/filter.ts";
 import { shortId } from "../present/short-id.ts";
@@ -18,33 +19,45 @@ type Found = { readonly task: TaskView } & (
   | { readonly kind: "problem"; readonly text: string }
 );
 
-/** The task itself, or the members of a group at any depth. */
+/** A task, or an item of a pack. */
+type Searched = TaskView & { readonly output?: Leaf["output"] };
+
+/** With `attempt`, a pack is searched as a whole, which includes all attempts of its items. */
+type Selection = Filter & Pick<SearchOptions, "attempt"> & { readonly step?: string | undefined };
+
+/** The task itself, the members of a group at any depth, or the items of packs. */
 export async function* tasksIn(
   client: Client,
   root: TaskView,
-  { states, nodes, step }: Filter & { readonly step?: string | undefined } = {},
-): AsyncGenerator<TaskView> {
-  if (!root.group) return yield* withKeptPacks(client, root);
-  // The node would apply these filters to nested groups too, and hide their members.
-  for await (const { task } of leavesOf(client, root, { filter: { step } })) {
-    if (states?.includes(task.state) === false) continue;
-    for await (const one of withKeptPacks(client, task))
-      if (nodes?.includes(one.node ?? "") !== false) yield one;
-  }
+  { step, attempt, ...filter }: Selection = {},
+): AsyncGenerator<Searched> {
+  if (root.pack && attempt !== undefined) return yield { ...root, index: null };
+  if (root.pack) return yield* partsOf(client, { task: root, path: [] }, filter);
+  if (!root.group) return yield root;
+  // The node would apply the other filters to nested groups too, and hide their members.
+  for await (const leaf of leavesOf(client, root, { filter: { step } }))
+    yield* partsOf(client, leaf, filter);
 }
 
-/** Adds the packs that ran a pack's kept items. A match may be in any item, so it has no index. */
-async function* withKeptPacks(client: Client, task: TaskView): AsyncGenerator<TaskView> {
-  if (task.pack?.items.includes(itemCodes.kept))
-    yield* withKeptPacks(client, await client.task(task.retryOf ?? ""));
-  yield task.pack ? { ...task, index: null } : task;
+async function* partsOf(
+  client: Client,
+  leaf: Leaf,
+  { states, nodes }: Filter,
+): AsyncGenerator<Searched> {
+  if (leaf.task.state === "SUCCESS" && states?.includes("SUCCESS") === false) return;
+  for (const { task, output } of leaf.task.pack ? await itemsOf(client, leaf) : [leaf]) {
+    if (nodes?.includes(task.node ?? "") === false) continue;
+    // Its report is unavailable, so its items may be in any state, and a match in any of them.
+    if (task.pack && output) yield { ...task, index: null };
+    else if (states?.includes(task.state) !== false) yield { ...task, output };
+  }
 }
 
 /** Oldest first. A member counts if it matches, or if its group does. */
 export async function* tasksMatching(
   client: Client,
   { limit, ...filter }: Filter,
-): AsyncGenerator<TaskView> {
+): AsyncGenerator<Searched> {
   // As in `ps`, a limit counts a group once.
   const query = { ...filter, members: limit === undefined || undefined };
   const seen = new Set<string>();
@@ -52,8 +65,9 @@ export async function* tasksMatching(
     for (const listed of page) {
       try {
         for await (const task of tasksIn(client, listed, filter)) {
-          if (!seen.has(task.id)) yield task;
-          if (task.parent !== null) seen.add(task.id);
+          const key = `${task.id}/${task.index}`;
+          if (!seen.has(key)) yield task;
+          if (task.parent !== null) seen.add(key);
         }
       } catch (error) {
         undefinedIf("TASK_UNKNOWN")(error);
@@ -67,18 +81,19 @@ export async function* tasksMatching(
 /** Keeps the order of `tasks`, and starts the next few searches ahead. */
 export async function* searchLogs(
   client: Client,
-  tasks: AsyncIterable<TaskView>,
+  tasks: AsyncIterable<Searched>,
   text: string,
   options: SearchOptions,
 ): AsyncGenerator<Found> {
   const left = new AbortController();
   const ahead: AsyncIterable<Found>[] = [];
+  const find = createFinder(client, text);
   try {
     for await (const task of tasks) {
       options.signal?.throwIfAborted();
       if (!task.group && task.startedAt === null && task.attempts.length === 0) continue;
       const signal = AbortSignal.any([left.signal, options.signal ?? []].flat());
-      ahead.push(started(searchTask(client, task, text, { ...options, signal })));
+      ahead.push(started(searchTask(task, find(task, { ...options, signal }))));
       if (ahead.length === limits.logSearchesAheadMax) yield* ahead.shift() ?? [];
     }
     for (const search of ahead) yield* search;
@@ -98,16 +113,32 @@ function started<T>(source: AsyncGenerator<T>): AsyncIterable<T> {
   })();
 }
 
+/** A node searches a pack as a whole. Only a log with findings is downloaded and split by item. */
+function createFinder(client: Client, text: string) {
+  const packs = new Map<string, Promise<boolean>>();
+  async function hasFindings(id: string, options: SearchOptions): Promise<boolean> {
+    for await (const _ of client.searchLog(id, text, options)) return true;
+    return false;
+  }
+  return async function* ({ id, output }: Searched, options: SearchOptions) {
+    if (output === undefined) return yield* client.searchLog(id, text, options);
+    if (!packs.has(id)) packs.set(id, hasFindings(id, options));
+    if (!(await packs.get(id))) return;
+    const pieces = selectOutput(await output(), { stream: options.stream ?? "both" });
+    for (const stream of logStreams)
+      for await (const batch of searchLog(selectOutput(pieces, { stream }), stream, text))
+        yield* batch;
+  };
+}
+
 async function* searchTask(
-  client: Client,
   task: TaskView,
-  text: string,
-  options: SearchOptions,
+  findings: AsyncIterable<LogFinding>,
 ): AsyncGenerator<Found> {
   const problem = (what: string, why: string) =>
     ({ task, kind: "problem", text: `could not search ${what}${label(task)}: ${why}` }) as const;
   try {
-    for await (const found of client.searchLog(task.id, text, options)) {
+    for await (const found of findings) {
       yield found.kind === "match" ? { ...found, task } : problem("all of ", gapText(found));
     }
   } catch (error) {

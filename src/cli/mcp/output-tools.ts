@@ -40,7 +40,7 @@ export const logs: Tool<OfAttempt & { stream?: LogChoice; lines?: number; grep?:
     const task = await client.task(id);
     const options = { stream, attempt, signal };
     async function* matches(wanted: string) {
-      for await (const found of searchLogs(client, tasksIn(client, task), wanted, options))
+      for await (const found of searchLogs(client, tasksIn(client, task, options), wanted, options))
         yield found.kind === "match" ? matchText(found) : `[${found.text}]`;
     }
     if (grep !== undefined) return firstLines(matches(grep), () => "narrow the search", lines);

@@ -34,7 +34,7 @@ export function isSearchText(text: string): boolean {
 
 /** Finds the lines of one stream that contain `text`. Invalid UTF-8 is read as U+FFFD. */
 export async function* searchLog(
-  parts: AsyncIterable<LogPart | { readonly kind: "end" }>,
+  parts: AsyncIterable<LogPart | { readonly kind: "end" }> | readonly LogPart[],
   stream: LogStream,
   text: string,
 ): LogFindings {

@@ -7,7 +7,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { type Client, createClient } from "../../../src/client/client.ts";
 import type { MembersView } from "../../../src/core/group/view.ts";
@@ -74,13 +74,55 @@ test("each item has its own exit code, log and directory, also after a retry", a
       .split("\n")
       .map((one) => JSON.parse(one)),
   ).toMatchObject([10, 20, 30, 40, 50].map((index) => ({ index, text: `${index}` })));
-  expect(await cli.output("logs", "sweep", "--grep", "e30")).toMatch(/:stderr:3:e30\n$/);
+  expect(await cli.output("logs", "sweep", "--grep", "e30")).toMatch(/^\w+ 30:stderr:1:e30\n$/);
   expect((await cli.blanket("get", "sweep", saved)).code).toBe(0);
   expect(readdirSync(saved)).toEqual(["10", "20", "30", "40", "50", "items.tsv"]);
   for (const index of ["10", "20", "30"]) {
     expect(readFileSync(join(saved, index, "seed"), "utf8")).toBe(`s${index}\n`);
     expect(readFileSync(join(saved, index, "blanket.stderr.log"), "utf8")).toBe(`e${index}\n`);
   }
+});
+
+test("a search selects and names items, and never joins their lines", async () => {
+  const mended = join(await tempDirectory(), "mended");
+  const command = `printf frog$i; [ $i != 2 ] || [ -e ${mended} ]`;
+  const { id } = await submit(command, { range: "1-3", pack: 3 });
+  async function found(...args: string[]): Promise<string> {
+    const { out, code } = await cli.blanket("logs", "--grep", ...args);
+    expect(code).toBe(0);
+    return out.replaceAll(/^\w+ ?/gm, "");
+  }
+  await client.wait(id);
+  expect(await found("frog", id, "--failed")).toBe(frogs(2));
+  expect(await found("1frog", id)).toBe("");
+  writeFileSync(mended, "");
+  await cli.output("retry", id, "--wait");
+  expect(await found("frog", id)).toBe(frogs(1, 2, 3));
+  // Without an id, the run that the retry has replaced counts too, as a replaced member does.
+  expect(await found("frog")).toBe(frogs(1, 2, 3, 2));
+});
+
+function frogs(...indexes: number[]): string {
+  return indexes.map((index) => `${index}:stdout:1:frog${index}\n`).join("");
+}
+
+test.each([
+  { save: ["export"], load: "import" },
+  { save: ["backup", "--results"], load: "restore" },
+])("$load brings back the logs, outputs and results of items", async ({ save, load }) => {
+  const command = "echo $i | tee out; echo R=r$i > $BLANKET_OUTPUT; [ $i != 2 ]";
+  const { id } = await submit(command, { range: "1-3", pack: 3 }, { name: load, outputs: ["out"] });
+  await client.wait(id);
+  const saved = join(await tempDirectory(), "saved");
+  expect(await cli.blanket(...save, saved)).toMatchObject({ code: 0 });
+  const fresh = await startTestNode();
+  onTestFinished(() => fresh.dispose());
+  const { blanket } = createCli(fresh.url);
+  expect(await blanket(load, saved)).toMatchObject({ code: 0 });
+  expect((await blanket("logs", id, "--failed")).out).toBe("2\n");
+  const line = `cat inputs/${load}/*/out; cut -f4 blanket.inputs/${load}.tsv`;
+  const dependent = await blanket("run", "--after-any", id, "--follow", "--", line);
+  expect(dependent).toMatchObject({ code: 0, out: "1\n3\nR\nr1\nr2\nr3\n" });
 });
 
 test("a timeout, a signal or a leftover process concerns only its item", async () => {
