@@ -20,6 +20,8 @@ export interface DirectoryPlan {
   readonly include: readonly (readonly [glob: string, destination: string])[];
   /** The directory of the type file, which `include` is relative to. */
   readonly includeFrom: string;
+  /** A file that the command reads and deletes. Unlike an upload, it leaves nothing on disk. */
+  readonly manifest?: { readonly name: string; readonly text: string };
   /** Another directory in which the command will run. It must exist. */
   readonly cwd?: string;
   /**

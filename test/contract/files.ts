@@ -81,6 +81,13 @@ export function describeFiles(name: string, open: () => Promise<FilesHarness>): 
       });
     });
 
+    it("are not needed for a manifest", async () => {
+      const { files } = await open();
+      await files.prepare(plan({ manifest: { name: "m", text: "é" } }));
+      expect(await contentOf(await files.open(id, "m"))).toBe("é");
+      expect(await files.keepBlob(sha256("é"))).toBeUndefined();
+    });
+
     it("stay for an hour, and as long as they are needed", async () => {
       const { files, age } = await open();
       const kept = await files.storeBlob(chunks("kept"), 100);

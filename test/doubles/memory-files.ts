@@ -80,6 +80,7 @@ export function createMemoryFiles(
   }
 
   async function place(plan: DirectoryPlan): Promise<void> {
+    if (plan.manifest) write(plan.id, plan.manifest.name, plan.manifest.text);
     for (const [glob, destination] of plan.include) include(plan, glob, destination);
     for (const { path, sha256, unpack } of plan.files) {
       const blob = blobs.get(sha256);

@@ -69,7 +69,7 @@ export function createDiskFiles(
     async prepare(plan) {
       const isNew = await directories.make(plan);
       if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);
-      if (!isNew || !isEmpty(plan) || taskOwner !== undefined) await fill(plan, isNew);
+      if (!isNew || !isEmpty(plan) || plan.manifest || taskOwner) await fill(plan, isNew);
     },
     remove: directories.remove,
     ids: directories.ids,

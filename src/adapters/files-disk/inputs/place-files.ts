@@ -1,5 +1,5 @@
 import { constants } from "node:fs";
-import { chmod, copyFile, mkdir, stat } from "node:fs/promises";
+import { chmod, copyFile, mkdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
 import {
@@ -35,6 +35,7 @@ export async function placeFiles(
   const sizeBytes = bytesOfAll(plan.files);
   if (sizeBytes >= limits.largeBytes && sizeBytes > roomAt(directory))
     throw diskFault(systemError("ENOSPC"), directory);
+  if (plan.manifest) await writeFile(join(directory, plan.manifest.name), plan.manifest.text);
   const placement = await findIncludes(plan.includeFrom, plan.include);
   const singles = plan.files.filter(({ unpack }) => !unpack);
   for (const { path, sha256 } of singles) placement.set(contained(path), blobs.pathOf(sha256));

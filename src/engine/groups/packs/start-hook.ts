@@ -12,7 +12,6 @@ import { errorMessage } from "../../base/session.ts";
 import { type AttemptPlanDeps, fillDirectory } from "../../execution/attempt-plan.ts";
 import { planCommand, type ReadyPlan } from "../../execution/run-plan.ts";
 import type { Prepared, StartHook, StartingAttempt } from "../../execution/start-hooks.ts";
-import { storeText } from "../../files/blob-text.ts";
 import { isTemporary, lagging } from "../availability.ts";
 import type { InputsDeps } from "../inputs.ts";
 import type { StepOf } from "../member-rows.ts";
@@ -80,17 +79,14 @@ async function prepare(
   const { failuresMax = items.length } = pack;
   const rules = { timeoutMs, killGraceMs, retry, failuresMax, outputs, optionalOutputs };
   const manifest: Manifest = { argv, items, masked, ...rules };
-  const { sha256, sizeBytes } = await storeText(deps.ports, JSON.stringify(manifest));
   // No upload can have this name.
-  const path = `blanket.manifest.${hexOf(deps.ports.random.bytes(8))}`;
-  const files = [...plan.directory.files, { path, sha256, sizeBytes }];
+  const name = `blanket.manifest.${hexOf(deps.ports.random.bytes(8))}`;
   const made = await fillDirectory(deps, task, {
     ...plan,
-    directory: { ...plan.directory, files },
+    directory: { ...plan.directory, manifest: { name, text: JSON.stringify(manifest) } },
   });
-  await deps.ports.files.releaseBlob(sha256);
   return made.kind === "ready"
-    ? { ...made, request: runnerRequest(deps, plan.request, path) }
+    ? { ...made, request: runnerRequest(deps, plan.request, name) }
     : made;
 }
 
