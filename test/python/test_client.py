@@ -1,3 +1,5 @@
+import json
+import random
 import sys
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -5,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from blanket_client import BlanketError, Client, TaskFailed
+from blanket_client._packs import split_log
 
 
 def test_words_stay_text_and_options_take_python_values(client):
@@ -57,6 +60,53 @@ def test_arrays_and_workflows(client):
     client.request("PUT", "/task_type/two", {"steps": steps})
     run = client.submit("two").wait()
     assert (run.logs(), (run.download("run") / "a/n").read_text()) == ("1\n2\n", "2\n")
+
+
+def test_packed_items_have_their_own_logs_and_folders_after_a_retry(client):
+    line = (
+        "i=$BLANKET_ITEM; printf é$i; printf e$i >&2; [ $i = 0 ] || echo $BLANKET_ATTEMPT > n; "
+        f"[ $i != 5 ] || [ -e {Path.cwd()}/mended ] || {{ touch stale; exit 1; }}"
+    )
+    array = client.run(line, array={"range": "0-15:5", "pack": 3})
+    assert array.wait(check=False).logs("stderr") == "e0e5e10e15"
+    Path("mended").touch()
+    client.request("PUT", f"/task/{array.id}/retry")
+    assert array.wait().logs("stdout") == "é0é5é10é15"
+    saved = array.download("saved")
+    assert {path.name for path in saved.iterdir()} == {"0", "5", "10", "15"}
+    assert {str(path.relative_to(saved)) for path in saved.glob("*/[ns]*")} == {
+        "5/n",
+        "10/n",
+        "15/n",
+    }
+    for index in (0, 5, 10):
+        assert (saved / f"{index}/blanket.stderr.log").read_text() == f"e{index}"
+
+
+def test_a_packed_log_splits_alike_in_any_chunks():
+    for seed in range(200):
+        chance = random.Random(seed)
+        runs = [(chance.randint(1, 3), chance.randbytes(chance.randrange(6))) for _ in range(5)]
+        lines = [[10, [20, "b"], 30]]
+        for offset, data in runs:
+            lines += [offset, ["f", 1, len(data), 0]]
+        report = "".join(f"{json.dumps(line)}\n" for line in lines).encode()
+        whole, size = b"".join(data for _, data in runs), chance.randint(1, 9)
+        log = [("stdout", whole[at : at + size]) for at in range(0, len(whole), size)]
+        # The last line may be incomplete.
+        items = split_log(log, report[: len(report) - chance.randrange(5)], "k...").values()
+        found = {index: b"".join(data for _, data in pieces) for index, pieces in items}
+        assert found == {10 * offset: data for offset, data in runs}, seed
+        cut = split_log([("stdout", len(whole))], report, "k...").values()
+        assert all(sum(n for _, n in pieces) == len(found[index]) for index, pieces in cut), seed
+
+
+def test_a_pack_without_its_report_is_an_error(client):
+    array = client.run("true", array={"range": "1-2", "pack": 2}).wait()
+    [report] = Path.cwd().parent.glob(f"nodes0/**/{array.members()[0].id}/blanket.pack")
+    report.write_text("[1,2]\n")
+    with pytest.raises(BlanketError, match="report"):
+        array.logs()
 
 
 def test_a_restricted_token(client):

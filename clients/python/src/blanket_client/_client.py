@@ -11,20 +11,22 @@ import re
 import shlex
 import time
 import uuid
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from functools import partial
+from io import BytesIO
 from pathlib import Path
 from typing import Any, Literal
 from urllib.parse import quote, unquote
 
 from ._blobs import Blob, send_missing, timeout_for
 from ._connection import Node
-from ._download import make_directory, unpack
+from ._download import make_directory, unpack, write_file
 from ._errors import BlanketError, Json, TaskFailed, failure_of, log, refusal
 from ._http import NODE_FAILURES, PAUSE_SECONDS, Cluster, ask, request, with_query
+from ._packs import STREAMS, Piece, bytes_of, codes_of, split_log
 from ._settings import resolve
 from ._uploads import Files, LocalPath, Upload, sources_of, uploads_of
 
@@ -289,12 +291,12 @@ class Task:
     def logs(self, stream: Stream = "both") -> str:
         """The output so far. For a group, that of its members in order."""
         if self.fields.get("group"):
-            return "".join(member.logs(stream) for member in self._started_members())
-        return "".join(self._log(stream, follow=False))
+            return "".join(member._member_logs(stream) for member in self._started_members())
+        return "".join(_decode(self._log(stream, follow=False)))
 
     def follow(self, stream: Stream = "both") -> Iterator[str]:
         """Yields the output as it is written, until the task ends. Not for a group."""
-        return self._log(stream, follow=True)
+        return _decode(self._log(stream, follow=True))
 
     def read(self, path: str) -> bytes:
         """The content of one file in the task's directory."""
@@ -303,49 +305,99 @@ class Task:
     def download(self, directory: LocalPath, *, changed: bool = False) -> Path:
         """Copies the task's directory. A local file that differs is kept as NAME.~1~."""
         root = Path(directory)
+        if not self.fields.get("group"):
+            self._unpack(root, changed)
+            return root
+        root.mkdir(parents=True, exist_ok=True)
+        for member in self._started_members():
+            folder, is_pack = root, "pack" in member.fields
+            for part in (member.fields["step"], None if is_pack else member.fields["index"]):
+                if part not in (None, ""):
+                    folder = make_directory(folder / re.sub(r"^\.|/", "_", str(part)))
+            if is_pack:
+                member._download_items(folder)
+            else:
+                member.download(folder, changed=changed)
+        return root
+
+    def _unpack(self, root: Path, changed: bool, folders: Container[str] | None = None) -> None:
         path = with_query(f"/task/{self.id}/archive.tar.gz", {"changed": changed or None})
 
         def fetch(node: Node) -> None:
             with request(node, "GET", path) as response:
-                unpack(response, root)
+                unpack(response, root, folders)
 
-        if not self.fields.get("group"):
-            self._cluster.through(fetch)
-            return root
-        root.mkdir(parents=True, exist_ok=True)
-        for member in self._started_members():
-            folder = root
-            for part in (member.fields["step"], member.fields["index"]):
-                if part not in (None, ""):
-                    folder = make_directory(folder / re.sub(r"^\.|/", "_", str(part)))
-            member.download(folder, changed=changed)
-        return root
+        self._cluster.through(fetch)
 
     def _started_members(self) -> list[Task]:
-        members = self.members()
-        if any("pack" in task.fields for task in members):
-            message = f"task {self.id} has packed items; use `blanket logs` or `blanket get`"
-            raise BlanketError(message, "FEATURE_UNSUPPORTED", {})
-        return [task for task in members if task.fields["group"] or task.fields["attempt"]]
+        # A pack that has not started may have kept items.
+        keys = ("group", "attempt", "pack")
+        return [task for task in self.members() if any(map(task.fields.get, keys))]
 
-    def _log(self, stream: Stream, follow: bool) -> Iterator[str]:
+    def _member_logs(self, stream: Stream) -> str:
+        if "pack" not in self.fields:
+            return self.logs(stream)
+        logs = {index: log for _, items in self._items(stream) for index, log in items.items()}
+        return "".join(text for index in sorted(logs) for text in _decode(logs[index]))
+
+    def _download_items(self, root: Path) -> None:
+        for pack, items in self._items("both"):
+            pack._unpack(root, False, set(map(str, items)))
+            for index, pieces in items.items():
+                folder = make_directory(root / str(index))
+                for stream in STREAMS:
+                    content = b"".join(bytes_of(data) for name, data in pieces if name == stream)
+                    write_file(folder / f"blanket.{stream}.log", 0o666, BytesIO(content))
+
+    def _items(self, stream: Stream) -> Iterator[tuple[Task, dict[int, list[Piece]]]]:
+        """This pack and those that ran its kept items, each with its items' logs by index."""
+        pack, wanted = self, set(range(self.fields["pack"]["size"]))
+        while wanted:
+            codes = codes_of(pack.fields["pack"]["items"])
+            own = {offset for offset in wanted if codes[offset] != "k"}
+            if own and pack.fields["startedAt"]:
+                # The log comes first, so that the report of a running pack covers all of it.
+                found = split_log(list(pack._log(stream, follow=False)), pack._report(), codes)
+                if any(codes[offset] == "s" for offset in own - found.keys()):
+                    raise BlanketError(f"the report of the pack {pack.id} is missing", "FILES_GONE")
+                yield pack, dict(found[offset] for offset in own & found.keys())
+            wanted -= own
+            if wanted:
+                pack = self._client.task(pack.fields["retryOf"])
+
+    def _report(self) -> bytes:
+        try:
+            return self.read("blanket.pack")
+        except BlanketError as error:
+            if error.code != "FILE_UNKNOWN":
+                raise
+            if self.ended:
+                log.warning("the pack %s has no report: %s", self.id, self.fields["reason"])
+            return b""
+
+    def _log(self, stream: Stream, follow: bool) -> Iterator[Piece]:
         path = with_query(f"/task/{self.id}/log/bytes", {"stream": stream, "follow": follow})
-        decoder = codecs.getincrementaldecoder("utf-8")
-        decoders = {"stdout": decoder("replace"), "stderr": decoder("replace")}
         position = ""
         while True:
             with self._cluster.stream(path, position) as response:
                 for event in response.events():
-                    name, data = event.get("event"), event["data"]
+                    name, data = event.get("event", ""), event["data"]
                     position = event.get("id", position)
-                    if name in decoders:
-                        yield decoders[name].decode(base64.b64decode(data))
+                    if name in STREAMS:
+                        yield name, base64.b64decode(data)
                     elif name == "cut":
-                        yield f"\n[cut: {json.loads(data)['sizeBytes']} bytes]\n"
+                        cut = json.loads(data)
+                        yield cut["stream"], cut["sizeBytes"]
                     elif name == "end":
                         follow = False
                 # The log of an unfinished task has no `end` event.
                 if not follow:
-                    yield from filter(None, (one.decode(b"", True) for one in decoders.values()))
                     return
             time.sleep(PAUSE_SECONDS)
+
+
+def _decode(pieces: Iterable[Piece]) -> Iterator[str]:
+    decoders = {name: codecs.getincrementaldecoder("utf-8")("replace") for name in STREAMS}
+    for name, data in pieces:
+        yield decoders[name].decode(bytes_of(data))
+    yield from filter(None, (one.decode(b"", True) for one in decoders.values()))

@@ -9,6 +9,7 @@ import shutil
 import tarfile
 import uuid
 import zlib
+from collections.abc import Container
 from pathlib import Path
 from typing import IO, Any, cast
 
@@ -17,7 +18,7 @@ from ._http import CHUNK_BYTES
 from ._uploads import inner_target
 
 
-def unpack(stream: Any, directory: Path) -> None:
+def unpack(stream: Any, directory: Path, folders: Container[str] | None = None) -> None:
     directory.mkdir(parents=True, exist_ok=True)
     root, end = directory.resolve(), 0
     try:
@@ -30,7 +31,7 @@ def unpack(stream: Any, directory: Path) -> None:
                 # The node lists what it left out after the end-of-archive marker.
                 if member.offset > end and member.name == "blanket.omitted.json":
                     _report(json.load(content))
-                else:
+                elif folders is None or member.name.partition("/")[0] in folders:
                     _extract(root, member, content)
                 end = tar.offset
     except (EOFError, tarfile.TarError, gzip.BadGzipFile, zlib.error) as error:
@@ -50,7 +51,7 @@ def _extract(root: Path, member: tarfile.TarInfo, content: IO[bytes]) -> None:
     if member.isdir():
         make_directory(path, mode | 0o700)
     elif not target:
-        _write(path, mode, content)
+        write_file(path, mode, content)
     elif not path.is_symlink() or os.readlink(path) != target:
         _set_aside(path)
         path.symlink_to(target)
@@ -63,7 +64,7 @@ def make_directory(path: Path, mode: int = 0o777) -> Path:
     return path
 
 
-def _write(path: Path, mode: int, content: IO[bytes]) -> None:
+def write_file(path: Path, mode: int, content: IO[bytes]) -> None:
     partial = path.with_name(f".blanket-{uuid.uuid4().hex}")
     try:
         with open(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as file:
