@@ -38,6 +38,23 @@ test("a run leads to its failed member", { tags: ["smoke"] }, async ({ open, nod
   await node.request("DELETE", "/task_type/web-flow");
 });
 
+test("the grid has a cell for each item of a pack", { tags: ["smoke"] }, async ({ open, node }) => {
+  const environment = { DEFAULT_COMMAND: "[ $BLANKET_INDEX != 20 ]" };
+  const array = { range: "10-50:10", pack: 3 };
+  const { id } = await node.submit({ type: "bash_task", environment, array });
+  const page = await open(`tasks/${id}`);
+  for (const index of [10, 30, 40, 50])
+    await page.getByRole("link", { name: `${index}: Success` }).waitFor();
+  await page.getByRole("region", { name: "Failures" }).getByText("#20 (exit 1)").waitFor();
+  await page.getByRole("link", { name: "10: Success" }).press("ArrowRight");
+  await page.getByRole("tooltip").getByText("in a pack").waitFor();
+  expect(await page.getByRole("tooltip").innerText()).toContain("#20");
+  await page.keyboard.press("Enter");
+  const answer = await node.request("GET", `/task/?parent=${id}&states=ERROR`);
+  const [failed] = (await answer.json()) as { id: string }[];
+  await page.waitForURL(`**/tasks/${failed?.id}`);
+});
+
 test(
   "a run is rejected, retried, approved and torn down",
   { tags: ["smoke"] },
