@@ -15,7 +15,7 @@ export interface BenchContext {
   readonly quick: boolean;
   /** Another checkout, already built, to compare with. */
   readonly against?: string | undefined;
-  /** Cluster sizes that replace a benchmark's own. */
+  /** Numbers of nodes or items that replace a benchmark's own. */
   readonly sizes?: readonly number[] | undefined;
   /** Write the plot, if the benchmark has one, to docs/images/. */
   readonly plot?: boolean;

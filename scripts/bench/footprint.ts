@@ -10,7 +10,7 @@ import type { Figure, Row } from "./figure.ts";
 import { memoryMb } from "./process-facts.ts";
 
 /** V8 shrinks its heap about 110 s after the last full garbage collection. */
-const settleMs = 130_000;
+export const settleMs = 130_000;
 
 export const footprint: Figure = {
   id: "footprint",

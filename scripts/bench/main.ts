@@ -10,6 +10,7 @@ import { dependents } from "./groups/dependents.ts";
 import { gangStart } from "./groups/gang-start.ts";
 import { largeArray } from "./groups/large-array.ts";
 import { memberRate } from "./groups/member-rate.ts";
+import { packedSize } from "./groups/packed-size.ts";
 import { split } from "./groups/split.ts";
 import { stepScaling } from "./groups/step-scaling.ts";
 import { backup } from "./growth/backup.ts";
@@ -50,6 +51,7 @@ await runBench([
   schedules,
   overload,
   largeArray,
+  packedSize,
   memberRate,
   dependents,
   stepScaling,

@@ -60,10 +60,11 @@ function useAll<T>(
 /** Each tool's figure in each round. Every other round reverses the order, to cancel drift. */
 async function alternate(
   { tasks, warmUpTasks, rounds, workload, isLatency = false }: Comparison,
-  { quick, say }: BenchContext,
+  { quick, sizes, say }: BenchContext,
   started: ReadonlyMap<Tool, Round>,
 ): Promise<ReadonlyMap<Tool, readonly number[]>> {
-  const scaled = (count: number) => (quick ? Math.max(workload.slots, count / 2) : count);
+  const scaled = (count: number) =>
+    sizes?.[0] ?? (quick ? Math.max(workload.slots, count / 2) : count);
   const series = [...started].map(([tool, round]) => ({ tool, round, values: [] as number[] }));
   for (const { round } of series) await round(scaled(warmUpTasks));
   for (let index = 0; index < (quick ? 1 : rounds); index += 1) {

@@ -2,7 +2,7 @@
  * Compares Blanket with other task runners, in a network namespace of its own.
  *
  *     sh scripts/bench/peers/install.sh
- *     npm run bench:peers -- [--quick] [--only xargs,latency] [--markdown] [--from FILE]
+ *     npm run bench:peers -- [--quick] [--only xargs] [--sizes N] [--markdown] [--from FILE]
  */
 import { spawnSync } from "node:child_process";
 
