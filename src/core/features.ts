@@ -11,6 +11,9 @@ export const alertsFeature = "alerts";
 /** Schedules with the expression `@always`, and their runs. */
 export const alwaysFeature = "always";
 
+/** The node reads early frames, and says in its vitals when a client waits on it. */
+export const batchesFeature = "batches";
+
 /** A task requires it from its first checkpoint with files. */
 export const checkpointFilesFeature = "checkpoint-files";
 
@@ -98,6 +101,7 @@ export const supportedFeatures: readonly string[] = [
   hooksFeature,
   logSearchFeature,
   packsFeature,
+  batchesFeature,
 ];
 
 /** A spec, or anything else that may require features. */

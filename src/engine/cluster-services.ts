@@ -27,6 +27,7 @@ export function createClusterServices(tasks: TaskServices) {
   const antiEntropy = createAntiEntropy({ ...tasks, ...load }, localStatus.markSynced);
   const broadcast = createBroadcast(tasks, {
     missed: antiEntropy.scheduleSync,
+    inFlight: antiEntropy.onFrame,
     ...load,
     storeFailed(removed) {
       endCancelled(tasks);

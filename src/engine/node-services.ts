@@ -20,6 +20,7 @@ import { createStartHooks } from "./execution/start-hooks.ts";
 import { createWorkers } from "./execution/workers.ts";
 import { createAppliedHooks } from "./hooks/applied-hooks.ts";
 import { createDeliveryLog } from "./hooks/delivery-log.ts";
+import { createFollowing, type Following } from "./membership/following.ts";
 import { createMembers, type Members } from "./membership/members.ts";
 import { createMembershipLoop, type Announce } from "./membership/membership-loop.ts";
 import { createRpc } from "./membership/rpc.ts";
@@ -73,7 +74,10 @@ export function createNodeServices(
     types: withMissingSecrets(types, secrets),
     store: gateWrites(summaries.store, { session, options }),
   };
-  const replica = lifecycle.add(createReplica(ports.store));
+  const { replica, following } = createFollowedReplica(ports, options, (): void =>
+    cluster.membership.step({ kind: "vitals" }),
+  );
+  lifecycle.add(replica);
   const gone = lifecycle.add(createGoneNumbers());
   const trie = createDigestTrie();
   lifecycle.add({ reset: trie.clear });
@@ -89,6 +93,7 @@ export function createNodeServices(
     ]),
     startHooks: createStartHooks(),
     replica,
+    following,
     summaries,
     named,
     typeVersions,
@@ -111,15 +116,25 @@ export function createNodeServices(
   const keyringSync = createKeyringSync({ ports, ...cluster });
   lifecycle.add(createKeyringCatchUp({ ports, ...cluster }, keyringSync));
   const consensus = createConsensusServices({ ...local, members }, callbacks);
-  const feed: Feed = createFeed({
-    self: options.nodeId,
-    clock: ports.clock,
-    isSyncing: () => session.isSyncing,
-    members,
-  });
+  const isSyncing = (): boolean => session.isSyncing;
+  const feed: Feed = createFeed({ self: options.nodeId, clock: ports.clock, isSyncing, members });
 
   followRecords({ ...local, votes: consensus.votes, feed });
   return { ...local, ...cluster, ...consensus, keyringSync, localMember, feed };
+}
+
+/** Watching a task asks the peers for its changes without delay. */
+function createFollowedReplica(
+  { store, clock }: EnginePorts,
+  { nodeId: self }: EngineOptions,
+  tellPeers: () => void,
+): { readonly replica: Replica; readonly following: Following } {
+  const following = createFollowing({ self, clock, tellPeers });
+  const replica: Replica = createReplica(store, (id) => {
+    const task = replica.live(id);
+    return task && following.begin(task.working);
+  });
+  return { replica, following };
 }
 
 interface Followers {

@@ -1,9 +1,3 @@
-/**
- * Benchmarks clusters of real nodes, all on this machine.
- *
- *     npm run bench:cluster -- [--quick] [--only throughput,five] [--markdown] [--from FILE]
- *                              [--against DIRECTORY] [--sizes 10,50]
- */
 import { runBench } from "../run-bench.ts";
 import { badNode } from "./bad-node.ts";
 import { five, serf, ten } from "./crowd.ts";
@@ -14,6 +8,13 @@ import { pools } from "./pools.ts";
 import { reconcile } from "./reconcile.ts";
 import { members } from "./scale/members.ts";
 import { manyNodes } from "./scale/nodes.ts";
+/**
+ * Benchmarks clusters of real nodes, all on this machine.
+ *
+ *     npm run bench:cluster -- [--quick] [--only throughput,five] [--markdown] [--from FILE]
+ *                              [--against DIRECTORY] [--sizes 10,50]
+ */
+import { taskCost } from "./scale/task-cost.ts";
 import { sharedAccepted } from "./shared-accepted.ts";
 import { sharedLatency } from "./shared-latency.ts";
 import { sharedWork } from "./shared-work.ts";
@@ -31,6 +32,7 @@ await runBench([
   streams,
   serf,
   ten,
+  taskCost,
   reconcile,
   evacuation,
   badNode,

@@ -95,6 +95,7 @@ export const vitals = Type.Object({
   // Digest of the access tokens.
   tokens: Type.Optional(text),
   // Event position: the last event that the node had published at this `root`.
+  follows: Type.Optional(Type.Boolean()),
   told: Type.Optional(Type.Object({ boot: count, number: count })),
 });
 

@@ -44,6 +44,7 @@ export const peerMessage = Type.Union([
     kind: Type.Literal("news"),
     boot: Type.Optional(count),
     number: count,
+    pace: Type.Optional(Type.Union([Type.Literal("early"), Type.Literal("batch")])),
     deltas: listOf(delta),
   }),
   // RPC request; `call` is the correlation id.

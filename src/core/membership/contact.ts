@@ -12,6 +12,10 @@ export function isConnected({ contacts }: Membership, peer: NodeId): boolean {
   return contacts.get(peer)?.isConnected === true;
 }
 
+export function connectedPeers(state: Membership): readonly NodeId[] {
+  return [...state.contacts.keys()].filter((peer) => isConnected(state, peer));
+}
+
 /** The `digest` field of a ping or pong to this peer. */
 export function digestFor(state: Membership, peer: NodeId): { readonly digest?: number } {
   return state.contacts.get(peer)?.isCompact === true ? { digest: state.digest } : {};

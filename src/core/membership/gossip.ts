@@ -1,5 +1,6 @@
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
+import { connectedPeers } from "./contact.ts";
 import type { MemberUpdate } from "./messages.ts";
 import { compareAssertions, isAlive } from "./precedence.ts";
 import { sampleOf, scatteredText } from "./shuffled.ts";
@@ -49,7 +50,7 @@ export function broadcastUpdates(
   if (ids.length === 0) return [];
   const isForAll = (id: NodeId): boolean =>
     id === state.self || (ids.length <= sampledPeers && state.known.get(id)?.status !== "dead");
-  const peers = [...state.contacts].filter(([, { isConnected }]) => isConnected).map(([id]) => id);
+  const peers = connectedPeers(state);
   const sample = new Set(sampleOf(peers, sampledPeers, state.seed + state.period.number));
   const [all, urgent] = [updatesOf(state, ids), updatesOf(state, ids.filter(isForAll))];
   return peers.flatMap((to) => sendUpdates(to, sample.has(to) ? all : urgent));

@@ -96,6 +96,8 @@ export interface Vitals {
   readonly root: string;
   /** Digest of its access tokens; absent if it has none. */
   readonly tokens?: string;
+  /** A client waits on the node, so no change may be held back from it for a batch. */
+  readonly follows?: boolean;
   /** Position of the last task event that it published. Older nodes omit it. */
   readonly told?: { readonly boot: number; readonly number: number };
 }

@@ -1,6 +1,6 @@
 import { sameData } from "../compare.ts";
 import type { NodeId } from "../ids.ts";
-import { withContact } from "./contact.ts";
+import { withContact, connectedPeers } from "./contact.ts";
 import { deriveEffects } from "./effects.ts";
 import { isListDue, memberList, updatesOf, sendUpdates } from "./gossip.ts";
 import { nextIndirectProbeEnd, reportUnheard } from "./indirect-probe.ts";
@@ -95,6 +95,9 @@ function handleInput(state: Membership, input: StepInput, now: number): Membersh
       const isNew = !sameData({ ...own, ...input.facts }, own);
       return [isNew ? renewSelf(state, input.facts, now) : state, []];
     }
+    case "vitals":
+      // Every message carries them, so empty gossip is enough.
+      return [state, connectedPeers(state).flatMap((to) => sendUpdates(to, [[]]))];
     case "retire":
       return [setStatus(state, input.id, "retired", now), []];
     case "leave":

@@ -20,6 +20,8 @@ export type MembershipInput =
   | { readonly kind: "tick" }
   /** This node's current description. It is gossiped only if it has changed. */
   | { readonly kind: "describe"; readonly facts: MemberFacts }
+  /** This node's vitals cannot wait for the next probes. */
+  | { readonly kind: "vitals" }
   /** An operator removes a member permanently. */
   | { readonly kind: "retire"; readonly id: NodeId }
   /** Leaves the cluster gracefully. All later inputs are ignored. */

@@ -9,6 +9,11 @@ export interface BroadcastFrame {
   /** The sender's boot counter. Nodes without gossip omit it. */
   readonly boot?: number;
   readonly number: number;
+  /**
+   * - `early`: for the nodes that need it at once. Its number is 0, and a later frame repeats it.
+   * - `batch`: no receiver needs it at once
+   */
+  readonly pace?: "early" | "batch";
   readonly deltas: readonly Delta[];
 }
 

@@ -8,6 +8,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertLoaded, type Session } from "../base/session.ts";
 import type { StreamSlots } from "../base/stream-slots.ts";
 import type { Feed } from "../events/feed.ts";
+import type { Following } from "../membership/following.ts";
 import type { Members } from "../membership/members.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
 
@@ -18,6 +19,7 @@ interface EventApiDeps {
   readonly streamSlots: StreamSlots;
   readonly members: Members;
   readonly feed: Feed;
+  readonly following: Following;
   readonly antiEntropy: AntiEntropy;
 }
 
@@ -52,6 +54,7 @@ const idleMs = 15_000;
 /** Reads the ring at the reader's own pace. */
 async function* read(reader: Reader, releaseSlot: () => void): AsyncGenerator<EventItem> {
   const { deps, signal } = reader;
+  const stopFollowing = deps.following.begin();
   try {
     // Send a position first, so that a reader that disconnects before any event can resume.
     yield { kind: "idle", position: positionOf(reader) };
@@ -60,6 +63,7 @@ async function* read(reader: Reader, releaseSlot: () => void): AsyncGenerator<Ev
       if (await waitForIdle(deps, signal)) yield { kind: "idle", position: positionOf(reader) };
     }
   } finally {
+    stopFollowing();
     releaseSlot();
   }
 }

@@ -130,12 +130,14 @@ function createListener(deps: ClusterDeps): NetworkListener {
     },
     disconnected(peer, isRefused) {
       members.rpc.onDisconnect(peer);
+      broadcast.onDisconnected(peer);
       membership.step({ kind: "disconnected", peer, isRefused });
     },
     message(from, message) {
       switch (message.kind) {
         case "member":
           membership.step({ ...message, kind: "message", from });
+          broadcast.onVitals(from, message.vitals);
           return antiEntropy.onDigest(from, message.vitals);
         case "news":
           return broadcast.receive(from, message);

@@ -11,6 +11,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { typeFault } from "../execution/attempt-plan.ts";
 import type { Workers } from "../execution/workers.ts";
+import type { Following } from "../membership/following.ts";
 import { keyringFacts } from "../rotation/keyring-sync.ts";
 
 interface LocalMemberDeps {
@@ -20,6 +21,7 @@ interface LocalMemberDeps {
   readonly trie: DigestTrie;
   readonly tokens: Tokens;
   readonly workers: Workers;
+  readonly following: Following;
 }
 
 /**
@@ -90,6 +92,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         disk,
         root: trie.root(),
         ...(tokens === undefined ? {} : { tokens }),
+        ...(deps.following.isOn() && { follows: true }),
         told: { boot: session.boot, number: lastEvent() },
       };
     },

@@ -8,7 +8,7 @@ import { keptWith } from "./continued-by.ts";
 import { resolveId, type TaskReference } from "./resolve-id.ts";
 import { createShareParts, type ShareParts } from "./share-parts.ts";
 import { createTaskIndex, type TaskIndex } from "./task-index.ts";
-import { createWatchers, type Watchers } from "./watchers.ts";
+import { createWatchers, type Watchers, type OnWatch } from "./watchers.ts";
 
 /** A task that is held in memory because it is changing or may change. */
 export interface LiveTask {
@@ -137,7 +137,7 @@ interface State {
   readonly replaceListeners: ReplaceListener[];
 }
 
-export function createReplica(store: Store): Replica {
+export function createReplica(store: Store, onWatch?: OnWatch): Replica {
   const state: State = {
     store,
     rows: createTaskIndex(),
@@ -146,7 +146,7 @@ export function createReplica(store: Store): Replica {
     tasks: new Map(),
     recent: [],
     holds: new Map(),
-    watchers: createWatchers(),
+    watchers: createWatchers(onWatch),
     shareParts: createShareParts(),
     listeners: [],
     replaceListeners: [],

@@ -10,7 +10,10 @@ export interface Watchers {
   renotify(fetch: (id: TaskId) => Promise<TaskRecord | undefined>): Promise<void>;
 }
 
-export function createWatchers(): Watchers {
+/** Is told of each subscription, and may return a function to call when it ends. */
+export type OnWatch = (id: TaskId) => (() => void) | undefined;
+
+export function createWatchers(onWatch?: OnWatch): Watchers {
   const watchers = new Map<TaskId, Set<(record: TaskRecord) => void>>();
 
   function notify(record: TaskRecord): void {
@@ -21,7 +24,9 @@ export function createWatchers(): Watchers {
     watch(id, listener) {
       const set = watchers.get(id) ?? new Set();
       watchers.set(id, set.add(listener));
+      const end = onWatch?.(id);
       return () => {
+        end?.();
         set.delete(listener);
         if (set.size === 0) watchers.delete(id);
       };

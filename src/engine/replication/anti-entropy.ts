@@ -48,6 +48,8 @@ export interface AntiEntropy {
   start(): void;
   /** Schedules a sync with a peer whose records may differ. */
   scheduleSync(peer: NodeId): void;
+  /** Notes that a broadcast frame was sent or received. */
+  onFrame(): void;
   /** Handles a peer's probe: its record and token digests, and the last event that they cover. */
   onDigest(peer: NodeId, vitals: Pick<Vitals, "root" | "tokens" | "told">): void;
   /**
@@ -70,6 +72,8 @@ export interface AntiEntropy {
 const differsMsMax = 1_500;
 /** While a backlog drains they always differ, and a sync only sends again what is in flight. */
 const backloggedDiffersMsMax = 10_000;
+/** Up to this many peers, comparing with each of them is cheap enough to do while frames flow. */
+const fewPeers = 3;
 const syncDelayMs = 50;
 const roundIntervalMs = 10_000;
 /** The round interval until the first sync completes. */
@@ -91,6 +95,8 @@ interface State {
   readonly syncs: Map<NodeId, "planned" | "running" | "again">;
   /** The root digest in the most recent probe from any peer. */
   latestRoot: string | undefined;
+  /** When the last broadcast frame was sent or received, in monotonic milliseconds. */
+  frameAt: number;
   /** Failed tries at the first sync. */
   joinFailures: number;
   /** The peer with which the last try at the first sync failed. */
@@ -109,6 +115,7 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
     damagedPeers: new Set(),
     syncedRoots: new Map(),
     syncs: new Map(),
+    frameAt: Number.NEGATIVE_INFINITY,
     joinFailures: 0,
     latestRoot: undefined,
     cancelRound: undefined,
@@ -118,6 +125,7 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
   return {
     start: () => scheduleRound(state),
     scheduleSync: (peer) => soon(state, peer),
+    onFrame: () => void (state.frameAt = clock.monotonic()),
     onDigest(peer, { root, tokens, told }) {
       state.latestRoot = root;
       if (tokens !== undefined && tokens !== deps.tokens.digest()) soon(state, peer);
@@ -129,6 +137,7 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
         state.differingSince.delete(peer);
         return;
       }
+      if (isMismatchExpected(state) && !state.differingSince.has(peer)) return;
       const since = state.differingSince.get(peer) ?? clock.monotonic();
       state.differingSince.set(peer, since);
       const maxMs = deps.isBacklogged() ? backloggedDiffersMsMax : differsMsMax;
@@ -144,6 +153,15 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
       state.cancelRound?.();
     },
   };
+}
+
+/**
+ * While frames flow in a larger cluster, some node always holds a change for its next batch. Gaps
+ * in the frame numbers and the periodic rounds then find what was lost.
+ */
+function isMismatchExpected({ deps, frameAt }: State): boolean {
+  const isFlowing = deps.ports.clock.monotonic() - frameAt < differsMsMax;
+  return isFlowing && !deps.session.isSyncing && deps.members.others().length > fewPeers;
 }
 
 /** Periodically syncs with a random peer, unless the digests show that nothing differs. */
@@ -192,6 +210,8 @@ async function run(state: State, peer: NodeId): Promise<void> {
     if (!state.isStopped) await syncTokens(state.deps, peer, timeoutMs(state));
     const isComplete = !state.isStopped && (await syncWith(state, peer));
     if (isComplete) recordSync(state, peer, startedAt, told);
+    else if (isMismatchExpected(state) && !state.differingSince.has(peer))
+      state.differingSince.set(peer, startedAt);
     if (isComplete) state.syncedRoots.set(peer, roots);
     if (isComplete && isUpToDate(state.deps, peer)) state.onCaughtUp();
     state.failedPeer = isComplete ? undefined : peer;
@@ -239,7 +259,8 @@ function rootsWith({ trie }: AntiEntropyDeps, root: string | undefined): string 
 function recordSync(state: State, peer: NodeId, startedAt: number, event: Vitals["told"]): void {
   state.syncedEvent.set(peer, event);
   state.lastEqualAt.set(peer, Math.max(startedAt, state.lastEqualAt.get(peer) ?? startedAt));
-  if (state.differingSince.has(peer)) state.differingSince.set(peer, startedAt);
+  if (isMismatchExpected(state)) state.differingSince.delete(peer);
+  else if (state.differingSince.has(peer)) state.differingSince.set(peer, startedAt);
 }
 
 /** A peer that is still syncing cannot bring this node up to date, unless no node can. */

@@ -15,8 +15,8 @@ export interface PublishDeps {
  * Publishes a broadcast frame on the topic. Members that have not subscribed, such as those of an
  * older version, get it on their control stream.
  *
- * In a cluster that is no larger than one node's mesh, forwarding could only add duplicates. The
- * frame then goes to every subscriber, and is forwarded only if some member has no link.
+ * In a small cluster, forwarding would save the publisher a few copies and cost the others many.
+ * The frame then goes to every subscriber, and is forwarded only if some member has no link.
  */
 export async function publishFrame(
   { self, metrics, topic, sendDirectly }: PublishDeps,
@@ -26,7 +26,7 @@ export async function publishFrame(
   const subscribers = topic.subscribers();
   const unreached = members.filter((id) => !subscribers.has(id) && !sendDirectly(id));
   if (subscribers.size === 0) return;
-  const isSmall = subscribers.size <= meshDegree.max;
+  const isSmall = subscribers.size <= 2 * meshDegree.max;
   const shouldForward = !isSmall || unreached.length > 0;
   const envelope = encodeEnvelope({ from: self, shouldForward, frame });
   const recipients = await topic.publish(envelope, isSmall ? "all" : "mesh");

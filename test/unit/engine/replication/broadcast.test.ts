@@ -1,9 +1,10 @@
-/**
- * Goal: all nodes hear of a new task at once, also those that do not vote on it.
- * Method: five whole engines in virtual time, of which too little passes for a comparison.
- */
 import { expect, it } from "vitest";
 
+/**
+ * Goal: all nodes hear of a change within a second, and at once if they need it.
+ * Method: whole engines in virtual time, of which too little passes for a comparison.
+ */
+import { batchesFeature, supportedFeatures } from "../../../../src/core/features.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 it.each([{}, { key: "weekly" }])("a task with %j is news to all", async (fields) => {
@@ -16,7 +17,7 @@ it.each([{}, { key: "weekly" }])("a task with %j is news to all", async (fields)
   });
   await cluster.pass(10_000);
   const { id } = await cluster.submit("otter", 0, { ...fields, tags: ["nowhere"] });
-  await cluster.pass(500);
+  await cluster.pass(1_000);
   const machines = Object.values(cluster.machines);
   const unaware = machines.filter(({ disk }) => disk().get("task", id) === undefined);
   expect(unaware.map(({ name }) => name)).toEqual([]);
@@ -43,4 +44,107 @@ it("the node that should run a task is told directly, even if it does not vote o
     }
     await cluster.pass(10_000);
   }
+});
+
+/** Nine nodes with quick links and disks, each with its name as a tag. */
+async function startNine() {
+  const frames = [];
+  function voice(message) {
+    if (message.kind === "news") frames.push(message);
+    return message;
+  }
+  const names = "a b c d e f g h i".split(" ");
+  const cluster = await startVirtualCluster(
+    Object.fromEntries(names.map((name) => [name, { voice, tags: [name] }])),
+  );
+  cluster.weather.delayMs = () => 1;
+  for (const { disk } of Object.values(cluster.machines)) disk().syncMs = () => 1;
+  /** Passes time until a batch has just left, so that the next is far away. */
+  async function afterBatch() {
+    await cluster.pass(15_000);
+    await cluster.submit("a", 0, { tags: ["nowhere"] });
+    frames.length = 0;
+    await cluster.until("a batch", async () => frames.some(({ pace }) => pace === "batch"));
+    frames.length = 0;
+  }
+  await afterBatch();
+  const aware = (id, phase = "CLOSED") =>
+    names.filter((name) => {
+      const record = cluster.machines[name].disk().get("task", id);
+      return record?.decided.value.phase === phase;
+    });
+  return { cluster, frames, names, aware, afterBatch };
+}
+
+it("a node that is not involved gets one frame with the last states of several tasks", async () => {
+  const { cluster, frames, names, aware } = await startNine();
+  const { id } = await cluster.submit("a", 0);
+  await cluster.pass(300);
+  await cluster.submit("a", 0);
+  expect(aware(id)).toHaveLength(3);
+  await cluster.pass(700);
+  expect(aware(id)).toEqual(names);
+  const batches = frames.filter(({ pace }) => pace !== "early");
+  const phases = batches.map(({ deltas }) => deltas.map((one) => one.record.decided.value.phase));
+  expect(phases).toEqual(names.slice(1).map(() => ["CLOSED", "CLOSED"]));
+});
+
+it("every node that could start a task hears at once that it is open, and then taken", async () => {
+  const { cluster, names, aware } = await startNine();
+  await cluster.submit("a", 60_000);
+  const { id } = await cluster.submit("a", 60_000);
+  await cluster.pass(100);
+  expect(aware(id, "CLAIMED")).toEqual(names);
+});
+
+it("a dependent does not wait for the batch with its dependency's end", async () => {
+  const { cluster, names, aware } = await startNine();
+  const { id } = await cluster.submit("a", 1_000);
+  await cluster.reaches("a", id, "SUCCESS");
+  const [name] = names.filter((each) => !aware(id).includes(each));
+  await cluster.submit(name, 0, { tags: [name], after: [{ task: id, on: "success" }] });
+  await cluster.pass(200);
+  expect(cluster.starts(name)).toBe(1);
+});
+
+it("nodes hear at once while they stream events, and go back to batches afterwards", async () => {
+  const { cluster, names, aware, afterBatch } = await startNine();
+  const streams = [];
+  for (const name of names) {
+    await cluster.ask(name, async (control) => {
+      streams.push(await control.events(new Set(), undefined, new AbortController().signal));
+      await streams.at(-1).next();
+    });
+  }
+  const first = await cluster.submit("a", 0);
+  await cluster.pass(300);
+  expect(aware(first.id)).toEqual(names);
+  for (const stream of streams) await stream.return();
+  await cluster.pass(15_000);
+  await afterBatch();
+  const second = await cluster.submit("a", 0);
+  await cluster.pass(300);
+  expect(aware(second.id)).toHaveLength(3);
+});
+
+it("progress that arrives in one frame with its task is kept", async () => {
+  const { cluster, names } = await startNine();
+  const { id } = await cluster.submit("a", 60_000);
+  await cluster.pass(200);
+  await cluster.ask("a", (control) => control.progress(id, 40, null));
+  await cluster.pass(100);
+  for (const name of names)
+    expect(await cluster.ask(name, (control) => control.find(id))).toMatchObject({ progress: 40 });
+});
+
+it("nothing is held back while a node of an older version is alive", async () => {
+  const { cluster, frames, names, aware } = await startNine();
+  cluster.machines.i.killDaemon();
+  cluster.machines.i.install(supportedFeatures.filter((name) => name !== batchesFeature));
+  await cluster.start("i");
+  await cluster.pass(10_000);
+  const { id } = await cluster.submit("a", 0);
+  await cluster.pass(300);
+  expect(aware(id)).toEqual(names);
+  expect(frames.filter(({ pace }) => pace !== undefined)).toEqual([]);
 });
