@@ -39,11 +39,14 @@ export function createHostProbe(dataDirectory: string, taskUser = ownUser()): Ho
         delays.reset();
         windowFrom = now;
       }
-      const { rss, heapUsed } = process.memoryUsage();
       return {
         pid: process.pid,
         uptimeSeconds: Math.floor(process.uptime()),
-        memory: { rssBytes: rss, heapUsedBytes: heapUsed },
+        // It reads a file, and the vitals of each probe do not need it.
+        get memory() {
+          const { rss, heapUsed } = process.memoryUsage();
+          return { rssBytes: rss, heapUsedBytes: heapUsed };
+        },
         loopDelayMs,
         load: loadavg().map(hundredths),
         ...disk,
