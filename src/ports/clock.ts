@@ -6,4 +6,6 @@ export interface Clock {
   monotonic(): number;
   /** Calls `act` once after `delayMs`. The returned function cancels the timer. */
   after(delayMs: number, act: () => void): () => void;
+  /** How late timers have lately been (`core/peer/lag.ts`). Absent if they are never late. */
+  lagMs?(): number;
 }

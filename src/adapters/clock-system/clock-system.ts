@@ -1,5 +1,6 @@
 import { uptime } from "node:os";
 
+import { createLagMeter } from "../../core/peer/lag.ts";
 import type { Clock } from "../../ports/clock.ts";
 
 /**
@@ -40,6 +41,7 @@ export function createSystemClock(sources: ClockSources = machine): Clock {
   const { wall, steady, sinceBoot } = sources;
   const sleepBefore = sinceBoot() - steady();
   let drift = wall() - steady();
+  const lag = createLagMeter();
   let sleptMs = 0;
 
   function monotonic(): number {
@@ -54,14 +56,18 @@ export function createSystemClock(sources: ClockSources = machine): Clock {
   }
 
   function after(delayMs: number, act: () => void): () => void {
-    const dueAt = monotonic() + delayMs;
+    const dueAt = monotonic() + Math.max(0, delayMs);
     let timer = set(delayMs);
 
     function set(ms: number): NodeJS.Timeout {
-      if (ms <= timerMsMax) return setTimeout(act, Math.max(0, ms)).unref();
+      if (ms <= timerMsMax) return setTimeout(fire, Math.max(0, ms)).unref();
       return setTimeout(again, timerMsMax).unref();
     }
 
+    function fire(): void {
+      lag.fired(dueAt, monotonic());
+      act();
+    }
     function again(): void {
       timer = set(dueAt - monotonic());
     }
@@ -69,5 +75,5 @@ export function createSystemClock(sources: ClockSources = machine): Clock {
     return () => clearTimeout(timer);
   }
 
-  return { now: wall, monotonic, after };
+  return { now: wall, monotonic, after, lagMs: () => lag.lagMs(monotonic()) };
 }

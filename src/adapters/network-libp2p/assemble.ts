@@ -1,6 +1,7 @@
 import { frameVersion } from "../../contract/wire/frame-schemas.ts";
 import { decodeFrame } from "../../contract/wire/frames.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { isSlow, lagOf } from "../../core/peer/lag.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
@@ -63,6 +64,7 @@ export async function assemble(
         return isDialDirect ? isDirect(connection) : connection !== undefined;
       },
       isDirectMember: (peer) => relays.isDirectMember(peer),
+      lagMs: () => lagOf(clock),
       roundTripMs: pacing.longestRoundTripMs,
       connection: (connection) => links.opened(connection),
       control: (connection, stream) => links.accepted(connection, stream),
@@ -77,6 +79,8 @@ export async function assemble(
       dialled: refusals.dialled,
       gossip: createTopicListener(deps),
       found(peer, addresses) {
+        // A slow node leaves its members to the dialer, which has a budget.
+        if (isSlow(clock) && dialer.isMember(peer)) return;
         if (!isDirect(links.get(peer)?.connection)) dialFound(clock, node, peer, addresses);
       },
     },

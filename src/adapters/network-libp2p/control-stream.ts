@@ -3,6 +3,7 @@ import type { Stream } from "@libp2p/interface";
 import { firstFrame } from "../../contract/wire/framing.ts";
 import { joined } from "../../core/bytes.ts";
 import { limits } from "../../core/limits.ts";
+import { afterGrace } from "../../core/peer/lag.ts";
 import { timeoutFor } from "../../core/peer/round-trip.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { createFrameWriter } from "./frame-writer.ts";
@@ -90,7 +91,7 @@ export function createControlStream(
       return new Promise((resolve) => {
         asking.add(resolve);
         // If this process was stalled, the reply may be waiting in the socket: read it first.
-        clock.after(timeoutMs, () => setImmediate(() => setImmediate(() => resolve(false))));
+        afterGrace(clock, timeoutMs, () => setImmediate(() => setImmediate(() => resolve(false))));
       });
     },
     ping: pings.send,

@@ -1,5 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { graceMs, isSlow, lagOf } from "../../core/peer/lag.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Random } from "../../ports/random.ts";
 import { raceDials } from "./dial-race.ts";
@@ -68,6 +69,8 @@ const linkDueMs = 10_000;
 const healingEveryMs = 200;
 /** A relayed peer is dialled directly this many times less often than a missing one. */
 const upgradeSlowdown = 4;
+/** A slow node has this many dials in flight. The others look for a free place at this interval. */
+const slowDials = { max: 2, everyMs: 1_000 };
 
 /**
  * Retries forever, with backoff and jitter, so that an isolated node or a partitioned cluster
@@ -97,7 +100,8 @@ export function createDialer(deps: DialerDeps): Dialer {
     lost(peer, isThere, wasDialled) {
       const isOurTurn = self < peer || wasDialled || state.behindRelay.has(peer);
       for (const target of targetsFor(state, peer)) {
-        if (isThere) attemptAfter(isOurTurn ? 0 : patienceMs, state, target);
+        if (isThere && !(isOurTurn && isSlow(state.clock)))
+          attemptAfter(isOurTurn ? 0 : patienceMs, state, target);
         else retry(state, target);
       }
     },
@@ -166,6 +170,8 @@ function attemptAfter(delayMs: number, state: DialerState, target: Target): void
 
 async function attempt(state: DialerState, target: Target): Promise<void> {
   if (!lacksDirectLink(state, target)) return;
+  if (isOverBudget(state))
+    return attemptAfter(slowDials.everyMs * (0.5 + state.random.float()), state, target);
   const dialling = new AbortController();
   target.dialling = dialling;
   const answered = await dialAnyRoute(state, target, dialling);
@@ -177,7 +183,12 @@ async function attempt(state: DialerState, target: Target): Promise<void> {
   if (isRelayed(state, target)) return upgradeLater(state, target);
   if (answered === undefined) return retry(state, target);
   target.answeredBy = answered;
-  attemptAfter(linkDueMs, state, target);
+  attemptAfter(linkDueMs + graceMs(lagOf(state.clock)), state, target);
+}
+
+function isOverBudget({ clock, targets }: DialerState): boolean {
+  if (!isSlow(clock)) return false;
+  return [...targets.values()].filter(({ dialling }) => dialling).length >= slowDials.max;
 }
 
 /**

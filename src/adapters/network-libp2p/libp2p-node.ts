@@ -7,20 +7,21 @@ import { createLibp2p, type Libp2p } from "libp2p";
 
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { graceMs, lagOf, type Lagging } from "../../core/peer/lag.ts";
 import { gossipsubTopic } from "./gossip/gossipsub-topic.ts";
 import type { Topic, TopicListener } from "./gossip/topic.ts";
 import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
 import { socketTimeouts } from "./keep-alive/silence.ts";
 import { listenFault } from "./listen-fault.ts";
 import { localDiscovery } from "./local-discovery.ts";
-import { scaleDialTimeout } from "./pacing/dial-timeout.ts";
+import { adaptHandshakes } from "./pacing/handshake-limits.ts";
 import { updateWindowRarely } from "./rare-window-updates.ts";
 import { relayIn } from "./relay/circuit-address.ts";
 import { type Circuits, createCircuits } from "./relay/circuits.ts";
 import { silentLogger } from "./silent-logger.ts";
 import { watchedNoise } from "./watched-noise.ts";
 
-export interface NodeListener {
+export interface NodeListener extends Lagging {
   /** If true, a dial that reaches this peer does not open a second connection. */
   isLinked(peer: NodeId, isDialDirect: boolean): boolean;
   /** Whether the peer may use this node as a relay, or be a relay for it. */
@@ -108,7 +109,7 @@ export async function createLibp2pNode(
     services: { ...gossip.services, relay: circuits.server },
     logger: silentLogger,
   });
-  scaleDialTimeout(node, () => listener.roundTripMs?.() ?? 0);
+  adaptHandshakes(node, listener, () => listener.roundTripMs?.() ?? 0);
   const listeners = new Set<Listener>();
   node.addEventListener("transport:listening", ({ detail }) => listeners.add(detail));
   node.addEventListener("connection:open", ({ detail }) => {
@@ -140,7 +141,7 @@ export async function createLibp2pNode(
       discovery?.refresh();
     },
     async openControl(connection) {
-      const signal = AbortSignal.timeout(openTimeoutMs);
+      const signal = AbortSignal.timeout(openTimeoutMs + graceMs(lagOf(listener)));
       return updateWindowRarely(await connection.newStream(controlProtocol, { signal }));
     },
     openBulk: (connection, signal) => connection.newStream(bulkProtocol, { signal }),
@@ -257,7 +258,8 @@ const connectionSettings = {
   maxDialQueueLength: 2_000,
   addressDialTimeout: 5_000,
   inboundUpgradeTimeout: 10_000,
-  inboundStreamProtocolNegotiationTimeout: openTimeoutMs,
+  // Fixed for the life of a connection. The end that opens the stream knows when to give up.
+  inboundStreamProtocolNegotiationTimeout: 60_000,
   outboundStreamProtocolNegotiationTimeout: openTimeoutMs,
   reconnectRetries: 0,
 };

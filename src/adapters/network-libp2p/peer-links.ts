@@ -1,6 +1,7 @@
 import type { Connection, Stream } from "@libp2p/interface";
 
 import type { NodeId } from "../../core/ids.ts";
+import { afterGrace } from "../../core/peer/lag.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { type ControlStream, createControlStream } from "./control-stream.ts";
@@ -208,7 +209,7 @@ function awaitEnd({ used, links, listener }: LinkState, peer: NodeId, connection
 /** Handles an open connection that has no control stream. */
 function controlMissing(state: LinkState, peer: NodeId, connection: Connection): void {
   if (state.self < peer) return openAfter(reopenMs, state, peer, connection);
-  state.clock.after(controlDueMs, () => {
+  afterGrace(state.clock, controlDueMs, () => {
     if (state.links.get(peer)?.connection !== connection) void close(connection);
   });
 }

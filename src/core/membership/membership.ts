@@ -49,6 +49,7 @@ export function startMembership({ member, nonce, seed }: MembershipStart, now: n
     indirectProbes: new Map(),
     searchEndsAt: Number.POSITIVE_INFINITY,
     localHealth: 0,
+    graceMs: 0,
   };
   return adopt(empty, { member, status: "alive" }, now);
 }
@@ -89,7 +90,7 @@ function handleInput(state: Membership, input: StepInput, now: number): Membersh
     case "message":
       return takeMessage(state, input.from, input.message, input.vitals, now);
     case "tick":
-      return tick(state, now);
+      return tick(state, input.graceMs ?? 0, now);
     case "describe": {
       const own = ownMember(state);
       const isNew = !sameData({ ...own, ...input.facts }, own);
@@ -149,11 +150,12 @@ function setStatus(
   return id === state.self && status !== "dead" ? { ...next, end: status } : next;
 }
 
-function tick(state: Membership, now: number): MembershipStep {
+function tick(state: Membership, graceMs: number, now: number): MembershipStep {
   const { endsAt, ping } = state.period;
   const lateMs = now - Math.max(endsAt, ping?.failsAt ?? endsAt);
   // If this process was stalled (stopped or swapped out), do not count that time against peers.
   let next = lateMs > answerMs ? compensateForStall(state, lateMs) : state;
+  if (graceMs !== next.graceMs) next = { ...next, graceMs };
   const effects: MembershipEffect[] = [];
   for (const act of [
     pingNext,

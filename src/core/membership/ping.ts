@@ -51,7 +51,7 @@ export function periodEnd(state: Membership): number {
 
 function startProbe(state: Membership, target: NodeId, now: number): Ping {
   const timeoutMs = Math.max(answerMs * (1 + state.localHealth), directProbeMs(state, target));
-  const askAt = isConnected(state, target) ? now + timeoutMs : now;
+  const askAt = isConnected(state, target) ? now + timeoutMs + state.graceMs / 2 : now;
   const failsAt = askAt + indirectProbeMs(state, [target]);
   return { target, sentAt: now, askAt, failsAt, isHelped: false, isHeard: false, told: [] };
 }
@@ -65,7 +65,7 @@ export function requestIndirectProbes(state: Membership, now: number): Membershi
     (id) => id !== target && isConnected(state, id) && isAlive(state.known.get(id)),
   );
   const asked = shuffled(helpers, state.seed - number).slice(0, helpersMax);
-  const failsAt = now + indirectProbeMs(state, [target, ...asked]);
+  const failsAt = now + indirectProbeMs(state, [target, ...asked]) + state.graceMs / 2;
   const message = { kind: "ping-for", number, target } as const;
   return [
     { ...state, period: { ...state.period, ping: { ...ping, askAt: undefined, failsAt } } },
@@ -88,7 +88,8 @@ export function renewStale(state: Membership): MembershipStep {
   const stale: Member[] = [];
   state.contacts.forEach((contact, id) => {
     const known = contact.isConnected && contact.missed > 0 ? state.known.get(id) : undefined;
-    if (known === undefined) return;
+    // A new handshake costs more than a lagging node can spare.
+    if (known === undefined || (state.graceMs > 0 && isAlive(known))) return;
     if (contact.missed >= (isAlive(known) ? missedMax : 1)) stale.push(known.member);
   });
   if (stale.length === 0) return [state, []];

@@ -17,7 +17,7 @@ export type MembershipInput =
       readonly vitals: Vitals;
     }
   /** Due at `nextTickAt`. An extra tick is harmless. */
-  | { readonly kind: "tick" }
+  | { readonly kind: "tick"; readonly graceMs?: number }
   /** This node's current description. It is gossiped only if it has changed. */
   | { readonly kind: "describe"; readonly facts: MemberFacts }
   /** This node's vitals cannot wait for the next probes. */
@@ -144,6 +144,8 @@ export interface Membership {
    * @see Dadgar, Phillips, Currey, "Lifeguard", 2018: Local Health Multiplier
    */
   readonly localHealth: number;
+  /** The extra time that probes and suspects get, because this node lagged at the last tick. */
+  readonly graceMs: number;
 }
 
 export type MembershipStep = readonly [state: Membership, effects: readonly MembershipEffect[]];

@@ -17,7 +17,7 @@ const restartGraceMs = 30_000;
 export function endSuspicions(state: Membership, now: number): MembershipStep {
   let next = state;
   for (const one of suspects(state)) {
-    if (suspicionEnd(one, state.aliveCount) > now) continue;
+    if (suspicionEnd(one, state.aliveCount) + state.graceMs > now) continue;
     next = withKnown(next, { ...one, status: "dead", since: isAlive(one) ? now : one.since });
   }
   return [next, []];
@@ -35,7 +35,9 @@ export function prolongSuspicions(state: Membership, byMs: number): Membership {
 
 /** The earliest suspicion deadline; infinity if there is none. */
 export function nextSuspicionEnd(state: Membership): number {
-  return Math.min(...suspects(state).map((one) => suspicionEnd(one, state.aliveCount)));
+  return Math.min(
+    ...suspects(state).map((one) => suspicionEnd(one, state.aliveCount) + state.graceMs),
+  );
 }
 
 function suspects({ known, suspected }: Membership): readonly Known[] {

@@ -1,6 +1,7 @@
 import { leastFailed, retryYieldMs, yieldsRetry } from "../../core/health/retry-order.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
+import { graceMs, lagOf } from "../../core/peer/lag.ts";
 import { needsKey } from "../../core/placement/eligible.ts";
 import { rankOf } from "../../core/placement/rank.ts";
 import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts";
@@ -83,11 +84,12 @@ export function createClaimOrder(deps: ClaimOrderDeps): ClaimOrder {
   return {
     turnOf(task) {
       if (members.isAlone()) return "first";
-      const { from } = turnFor(task);
+      const { from, seenAt } = turnFor(task);
       if (from === 0) return "first";
-      const left = from - clock.monotonic();
+      const left = from + extraMs(from - seenAt, lagOf(clock)) - clock.monotonic();
       if (left <= 0) return "due";
-      next = Math.min(next, left);
+      // The lag may end sooner.
+      next = Math.min(next, left, rankWaitMsMax);
       return "later";
     },
     nextIn: () => (next === Number.POSITIVE_INFINITY ? undefined : next),
@@ -97,6 +99,11 @@ export function createClaimOrder(deps: ClaimOrderDeps): ClaimOrder {
     forget: (id) => turns.delete(id),
     clear: () => turns.clear(),
   };
+}
+
+/** A node that lags hears of claims late. Without this, all would compete for every task. */
+function extraMs(waitMs: number, lagMs: number): number {
+  return graceMs((lagMs * Math.min(waitMs, rankWaitMsMax)) / 1_000);
 }
 
 /**

@@ -9,6 +9,7 @@ import type {
   MembershipEffect,
   MembershipInput,
 } from "../../core/membership/state.ts";
+import { graceMs, lagOf } from "../../core/peer/lag.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { createAddressBook } from "./address-book.ts";
 
@@ -82,7 +83,9 @@ export function createMembershipLoop(deps: MembershipLoopDeps): MembershipLoop {
     cancelTick =
       at === undefined
         ? undefined
-        : clock.after(Math.max(0, at - clock.monotonic()), () => step({ kind: "tick" }));
+        : clock.after(Math.max(0, at - clock.monotonic()), () =>
+            step({ kind: "tick", graceMs: graceMs(lagOf(clock)) }),
+          );
   }
 
   return {

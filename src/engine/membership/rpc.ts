@@ -1,6 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { roundTripMs } from "../../core/membership/round-trip.ts";
 import type { Membership } from "../../core/membership/state.ts";
+import { afterGrace, lagOf } from "../../core/peer/lag.ts";
 import type { PeerMessage } from "../../core/peer/message.ts";
 import { timeoutFor } from "../../core/peer/round-trip.ts";
 import type { RpcResponse, RpcRequest } from "../../core/peer/rpc.ts";
@@ -23,10 +24,15 @@ export interface Rpc {
   openCalls(peer: NodeId): number;
   /**
    * The longest round trip to any of these nodes, including the time that it has lately taken to
-   * handle a vote. It is 0 for this node and disconnected ones.
+   * handle a vote. It is 0 for this node and disconnected ones, unless this node lags.
    */
   roundTripMs(nodes: readonly NodeId[]): number;
 }
+
+/** A Create must end before its voters give up on their draft, after 15 s. */
+const graceMsMax = 8_000;
+/** A vote is sent, read, stored and returned, each in another turn of an event loop. */
+const lagsPerRoundTrip = 4;
 
 type RequestMessage = Extract<PeerMessage, { readonly kind: "question" }>;
 
@@ -67,7 +73,7 @@ export function createRpc(
           resolve(response);
         };
         const timeoutMs = timeoutFor("response", waitMs, roundTripTo(membership(), to));
-        const cancel = clock.after(timeoutMs, () => end(undefined));
+        const cancel = afterGrace(clock, timeoutMs, () => end(undefined), graceMsMax);
         calls.set(message.call, end);
       });
     },
@@ -80,7 +86,7 @@ export function createRpc(
     openCalls: (peer) => waiting.get(peer)?.size ?? 0,
     roundTripMs: (nodes) =>
       Math.max(
-        0,
+        lagsPerRoundTrip * lagOf(clock),
         ...nodes.map((node) => Math.max(roundTripTo(membership(), node), votes.recentMs(node))),
       ),
   };

@@ -1,6 +1,7 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { isPlaceholder, type Vitals } from "../../core/membership/member.ts";
+import { isSlow, graceMs, lagOf } from "../../core/peer/lag.ts";
 import {
   startComparison,
   stepComparison,
@@ -160,7 +161,8 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
  * in the frame numbers and the periodic rounds then find what was lost.
  */
 function isMismatchExpected({ deps, frameAt }: State): boolean {
-  const isFlowing = deps.ports.clock.monotonic() - frameAt < differsMsMax;
+  const { clock } = deps.ports;
+  const isFlowing = clock.monotonic() - frameAt < differsMsMax + graceMs(lagOf(clock));
   return isFlowing && !deps.session.isSyncing && deps.members.others().length > fewPeers;
 }
 
@@ -202,6 +204,8 @@ async function run(state: State, peer: NodeId): Promise<void> {
     state.syncs.delete(peer);
     return;
   }
+  if (isSlow(clock) && isRunning(state) && !state.isStopped)
+    return void clock.after(differsMsMax, () => void run(state, peer));
   const startedAt = clock.monotonic();
   state.syncs.set(peer, "running");
   const { told, root } = state.deps.members.find(peer)?.vitals ?? {};
@@ -210,12 +214,9 @@ async function run(state: State, peer: NodeId): Promise<void> {
     if (!state.isStopped) await syncTokens(state.deps, peer, timeoutMs(state));
     const isComplete = !state.isStopped && (await syncWith(state, peer));
     if (isComplete) recordSync(state, peer, startedAt, told);
-    else if (isMismatchExpected(state) && !state.differingSince.has(peer))
-      state.differingSince.set(peer, startedAt);
+    else recordFailure(state, peer, startedAt);
     if (isComplete) state.syncedRoots.set(peer, roots);
     if (isComplete && isUpToDate(state.deps, peer)) state.onCaughtUp();
-    state.failedPeer = isComplete ? undefined : peer;
-    if (!isComplete && state.deps.session.isSyncing) backOff(state);
   } catch (error) {
     log.warn("failed to sync with a peer", { peer, reason: errorMessage(error) });
   }
@@ -229,9 +230,13 @@ async function run(state: State, peer: NodeId): Promise<void> {
  * whole trie and send it every record. If that sync fails, the next round tries again.
  */
 function shouldSkip(state: State, peer: NodeId): boolean {
-  const { deps, syncs } = state;
+  const { deps } = state;
   if (!deps.session.isSyncing) return deps.members.find(peer)?.member.syncing === true;
-  return isPassedOver(state, peer) || [...syncs.values()].some((step) => step !== "planned");
+  return isPassedOver(state, peer) || isRunning(state);
+}
+
+function isRunning({ syncs }: State): boolean {
+  return [...syncs.values()].some((step) => step !== "planned");
 }
 
 /** A joining node tries another peer after a failure, because that one may be hung. */
@@ -257,10 +262,18 @@ function rootsWith({ trie }: AntiEntropyDeps, root: string | undefined): string 
 
 /** Any remaining difference arose after the sync began, even if the digests never match. */
 function recordSync(state: State, peer: NodeId, startedAt: number, event: Vitals["told"]): void {
+  state.failedPeer = undefined;
   state.syncedEvent.set(peer, event);
   state.lastEqualAt.set(peer, Math.max(startedAt, state.lastEqualAt.get(peer) ?? startedAt));
   if (isMismatchExpected(state)) state.differingSince.delete(peer);
   else if (state.differingSince.has(peer)) state.differingSince.set(peer, startedAt);
+}
+
+function recordFailure(state: State, peer: NodeId, startedAt: number): void {
+  state.failedPeer = peer;
+  if (state.deps.session.isSyncing) backOff(state);
+  if (isMismatchExpected(state) && !state.differingSince.has(peer))
+    state.differingSince.set(peer, startedAt);
 }
 
 /** A peer that is still syncing cannot bring this node up to date, unless no node can. */

@@ -4,6 +4,7 @@ import type { Vitals } from "../../core/membership/member.ts";
 import { involvedNodes, standsAlone } from "../../core/peer/audience.ts";
 import { deltaBetween } from "../../core/peer/delta-between.ts";
 import type { Delta } from "../../core/peer/delta.ts";
+import { isSlow, lagOf } from "../../core/peer/lag.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { frameSize } from "../base/frame-size.ts";
@@ -71,7 +72,7 @@ interface State {
 /**
  * The first change is sent at once. Changes that follow within one tick share a frame. The tick
  * grows with the cluster, so that a node receives at most 500 frames a second from all peers. It is
- * longer during a backlog, when the cost of a frame matters more than its delay.
+ * longer during a backlog or a lag, when the cost of a frame matters more than its delay.
  */
 const tickMs = { min: 10, backlogged: 50, perPeer: 2 };
 /** Leaves time to deliver and store a batch within a second of its first change. */
@@ -192,7 +193,8 @@ function scheduleTick(state: State): void {
   if (state.cancelTick !== undefined) return;
   const { ports, members } = state.deps;
   const minMs = state.callbacks.isBacklogged() ? tickMs.backlogged : tickMs.min;
-  const dueAt = state.tickedAt + Math.max(minMs, tickMs.perPeer * members.others().length);
+  const lagMs = Math.min(lagOf(ports.clock), batchMs);
+  const dueAt = state.tickedAt + Math.max(minMs, lagMs, tickMs.perPeer * members.others().length);
   state.cancelTick = ports.clock.after(Math.max(0, dueAt - ports.clock.monotonic()), () => {
     state.cancelTick = undefined;
     state.tickedAt = ports.clock.monotonic();
@@ -220,16 +222,17 @@ function sendEarly(state: State): boolean {
 function sendToAll(state: State): void {
   const { members, ports, session } = state.deps;
   const isBatch = state.due !== "all" && state.due.size === 0;
+  // Gossip saves the sender some copies, but its duplicates cost the cluster several times more.
+  const isDirect = isBatch || isSlow(ports.clock);
   const queued = [...deltasOf(state.changes.values()), ...state.progress.values()];
   clear(state);
   for (const deltas of inFrames(queued)) {
     state.number += 1;
     const frame = { kind: "news", boot: session.boot, number: state.number, deltas } as const;
-    const batch = { ...frame, pace: "batch" } as const;
+    const direct = isBatch ? ({ ...frame, pace: "batch" } as const) : frame;
     const others = members.others();
-    // A batch is rare enough to go to each peer directly, which spares them gossip's duplicates.
-    const rest = isBatch ? others.filter((peer) => !ports.network.send(peer, batch)) : others;
-    if (!isBatch || rest.length > 0) ports.network.broadcast(rest, frame);
+    const rest = isDirect ? others.filter((peer) => !ports.network.send(peer, direct)) : others;
+    if (!isDirect || rest.length > 0) ports.network.broadcast(rest, frame);
     state.callbacks.inFlight();
   }
 }

@@ -82,6 +82,25 @@ it.each([
   expect([hasRoom(), backlog.tasks()]).toEqual([true, 0]);
 });
 
+it.each([
+  { lagMs: 500, hasFiles: false, isRefused: true },
+  { lagMs: 500, hasFiles: true, isRefused: false },
+  { lagMs: 0, hasFiles: false, isRefused: false },
+])("refuses after a slow submission only if the node itself is slow: %j", async (given) => {
+  const { lagMs, hasFiles, isRefused } = given;
+  const clock = Object.assign(createManualClock(), { lagMs: () => lagMs });
+  const backlog = createBacklog(clock);
+  const refuses = () => backlog.refusal(undefined) !== undefined;
+  await backlog.during({ bytes: 1, listed: 0, hasFiles }, async () => {
+    expect(refuses()).toBe(false);
+    clock.advance(2_000);
+    expect(refuses()).toBe(isRefused);
+  });
+  expect(refuses()).toBe(isRefused);
+  clock.advance(10_000);
+  expect(refuses()).toBe(false);
+});
+
 it("lets the event loop turn between submissions that need no I/O", async () => {
   const pace = createPacer(createManualClock());
   const startedAtTurn = new Promise((resolve) => setImmediate(() => resolve(started)));

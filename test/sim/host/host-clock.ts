@@ -1,3 +1,4 @@
+import { createLagMeter } from "../../../src/core/peer/lag.ts";
 import type { Clock } from "../../../src/ports/clock.ts";
 import type { Timeline } from "../../support/timeline.ts";
 import type { SimProcess } from "./sim-process.ts";
@@ -31,14 +32,18 @@ export function createHostClock(timeline: Timeline, aheadMs: number, rate: numbe
       latestBefore = Math.max(latestBefore, now());
       ahead = aheadNow;
     },
-    of: (process) => ({
+    of: (process, lag = createLagMeter()) => ({
+      lagMs: () => lag.lagMs(monotonic()),
       now,
       monotonic,
       after(delayMs, act) {
+        const dueAt = monotonic() + Math.max(0, delayMs);
         let isCancelled = false;
         const takeBack = timeline.after(Math.max(0, delayMs) / rate, () =>
           process.enter(() => {
-            if (!isCancelled) act();
+            if (isCancelled) return;
+            lag.fired(dueAt, monotonic());
+            act();
           }),
         );
         return () => {

@@ -11,6 +11,8 @@ import { rounded } from "../../table.ts";
 import { deathRows, timeDeaths } from "../deaths.ts";
 import { watchNodes } from "../watch.ts";
 import { withCluster } from "../with-cluster.ts";
+import { withOtherBuild } from "./other-build.ts";
+import { overloadRows } from "./overload.ts";
 import { measureUsage, type Measurement, type Usage } from "./usage.ts";
 
 const tasksPerSecond = 20;
@@ -21,15 +23,7 @@ export const manyNodes: Figure = {
   id: "nodes",
   title: "Real nodes on one machine, per node",
   isOptIn: true,
-  async measure(context) {
-    const rows = await measureBuild(context, undefined);
-    if (context.against === undefined) return rows;
-    const other = await measureBuild(context, context.against);
-    return rows.map((row, index) => ({
-      ...row,
-      note: `other build: ${rounded(other[index]?.value ?? Number.NaN)}`,
-    }));
-  },
+  measure: (context) => withOtherBuild(context, measureBuild),
 };
 
 /** Grows one cluster through all sizes, because starting the nodes takes most of the time. */
@@ -78,9 +72,10 @@ async function measureSize(
     (victim) => victim.restart(),
   );
   add(deathRows("SIGKILL detected by all", seconds, { max: 1 }));
-  // Last, because it can overload the machine so much that nodes lose their connections.
+  // Last, because these can overload the machine.
   await untilWhole(nodes, wholeWithinMs);
   add(await loadRows(nodes, phaseMs));
+  add(await overloadRows(nodes));
   return rows;
 }
 

@@ -6,8 +6,8 @@ import type { TestNode } from "../../../../test/support/node.ts";
 import { noopType } from "../../bench-node.ts";
 import type { BenchContext, Figure, Row } from "../../figure.ts";
 import { median } from "../../statistics.ts";
-import { rounded } from "../../table.ts";
 import { withCluster } from "../with-cluster.ts";
+import { withOtherBuild } from "./other-build.ts";
 import { measureUsage } from "./usage.ts";
 
 const tasksPerSecond = 5;
@@ -15,15 +15,7 @@ const tasksPerSecond = 5;
 export const taskCost: Figure = {
   id: "task-cost",
   title: `What one task costs all daemons together, at ${tasksPerSecond} tasks a second`,
-  async measure(context) {
-    const rows = await measureBuild(context, undefined);
-    if (context.against === undefined) return rows;
-    const other = await measureBuild(context, context.against);
-    return rows.map((row, index) => ({
-      ...row,
-      note: `other build: ${rounded(other[index]?.value ?? Number.NaN)}`,
-    }));
-  },
+  measure: (context) => withOtherBuild(context, measureBuild),
 };
 
 async function measureBuild({ quick }: BenchContext, checkout?: string): Promise<readonly Row[]> {

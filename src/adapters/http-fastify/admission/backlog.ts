@@ -1,7 +1,16 @@
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
+import { lagOf } from "../../../core/peer/lag.ts";
 import type { Clock } from "../../../ports/clock.ts";
 import { createTurnGate } from "./turn-gate.ts";
+
+interface RequestSize {
+  readonly bytes: number;
+  /** 0 for a single task. */
+  readonly listed: number;
+  /** Copying files takes long on any node. */
+  readonly hasFiles?: boolean;
+}
 
 /** The submissions that this node has admitted, and has not stored or rejected yet. */
 export interface Backlog {
@@ -10,8 +19,8 @@ export interface Backlog {
    * multipart request, whose files have not been read yet. Undefined if there is room.
    */
   refusal(body: Uint8Array | undefined): Promise<BlanketError> | undefined;
-  /** Counts a request until `work` has ended. `listed` is 0 for a single task. */
-  during<T>(size: { bytes: number; listed: number }, work: () => Promise<T>): Promise<T>;
+  /** Counts a request until `work` has ended. */
+  during<T>(size: RequestSize, work: () => Promise<T>): Promise<T>;
   tasks(): number;
 }
 
@@ -19,6 +28,8 @@ export interface Backlog {
 const refusalsPerTurn = { min: 16, max: 256 };
 /** Bounds their memory, since a client can pipeline any number of requests. */
 const deferredMax = 4_096;
+/** A node with this lag refuses everything for a while if storing one task takes this long. */
+const behind = { lagMs: 300, storeMs: 1_500, refuseMs: 10_000 };
 
 export function createBacklog(clock: Clock): Backlog {
   const total = { singles: 0, listed: 0, bytes: 0 };
@@ -30,6 +41,22 @@ export function createBacklog(clock: Clock): Backlog {
   );
   const gate = createTurnGate(clock, refusalsPerTurn);
   let deferred = 0;
+  /** Single tasks without files, oldest first. */
+  const timed = new Set<{ readonly since: number }>();
+  let refusesUntil = Number.NEGATIVE_INFINITY;
+
+  function noteOverdue(): void {
+    const [oldest] = timed;
+    const now = clock.monotonic();
+    if (oldest && now - oldest.since > behind.storeMs) refusesUntil = now + behind.refuseMs;
+  }
+
+  function isBehind(): boolean {
+    if (lagOf(clock) <= behind.lagMs) return false;
+    noteOverdue();
+    return clock.monotonic() < refusesUntil;
+  }
+
   async function refuseInTurn(): Promise<BlanketError> {
     deferred += 1;
     if (deferred <= deferredMax) await gate();
@@ -43,9 +70,13 @@ export function createBacklog(clock: Clock): Backlog {
         body !== undefined && isArray(body)
           ? total.listed >= limits.backlogListedMax
           : total.singles >= limits.backlogSinglesMax;
-      return isFull || total.bytes >= limits.backlogBytesMax ? refuseInTurn() : undefined;
+      return isFull || total.bytes >= limits.backlogBytesMax || isBehind()
+        ? refuseInTurn()
+        : undefined;
     },
-    async during({ bytes, listed }, work) {
+    async during({ bytes, listed, hasFiles }, work) {
+      const request = { since: clock.monotonic() };
+      if (listed === 0 && !hasFiles) timed.add(request);
       const add = (sign: number): void => {
         total.bytes += sign * bytes;
         if (listed > 0) total.listed += sign * listed;
@@ -56,6 +87,8 @@ export function createBacklog(clock: Clock): Backlog {
         return await work();
       } finally {
         add(-1);
+        noteOverdue();
+        timed.delete(request);
       }
     },
     tasks: () => total.singles + total.listed,

@@ -48,7 +48,8 @@ export function serveSubmit(app: FastifyInstance, deps: Deps): void {
     }
     // An upload counts only once it has arrived, so that slow clients cannot fill the backlog.
     const submission = await readSubmission(request, deps, body);
-    const { task, created, warnings } = await backlog.during({ bytes, listed: 0 }, () =>
+    const size = { bytes, listed: 0, hasFiles: submission.files.length > 0 };
+    const { task, created, warnings } = await backlog.during(size, () =>
       pace(() => controlFor(request, control).submit(submission, submitterOf(request))),
     );
     const status = submittedStatus(task, created);

@@ -1,6 +1,7 @@
 import type { Connection } from "@libp2p/interface";
 
 import type { NodeId } from "../../../core/ids.ts";
+import { afterGrace } from "../../../core/peer/lag.ts";
 import type { Clock } from "../../../ports/clock.ts";
 import type { Log } from "../../../ports/log.ts";
 import type { Metrics } from "../../../ports/metrics.ts";
@@ -54,7 +55,7 @@ export function createWatchdog({ clock, log, metrics, topic }: WatchdogDeps): Wa
       else if (isBroken && link.wasBroken) reset(peer, link);
       else link.wasBroken = isBroken;
     }
-    cancel = watched.size === 0 ? undefined : clock.after(checkEveryMs, check);
+    cancel = watched.size === 0 ? undefined : afterGrace(clock, checkEveryMs, check);
   }
 
   function reset(peer: NodeId, link: Watched): void {
@@ -73,7 +74,7 @@ export function createWatchdog({ clock, log, metrics, topic }: WatchdogDeps): Wa
       const link = { connection, wasBroken: false };
       watched.set(peer, link);
       void attach(peer, link);
-      cancel ??= clock.after(checkEveryMs, check);
+      cancel ??= afterGrace(clock, checkEveryMs, check);
     },
     stop() {
       watched.clear();

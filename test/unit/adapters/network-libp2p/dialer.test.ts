@@ -243,3 +243,17 @@ describe("a relay", () => {
     expect(dials).toEqual([]);
   });
 });
+
+it("dials two peers at a time while this node is slow", async () => {
+  const { clock, there, dials, dialer, link } = open();
+  clock.lagMs = () => 500;
+  for (const peer of [ada, cyd, dan]) {
+    there.set(peer, "silent");
+    dialer.keepConnected(peer, [peer]);
+  }
+  await clock.run(minute);
+  expect(dials).toHaveLength(2);
+  link(ada);
+  await clock.run(2 * second);
+  expect(dials).toHaveLength(3);
+});
