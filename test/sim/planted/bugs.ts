@@ -4,6 +4,7 @@ import { cleanupBugs } from "./cleanup-bugs.ts";
 import { gangBugs } from "./gang-bugs.ts";
 import { groupBugs } from "./group-bugs.ts";
 import { leaseBugs } from "./lease-bugs.ts";
+import { loadBugs } from "./load-bugs.ts";
 import { plant } from "./plant.ts";
 import { poolBugs } from "./pool-bugs.ts";
 import { recordBugs } from "./record-bugs.ts";
@@ -31,6 +32,7 @@ export const bugs: Bugs = {
   ...cleanupBugs,
   ...gangBugs,
   ...shareBugs,
+  ...loadBugs,
 };
 
 export const bugNames = Object.keys(bugs);

@@ -7,6 +7,7 @@ import { clockStories } from "./clock-stories.ts";
 import { diskStories } from "./disk-stories.ts";
 import { gangStories } from "./gang-stories.ts";
 import { groupStories } from "./group-stories.ts";
+import { loadStories } from "./load-stories.ts";
 import { memberStories } from "./member-stories.ts";
 import { moveStories } from "./move-stories.ts";
 import { ownerStories } from "./owner-stories.ts";
@@ -37,6 +38,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...backlogStories,
   ...amendStories,
   ...shareStories,
+  ...loadStories,
 };
 
 /** Leads the cluster of a seed through a story; chance decides how long everything takes. */
