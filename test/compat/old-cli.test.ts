@@ -78,18 +78,6 @@ describe.each(releases)("$version", (release) => {
     expect(await json("retry", id)).toMatchObject({ retryOf: id });
   });
 
-  test.runIf(release.version === "0.2.0")("logs and get never leave out packed items", async () => {
-    const directory = await tempDirectory();
-    const command = `echo $BLANKET_INDEX; [ $BLANKET_INDEX = 1 ] || ! mkdir ${directory}/once`;
-    const { id } = await node.submit({ ...script(command), array: { range: "1-2", pack: 2 } });
-    await node.reaches(id, "ERROR");
-    expect(await blanket("logs", id)).toMatchObject({ code: 0, out: "1\n2\n" });
-    expect(await blanket("retry", id, "--wait")).toMatchObject({ code: 0 });
-    const refused = { code: 5, err: expect.stringContaining("upgrade") };
-    expect(await blanket("logs", id)).toMatchObject(refused);
-    expect(await blanket("get", id, join(directory, "got"))).toMatchObject(refused);
-  });
-
   test("submit --from sends a list", async () => {
     const file = join(await tempDirectory(), "tasks.jsonl");
     writeFileSync(file, `${JSON.stringify(script("true"))}\n`.repeat(2));

@@ -160,7 +160,7 @@ export const listTasks = {
   query: TaskQuery,
   answers: { 200: Type.Union([Type.Array(Task), Type.Integer()]) },
   answerHeaders: { Link: 'The path of the next page (`rel="next"`). Absent on the last page.' },
-  errors: ["TASK_UNKNOWN", "ID_AMBIGUOUS", "FEATURE_UNSUPPORTED"],
+  errors: ["TASK_UNKNOWN", "ID_AMBIGUOUS"],
 } as const satisfies Route;
 
 export const findTask = {

@@ -1,4 +1,4 @@
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyInstance } from "fastify";
 
 import { formatTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
@@ -20,7 +20,6 @@ import {
 import { checkCheckpoint } from "../../../contract/schema/text-checks.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
-import { itemCodes } from "../../../core/pack/pack.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
@@ -116,7 +115,6 @@ function serveList(app: FastifyInstance, control: TaskControl, sendLongList: Sen
     if (count) return visible.count(filter);
     async function send(): Promise<void> {
       const tasks = await visible.list(filter, page);
-      if (filter.retried === false && !filter.states) refuseOldClient(request, tasks);
       const last = tasks.length === page.limit ? tasks.at(-1) : undefined;
       if (last !== undefined) reply.header("link", `<${nextPage(request.url, last)}>; rel="next"`);
       void reply.code(200).send(tasks);
@@ -124,22 +122,6 @@ function serveList(app: FastifyInstance, control: TaskControl, sendLongList: Sen
     await (page.limit > limits.listPage ? sendLongList(send) : send());
     return reply;
   });
-}
-
-/**
- * The client of 0.2.0 lists a group's current members to read their logs and files, so it would
- * miss the items that a replaced pack ran. Only its headers tell it from other callers.
- */
-function refuseOldClient(
-  { headers }: Pick<FastifyRequest, "headers">,
-  tasks: readonly TaskView[],
-): void {
-  if (headers["user-agent"] || headers.accept !== "application/json, text/event-stream, */*")
-    return;
-  if (!tasks.some(({ pack }) => pack?.items.includes(itemCodes.kept))) return;
-  const message =
-    "this client would leave out the packed items that succeeded before a retry; upgrade it to 0.3.0 or later.";
-  throw new BlanketError("FEATURE_UNSUPPORTED", message);
 }
 
 function nextPage(url: string, last: TaskView): string {
