@@ -8,7 +8,7 @@ import { mayPass } from "../failures.ts";
 import type { MemberSource } from "./members.ts";
 
 /** The poll interval starts short and backs off, because most awaited tasks are short. */
-const firstPauseMs = 20;
+const firstPauseMs = 4;
 export const lastPauseMs = 1_000;
 
 /** How long the node may be unreachable during a wait. Long enough for a restart. */
