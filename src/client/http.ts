@@ -88,8 +88,8 @@ function createSender(options: HttpOptions) {
       method: request.method,
       agent,
       headers: headersOf(options, request),
-      ...(request.signal === undefined ? {} : { signal: request.signal }),
     });
+    if (request.signal !== undefined) endOnAbort(sent, request.signal);
     const timeoutMs = request.timeoutMs ?? options.timeoutMs;
     if (timeoutMs > 0) endInSilence(sent, timeoutMs);
     sent.once("response", (answer) => {
@@ -188,6 +188,14 @@ function withResolvers<T>() {
   return { promise, resolve, reject };
 }
 
+/** Like the request's option `signal`, whose set-up is slow in a new process. */
+function endOnAbort(sent: ClientRequest, signal: AbortSignal): void {
+  const end = () => void process.getBuiltinModule("node:stream").addAbortSignal(signal, sent);
+  if (signal.aborted) return end();
+  signal.addEventListener("abort", end);
+  sent.once("close", () => signal.removeEventListener("abort", end));
+}
+
 /** Has a `code`, like a system error. */
 class TimeoutError extends Error {
   readonly code = "TIMEOUT";
@@ -278,15 +286,20 @@ function stopSending(sent: ClientRequest): void {
 }
 
 /** @throws NODE_UNREACHABLE if the response is cut short */
-async function readText(url: string, answer: IncomingMessage): Promise<string> {
-  answer.setEncoding("utf8");
-  let text = "";
-  try {
-    for await (const chunk of answer) text += chunk;
-  } catch (error) {
-    throw unreachable(url, error);
-  }
-  return text;
+function readText(url: string, answer: IncomingMessage): Promise<string> {
+  // Listeners, because the first `for await` over a stream costs a command over a millisecond.
+  return new Promise((resolve, reject) => {
+    let text = "";
+    const fail = (error: Error) => reject(unreachable(url, error));
+    const closed = () => fail(answer.errored ?? new Error("the connection closed"));
+    if (answer.destroyed) closed();
+    answer.on("error", fail).on("close", closed);
+    answer.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
+    answer.on("end", () => {
+      answer.off("close", closed);
+      resolve(text);
+    });
+  });
 }
 
 function parseJson(url: string, text: string): unknown {

@@ -31,7 +31,8 @@ export interface StreamRequests {
   signal(id: string, signal: string): Promise<{ readonly id: string; readonly signal: string }>;
 }
 
-const silenceMsMax = 4 * limits.streamPingMs;
+/** A function, so that creating a client does not load the limits. */
+const silenceMsMax = () => 4 * limits.streamPingMs;
 
 export function streamRequests(http: Http): StreamRequests {
   return {
@@ -42,7 +43,11 @@ export function streamRequests(http: Http): StreamRequests {
       const { path } = endpoint(`GET /task/:id/${verb}`, { id });
       // Nothing happens in the task before the first frame, so another node may be tried.
       const link = await http.connect(async ({ url, base, ...connection }) => {
-        const options = { ...connection, handshakeTimeout: silenceMsMax, perMessageDeflate: false };
+        const options = {
+          ...connection,
+          handshakeTimeout: silenceMsMax(),
+          perMessageDeflate: false,
+        };
         const socket = new WebSocket(base + path, options);
         const messages = createWebSocketStream(socket, { readableObjectMode: true });
         messages.on("error", () => undefined);
@@ -78,7 +83,7 @@ async function* framesFrom(
   close: () => void,
   url: string,
 ): AsyncGenerator<Frame> {
-  let timer = setTimeout(close, silenceMsMax);
+  let timer = setTimeout(close, silenceMsMax());
   try {
     for await (const message of messages) {
       clearTimeout(timer);
@@ -86,7 +91,7 @@ async function* framesFrom(
       if (frame.kind === "error") throw new BlanketError(frame.code, frame.message);
       if (frame.kind !== "ping") yield frame;
       if (frame.kind === "exit") return;
-      timer = setTimeout(close, silenceMsMax);
+      timer = setTimeout(close, silenceMsMax());
     }
   } catch (error) {
     if (error instanceof BlanketError) throw error;
