@@ -6,7 +6,7 @@ if (major < 24) {
     reportOldNode(undefined);
   });
 } else {
-  import("../dist/cli/entry.js").catch(reportFailure);
+  import("../dist/cli/entry.cjs").catch(reportFailure);
 }
 
 function reportOldNode(fs) {
@@ -34,7 +34,8 @@ function download(fs) {
 }
 
 function reportFailure(error) {
-  var isUnbuilt = error && error.code === "ERR_MODULE_NOT_FOUND" && /entry\.js/.test(error.message);
+  var isUnbuilt =
+    error && error.code === "ERR_MODULE_NOT_FOUND" && /entry\.cjs/.test(error.message);
   process.stderr.write(
     isUnbuilt
       ? "blanket: not built yet; run `npm ci` in the checkout.\n"

@@ -5,25 +5,18 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { dirname, join, relative, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 
 import { build, type BuildOptions, type Plugin } from "esbuild";
 
-import { originalUrls } from "./original-urls.ts";
+import { writeImage } from "./cli-image.ts";
+import { toAscii } from "./to-ascii.ts";
 
-const librariesDirectory = "dist/cli/libraries";
+const image = "dist/cli/modules.image";
+const launched = "dist/cli/entry.cjs";
 
 removeStale("dist", "src");
 writeCommit("dist/core/version.js");
-
-/** The CLI's entry point, including the fast path of `blanket ps`. */
-await bundle("dist/cli/entry.js", {
-  external: ["main", "complete/answer-line", "fast/inputs"].map((name) =>
-    resolve(`dist/cli/${name}.js`),
-  ),
-});
-
-await bundle("dist/cli/fast/inputs.js", {});
 
 /** Some packages call `require`, which an ES module must create for itself. */
 const withRequire = {
@@ -35,31 +28,19 @@ const withRequire = {
 /** Never bundled: a second copy of the error class would break `instanceof`. */
 const errors = resolve("dist/core/errors.js");
 const libp2p = "dist/adapters/network-libp2p/libp2p-node.js";
-const cli = "dist/cli/main.js";
 const mcp = "dist/cli/mcp/serve.js";
 const node = "dist/node/start.js";
 /** Fastify's default schema compilers, Ajv's formats, and the library behind `app.inject`. */
 const unusedByFastify =
   /^(@fastify\/(ajv|fast-json-stringify)-compiler|ajv-formats|light-my-request)$/;
-/** These files import oclif's help, errors and logger, which a valid command line does not need. */
-const oclifParser = /@oclif\/core\/lib\/(args|flags|parser\/(help|parse|validate))\.js$/;
-/** Few commands use these, but in the CLI's bundle every command would have to read them. */
-const largeLibraries = /^(croner|ignore|msgpackr|typebox|ws)(\/|$)/;
 
-/**
- * All other commands. Unbundled, each loads about 270 files and takes up to twice the CPU time. A
- * command's modules still run only if it is used.
- */
-await bundle(cli, {
-  ...withRequire,
-  minify: false,
-  external: [errors, resolve(node), resolve(mcp), "msgpackr-extract", "typescript"],
-  plugins: [
-    lazyBuiltins(),
-    lazyRequires(oclifParser),
-    separateLibraries(largeLibraries, cli),
-    originalUrls(cli),
-  ],
+await writeImage(image, "dist/cli/start.js", [resolve(node), resolve(mcp)]);
+
+/** The loader of that image. Node.js starts CommonJS faster than an ES module. */
+await bundle(launched, {
+  entryPoints: ["dist/cli/entry.js"],
+  format: "cjs",
+  define: { "import.meta.dirname": "__dirname" },
 });
 
 /** Separate, so that other commands do not read the MCP library. */
@@ -134,84 +115,12 @@ function lazyBuiltins(): Plugin {
   };
 }
 
-/** In CommonJS files that tsc wrote, moves each `require` to the places that use its module. */
-function lazyRequires(filter: RegExp): Plugin {
-  return {
-    name: "lazy-requires",
-    setup({ onLoad }) {
-      onLoad({ filter }, ({ path }) => {
-        let contents = readFileSync(path, "utf8");
-        for (const [line, name, call] of contents.matchAll(
-          /^const (\w+_1) = (require\(.+\));$/gm,
-        )) {
-          contents = contents
-            .replace(line, "")
-            .replaceAll(new RegExp(`\\b${name}\\b`, "g"), `(${call})`);
-        }
-        return { contents };
-      });
-    },
-  };
-}
-
-/**
- * Gives each package a bundle of its own, which `entry` loads when a module that imports it runs.
- * esbuild's own splitting is slower than no splitting, because a command then loads 100 files.
- */
-function separateLibraries(filter: RegExp, entry: string): Plugin {
-  const imported = new Set<string>();
-  return {
-    name: "separate-libraries",
-    setup({ onResolve, onLoad, onEnd }) {
-      // An import passes through two modules: only CommonJS can export names that are unknown at
-      // build time, and only an ES module can have a separate default export.
-      onResolve({ filter: /./, namespace: "library" }, ({ path }) => ({
-        path,
-        namespace: "loader",
-      }));
-      onResolve({ filter: /./, namespace: "loader" }, () => ({ external: true }));
-      onResolve({ filter }, ({ path }) => ({ path, namespace: "library" }));
-      onLoad({ filter: /./, namespace: "library" }, ({ path }) => ({
-        contents: `export * from "${path}"; export default require("${path}").default;`,
-      }));
-      onLoad({ filter: /./, namespace: "loader" }, ({ path }) => {
-        imported.add(path);
-        const file = relative(dirname(entry), libraryFile(path));
-        return { contents: `module.exports = require("./${file}")["${path}"];` };
-      });
-      onEnd(async () => {
-        const files = Map.groupBy([...imported].toSorted(), libraryFile);
-        for (const [file, paths] of files) await bundleLibrary(file, paths);
-      });
-    },
-  };
-}
-
-/** `typebox` and `typebox/compile` share state, so they must share a file. */
-function libraryFile(path: string): string {
-  return join(librariesDirectory, `${path.split("/")[0]}.cjs`);
-}
-
-function bundleLibrary(file: string, paths: readonly string[]): Promise<void> {
-  const contents = paths.map((path) => `export * as "${path}" from "${path}";`).join("\n");
-  return bundle(file, {
-    entryPoints: [],
-    stdin: { contents, resolveDir: "." },
-    format: "cjs",
-    banner: { js: '"use strict";' },
-    minify: false,
-    external: ["msgpackr-extract"],
-    // msgpackr passes it to `createRequire`, which also accepts a path.
-    define: { "import.meta.url": "__filename" },
-  });
-}
-
 /** Keeps current files in place, because a node may be running from `output` during the build. */
 function removeStale(output: string, source: string): void {
   for (const entry of readdirSync(output, { withFileTypes: true })) {
     const path = join(output, entry.name);
     const origin = join(source, entry.name.replace(/\.(?:d\.ts|js|js\.map)$/, ".ts"));
-    if (origin === join("src", "web") || path === librariesDirectory) continue;
+    if (origin === join("src", "web") || path === image || path === launched) continue;
     if (!existsSync(origin) && !existsSync(`${origin}x`)) rmSync(path, { recursive: true });
     else if (entry.isDirectory()) removeStale(path, origin);
   }
@@ -253,15 +162,4 @@ async function bundle(entry: string, options: BuildOptions): Promise<void> {
     ...options,
   });
   writeFileSync(entry, toAscii(readFileSync(entry, "utf8")));
-}
-
-/**
- * V8 keeps a program's source, with two bytes for every character if one of them is not Latin-1.
- * esbuild escapes strings and names, but not regular expressions and comments.
- */
-function toAscii(code: string): string {
-  return code.replaceAll(
-    /[\u0080-\uffff]/g,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
 }

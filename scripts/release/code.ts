@@ -8,19 +8,12 @@ import { dirname, join, resolve } from "node:path";
 
 import { build } from "esbuild";
 
-import { originalUrls } from "../original-urls.ts";
 import { type Files, pathsIn } from "./files.ts";
+import { originalUrls } from "./original-urls.ts";
 import { nativePackages } from "./packages.ts";
 
 /** Nothing in dist/ imports these. */
-const entryPoints = [
-  "dist/cli/entry.js",
-  "dist/keeper/main.js",
-  "dist/keeper/pack/main.js",
-  "dist/client/index.js",
-];
-/** It loads every command, and runs only if the build has not written outlines.json. */
-const sourceOnly = "dist/cli/outline/make-outlines.js";
+const entryPoints = ["dist/keeper/main.js", "dist/keeper/pack/main.js", "dist/client/index.js"];
 
 const options = {
   bundle: true,
@@ -51,7 +44,7 @@ export async function code(): Promise<Files> {
   const packages = imports.filter((name) => !name.startsWith("dist/") && !isBuiltin(name));
   const copied = [...assets, ...bundles, ...(await packageFiles([...packages, ...native]))];
   // A module that two bundles share, such as the error class, must stay a single copy.
-  const separate = [...bundles, ...modules, sourceOnly];
+  const separate = [...bundles, ...modules];
   return [
     ...copied.map((path) => [path, readFileSync(path)] as const),
     ...(await Promise.all(modules.map((path) => bundle(path, separate, native)))),

@@ -1,55 +1,44 @@
-import { fastPs } from "./fast/ps.ts";
-import { isUnderNohup } from "./terminal/hangup.ts";
+/** Entry point. Runs start.ts from the image: see "How the CLI starts" in docs/architecture.md. */
+import { cacheDirectory, createCodeCache } from "./loader/code-cache.ts";
+import { openImage } from "./loader/image.ts";
+import { createLoader } from "./loader/loader.ts";
+import type * as Start from "./start.ts";
 
-/**
- * Entry point. `ps`, `inputs` and shell completion take fast paths that load almost nothing, and
- * every other command goes through oclif. scripts/bundle.ts bundles this file with everything that
- * `ps` needs.
- */
 const argv = process.argv.slice(2);
-const text = await answerFast();
+const image = openImage(`${import.meta.dirname}/modules.image`);
+const directory = cacheDirectory(process.env);
+const build = `${image.hash}-${process.version}-${process.platform}-${process.arch}`;
+const loader = createLoader({
+  image,
+  command: /^[a-z]{1,20}$/.exec(argv[0] ?? "")?.[0] ?? "other",
+  // Without the cache, a stack trace names each module.
+  cache: createCodeCache(process.env["DEBUG"] ? undefined : directory, build),
+  url,
+  importFile,
+});
 
-if (text !== undefined) writeOut(text);
-else if (argv[0] === "completion" && argv[1] === "--line") {
-  const { answerLine } = await import("./complete/answer-line.ts");
-  writeOut(await answerLine(argv[2] ?? "", process.env));
-  // A pending request to an unresponsive node must not block the shell.
-  process.exit();
-} else {
-  // As early as possible, because the terminal may close while the node is still loading.
-  if (isUnderNohup()) process.on("SIGHUP", () => undefined);
-  keepCompiled();
-  const { main } = await import("./main.ts");
-  await main(argv);
+function url(id: string): string {
+  const { pathToFileURL } = process.getBuiltinModule("node:url");
+  return pathToFileURL(`${import.meta.dirname}/../../${id}`).href;
 }
 
-async function answerFast(): Promise<string | Buffer | undefined> {
-  if (argv[0] === "ps") return fastPs(argv.slice(1), process.env);
-  if (argv[0] !== "inputs") return undefined;
-  return (await import("./fast/inputs.ts")).fastInputs(argv.slice(1), process.env);
+async function importFile(id: string): Promise<unknown> {
+  if (directory) process.getBuiltinModule("node:module").enableCompileCache(directory);
+  // From now on, use the same error class as the other bundles, so that `instanceof` works.
+  const errors = "dist/core/errors.js";
+  Object.assign(loader.load(errors) as object, await import(url(errors)));
+  return import(url(id));
 }
 
-/** Writes directly to the descriptor, which is cheaper. Falls back to the stream on EAGAIN. */
-function writeOut(whole: string | Buffer): void {
-  let bytes = Buffer.from(whole);
-  try {
-    const { writeSync } = process.getBuiltinModule("node:fs");
-    while (bytes.length > 0) bytes = bytes.subarray(writeSync(1, bytes));
-  } catch (error) {
-    const code = error instanceof Error && "code" in error ? error.code : undefined;
-    if (code === "EAGAIN") process.stdout.write(bytes);
-    // A closed pipe, as in `blanket ps | head`, is not an error.
-    else if (code !== "EPIPE") throw error;
-  }
-}
+/** Node's own exit code for a program that awaits something which can no longer happen. */
+const stalledExitCode = 13;
+let isDone = false;
 
-/**
- * Enables the compile cache, which saves about a sixth of the startup time. Uses the user's cache
- * directory, because another user could plant code in the default one under /tmp.
- */
-function keepCompiled(): void {
-  const { XDG_CACHE_HOME, HOME } = process.env;
-  const cache = XDG_CACHE_HOME || (HOME ? `${HOME}/.cache` : "");
-  if (!cache.startsWith("/")) return;
-  process.getBuiltinModule("node:module").enableCompileCache(`${cache}/blanket/compiled`);
-}
+// V8 compiles a function at its first call, so only at the end does it have all that was needed.
+process.once("exit", () => loader.save());
+process.once("beforeExit", () => {
+  if (!isDone) process.exitCode ??= stalledExitCode;
+  // Nothing is left to do, and this skips freeing the heap.
+  if (process.listenerCount("beforeExit") === 0) process.exit();
+});
+void (loader.load("dist/cli/start.js") as typeof Start).start(argv).then(() => (isDone = true));

@@ -18,12 +18,14 @@ import { startTestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 
-it.each(["cli/main", "node/start", "keeper/main", "adapters/network-libp2p/libp2p-node"])(
-  "dist/%s.js is ASCII, which V8 stores with one byte per character",
-  (name) => {
-    expect(isAscii(readFileSync(join(checkout, `dist/${name}.js`)))).toBe(true);
-  },
-);
+it.each([
+  "cli/modules.image",
+  "node/start.js",
+  "keeper/main.js",
+  "adapters/network-libp2p/libp2p-node.js",
+])("dist/%s is ASCII, which V8 stores with one byte per character", (name) => {
+  expect(isAscii(readFileSync(join(checkout, `dist/${name}`)))).toBe(true);
+});
 
 it("an idle node has not loaded unused libraries or compiled most schemas", async () => {
   const directory = await tempDirectory();
@@ -59,13 +61,11 @@ it("`run --wait` loads no large library, and of oclif only the parser", async ()
   await promisify(execFile)(join(checkout, "bin/blanket"), argv, {
     env: { PATH: process.env["PATH"], NODE_V8_COVERAGE: directory },
   });
-  const scripts = readCoverage(directory, ".json");
-  expect(scripts.map(({ url }) => url).filter((url) => url.includes("/cli/libraries/"))).toEqual(
-    [],
-  );
-  const loaded = functionsRun(scripts)
-    .map(({ functionName }) => functionName)
+  // Without a cache, each module is a script.
+  const loaded = readCoverage(directory, ".json")
+    .map(({ url }) => url)
     .join("\n");
+  expect(loaded.match(/node_modules\/(?!@oclif\/core\/).*/g)).toBeNull();
   expect(loaded).toContain("@oclif/core/lib/parser/");
   expect(loaded.match(/@oclif\/core\/lib\/(config|errors|help|ux)\/.*/g)).toBeNull();
 });

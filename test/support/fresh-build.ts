@@ -13,7 +13,7 @@ const builds = [
     sources: [
       "src/*.json",
       "src/!(web)/**/*.{ts,tsx,json}",
-      "scripts/{bundle,original-urls,outline}.ts",
+      "scripts/{bundle,cli-image,outline,to-ascii}.ts",
       "package.json",
       "tsconfig.json",
     ],

@@ -135,7 +135,7 @@ it.each([
 it("refuses to start on macOS, in one sentence", async () => {
   const pretend = 'data:text/javascript,Object.defineProperty(process,"platform",{value:"darwin"})';
   const data = join(await tempDirectory(), "data");
-  const words = ["--import", pretend, join(root, "dist/cli/entry.js"), "node", "--data", data];
+  const words = ["--import", pretend, join(root, "dist/cli/entry.cjs"), "node", "--data", data];
   const { status, stderr } = spawnSync(process.execPath, [...words, "--http", "0"], {
     encoding: "utf8",
     timeout: 30_000,

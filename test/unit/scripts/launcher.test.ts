@@ -32,7 +32,7 @@ async function install() {
   const write = (path, text) => writeFileSync(at(path), text, { mode: 0o755 });
   cpSync(join(checkout, "bin"), at("it's é/bin"), { recursive: true });
   write("it's é/package.json", '{"type": "module"}');
-  write("it's é/dist/cli/entry.js", "console.log(process.env.WHICH, ...process.argv.slice(2));");
+  write("it's é/dist/cli/entry.cjs", "console.log(process.env.WHICH, ...process.argv.slice(2));");
   write("tools/node", working("system"));
   write("tools/readlink", `#!/bin/sh\n[ $# = 1 ] && exec ${readlink} "$1"\n`);
   const run = (program = "it's é/bin/blanket", variables = {}, words = ["a b"]) => {
