@@ -4,7 +4,7 @@ import type { Vitals } from "../../core/membership/member.ts";
 import { involvedNodes, standsAlone } from "../../core/peer/audience.ts";
 import { deltaBetween } from "../../core/peer/delta-between.ts";
 import type { Delta } from "../../core/peer/delta.ts";
-import { isSlow, lagOf } from "../../core/peer/lag.ts";
+import { isSlow, lagOf, afterGrace } from "../../core/peer/lag.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { frameSize } from "../base/frame-size.ts";
@@ -77,6 +77,8 @@ interface State {
 const tickMs = { min: 10, backlogged: 50, perPeer: 2 };
 /** Leaves time to deliver and store a batch within a second of its first change. */
 const batchMs = 900;
+/** On a lagging node a short task takes seconds, and would otherwise be in several batches. */
+const batchGraceMsMax = 8_000;
 /** A task's first frame has reached all nodes after this time. */
 const spreadMs = 1_000;
 
@@ -139,7 +141,8 @@ function queue(state: State, change: RecordChange): void {
   scheduleTick(state);
   // All nodes send at the same times, so that a receiver stores their batches with one write.
   const { clock } = deps.ports;
-  state.cancelBatch ??= clock.after(batchMs - (clock.now() % batchMs), () => sendToAll(state));
+  const leftMs = batchMs - (clock.now() % batchMs);
+  state.cancelBatch ??= afterGrace(clock, leftMs, () => sendToAll(state), batchGraceMsMax);
 }
 
 /** The peers that need this change at once. */

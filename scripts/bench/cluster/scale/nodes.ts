@@ -99,8 +99,8 @@ async function announcementRows(
   const watch = await watchNodes(nodes);
   const times: number[] = [];
   const ids: string[] = [];
-  // The tasks that `watchNodes` submitted are still being announced.
-  await delay(1_000);
+  // The tasks that `watchNodes` submitted are still being announced, and can make many nodes lag.
+  await delay(400 * nodes.length);
   const { seconds, each } = await measureUsage(nodes, async () => {
     while (ids.length < count) {
       const since = performance.now();

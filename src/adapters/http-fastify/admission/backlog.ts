@@ -29,7 +29,7 @@ const refusalsPerTurn = { min: 16, max: 256 };
 /** Bounds their memory, since a client can pipeline any number of requests. */
 const deferredMax = 4_096;
 /** A node with this lag refuses everything for a while if storing one task takes this long. */
-const behind = { lagMs: 300, storeMs: 1_500, refuseMs: 10_000 };
+const behind = { lagMs: 300, storeMs: 1_000, refuseMs: 10_000 };
 
 export function createBacklog(clock: Clock): Backlog {
   const total = { singles: 0, listed: 0, bytes: 0 };
