@@ -14,6 +14,8 @@ interface FollowingDeps {
 export interface Following {
   /** A client waits for this task, or for all events. Call the result once it has stopped. */
   begin(record?: TaskRecord): () => void;
+  /** A client reads this task, and may be polling. Returns whether a batch may hold newer data. */
+  touch(record: TaskRecord): boolean;
   isOn(): boolean;
 }
 
@@ -24,17 +26,23 @@ export function createFollowing({ self, clock, tellPeers }: FollowingDeps): Foll
   const waits = new Set<() => void>();
   let endedAt = Number.NEGATIVE_INFINITY;
   const isOn = (): boolean => waits.size > 0 || clock.monotonic() - endedAt < lingerMs;
+  function begin(record?: TaskRecord): () => void {
+    const end = (): void => {
+      if (waits.delete(end)) endedAt = clock.monotonic();
+    };
+    // These changes come at once anyway.
+    if (record && (!standsAlone(record) || involvedNodes(record).includes(self))) return end;
+    const wasOn = isOn();
+    waits.add(end);
+    if (!wasOn) tellPeers();
+    return end;
+  }
   return {
-    begin(record) {
-      const end = (): void => {
-        if (waits.delete(end)) endedAt = clock.monotonic();
-      };
-      // These changes come at once anyway.
-      if (record && (!standsAlone(record) || involvedNodes(record).includes(self))) return end;
+    begin,
+    touch(record) {
       const wasOn = isOn();
-      waits.add(end);
-      if (!wasOn) tellPeers();
-      return end;
+      begin(record)();
+      return isOn() && !wasOn;
     },
     isOn,
   };

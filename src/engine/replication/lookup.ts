@@ -2,21 +2,24 @@ import { BlanketError } from "../../core/errors.ts";
 import { findDependency } from "../../core/group/dependency.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertLoaded, storeUnavailable, type Session } from "../base/session.ts";
+import type { Following } from "../membership/following.ts";
 import type { Members } from "../membership/members.ts";
+import { fetchRecords } from "../membership/record-rpc.ts";
 import type { Replica } from "../replica/replica.ts";
 import { parseTaskReference, type TaskReference } from "../replica/resolve-id.ts";
 import type { Merger } from "./merge-records.ts";
 
 interface LookupDeps {
-  readonly ports: Pick<EnginePorts, "hash">;
+  readonly ports: Pick<EnginePorts, "hash" | "log">;
   readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
   readonly members: Members;
   readonly merger: Merger;
+  readonly following: Following;
 }
 
 /** How long to wait for peers to find a task that this node does not know. */
@@ -62,7 +65,22 @@ async function findNewest(
   return find();
 }
 
-async function lookUp(
+/** Does not wait for a batch: a client that saw the task end elsewhere may read its log here. */
+async function lookUp(deps: LookupDeps, text: string, types?: readonly string[]): Promise<TaskId> {
+  const { replica, following, members, merger, ports } = deps;
+  const id = await resolve(deps, text, types);
+  const record = replica.live(id)?.published;
+  if (record === undefined || !following.touch(record)) return id;
+  const [voter] = members.quickestFirst(votersOf(record).filter(members.isAlive));
+  if (voter === undefined) return id;
+  const { records } = await fetchRecords(members.rpc, voter, [id], peerTimeoutMs);
+  await merger
+    .mergeWithoutWaiting(records)
+    .catch((error: unknown) => ports.log.debug("could not refresh a task", { task: id, error }));
+  return id;
+}
+
+async function resolve(
   deps: LookupDeps,
   idOrPrefix: string,
   types?: readonly string[],

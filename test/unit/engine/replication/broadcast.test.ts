@@ -97,6 +97,20 @@ it("every node that could start a task hears at once that it is open, and then t
   expect(aware(id, "CLAIMED")).toEqual(names);
 });
 
+it("a client that asks for a task by its id gets its current state, also as it polls", async () => {
+  const { cluster, names, aware } = await startNine();
+  const tasks = [await cluster.submit("a", 1_000), await cluster.submit("b", 2_000)];
+  await cluster.reaches("a", tasks[0].id, "SUCCESS");
+  await cluster.pass(50);
+  const reader = names.find((name) => tasks.every(({ voters }) => !voters.includes(name)));
+  expect(aware(tasks[0].id)).not.toContain(reader);
+  const found = await cluster.ask(reader, (control) => control.find(tasks[0].id));
+  expect(found.state).toBe("SUCCESS");
+  await cluster.reaches("b", tasks[1].id, "SUCCESS");
+  await cluster.pass(50);
+  expect(aware(tasks[1].id)).toContain(reader);
+});
+
 it("a dependent does not wait for the batch with its dependency's end", async () => {
   const { cluster, names, aware } = await startNine();
   const { id } = await cluster.submit("a", 1_000);
