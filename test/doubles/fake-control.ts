@@ -391,6 +391,7 @@ export function createFakeControl(): FakeControl {
       problems: fake.ready ? [] : ["it starts."],
     }),
     config: () => ({ name: fakeNode.name }),
+    peerCount: () => 0,
     version: () => ({ version: "0.0.0", commit: null, node: "v24.0.0", platform: "linux-x64" }),
   };
   return fake;

@@ -29,7 +29,8 @@ interface StatusApiDeps {
 
 export function createStatusApi(deps: StatusApiDeps): StatusControl {
   const { config, version } = deps.options;
-  return { status: () => statusOf(deps), config: () => config, version: () => version };
+  const peerCount = (): number => deps.members.others().length;
+  return { status: () => statusOf(deps), peerCount, config: () => config, version: () => version };
 }
 
 function statusOf(deps: StatusApiDeps): NodeStatus {

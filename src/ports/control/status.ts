@@ -53,6 +53,8 @@ export interface VersionInfo {
 /** Describes this node. */
 export interface StatusControl {
   status(): NodeStatus;
+  /** The number of other live members. Unlike `status`, it is cheap. */
+  peerCount(): number;
   /** Effective configuration, secrets masked. */
   config(): Readonly<Record<string, unknown>>;
   version(): VersionInfo;

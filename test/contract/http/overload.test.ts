@@ -85,11 +85,12 @@ it.each([
 it.each([
   { lagMs: 500, hasFiles: false, isRefused: true },
   { lagMs: 500, hasFiles: true, isRefused: false },
+  { lagMs: 500, peers: 2, isRefused: false },
   { lagMs: 0, hasFiles: false, isRefused: false },
-])("refuses after a slow submission only if the node itself is slow: %j", async (given) => {
-  const { lagMs, hasFiles, isRefused } = given;
+])("refuses after a slow submission only if a larger cluster lags: %j", async (given) => {
+  const { lagMs, hasFiles, peers = 9, isRefused } = given;
   const clock = Object.assign(createManualClock(), { lagMs: () => lagMs });
-  const backlog = createBacklog(clock);
+  const backlog = createBacklog(clock, () => peers);
   const refuses = () => backlog.refusal(undefined) !== undefined;
   await backlog.during({ bytes: 1, listed: 0, hasFiles }, async () => {
     expect(refuses()).toBe(false);

@@ -28,10 +28,13 @@ export interface Backlog {
 const refusalsPerTurn = { min: 16, max: 256 };
 /** Bounds their memory, since a client can pipeline any number of requests. */
 const deferredMax = 4_096;
-/** A node with this lag refuses everything for a while if storing one task takes this long. */
-const behind = { lagMs: 300, storeMs: 1_000, refuseMs: 10_000 };
+/**
+ * In a larger cluster, most of a node's load comes from its peers, and its own backlog stays short.
+ * So with this lag, it refuses everything for a while if storing one task takes this long.
+ */
+const behind = { peers: 4, lagMs: 300, storeMs: 1_000, refuseMs: 10_000 };
 
-export function createBacklog(clock: Clock): Backlog {
+export function createBacklog(clock: Clock, peerCount: () => number): Backlog {
   const total = { singles: 0, listed: 0, bytes: 0 };
   // Shared, because capturing a stack would be much of the cost of a refusal.
   const overloaded = new BlanketError(
@@ -54,7 +57,7 @@ export function createBacklog(clock: Clock): Backlog {
   function isBehind(): boolean {
     if (lagOf(clock) <= behind.lagMs) return false;
     noteOverdue();
-    return clock.monotonic() < refusesUntil;
+    return clock.monotonic() < refusesUntil && peerCount() >= behind.peers;
   }
 
   async function refuseInTurn(): Promise<BlanketError> {

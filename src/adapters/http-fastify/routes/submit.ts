@@ -9,6 +9,7 @@ import { limits } from "../../../core/limits.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { Submission } from "../../../core/task/submission.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { StatusControl } from "../../../ports/control/status.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { createBacklog } from "../admission/backlog.ts";
@@ -23,14 +24,16 @@ import { parseWait } from "../wait.ts";
 import { allUploads } from "./blobs.ts";
 import { submitList, submittedStatus } from "./submit-list.ts";
 
-type Deps = RouteDeps<SubmitControl & Pick<TaskControl, "wait" | "find">>;
+type Deps = RouteDeps<
+  SubmitControl & Pick<TaskControl, "wait" | "find"> & Pick<StatusControl, "peerCount">
+>;
 
 const example = '{"type": "bash_task"}';
 
 export function serveSubmit(app: FastifyInstance, deps: Deps): void {
   const { control } = deps;
   const wait = createWait(deps);
-  const backlog = createBacklog(deps.clock);
+  const backlog = createBacklog(deps.clock, () => control.peerCount());
   const pace = createPacer(deps.clock);
   deps.metrics.gauge("submissions_backlog", backlog.tasks);
 
