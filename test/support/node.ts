@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import type { TaskView } from "../../src/core/task/task-view.ts";
+import { backsOff } from "./back-off.ts";
 import { eventually } from "./eventually.ts";
 import { isAlive, processesWith } from "./keeper.ts";
 
@@ -150,7 +151,8 @@ export function nodeApi(url: string): NodeApi {
     request,
     task,
     async submit(body) {
-      const answer = await request("POST", "/task/", body);
+      let answer = await request("POST", "/task/", body);
+      while (await backsOff(answer)) answer = await request("POST", "/task/", body);
       if (!answer.ok) throw new Error(`${answer.status} ${await answer.text()}`);
       return (await answer.json()) as TaskView;
     },

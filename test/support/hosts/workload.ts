@@ -3,6 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { expect } from "vitest";
 
 import type { TaskView } from "../../../src/core/task/task-view.ts";
+import { backsOff } from "../back-off.ts";
 import type { TestNode } from "../node.ts";
 import type { View } from "./views.ts";
 import { kinds, type Sighting, type Witness } from "./witness.ts";
@@ -38,6 +39,7 @@ export async function submitMany(
         await pause(awayMs);
         continue;
       }
+      if (await backsOff(answer)) continue;
       // 503: too few nodes have answered in time. It may run all the same, and is looked at, too.
       expect([201, 503]).toContain(answer.status);
       if (answer.status === 201) accepted.push(((await answer.json()) as TaskView).id);
