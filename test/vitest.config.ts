@@ -100,6 +100,8 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
       { name: "faults", timeoutMs: 600_000, ...realProcesses },
     ],
   },
+  // An emulated machine needs a whole core to start a node within the product's own time limits.
+  { workers: 1, suites: [{ name: "vm", timeoutMs: 600_000, ...realProcesses }] },
   {
     workers: 2,
     suites: [

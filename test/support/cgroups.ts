@@ -23,7 +23,7 @@ const { unified: _unified, ...own } = parseOwnCgroups(
   readFileSync("/proc/self/mountinfo", "utf8"),
 );
 
-/** Cgroup v2 needs a delegated group, so test/faults/cgroup-v2.test.ts boots a machine for it. */
+/** Cgroup v2 needs a delegated group, so test/vm/cgroup-v2.test.ts boots a machine for it. */
 export const hasCgroupV1 =
   own.memory !== undefined && detectMeans("auto").enforcement.reason === undefined;
 

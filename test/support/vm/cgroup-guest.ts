@@ -1,4 +1,4 @@
-/** Runs in the machine of test/faults/cgroup-v2.test.ts, and prints what it sees as JSON lines. */
+/** Runs in the machine of test/vm/cgroup-v2.test.ts, and prints what it sees as JSON lines. */
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 
