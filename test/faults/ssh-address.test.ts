@@ -55,12 +55,32 @@ describe("an ssh:// address", () => {
     await eventually("ssh has ended", () => shell.run(`! pgrep -f '^ssh -F ${cwd}' && echo none`));
   });
 
+  const share = () =>
+    `BLANKET_SSH+=" -o ControlMaster=auto -o ControlPath=${cwd}/master -o ControlPersist=5"; set -m`;
+
   test("shares a login, and cancels a task after Ctrl-C", async () => {
-    const shared = `BLANKET_SSH+=" -o ControlMaster=auto -o ControlPath=${cwd}/master -o ControlPersist=5"`;
     const run = `blanket run --here --name long -- 'touch up; sleep 600' </dev/null`;
     const interrupt = "until [ -e up ]; do sleep 0.1; done; kill -INT -$!; wait $!; echo $?";
-    const out = await shell.run(`${shared}; set -m; ${run} & ${interrupt}; blanket show long`);
+    const out = await shell.run(`${share()}; ${run} & ${interrupt}; blanket show long`);
     expect(out).toMatch(/^130\n.*STOPPED/s);
+  });
+
+  test.each([
+    ["run -i", "blanket run -i -- 'echo up; sleep 600'"],
+    ["exec", "blanket exec $id -- 'echo up; sleep 600'"],
+    ["logs -f", "blanket logs -f $id"],
+  ])("%s reports Ctrl-C, even if it first sees that its ssh has ended", async (_, command) => {
+    const script = [
+      share(),
+      "id=$(blanket run -q -- 'echo up; sleep 600')",
+      "until blanket logs $id | grep -q up; do sleep 0.1; done",
+      `: >said; ${command} </dev/null >said 2>&1 & until grep -q up said; do sleep 0.1; done`,
+      // A busy machine has the same effect as this stop.
+      "kill -STOP $!; kill -INT -$!",
+      "while pgrep -g $! -r R,S,D -x ssh >/dev/null; do sleep 0.1; done",
+      "kill -CONT $!; wait -f $!; echo $?; cat said; blanket cancel $id >/dev/null 2>&1",
+    ];
+    expect(await shell.run(script.join("; "))).toMatch(/^130\n/);
   });
 
   test("makes the caller the Unix user who logged in", async () => {

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import type { WebSocket } from "ws";
 
@@ -33,6 +34,11 @@ export interface StreamRequests {
 
 /** A function, so that creating a client does not load the limits. */
 const silenceMsMax = () => 4 * limits.streamPingMs;
+/**
+ * Ctrl-C also ends an ssh that shares a login, and Node.js may report the closed connection before
+ * the signal. A broken stream waits this long, so that its caller knows of the signal.
+ */
+const signalDelayMs = 50;
 
 export function streamRequests(http: Http): StreamRequests {
   return {
@@ -57,7 +63,7 @@ export function streamRequests(http: Http): StreamRequests {
         await opened(socket, url).catch(tooOld);
         const send = (frame: Frame): Promise<void> =>
           new Promise((resolve) => socket.send(encodeFrame(frame), () => resolve()));
-        return { send, frames: framesFrom(messages, close, url) };
+        return { send, frames: framesFrom(messages, close, url, signal) };
       }, signal);
       await link.send({ kind: "open", ...open });
       return link;
@@ -82,6 +88,7 @@ async function* framesFrom(
   messages: AsyncIterable<Uint8Array>,
   close: () => void,
   url: string,
+  signal: AbortSignal | undefined,
 ): AsyncGenerator<Frame> {
   let timer = setTimeout(close, silenceMsMax());
   try {
@@ -99,6 +106,7 @@ async function* framesFrom(
     clearTimeout(timer);
     close();
   }
+  if (signal?.aborted === false) await sleep(signalDelayMs);
   const message = `the stream to the task through ${url} broke off; check that its node is running.`;
   throw new BlanketError("NODE_UNREACHABLE", message, { url, reason: "ECONNRESET" });
 }
