@@ -10,6 +10,11 @@ import { fileURLToPath } from "node:url";
 /** The launcher that users start, which the build of this checkout stands behind. */
 export const launcher = fileURLToPath(new URL("../../bin/blanket", import.meta.url));
 
+/** `checkout` selects another build than this one. */
+export function launcherOf(checkout: string | undefined): string {
+  return checkout === undefined ? launcher : join(checkout, "bin/blanket");
+}
+
 /** The task that everything here runs: as cheap as a task type allows. */
 export const noopType = "noop";
 /** What is executed for it: dash or bash in the shape of `sh`, the shell's own `true`. */
@@ -77,11 +82,12 @@ export async function startNode(
   directory: string,
   slots: number,
   settings: readonly string[] = ownSettings,
+  checkout?: string,
 ): Promise<BenchNode> {
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
   const start = performance.now();
-  const child = launch(directory, slots, port, settings);
+  const child = launch(launcherOf(checkout), directory, slots, port, settings);
   await ready(child.process, child.output, `${url}/health/ready`);
   const startedInMs = performance.now() - start;
   const node = liveNode(url, child.process);
@@ -113,7 +119,13 @@ export function liveNode(url: string, { pid = Number.NaN }: ChildProcess): LiveN
   };
 }
 
-function launch(directory: string, slots: number, port: number, settings: readonly string[]) {
+function launch(
+  program: string,
+  directory: string,
+  slots: number,
+  port: number,
+  settings: readonly string[],
+) {
   const args = ["node", "--data", join(directory, "data"), "--types", join(directory, "types")];
   args.push(
     ...settings,
@@ -126,7 +138,7 @@ function launch(directory: string, slots: number, port: number, settings: readon
     "--name",
     "bench",
   );
-  const child = spawn(launcher, args, { cwd: directory, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(program, args, { cwd: directory, stdio: ["ignore", "pipe", "pipe"] });
   let text = "";
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding("utf8").on("data", (chunk: string) => {

@@ -6,7 +6,7 @@ import {
   startTestCluster,
 } from "../../../test/support/cluster.ts";
 import type { TestNode } from "../../../test/support/node.ts";
-import { inDirectory, ownSettings } from "../bench-node.ts";
+import { inDirectory, launcherOf, ownSettings } from "../bench-node.ts";
 
 /**
  * Starts that many real nodes on loopback, lets `act` measure them, and ends them: those that are
@@ -20,10 +20,7 @@ export async function withCluster<T>(
 ): Promise<T> {
   return inDirectory(async (directory) => {
     const args = ["--listen", "127.0.0.1:0", ...nodeArgs(directory, slots)];
-    const program =
-      checkout === undefined
-        ? mortalLauncher
-        : [...mortalLauncher.slice(0, -1), join(checkout, "bin/blanket")];
+    const program = [...mortalLauncher.slice(0, -1), launcherOf(checkout)];
     const member = (index: number) => ({ name: `n${index + 1}`, args, program });
     const nodes = [
       ...(await startTestCluster(Array.from({ length: size }, (_, index) => member(index)))),

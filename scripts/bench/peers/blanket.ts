@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 import manifest from "../../../package.json" with { type: "json" };
 import { createClient } from "../../../src/client/client.ts";
-import { inDirectory, startNode } from "../bench-node.ts";
+import { inDirectory, ownSettings, startNode } from "../bench-node.ts";
 import { withCluster } from "../cluster/with-cluster.ts";
 import { timed } from "../command.ts";
 import { connect } from "../keep-alive.ts";
@@ -31,7 +31,8 @@ export const oneNode: Tool = {
   name: "one node",
   durability: "syncs each submission, claim and outcome",
   version: () => `Blanket ${manifest.version}`,
-  use: (workload, act) => withOneNode(workload, (url) => act(roundOn([url], workload, inLists))),
+  use: (workload, act, checkout) =>
+    withOneNode(workload, (url) => act(roundOn([url], workload, inLists)), checkout),
 };
 
 /** One node that gets a request for each task. */
@@ -44,10 +45,8 @@ export const oneNodeByRequest: Tool = {
 /** A round returns the median time from one submission to its outcome. */
 export const oneNodeLatency: Tool = {
   ...oneNode,
-  use: (workload, act) =>
-    withOneNode(workload, (url) =>
-      act(async (tasks) => median(await blanketEach({ url }, tasks, bodyOf(workload)))),
-    ),
+  use: (workload, act, checkout) =>
+    withOneNode(workload, (url) => act(latencyOn(url, workload)), checkout),
 };
 
 /** Each node has the workload's slots, and the first gets all lists. Runs only no-op tasks. */
@@ -55,11 +54,14 @@ export const threeNodes: Tool = {
   ...oneNode,
   name: "three nodes",
   durability: "syncs each submission, claim and outcome on 2 of 3 nodes",
-  use: (workload, act) =>
-    withCluster(3, workload.slots, (nodes) => {
-      const urls = nodes.map(({ url }) => url);
-      return act(roundOn(urls, workload, inLists));
-    }),
+  use: (workload, act, checkout) =>
+    withThreeNodes(workload, (urls) => act(roundOn(urls, workload, inLists)), checkout),
+};
+
+export const threeNodesLatency: Tool = {
+  ...threeNodes,
+  use: (workload, act, checkout) =>
+    withThreeNodes(workload, ([url = ""]) => act(latencyOn(url, workload)), checkout),
 };
 
 /** One array with `pack = "auto"`. */
@@ -74,9 +76,12 @@ export const threeNodesPacked: Tool = {
   ...oneNode,
   name: "three nodes, packed",
   durability: "syncs the claim and outcome of each pack on 2 of 3 nodes",
-  use: (workload, act) =>
-    withCluster(3, workload.slots, ([first]) => act(sweepOn(first?.url ?? "", workload))),
+  use: (workload, act) => withThreeNodes(workload, ([url = ""]) => act(sweepOn(url, workload))),
 };
+
+function latencyOn(url: string, workload: Workload): Round {
+  return async (tasks) => median(await blanketEach({ url }, tasks, bodyOf(workload)));
+}
 
 function sweepOn(url: string, { name }: Workload): Round {
   const client = createClient({ url });
@@ -89,11 +94,23 @@ function sweepOn(url: string, { name }: Workload): Round {
     });
 }
 
-export function withOneNode<T>(workload: Workload, act: (url: string) => Promise<T>): Promise<T> {
+function withThreeNodes<T>(
+  { slots }: Workload,
+  act: (urls: readonly string[]) => Promise<T>,
+  checkout?: string,
+): Promise<T> {
+  return withCluster(3, slots, (nodes) => act(nodes.map(({ url }) => url)), checkout);
+}
+
+export function withOneNode<T>(
+  workload: Workload,
+  act: (url: string) => Promise<T>,
+  checkout?: string,
+): Promise<T> {
   return inDirectory(async (directory) => {
     const type = `command = ${JSON.stringify(workload.command)}\nexecutor = "sh"\n`;
     writeFileSync(join(directory, "types", `${workload.name}.toml`), type);
-    const node = await startNode(directory, workload.slots);
+    const node = await startNode(directory, workload.slots, ownSettings, checkout);
     try {
       return await act(node.url);
     } finally {

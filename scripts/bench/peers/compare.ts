@@ -1,8 +1,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 
+import { launcherOf } from "../bench-node.ts";
 import type { BenchContext, Budget, Figure, Row } from "../figure.ts";
 import { median } from "../statistics.ts";
 import { rounded } from "../table.ts";
+import { versionOf } from "./shell-tools.ts";
 import type { Round, Tool, Workload } from "./tool.ts";
 
 /** One tool against others, with the same tasks in every round. */
@@ -37,6 +39,27 @@ export function compare(comparison: Comparison): Figure {
         alternate(comparison, context, started),
       );
       return rowsOf(comparison, results);
+    },
+  };
+}
+
+/** Compares the subject with the same setup of the build that `--against` names. */
+export function compareBuilds(comparison: Omit<Comparison, "others">): Figure {
+  const { id, title, subject } = comparison;
+  return {
+    id,
+    title,
+    isOptIn: true,
+    measure(context) {
+      const { against } = context;
+      if (against === undefined) throw new Error("--against must name another checkout.");
+      const other: Tool = {
+        ...subject,
+        name: "other build",
+        version: () => versionOf(launcherOf(against), "version"),
+        use: (workload, act) => subject.use(workload, act, against),
+      };
+      return compare({ ...comparison, others: [other] }).measure(context);
     },
   };
 }

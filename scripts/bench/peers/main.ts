@@ -3,6 +3,7 @@
  *
  *     sh scripts/bench/peers/install.sh
  *     npm run bench:peers -- [--quick] [--only xargs] [--sizes N] [--markdown] [--from FILE]
+ *                            [--against DIRECTORY]
  */
 import { spawnSync } from "node:child_process";
 
@@ -14,10 +15,11 @@ import {
   oneNodeLatency,
   oneNodePacked,
   threeNodes,
+  threeNodesLatency,
   threeNodesPacked,
 } from "./blanket.ts";
 import { bullmq } from "./bullmq.ts";
-import { compare, type Comparison } from "./compare.ts";
+import { compare, compareBuilds, type Comparison } from "./compare.ts";
 import { celery, hyperQueue, processPool, pythonExecutor } from "./python-tools.ts";
 import { gnuParallel, taskSpooler, taskSpoolerLatency, xargs } from "./shell-tools.ts";
 import type { Tool, Workload } from "./tool.ts";
@@ -52,6 +54,11 @@ const comparisons: readonly Comparison[] = [
     title: "No-op tasks on three nodes with 2 slots each, on the same cores",
     subject: threeNodes,
     budget: { atLeast: 1.2 },
+  },
+  {
+    ...noopAgainst("xargs-cluster", xargs),
+    title: "No-op tasks on three nodes with 2 slots each: xargs",
+    subject: threeNodes,
   },
   {
     ...sweep,
@@ -131,6 +138,21 @@ const comparisons: readonly Comparison[] = [
   },
 ];
 
+/** Many short rounds, because two builds differ by less than the machine's speed drifts. */
+const paired = { workload: noop, tasks: 500, warmUpTasks: 3_000, rounds: 16 };
+const pairedLatency = { ...paired, tasks: 60, warmUpTasks: 600, isLatency: true };
+const pairs = [
+  { ...paired, id: "pair", title: "No-op tasks on one node", subject: oneNode },
+  { ...paired, id: "pair-cluster", title: "No-op tasks on three nodes", subject: threeNodes },
+  { ...pairedLatency, id: "pair-latency", title: "Latency on one node", subject: oneNodeLatency },
+  {
+    ...pairedLatency,
+    id: "pair-cluster-latency",
+    title: "Latency on three nodes",
+    subject: threeNodesLatency,
+  },
+];
+
 const insideVariable = "BENCH_PEERS_ISOLATED";
 
 /**
@@ -152,5 +174,6 @@ function runIsolated(): number {
 
 keepDirectoriesUntilExit();
 const printsOnly = process.argv.some((argument) => argument.startsWith("--from"));
-if (printsOnly || process.env[insideVariable] === "1") await runBench(comparisons.map(compare));
+if (printsOnly || process.env[insideVariable] === "1")
+  await runBench([...comparisons.map(compare), ...pairs.map(compareBuilds)]);
 else process.exitCode = runIsolated();

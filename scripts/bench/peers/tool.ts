@@ -22,8 +22,8 @@ export interface Tool {
   readonly durability: string;
   /** Undefined if the tool is not installed. */
   version(): string | undefined;
-  /** Starts the tool, lets `act` measure it, and stops it. */
-  use<T>(workload: Workload, act: (round: Round) => Promise<T>): Promise<T>;
+  /** Starts the tool, lets `act` measure it, and stops it. `checkout` selects a build of Blanket. */
+  use<T>(workload: Workload, act: (round: Round) => Promise<T>, checkout?: string): Promise<T>;
 }
 
 /** install.sh puts the npm and PyPI packages here. */
