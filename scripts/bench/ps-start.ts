@@ -1,48 +1,54 @@
-import { launcher, withNode } from "./bench-node.ts";
+import { launcher, noopType, withNode } from "./bench-node.ts";
 import { run, timed } from "./command.ts";
-import type { Figure } from "./figure.ts";
+import type { Budget, Figure, Row } from "./figure.ts";
 import { median } from "./statistics.ts";
 import { submitMany, untilSucceeded } from "./submit-many.ts";
+
+/** `ps` is first, because the later commands add tasks to its list. */
+const commands: readonly { readonly line: string; readonly budget?: Budget }[] = [
+  { line: "ps", budget: { atMost: 1.45 } },
+  { line: "run --wait -- true", budget: { atMost: 2.2 } },
+  { line: `submit ${noopType}` },
+  { line: "wait last" },
+  { line: "show last" },
+  { line: "logs last" },
+];
+
+/** The CLI's code cache is complete on a command's third run. */
+const warmUpRounds = 3;
 
 /** The most common commands, compared with the startup time of Node itself. */
 export const psStart: Figure = {
   id: "ps",
-  title: "CLI run time: blanket ps with 20 tasks, and blanket run --wait",
+  title: "CLI run time, on a node with 20 tasks",
   measure: ({ quick }) =>
     withNode(2, async (node) => {
       await submitMany(node, 20, 2);
       await untilSucceeded(node, 20);
-      const ps: number[] = [];
-      const bare: number[] = [];
-      for (let round = 0; round < (quick ? 5 : 40); round += 1) {
-        bare.push(await timed(() => run(process.execPath, ["-e", "0"])));
-        ps.push(await timed(() => run(launcher, ["ps", "-u", node.url])));
-      }
-      // In rounds of its own, because each one adds a task to those that `ps` lists.
-      const waited: number[] = [];
-      const beside: number[] = [];
-      for (let round = 0; round < (quick ? 5 : 40); round += 1) {
-        beside.push(await timed(() => run(process.execPath, ["-e", "0"])));
-        waited.push(
-          await timed(() => run(launcher, ["run", "-u", node.url, "--wait", "--", "true"])),
+      // NODE_EXTRA_CA_CERTS, for example, slows every start of Node.js, which lowers the ratios.
+      const own = Object.entries(process.env).filter(([name]) => !name.startsWith("NODE_"));
+      const env = { ...Object.fromEntries(own), BLANKET_URL: node.url };
+      const rows: Row[] = [];
+      for (const { line, budget } of commands) {
+        const times: number[] = [];
+        const ratios: number[] = [];
+        for (let round = -warmUpRounds; round < (quick ? 5 : 60); round += 1) {
+          const bareMs = await timed(() => run(process.execPath, ["-e", "0"], { env }));
+          const ms = await timed(() => run(launcher, line.split(" "), { env }));
+          if (round < 0) continue;
+          times.push(ms);
+          ratios.push(ms / bareMs);
+        }
+        rows.push(
+          { what: `blanket ${line}`, value: median(times), unit: "ms" },
+          {
+            what: `blanket ${line} / node -e 0`,
+            value: median(ratios),
+            unit: "×",
+            ...(budget && { budget }),
+          },
         );
       }
-      return [
-        { what: "node -e 0", value: median(bare), unit: "ms" },
-        { what: "blanket ps", value: median(ps), unit: "ms" },
-        {
-          what: "blanket ps / node -e 0",
-          value: median(ps) / median(bare),
-          unit: "×",
-          budget: { atMost: 1.45 },
-        },
-        { what: "blanket run --wait -- true", value: median(waited), unit: "ms" },
-        {
-          what: "blanket run --wait -- true / node -e 0",
-          value: median(waited) / median(beside),
-          unit: "×",
-          budget: { atMost: 2.2 },
-        },
-      ];
+      return rows;
     }),
 };
