@@ -149,6 +149,8 @@ function queue(state: State, change: RecordChange): void {
 function audienceOf(state: State, { record, before }: RecordChange): readonly NodeId[] | "all" {
   const { members, replica } = state.deps;
   if (!standsAlone(record) || replica.rows.dependentsOf(record.id).length > 0) return "all";
+  // Until a node has this task, the name means an older one there.
+  if (before === undefined && record.decided.spec.name !== undefined) return "all";
   const others = members.others();
   if (!others.every((peer) => members.find(peer)?.member.features?.includes(batchesFeature)))
     return "all";

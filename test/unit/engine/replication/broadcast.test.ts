@@ -1,9 +1,9 @@
-import { expect, it } from "vitest";
-
 /**
  * Goal: all nodes hear of a change within a second, and at once if they need it.
  * Method: whole engines in virtual time, of which too little passes for a comparison.
  */
+import { expect, it } from "vitest";
+
 import { batchesFeature, supportedFeatures } from "../../../../src/core/features.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
@@ -109,6 +109,18 @@ it("a client that asks for a task by its id gets its current state, also as it p
   await cluster.reaches("b", tasks[1].id, "SUCCESS");
   await cluster.pass(50);
   expect(aware(tasks[1].id)).toContain(reader);
+});
+
+it("a name that is used again does not mean the older task on any node", async () => {
+  const { cluster, names, afterBatch } = await startNine();
+  await cluster.submit("a", 0, { name: "build" });
+  await afterBatch();
+  await cluster.submit("a", 0, { name: "build" });
+  await cluster.pass(50);
+  for (const name of names) {
+    const found = cluster.ask(name, (control) => control.find("build"));
+    await expect(found).rejects.toMatchObject({ code: "ID_AMBIGUOUS" });
+  }
 });
 
 it("a dependent does not wait for the batch with its dependency's end", async () => {
