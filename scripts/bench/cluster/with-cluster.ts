@@ -8,6 +8,9 @@ import {
 import type { TestNode } from "../../../test/support/node.ts";
 import { inDirectory, launcherOf, ownSettings } from "../bench-node.ts";
 
+/** A node that joins 49 others on two slow cores can take over a minute. */
+const readyWithinMs = 240_000;
+
 /**
  * Starts that many real nodes on loopback, lets `act` measure them, and ends them: those that are
  * in `nodes` by then. `checkout` selects another build than this one.
@@ -21,7 +24,7 @@ export async function withCluster<T>(
   return inDirectory(async (directory) => {
     const args = ["--listen", "127.0.0.1:0", ...nodeArgs(directory, slots)];
     const program = [...mortalLauncher.slice(0, -1), launcherOf(checkout)];
-    const member = (index: number) => ({ name: `n${index + 1}`, args, program });
+    const member = (index: number) => ({ name: `n${index + 1}`, args, program, readyWithinMs });
     const nodes = [
       ...(await startTestCluster(Array.from({ length: size }, (_, index) => member(index)))),
     ];
