@@ -23,17 +23,25 @@ const readsMax = 3;
  * its library takes several megabytes, which a node with few local callers saves.
  */
 const lookupsBeforeQueries = 32;
+/** Each page of a table takes a turn of the event loop, which adds up to minutes if that lags. */
+const patienceMs = 1_000;
 
 /** Returns a function that finds the user id of a connection's client, or undefined. */
-export function createOwnerLookup(): (connection: Connection) => Promise<number | undefined> {
-  const tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(sharedReader);
+export function createOwnerLookup(
+  readTable = (path: string): Promise<string> => readFile(path, "latin1"),
+): (connection: Connection) => Promise<number | undefined> {
+  const tables = ["/proc/net/tcp", "/proc/net/tcp6"].map((path) =>
+    sharedReader(() => readTable(path)),
+  );
   let lookups = 0;
-  let query: SocketQuery | undefined;
-  return async (connection) => {
-    lookups += 1;
-    if (lookups === lookupsBeforeQueries) query = await loadSocketQuery().catch(() => undefined);
-    const known = query?.(rawEndpoint(connection.client), rawEndpoint(connection.server));
-    if (known !== undefined) return known;
+  let query: Promise<SocketQuery | undefined> | undefined;
+
+  async function ask({ client, server }: Connection): Promise<number | undefined> {
+    query ??= loadSocketQuery().catch(() => undefined);
+    return (await query)?.(rawEndpoint(client), rawEndpoint(server));
+  }
+
+  async function search(connection: Connection): Promise<number | undefined> {
     for (let reads = 0; reads < readsMax; reads += 1) {
       for (const read of tables) {
         const userId = clientUserId(await read(), connection);
@@ -41,6 +49,17 @@ export function createOwnerLookup(): (connection: Connection) => Promise<number 
       }
     }
     return undefined;
+  }
+
+  return async (connection) => {
+    lookups += 1;
+    if (query !== undefined || lookups >= lookupsBeforeQueries)
+      return (await ask(connection)) ?? search(connection);
+    const searched = search(connection);
+    const { promise: asked, resolve } = Promise.withResolvers<number | undefined>();
+    const timer = setTimeout(() => resolve(ask(connection)), patienceMs);
+    const known = await Promise.race([searched, asked]).finally(() => clearTimeout(timer));
+    return known ?? searched;
   };
 }
 
@@ -48,13 +67,13 @@ export function createOwnerLookup(): (connection: Connection) => Promise<number 
  * Callers that arrive during a read share the next one, so that a burst of connections cannot fill
  * the thread pool. An unreadable table is empty.
  */
-function sharedReader(path: string): () => Promise<string> {
+function sharedReader(read: () => Promise<string>): () => Promise<string> {
   let last = Promise.resolve("");
   let next: Promise<string> | undefined;
   return () => {
     next ??= last.then(() => {
       next = undefined;
-      last = readFile(path, "latin1").catch(() => "");
+      last = read().catch(() => "");
       return last;
     });
     return next;

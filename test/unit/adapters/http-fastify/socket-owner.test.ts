@@ -50,6 +50,18 @@ test.each([["127.0.0.1", "127.0.0.1"], ["127.0.0.2", "127.0.0.2"], ...(hasIpv6 ?
   },
 );
 
+test("a lookup does not wait for a table that is slow to read", async () => {
+  const server = createServer().listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const client = connect(server.address().port, "127.0.0.1");
+  onTestFinished(() => void client.destroy());
+  await once(client, "connect");
+  const find = createOwnerLookup(() => new Promise(() => undefined));
+  const connection = { client: client.address(), server: server.address() };
+  expect(await find(connection)).toBe(process.geteuid());
+});
+
 test("only an open socket with both ends equal counts, and two owners count as none", () => {
   const [from, to] = ["0100007F:9C40", "0100007F:2245"];
   const end = constantFrom(from, to, "0200007F:9C40", "0100007F:9C41");
