@@ -1,5 +1,7 @@
 /** Admission control, against a product whose submissions end only when the test lets them. */
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { connect } from "node:net";
+
+import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 
 import { createBacklog } from "../../../src/adapters/http-fastify/admission/backlog.ts";
 import { createPacer } from "../../../src/adapters/http-fastify/admission/pacer.ts";
@@ -7,6 +9,7 @@ import { createWindow } from "../../../src/adapters/http-fastify/admission/windo
 import { createClient } from "../../../src/client/client.ts";
 import type { BlanketError } from "../../../src/core/errors.ts";
 import { limits } from "../../../src/core/limits.ts";
+import { graceMs } from "../../../src/core/peer/lag.ts";
 import { createManualClock } from "../../doubles/manual-clock.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type Rest, startRest } from "../../support/rest.ts";
@@ -98,8 +101,49 @@ it.each([
     expect(refuses()).toBe(isRefused);
   });
   expect(refuses()).toBe(isRefused);
-  clock.advance(10_000);
+  clock.advance(graceMs(lagMs));
   expect(refuses()).toBe(false);
+});
+
+it("takes one submission at a time after a pause, until one is stored quickly", async () => {
+  const clock = Object.assign(createManualClock(), { lagMs: () => 1_000 });
+  const backlog = createBacklog(clock, () => 9);
+  const refuses = () => backlog.refusal(undefined) !== undefined;
+  const refusesBeside = (storeMs) =>
+    backlog.during({ bytes: 1, listed: 0 }, async () => {
+      const isRefused = refuses();
+      clock.advance(storeMs);
+      return isRefused;
+    });
+  expect(await refusesBeside(2_000)).toBe(false);
+  clock.advance(graceMs(1_000) - 1);
+  expect(refuses()).toBe(true);
+  clock.advance(1);
+  expect(refuses()).toBe(false);
+  expect(await refusesBeside(100)).toBe(true);
+  expect(await refusesBeside(100)).toBe(false);
+});
+
+it("counts each of the submissions that one turn of the event loop reads", async () => {
+  const { host, hostname, port } = new URL(rest.url);
+  const body = JSON.stringify(task);
+  const head = `POST /task/ HTTP/1.1\r\nhost: ${host}\r\ncontent-type: application/json`;
+  const request = `${head}\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
+  const earlier = Array.from({ length: limits.backlogSinglesMax - 1 }, () => request);
+  const sockets = [earlier.join(""), request.repeat(10)].map((requests) => {
+    const socket = connect(Number(port), hostname).resume();
+    onTestFinished(() => void socket.destroy());
+    return () => socket.write(requests);
+  });
+  sockets[0]();
+  await backlogIs(limits.backlogSinglesMax - 1);
+  sockets[1]();
+  const backlog = () => rest.metrics.gaugeValue("submissions_backlog");
+  await eventually("the backlog is full", () => backlog() >= limits.backlogSinglesMax);
+  const admitted = backlog();
+  store.resolve();
+  await backlogIs(0);
+  expect(admitted).toBe(limits.backlogSinglesMax);
 });
 
 it("lets the event loop turn between submissions that need no I/O", async () => {

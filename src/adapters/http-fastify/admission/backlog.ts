@@ -1,7 +1,7 @@
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
-import { lagOf } from "../../../core/peer/lag.ts";
 import type { Clock } from "../../../ports/clock.ts";
+import { createBreaker } from "./breaker.ts";
 import { createTurnGate } from "./turn-gate.ts";
 
 interface RequestSize {
@@ -28,11 +28,6 @@ export interface Backlog {
 const refusalsPerTurn = { min: 16, max: 256 };
 /** Bounds their memory, since a client can pipeline any number of requests. */
 const deferredMax = 4_096;
-/**
- * In a larger cluster, most of a node's load comes from its peers, and its own backlog stays short.
- * So with this lag, it refuses everything for a while if storing one task takes this long.
- */
-const behind = { peers: 4, lagMs: 300, storeMs: 1_000, refuseMs: 10_000 };
 
 export function createBacklog(clock: Clock, peerCount: () => number): Backlog {
   const total = { singles: 0, listed: 0, bytes: 0 };
@@ -44,22 +39,7 @@ export function createBacklog(clock: Clock, peerCount: () => number): Backlog {
   );
   const gate = createTurnGate(clock, refusalsPerTurn);
   let deferred = 0;
-  /** Single tasks without files, oldest first. */
-  const timed = new Set<{ readonly since: number }>();
-  let refusesUntil = Number.NEGATIVE_INFINITY;
-
-  function noteOverdue(): void {
-    const [oldest] = timed;
-    const now = clock.monotonic();
-    if (oldest && now - oldest.since > behind.storeMs) refusesUntil = now + behind.refuseMs;
-  }
-
-  function isBehind(): boolean {
-    if (lagOf(clock) <= behind.lagMs) return false;
-    noteOverdue();
-    return clock.monotonic() < refusesUntil && peerCount() >= behind.peers;
-  }
-
+  const breaker = createBreaker(clock, peerCount);
   async function refuseInTurn(): Promise<BlanketError> {
     deferred += 1;
     if (deferred <= deferredMax) await gate();
@@ -73,13 +53,12 @@ export function createBacklog(clock: Clock, peerCount: () => number): Backlog {
         body !== undefined && isArray(body)
           ? total.listed >= limits.backlogListedMax
           : total.singles >= limits.backlogSinglesMax;
-      return isFull || total.bytes >= limits.backlogBytesMax || isBehind()
+      return isFull || total.bytes >= limits.backlogBytesMax || breaker.isOpen()
         ? refuseInTurn()
         : undefined;
     },
     async during({ bytes, listed, hasFiles }, work) {
-      const request = { since: clock.monotonic() };
-      if (listed === 0 && !hasFiles) timed.add(request);
+      const end = listed === 0 && !hasFiles ? breaker.begin() : undefined;
       const add = (sign: number): void => {
         total.bytes += sign * bytes;
         if (listed > 0) total.listed += sign * listed;
@@ -90,8 +69,7 @@ export function createBacklog(clock: Clock, peerCount: () => number): Backlog {
         return await work();
       } finally {
         add(-1);
-        noteOverdue();
-        timed.delete(request);
+        end?.();
       }
     },
     tasks: () => total.singles + total.listed,

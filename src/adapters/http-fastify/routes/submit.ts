@@ -51,6 +51,9 @@ export function serveSubmit(app: FastifyInstance, deps: Deps): void {
     }
     // An upload counts only once it has arrived, so that slow clients cannot fill the backlog.
     const submission = await readSubmission(request, deps, body);
+    // The other requests of this turn of the event loop have been admitted meanwhile.
+    const late = json === undefined ? undefined : backlog.refusal(json);
+    if (late !== undefined) return (reply as FastifyReply).send(await late);
     const size = { bytes, listed: 0, hasFiles: submission.files.length > 0 };
     const { task, created, warnings } = await backlog.during(size, () =>
       pace(() => controlFor(request, control).submit(submission, submitterOf(request))),
