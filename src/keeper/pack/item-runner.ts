@@ -74,7 +74,7 @@ export function createItemRunner(
     const { timeoutMs, killGraceMs } = manifest;
     const [child, startMs] = [children.start(command), performance.now()];
     if (!(await until(child, () => child.exit ?? isStopping(), timeoutMs || Infinity))) {
-      for (const name of ["SIGTERM", "SIGCONT"] as const) signal(-child.pid, name);
+      terminate(child.pid);
       await finish(child, killGraceMs);
       const reason = `timed out after ${formatDuration(timeoutMs)}`;
       return { kind: "timedout", ...child.exit, reason };
@@ -98,6 +98,16 @@ export function createItemRunner(
     },
     isStopping,
   };
+}
+
+/** Signals the item's group, and its processes that have left it, as `timeout` and `setsid` do. */
+function terminate(group: number): void {
+  const byParent = Map.groupBy(listProcesses().processes, ({ parent }) => parent);
+  const found = [...(byParent.get(process.pid) ?? [])];
+  for (const { pid } of found) found.push(...(byParent.get(pid) ?? []));
+  const outside = found.filter((one) => one.group !== group).map(({ pid }) => pid);
+  for (const target of [-group, ...outside])
+    for (const name of ["SIGTERM", "SIGCONT"] as const) signal(target, name);
 }
 
 /** Secrets are masked here and not by the keeper, which would shift the bytes that were counted. */
