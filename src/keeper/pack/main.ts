@@ -62,14 +62,14 @@ function note(line: HeadLine | number | EndLine): void {
   writeAll(report, Buffer.from(`${JSON.stringify(line)}\n`));
 }
 
-/** Other items run while one waits for its retry. */
+/** Other items run while one waits for its retry, unless its failure would reach the limit. */
 async function runAll(): Promise<boolean> {
   const fresh = manifest.items.map((item): Turn => ({ item, attempt: 1, dueMs: 0 }));
   const retries: Turn[] = [];
   let failures = 0;
   for (;;) {
     const isDue = (retries[0]?.dueMs ?? Infinity) <= performance.now();
-    const mayStart = !isDue && failures < manifest.failuresMax;
+    const mayStart = !isDue && failures + retries.length < manifest.failuresMax;
     const turn = (mayStart ? fresh.shift() : undefined) ?? retries.shift();
     if (turn === undefined) return failures === 0;
     if (turn.attempt > 1) await runner.sleepUntil(turn.dueMs);
