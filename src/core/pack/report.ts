@@ -140,9 +140,28 @@ export function packOutcome(items: string, report: Report, exit: Outcome): Outco
   const itemUs = Math.ceil(runs.reduce((sum, run) => sum + run.durationUs / runs.length, 0));
   const pack = { items: encodeCodes(codes), ...(itemUs > 0 && { itemUs }) };
   if (codes.includes(cancelled) || codes.includes(lost)) return { ...exit, pack };
-  const own = { at: exit.at, ...(exit.usage && { usage: exit.usage }), pack };
-  if (countCodes(codes, ...failureCodes) === 0) return { kind: "success", exitCode: 0, ...own };
-  return { kind: "error", reason: whyFailed(codes, report, exit), ...own };
+  const isFailed = countCodes(codes, ...failureCodes) > 0;
+  const reasons = [...(isFailed ? [whyFailed(codes, report, exit)] : []), ...warnings(report)];
+  const reason = reasons.join("; ");
+  const own = {
+    at: exit.at,
+    ...(exit.usage && { usage: exit.usage }),
+    ...(reason && { reason }),
+    pack,
+  };
+  return isFailed ? { kind: "error", ...own } : { kind: "success", exitCode: 0, ...own };
+}
+
+/** Each warning of the items that succeeded, with the first item that has it. */
+function warnings(report: Report): readonly string[] {
+  const indexes = new Map<string, number[]>();
+  for (const { index, run } of report.values()) {
+    if (run?.code !== succeeded || run.reason === undefined) continue;
+    indexes.set(endText(run), [...(indexes.get(endText(run)) ?? []), index]);
+  }
+  return [...indexes].slice(0, failuresNamedMax).map(([text, [first, ...more]]) => {
+    return `#${first}${more.length > 0 ? ` and ${more.length} more` : ""}: ${text}`;
+  });
 }
 
 function whyFailed(codes: string, report: Report, exit: Outcome): string {
