@@ -1,6 +1,7 @@
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
+import { createOmissionList } from "../../archive/omissions.ts";
 import type { TarEntry } from "../../archive/read-tar.ts";
 import type { Unpacked } from "../../archive/unpack.ts";
 import { logName, logStreams } from "../../core/log/live.ts";
@@ -32,10 +33,17 @@ export async function savePack(
   for (const entry of await readdir(staging, { withFileTypes: true }))
     if (entry.isDirectory()) await rename(join(staging, entry.name), join(directory, entry.name));
   await rm(staging, { recursive: true });
+  const omitted = createOmissionList();
+  if (saved.omissions) omitted.addAll(saved.omissions);
   for (const [folder, { output }] of folders) {
     await mkdir(join(directory, folder), { recursive: true });
     for (const stream of outputs ? [] : logStreams) {
-      const bytes = Buffer.concat(selectOutput((await output?.()) ?? [], { stream }).map(bytesOf));
+      const pieces = selectOutput((await output?.()) ?? [], { stream });
+      if (pieces.some(({ kind }) => kind === "cut")) {
+        const reason = "the part that was cut when the pack's log exceeded log_bytes_max";
+        omitted.add({ path: `${folder}/${logName(stream)}`, reason, isLoss: false });
+      }
+      const bytes = Buffer.concat(pieces.map(bytesOf));
       const path = join(directory, folder, logName(stream));
       // The item may have left a link of that name.
       await rm(path, { force: true, recursive: true });
@@ -44,5 +52,6 @@ export async function savePack(
       saved.bytes += bytes.length;
     }
   }
-  return saved;
+  const omissions = omitted.result();
+  return { ...saved, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
 }

@@ -11,6 +11,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { type Client, createClient } from "../../../src/client/client.ts";
 import type { MembersView } from "../../../src/core/group/view.ts";
+import { limits } from "../../../src/core/limits.ts";
 import { createCli, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
@@ -130,6 +131,39 @@ test("a timeout, a signal or a leftover process concerns only its item", async (
   const { id } = await submit(command, { range: "1-4", pack: 4 }, { timeout: "3s" });
   expect(await outputOf(id)).toEqual({ 3: "late\n" });
   expect(await statesOf(id)).toBe("TIMEDOUT ERROR SUCCESS SUCCESS");
+});
+
+test("a timeout sends TERM to the processes that left the item's group", async () => {
+  const command = `setsid -w sh -c 'trap "echo stopped; exit" TERM; sleep 600 & wait'; true`;
+  const { id } = await submit(command, { range: "1-1", pack: 2 }, { timeout: "3s" });
+  expect(await outputOf(id)).toEqual({ 1: "stopped\n" });
+});
+
+test("a pack's reason has the warnings of the items that succeeded", async () => {
+  const { id } = await submit("[ $i = 1 ] || sleep 600 & true", { range: "1-3", pack: 3 });
+  expect((await client.wait(id)).state).toBe("SUCCESS");
+  const [pack] = JSON.parse(await cli.output("ps", "--group", id, "--json"));
+  expect(pack.reason).toMatch(/^#2 and 1 more: killed the processes/);
+});
+
+test("get names the items whose logs were cut", async () => {
+  const environment = { BLANKET_LOG_BYTES_MAX: `${limits.logBytesMaxMin}` };
+  const small = await startTestNode({ environment });
+  onTestFinished(() => small.dispose());
+  const { blanket } = createCli(small.url);
+  const line = `yes | head -c ${limits.logBytesMaxMin / 4}`;
+  await blanket("run", "--array", "1-8", "--pack", "8", "--name", "loud", "--wait", "--", line);
+  await eventually("the log is cut", async () =>
+    (await blanket("logs", "loud")).err.includes("log_bytes_max"),
+  );
+  const { err } = await blanket("get", "loud", join(await tempDirectory(), "saved"));
+  expect(err).toMatch(/4\/blanket\.stdout\.log.*log_bytes_max/);
+});
+
+test("items that wait for a retry count towards the limit of failures", async () => {
+  const array = { range: "1-6", pack: 6, maxFailures: 2 };
+  const { id } = await submit("false", array, { retries: 1 });
+  expect((await client.wait(id)).group).toMatchObject({ failed: 2, skipped: 4 });
 });
 
 test("a pack stops at the limit of failures", async () => {
