@@ -22,7 +22,7 @@ export interface Tool {
   readonly durability: string;
   /** Undefined if the tool is not installed. */
   version(): string | undefined;
-  /** Starts the tool, lets `act` measure it, and stops it. `checkout` selects a build of Blanket. */
+  /** Starts the tool, lets `act` measure it, and stops it. `checkout` selects Blanket's build. */
   use<T>(workload: Workload, act: (round: Round) => Promise<T>, checkout?: string): Promise<T>;
 }
 
