@@ -60,7 +60,10 @@ describe("Slurm at a site", { concurrent: true }, () => {
 
   it("reports a job that will never start, with what to change", smoke, async () => {
     const id = await own.submit("true", { timeout: "2h" });
-    await own.until(id, ({ job }) => job?.state === "stalled");
+    const first = await own.until(id, ({ job }) => job?.state === "stalled");
+    expect(first.job.status).toContain("lower the timeout");
+    // Slurm says PartitionConfig until its scheduler has seen the job.
+    await own.until(id, ({ job }) => job.status.includes("PartitionTimeLimit"));
     const advice = expect.stringMatching(/PartitionTimeLimit.*asked for 2h.*lower the timeout/);
     expect(await cli.output("why", id)).toEqual(advice);
     expect(await cli.blanket("doctor")).toMatchObject({ code: 1, out: advice });

@@ -162,8 +162,13 @@ const lastingReasons: readonly (readonly [RegExp, string])[] = [
     /^PartitionTimeLimit|MaxWallDurationPerJob/,
     "lower the timeout, or choose a partition or QOS with a longer limit",
   ],
+  // Until its scheduler has seen the job, Slurm also gives this reason for a time limit.
   [
-    /^(?:Partition(?:Config|NodeLimit)|BadConstraints|MaxMemPerLimit|QOSMin)|Max\w*Per(?:Job|Node)/,
+    /^PartitionConfig/,
+    "lower the timeout, change the resources, or choose another partition or QOS",
+  ],
+  [
+    /^(?:PartitionNodeLimit|BadConstraints|MaxMemPerLimit|QOSMin)|Max\w*Per(?:Job|Node)/,
     "change the resources, or choose another partition or QOS",
   ],
   [/^(?:Invalid(?:Account|QOS)|(?:Account|QOS)NotAllowed)/, "choose another account or QOS"],
