@@ -118,8 +118,9 @@ function survivorsOf(
     if (belongsTo === true) roots.push(process);
     else if (belongsTo === undefined) untold.push(process);
   }
-  const isNoneMissed = isWhole || (run.isChild && !mayHaveLeftBehind(run));
-  const areAll = isNoneMissed && (untold.length === 0 || !mayBeOrphans(untold, living));
+  const isConclusive = isWhole && (untold.length === 0 || !mayBeOrphans(untold, living));
+  // On a busy machine no walk may be conclusive, but the keeper's own list of children is.
+  const areAll = isConclusive || (run.isChild && !mayHaveLeftBehind(run));
   return { processes: withDescendants(roots, living), areAll };
 }
 

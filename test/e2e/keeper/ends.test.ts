@@ -203,10 +203,14 @@ describe("a run beside many other processes", () => {
     expect(alive("last")).toBe(0);
   });
 
-  it("ends when it is stopped, though some of those end at every moment", async () => {
+  it.each([
+    ["end", "sleep"],
+    ["end in sessions of their own", "setsid sleep"],
+  ])("ends when it is stopped, though some of those %s at every moment", async (_, sleep) => {
+    needs("setsid");
     keeper = createTestKeeper();
     daemon = await keeper.daemon();
-    const loops = "for i in $(seq 40); do while :; do sleep 0.01; done & done";
+    const loops = `for i in $(seq 40); do while :; do ${sleep} 0.01; done & done`;
     launch("busy", `${loops}; echo ready; wait`);
     await eventually("it forks", () => keeper.output("busy") === "ready\n");
     launch("stopped", sleeper("stopped"));
