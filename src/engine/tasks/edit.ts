@@ -15,6 +15,7 @@ import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edi
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { requiring, specHash, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
+import { createKeyedQueue, type KeyedQueue } from "../base/keyed-queue.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
@@ -84,24 +85,24 @@ interface Change {
   prepare?(draft: Draft, record: TaskRecord): Promise<void>;
 }
 
-/** Limits retries under concurrent edits. Each retry starts from the latest revision. */
+/** Limits retries under other nodes' edits. Each retry starts from the latest revision. */
 const triesMax = 8;
 /** A busy group edits itself all the time. */
 const groupTriesMax = 64;
 
 export function createEditor(deps: EditorDeps): Editor {
+  const queue = createKeyedQueue<LiveTask>();
+  const apply = (id: TaskId, change: Change) => applyChange(deps, queue, id, change);
   return {
     async edit(id, given, revisions, by) {
       const before = deps.replica.live(id)?.working.decided;
       const edit =
         before?.value.phase === "OPEN" ? await withDriverChosen(deps, before.spec, given) : given;
-      return applyChange(deps, id, editChange(deps, edit, revisions, by));
+      return apply(id, editChange(deps, edit, revisions, by));
     },
-    setPaused: async (id, paused, revisions) =>
-      applyChange(deps, id, pauseChange(paused, revisions)),
+    setPaused: async (id, paused, revisions) => apply(id, pauseChange(paused, revisions)),
     cancelGroup: async (id, revisions) =>
-      applyChange(
-        deps,
+      apply(
         id,
         groupChange(deps, "cancelled", revisions, ({ decided: { spec, value } }) => ({
           ...spec,
@@ -109,14 +110,12 @@ export function createEditor(deps: EditorDeps): Editor {
         })),
       ),
     teardown: async (id, revisions) =>
-      applyChange(
-        deps,
+      apply(
         id,
         groupChange(deps, "cancelled", revisions, ({ decided }) => tornDown(deps, decided.spec)),
       ),
     answer: async (id, step, answer) =>
-      applyChange(
-        deps,
+      apply(
         id,
         groupChange(deps, "edited", undefined, (record) => answered(record, step, answer)),
       ),
@@ -130,8 +129,13 @@ export function createEditor(deps: EditorDeps): Editor {
   };
 }
 
-async function applyChange(deps: EditorDeps, id: TaskId, change: Change): Promise<TaskRecord> {
-  const { picker } = deps;
+/** This node's changes to a task take turns, because only one can win each revision. */
+async function applyChange(
+  deps: EditorDeps,
+  queue: KeyedQueue<LiveTask>,
+  id: TaskId,
+  change: Change,
+): Promise<TaskRecord> {
   const task = await liveTask(deps, id, change.action, change.tooLate);
   assertNotInGang(task.working, change.action);
   if (change.action === "edited")
@@ -140,6 +144,12 @@ async function applyChange(deps: EditorDeps, id: TaskId, change: Change): Promis
       "edited",
       "cancel its group, and pass the changes to `blanket retry`",
     );
+  return queue.run(task, () => propose(deps, task, change));
+}
+
+async function propose(deps: EditorDeps, task: LiveTask, change: Change): Promise<TaskRecord> {
+  const { picker } = deps;
+  const { id } = task;
   const isBusy = task.working.decided.spec.progress !== undefined;
   for (let tries = 0; tries < (isBusy ? groupTriesMax : triesMax); tries += 1) {
     const draft = await draftWithRefresh(deps, task, change);

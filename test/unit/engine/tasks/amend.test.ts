@@ -78,6 +78,15 @@ it("accepts a revision that the node has not heard of yet, and refuses an old on
   });
 });
 
+it("applies all of twenty edits that reach one node at once", async () => {
+  const { second, id, ask, find } = await startTask("plain");
+  const labels = Array.from({ length: 20 }, (_, index) => ({ [`label-${index}`]: "yes" }));
+  await ask(second, (control) =>
+    Promise.all(labels.map((label) => control.edit(id, { labels: label }))),
+  );
+  expect((await find(second)).labels).toEqual(Object.assign({}, ...labels));
+});
+
 it("is refused once a cancellation is decided", async () => {
   const { world, second, id, edit, pass } = await startTask("plain", { isDeaf: true });
   world.judge.tasks.of(id).isStopAsked = true;
