@@ -1,14 +1,19 @@
+import { userInfo } from "node:os";
+
 import { findAccount } from "../../config/accounts.ts";
 import type { UnixUser } from "../../core/access/local-access.ts";
+import { orUndefined } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { Clock } from "../../ports/clock.ts";
 
 /** Looks up users by id, with a short cache. A user that cannot be found has no groups. */
 export function createUserCache(clock: Clock): (userId: number) => Promise<UnixUser> {
+  const own = orUndefined(ownUser);
   const cache = new Map<number, Promise<UnixUser>>();
   let sinceMs = clock.monotonic();
 
   return (userId) => {
+    if (userId === own?.userId) return Promise.resolve(own);
     if (clock.monotonic() - sinceMs > limits.accountCacheMs) {
       cache.clear();
       sinceMs = clock.monotonic();
@@ -17,6 +22,15 @@ export function createUserCache(clock: Clock): (userId: number) => Promise<UnixU
     cache.set(userId, user);
     return user;
   };
+}
+
+/**
+ * The node's user needs no group to be admitted. A lookup would fork the daemon twice, and after
+ * each fork every page that the daemon writes to faults again.
+ */
+function ownUser(): UnixUser {
+  const { uid, username } = userInfo();
+  return { userId: uid, name: username, groupIds: [] };
 }
 
 async function findUser(userId: number): Promise<UnixUser> {
