@@ -2,7 +2,6 @@ import { leastFailed, retryYieldMs, yieldsRetry } from "../../core/health/retry-
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { graceMs, lagOf } from "../../core/peer/lag.ts";
-import { needsKey } from "../../core/placement/eligible.ts";
 import { rankOf } from "../../core/placement/rank.ts";
 import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -52,29 +51,14 @@ export function createClaimOrder(deps: ClaimOrderDeps): ClaimOrder {
   const { members } = deps;
   const { clock } = deps.ports;
   const turns = new Map<TaskId, Turn>();
-  /** Eligible nodes by task needs, cached for one membership version. */
-  let eligible = new Map<string, readonly NodeId[]>();
-  let eligibleVersion = -1;
   let next = Number.POSITIVE_INFINITY;
-
-  function eligibleNodes(task: WaitingTask): readonly NodeId[] {
-    const version = members.version();
-    if (version !== eligibleVersion) {
-      eligible = new Map();
-      eligibleVersion = version;
-    }
-    const key = needsKey(task.needs);
-    const known = eligible.get(key) ?? members.preferred(task.needs);
-    eligible.set(key, known);
-    return known;
-  }
 
   function turnFor(task: WaitingTask): Turn {
     const known = turns.get(task.id);
     const version = members.version();
     if (known?.version === version) return known;
     const seenAt = known?.seenAt ?? clock.monotonic();
-    const waitMs = sensorWaitMs(deps, task) ?? waitMsFor(deps, task, eligibleNodes(task));
+    const waitMs = sensorWaitMs(deps, task) ?? waitMsFor(deps, task, members.preferred(task.needs));
     const from = waitMs === 0 ? 0 : seenAt + waitMs;
     const turn = { from, version, seenAt };
     turns.set(task.id, turn);

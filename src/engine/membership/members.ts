@@ -5,7 +5,7 @@ import { shortNodeId } from "../../core/membership/member.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
 import type { Membership } from "../../core/membership/state.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
-import type { Needs } from "../../core/placement/eligible.ts";
+import { needsKey, type Needs } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { directFirst, targetVoters, type Candidate } from "../../core/placement/target-voters.ts";
 import { describeNoQuorum } from "../../core/register/no-quorum.ts";
@@ -127,6 +127,8 @@ interface State {
   readonly deps: MembersDeps;
   readonly startedAt: number;
   readonly view: MemberView;
+  /** By needs. Any change to a member replaces the list that is the key. */
+  readonly eligible: WeakMap<readonly SeenMember[], Map<string, readonly NodeId[]>>;
 }
 
 export function createMembers(deps: MembersDeps): Members {
@@ -135,6 +137,7 @@ export function createMembers(deps: MembersDeps): Members {
     deps,
     startedAt: clock.monotonic(),
     view: createMemberView(() => deps.membership()),
+    eligible: new WeakMap(),
   };
   const firstOfAll = (): NodeId | undefined =>
     areAllAlive(state) ? currentMembers(state).toSorted()[0] : undefined;
@@ -235,9 +238,12 @@ function nameOf(state: State, id: NodeId): string {
 }
 
 function eligible(state: State, needs: Needs, also?: "syncing"): readonly NodeId[] {
-  return present(state)
-    .filter((seen) => couldRun(seen, needs, also))
-    .map(idOfSeen);
+  const members = present(state);
+  const cache = state.eligible.get(members) ?? new Map<string, readonly NodeId[]>();
+  const key = needsKey(needs) + (also ?? "");
+  const ids = cache.get(key) ?? members.filter((seen) => couldRun(seen, needs, also)).map(idOfSeen);
+  state.eligible.set(members, cache.set(key, ids));
+  return ids;
 }
 
 function preferred(state: State, needs: Needs): readonly NodeId[] {
