@@ -75,5 +75,5 @@ export function createSystemClock(sources: ClockSources = machine): Clock {
     return () => clearTimeout(timer);
   }
 
-  return { now: wall, monotonic, after, lagMs: () => lag.lagMs(monotonic()) };
+  return { now: wall, monotonic, after, lagMs: () => lag.lagMs(steady() + sleptMs) };
 }

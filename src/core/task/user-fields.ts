@@ -160,8 +160,9 @@ export function changeUserFields<T extends Partial<UserFields>>(
     after["resources"] = withoutGpuShare(before.resources);
   for (const name of names) {
     if (changes[name] === undefined) continue;
-    after[name] = patched(rules[name].isWhole ? undefined : after[name], changes[name]);
-    if (after[name] === undefined) delete after[name];
+    const value = patched(rules[name].isWhole ? undefined : after[name], changes[name]);
+    if (value === undefined) delete after[name];
+    else after[name] = value;
   }
   return after as T;
 }

@@ -23,7 +23,8 @@ export function createInputSharing({ ports, replica }: InputSharingDeps) {
 
   async function shareAll(): Promise<void> {
     for (const { id, attempt } of queue.splice(0)) {
-      if (!ports.files.hasInputs(id, attempt)) continue;
+      const hasFiles = replica.rows.get(id)?.blobs.length !== 0;
+      if (!hasFiles || !ports.files.hasInputs(id, attempt)) continue;
       const spec = (await replica.fetch(id))?.decided.spec;
       // A cleanup may write to the directory of an attempt that has ended.
       if (spec === undefined || spec.cleanup || !isWorthSharing(spec)) continue;
