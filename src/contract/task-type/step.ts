@@ -1,7 +1,9 @@
+// Reads one `[steps.NAME]` table. Problems have keys relative to the table.
+
 import { batchDriverNames } from "../../core/driver/choice.ts";
 import { ruleShortfall } from "../../core/gang/pool.ts";
 import { limits } from "../../core/limits.ts";
-// Reads one `[steps.NAME]` table. Problems have keys relative to the table.
+import { conflictMessage, packConflict } from "../../core/pack/refusals.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import type {
   Step,
@@ -90,6 +92,7 @@ export function readStep(
     return [{ ...step, work: inline(type, outputs, own) }];
   }
   checkGangFits(work, source);
+  if (step.pack !== undefined) checkPackable({ ...step, work }, source);
   if (work.kind === "inline" && own.retry.memoryPercent) checkMemoryGrowth(settings, note);
   if (table.wait_for === undefined) return [{ ...step, work }];
   const sensor = `${name}.wait`;
@@ -125,6 +128,13 @@ function checkGangFits(work: StepWork, { table, own, note }: StepSource): void {
   const { concurrency: rule } = work.kind === "inline" ? work.type : work.overrides;
   const problem = rule && table.gang !== undefined && ruleShortfall(table.gang, rule);
   if (problem) note("gang", `${problem}: lower gang, or raise the limit or rate.`);
+}
+
+/** A submission also checks the step's driver, which it can replace, and the other types. */
+function checkPackable({ work, items, creates }: Step, { note }: StepSource): void {
+  const { driver: _driver, ...settings } = work.kind === "inline" ? work.type : work.overrides;
+  const conflict = packConflict({ ...settings, creates }, items?.kind);
+  if (conflict !== undefined) note("pack", conflictMessage(conflict));
 }
 
 /** The keys that only the file of the type itself can set. */

@@ -2,7 +2,7 @@ import { keeperDriverName } from "../driver/names.ts";
 import { BlanketError } from "../errors.ts";
 import { type Plan, type PlanStep, isPack } from "../group/plan.ts";
 import type { TaskRecord } from "../task/record.ts";
-import { isSensor } from "../task/spec.ts";
+import { isSensor, type TaskSpec } from "../task/spec.ts";
 
 /** @throws FIELD_INVALID if a packed array of the plan uses something that works only by task */
 export function assertPackable(plan: Plan): void {
@@ -10,9 +10,12 @@ export function assertPackable(plan: Plan): void {
     const conflict = conflictOf(step, plan);
     if (conflict === undefined) continue;
     const place = step.name === "" ? "" : `step ${step.name}: `;
-    const message = `${place}pack cannot be combined with ${conflict}; remove one of them.`;
-    throw new BlanketError("FIELD_INVALID", message, { field: "pack" });
+    throw new BlanketError("FIELD_INVALID", place + conflictMessage(conflict), { field: "pack" });
   }
+}
+
+export function conflictMessage(conflict: string): string {
+  return `pack cannot be combined with ${conflict}; remove one of them.`;
 }
 
 /** @throws TRANSITION_ILLEGAL */
@@ -25,19 +28,29 @@ export function assertNotPack({ id, decided }: TaskRecord, action: string, advic
 function conflictOf({ pack, items, spec }: PlanStep, plan: Plan): string | undefined {
   if (items?.kind === "follow" && (pack ?? plan[items.step]?.pack) !== undefined)
     return "each.follow, in either of the two steps";
-  if (pack === undefined) return undefined;
+  return pack === undefined ? undefined : packConflict(spec, items?.kind);
+}
+
+/** The fields of a spec, or of a step in a type file, that may rule out packs. */
+type Settings = Partial<Pick<TaskSpec, "driver" | "retry" | "ports">> & {
+  readonly [
+    key in "workflow" | "array" | "pool" | "concurrency" | "cleanup" | "tty" | "creates"
+  ]?: unknown;
+};
+
+/** The first setting that works only by task. `kind` is that of the items. */
+export function packConflict(spec: Settings, kind: string | undefined): string | undefined {
   const { driver = keeperDriverName, retry } = spec;
-  const kind = items?.kind;
   const conflicts = {
     "members that are workflow runs or gangs": spec.workflow ?? spec.array,
     [`the driver ${driver}`]: driver !== keeperDriverName,
     "a pool": spec.pool ?? spec.concurrency,
     "a cleanup command": spec.cleanup,
     "a terminal": spec.tty,
-    ports: spec.ports,
+    ports: spec.ports?.length,
     creates: spec.creates,
-    wait_for: isSensor(retry),
-    "retry.memory_growth": retry.memoryPercent,
+    wait_for: retry && isSensor(retry),
+    "retry.memory_growth": retry?.memoryPercent,
     "one member on every node": kind === "nodes",
     "items that are files": kind === "uploads" || kind === "parts" || kind === "glob",
   };

@@ -13,14 +13,19 @@ const step = '[steps.work]\ncommand = "work"\npack = 4\n';
 const packed = `${step}array = "1-10"\n`;
 const refusal = { code: "FIELD_INVALID", details: { field: "pack" } };
 
-test("what works only by task is refused at submission, and in a retry", async () => {
+test("what works only by task is refused in a file, at submission, and in a retry", async () => {
   const { workflow, job, ended, retryWith, apply } = await startGroupCluster(["rabbit"]);
   for (const toml of [
     `${packed}creates = "/data/x"`,
     `${packed}cleanup = { command = "tidy" }`,
     `${packed}concurrency = { limit = 2 }`,
-    `${packed}[steps.next]\ncommand = "next"\neach = { follow = "work" }`,
     `${step}each = { files = "*.txt" }`,
+  ])
+    await expect(apply("flow", toml)).rejects.toThrow(/pack cannot be combined with/);
+  await apply("tidy", 'command = "work"\ncleanup = { command = "tidy" }');
+  for (const toml of [
+    `${packed}[steps.next]\ncommand = "next"\neach = { follow = "work" }`,
+    packed.replace('command = "work"', 'type = "tidy"'),
   ])
     await expect(workflow(toml)).rejects.toMatchObject(refusal);
   for (const toml of [
