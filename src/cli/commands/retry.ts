@@ -45,7 +45,7 @@ export class Retry extends Command {
   static override summary = "Run ended tasks again, optionally with changes.";
   static override description = [
     "Submits a copy of each task and prints the new id. `all` selects every ERROR, TIMEDOUT, STOPPED or LOST task that has not been retried yet; with --force, it selects every HELD task instead.",
-    "A group keeps its id. An array reruns only the members that did not succeed. A workflow run is planned again from its current file, keeps the successful steps that have not changed, and prints its plan on stderr.",
+    "A group keeps its id. An array reruns only the members that did not succeed, unless the retry changes a variable or a file that they use. A workflow run is planned again from its current file, keeps the successful steps that have not changed, and prints its plan on stderr.",
     "A task or member that did not succeed resumes from its checkpoint, if it saved one.",
     "The flags of `edit`, such as --memory, -e and -f, change the retry. --name and --label are filters here.",
     heldAdvice,
