@@ -49,6 +49,7 @@ describe("a command's end", () => {
     ["kill -SEGV $$", { state: "ERROR", exitCode: null, signal: "SIGSEGV" }],
     ["kill -KILL $$", { state: "ERROR", exitCode: null, signal: "SIGKILL" }],
     ["kill -TERM $$", { state: "ERROR", exitCode: null, signal: "SIGTERM" }],
+    ["kill -35 $$", { state: "ERROR", exitCode: null, signal: "SIG35" }],
     ["exec /nowhere/at/all", { state: "ERROR", exitCode: 127, signal: null }],
     ["no-such-program-anywhere", { state: "ERROR", exitCode: 127, signal: null }],
     ["exec >&- 2>&-; exit 4", { state: "ERROR", exitCode: 4, signal: null }],

@@ -220,8 +220,9 @@ export function errorName(number: number): string {
   return errorNames.get(number) ?? `error ${number}`;
 }
 
+/** A real-time signal has no fixed name, and becomes `SIG35`, for example. */
 export function signalName(number: number): string {
-  return signalNames.get(number) ?? `signal ${number}`;
+  return signalNames.get(number) ?? `SIG${number}`;
 }
 
 /** Maps numbers to names. If a number has two names, the first one wins. */

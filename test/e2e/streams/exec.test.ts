@@ -58,6 +58,7 @@ test("it has the task's variables and directory, takes no slot and is not logged
     err: "oops\n",
   });
   expect((await pair.cli.blanket("exec", id, "--", "kill -KILL $$")).code).toBe(137);
+  expect((await pair.cli.blanket("exec", id, "--", "kill -35 $$")).code).toBe(163);
   expect((await exec(id, "no-such-program")).code).toBe(127);
   expect([await log(id), (await pair.entry.task(waiting)).startedAt]).toEqual(["", null]);
   await expect(exec(waiting, "true")).rejects.toMatchObject({ code: "TRANSITION_ILLEGAL" });
