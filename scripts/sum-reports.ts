@@ -26,7 +26,8 @@ const ifRoot = (suite: string): string[] => (process.getuid?.() === 0 ? [suite] 
 const reports = [
   { step: "test", suites: ["unit", "property", "contract", "sim", "e2e"] },
   { step: "compute", suites: ["unit", "property", "sim", "proof"] },
-  { step: "smoke", suites: ["contract", "e2e", "heavy", ...ifRoot("faults")] },
+  { step: "smoke", suites: ["contract", "e2e"] },
+  { step: "heavy", suites: ["heavy", ...ifRoot("faults")] },
   { step: "compat", suites: ["compat"] },
   { step: "python", suites: ["python"] },
   { step: "systems", suites: ifRoot("systems") },

@@ -14,6 +14,7 @@ let directory: string;
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "blanket-reports-"));
   report("compute");
+  report("heavy");
   report("python");
   report("systems");
 });
@@ -23,7 +24,8 @@ const isRoot = process.getuid?.() === 0;
 const suites = {
   test: ["unit", "property", "contract", "sim", "e2e"],
   compute: ["unit", "property", "sim", "proof"],
-  smoke: ["contract", "e2e", "heavy", ...(isRoot ? ["faults"] : [])],
+  smoke: ["contract", "e2e"],
+  heavy: ["heavy", ...(isRoot ? ["faults"] : [])],
   compat: ["compat"],
   python: ["python"],
   systems: isRoot ? ["systems"] : [],
