@@ -1,6 +1,7 @@
 import { chmodSync, copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { eventually } from "../eventually.ts";
 import { canRun, clientsOf, type System, systemDirectory } from "./box.ts";
 
 export const canRunPodman = (): boolean => canRun("podman", "crun", "busybox");
@@ -49,9 +50,12 @@ tmp_dir = "${at("libpod")}"
     imageDirectory: at("image"),
     async stop() {
       await run("podman", "rm", "--all", "--force", "--time=0");
-      // Podman leaves this mounted if a client was killed.
-      await run("umount", "--recursive", "--lazy", at("storage", "overlay")).catch(() => "");
-      rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+      // Podman leaves this mounted if a client was killed, and a late cleanup can mount it again.
+      await eventually("podman's storage is removed", async () => {
+        await run("umount", "--recursive", "--lazy", at("storage", "overlay")).catch(() => "");
+        rmSync(directory, { recursive: true, force: true });
+        return true;
+      });
     },
   };
 }
