@@ -197,7 +197,10 @@ export const taskBugs: Bugs = {
     const [seq, rev, specHash] = [value.seq + 1, value.rev + 1, content.hash];
     const edited = { epoch: 0, value: { ...value, seq, rev, specHash }, spec: content.spec };
     const record = { ...task.working, decided: edited };
-    const decided = deps.replica.commit(task, record).then(() => ({ applied: true, record }));`,
+    // A single voter would crash on the forged record before the judge sees anything.
+    const decided = votersOf(record).length === 1
+      ? decide(deps, task, { command, content }, change.action)
+      : deps.replica.commit(task, record).then(() => ({ applied: true, record }));`,
       },
     ],
   },
