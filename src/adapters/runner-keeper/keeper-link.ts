@@ -8,6 +8,7 @@ import {
   keeperProtocol,
 } from "../../contract/keeper/protocol.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { afterGrace } from "../../core/peer/lag.ts";
 import { sleep } from "../../core/sleep.ts";
 import { version } from "../../core/version.ts";
 import type { Clock } from "../../ports/clock.ts";
@@ -43,8 +44,11 @@ export interface LinkOptions extends KeeperProgram {
   readonly name: string;
 }
 
-/** A running keeper responds at once. A new one must load first, possibly on a busy machine. */
-const helloWithinMs = { old: 5_000, new: 15_000 } as const;
+/**
+ * A running keeper responds at once. A new one must load first, and if that is slow, its
+ * replacement would be no faster. One that crashes closes the connection, so this is for hangs.
+ */
+const helloWithinMs = { old: 5_000, new: 60_000 } as const;
 /** Exit code of a keeper that found another keeper running. */
 const anotherLives = 75;
 /** Delays between connection attempts. A keeper may be exiting just as we connect. */
@@ -174,7 +178,7 @@ async function greet(
   state.pending = session;
   const withinMs = helloWithinMs[age];
   const silence = new Error(`it did not respond within ${withinMs / 1000} s`);
-  const cancel = clock.after(withinMs, () => session.destroy(silence));
+  const cancel = afterGrace(clock, withinMs, () => session.destroy(silence));
   try {
     const hello = await session.hello;
     if (hello.protocol !== keeperProtocol) {
