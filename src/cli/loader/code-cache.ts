@@ -37,7 +37,8 @@ function makeOwn(path: string): boolean {
   const found = fs.statSync(path, { throwIfNoEntry: false });
   if (found !== undefined) return found.uid === process.geteuid?.();
   if (!makeOwn(dirname(path)) && fs.statSync(dirname(path)).uid !== 0) return false;
-  fs.mkdirSync(path, { recursive: true, mode: 0o700 });
+  // With `recursive`, Node.js retries forever where mkdir fails with ENOENT, as in /proc.
+  fs.mkdirSync(path, { mode: 0o700 });
   return true;
 }
 

@@ -85,6 +85,7 @@ test("runs without a cache", async () => {
   for (const variables of [
     { HOME: undefined },
     { HOME: "/dev/null" },
+    { HOME: "/proc/nothing" },
     { XDG_CACHE_HOME: "relative" },
     { NODE_DISABLE_COMPILE_CACHE: "1" },
     { DEBUG: "1" },
