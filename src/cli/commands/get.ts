@@ -152,8 +152,9 @@ async function getGroup(
   }
   const wanted = { step: flags.step, outputs: flags.outputs, changed: flags.changed };
   const saved = await untilStopped(client, () => saveShown(client, group, place, wanted));
-  if (flags.outputs === true && saved.members === 0) say("no member that ran declares outputs");
   const { omissions, ...counts } = saved;
+  if (flags.outputs === true && saved.members === 0 && omissions === undefined)
+    say("no member that ran declares outputs");
   const sentence = `${savedSentence(id, place, saved)}\n`;
   await print(flags.json === true ? asJson({ id, place, ...counts }) : sentence);
   reportOmissions(shortId(id), omissions);

@@ -35,7 +35,9 @@ export function createUnstarted(): Unstarted {
       const group = task?.group;
       if (!group || group.skipped + group.waiting === 0) return;
       const verb = group.waiting > 0 ? "not run yet" : "skipped";
-      say(`${verb}: ${countText(group.skipped + group.waiting)} of ${sizeText(group)}`);
+      // The items that a running pack has finished still count as waiting.
+      const bound = group.pack && group.running > 0 && group.waiting > 0 ? "at most " : "";
+      say(`${verb}: ${bound}${countText(group.skipped + group.waiting)} of ${sizeText(group)}`);
     },
   };
 }

@@ -57,8 +57,7 @@ async function ownItems(
     const readLog = () => (log ??= wholeLog(client, task.id));
     return offsets.map((offset) => {
       const item = report.get(offset);
-      if (item === undefined)
-        throw new BlanketError("FILES_GONE", `the report of the pack ${task.id} is missing.`);
+      if (item === undefined) throw missingReport(task.id, offsets.length);
       return {
         task: itemView(task, item, stateOf(task, codes.charAt(offset), item.run)),
         path: [...path.slice(0, -1), String(item.index)],
@@ -75,6 +74,12 @@ async function ownItems(
     if (!isAboutMember(error)) throw error;
     return [{ ...leaf, output: () => Promise.reject(error) }];
   }
+}
+
+function missingReport(id: string, count: number): BlanketError {
+  const items = count === 1 ? "item" : `${count} items`;
+  const message = `the report of the pack ${id} is missing; cannot read its ${items}.`;
+  return new BlanketError("FILES_GONE", message);
 }
 
 async function readReport(client: OutputSource, { id, pack }: TaskView) {

@@ -126,6 +126,21 @@ test.each([
   expect(dependent).toMatchObject({ code: 0, out: "1\n3\nR\nr1\nr2\nr3\n" });
 });
 
+test("get blames the missing files of a pack that was restored without them", async () => {
+  const { id } = await submit("touch out", { range: "1-3", pack: 3 }, { outputs: ["out"] });
+  await client.wait(id);
+  const directory = await tempDirectory();
+  expect(await cli.blanket("backup", join(directory, "backup"))).toMatchObject({ code: 0 });
+  const fresh = await startTestNode();
+  onTestFinished(() => fresh.dispose());
+  const { blanket } = createCli(fresh.url);
+  expect(await blanket("restore", join(directory, "backup"))).toMatchObject({ code: 0 });
+  const { code, err } = await blanket("get", id, join(directory, "saved"), "--outputs");
+  expect(code).toBe(1);
+  expect(err).toContain("cannot read its 3 items");
+  expect(err).not.toContain("declares outputs");
+});
+
 test("a timeout, a signal or a leftover process concerns only its item", async () => {
   const command = "case $i in 1) sleep 600;; 2) kill 0;; 3) (sleep 0.1; echo late) & ;; esac; cat";
   const { id } = await submit(command, { range: "1-4", pack: 4 }, { timeout: "3s" });
@@ -181,6 +196,17 @@ test("a cancellation keeps the items that have succeeded", async () => {
   await cli.output("cancel", id);
   expect((await client.wait(id)).group).toMatchObject({ succeeded: 1, cancelled: 2 });
   expect(await statesOf(id)).toBe("SUCCESS STOPPED STOPPED");
+});
+
+test("logs does not claim that the items which it printed have not run", async () => {
+  const held = join(await tempDirectory(), "held");
+  const command = `echo $i; [ $i != 3 ] || { touch ${held}; sleep 600; }`;
+  const { id } = await submit(command, { range: "1-4", pack: 4 });
+  await eventually("the third item runs", () => existsSync(held));
+  const { out, err } = await cli.blanket("logs", id);
+  await cli.output("cancel", id);
+  expect(out).toMatch(/^1\n2\n/);
+  expect(err).toContain("not run yet: at most 3 of 4 items");
 });
 
 test("the death of the runner fails only the item that it was running", async () => {
