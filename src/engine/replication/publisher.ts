@@ -138,6 +138,8 @@ function queue(state: State, change: RecordChange): void {
   const peers = audienceOf(state, change);
   if (peers === "all") return hurry(state);
   for (const peer of peers) due.set(peer, (due.get(peer) ?? new Set<TaskId>()).add(record.id));
+  // With this many peers, repeating the changes in the batch would cost more than it saves.
+  if (due.size > deps.members.others().length / 2) state.due = "all";
   scheduleTick(state);
   // All nodes send at the same times, so that a receiver stores their batches with one write.
   const { clock } = deps.ports;
@@ -208,13 +210,10 @@ function scheduleTick(state: State): void {
   });
 }
 
-/**
- * Returns false if a frame for all is needed instead: one of the peers has no link, or there are so
- * many that repeating the changes in the batch would cost more than it saves.
- */
+/** Returns false if a frame for all is needed instead, as when one of the peers has no link. */
 function sendEarly(state: State): boolean {
   const { due, changes, deps } = state;
-  if (due === "all" || due.size > deps.members.others().length / 2) return false;
+  if (due === "all") return false;
   return [...due].every(([peer, ids]) => {
     const needed = deltasOf([...ids].flatMap((id) => changes.get(id) ?? []));
     return inFrames(needed).every((deltas) =>
