@@ -71,7 +71,7 @@ export function createRefusals({ clock, log, metrics }: RefusalsDeps): Refusals 
       // Ignore the port, which changes with each dial.
       const host = address.split("/").slice(0, 3).join("/");
       if (!isNew(host)) return;
-      log.warn("handshake failed; the peer may not have this cluster's secret", { host });
+      log.warn("handshake failed; the peer gave up, or lacks this cluster's secret", { host });
     },
     dialled(address, isRejected) {
       if (!isRejected) return void rejectedAt.delete(address);
