@@ -3,7 +3,7 @@
 import { batchDriverNames } from "../../core/driver/choice.ts";
 import { ruleShortfall } from "../../core/gang/pool.ts";
 import { limits } from "../../core/limits.ts";
-import { conflictMessage, packConflict } from "../../core/pack/refusals.ts";
+import { packConflict } from "../../core/pack/refusals.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import type {
   Step,
@@ -134,7 +134,7 @@ function checkGangFits(work: StepWork, { table, own, note }: StepSource): void {
 function checkPackable({ work, items, creates }: Step, { note }: StepSource): void {
   const { driver: _driver, ...settings } = work.kind === "inline" ? work.type : work.overrides;
   const conflict = packConflict({ ...settings, creates }, items?.kind);
-  if (conflict !== undefined) note("pack", conflictMessage(conflict));
+  if (conflict !== undefined) note("pack", conflict);
 }
 
 /** The keys that only the file of the type itself can set. */

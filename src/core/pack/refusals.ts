@@ -10,12 +10,8 @@ export function assertPackable(plan: Plan): void {
     const conflict = conflictOf(step, plan);
     if (conflict === undefined) continue;
     const place = step.name === "" ? "" : `step ${step.name}: `;
-    throw new BlanketError("FIELD_INVALID", place + conflictMessage(conflict), { field: "pack" });
+    throw new BlanketError("FIELD_INVALID", place + conflict, { field: "pack" });
   }
-}
-
-export function conflictMessage(conflict: string): string {
-  return `pack cannot be combined with ${conflict}; remove one of them.`;
 }
 
 /** @throws TRANSITION_ILLEGAL */
@@ -27,7 +23,7 @@ export function assertNotPack({ id, decided }: TaskRecord, action: string, advic
 
 function conflictOf({ pack, items, spec }: PlanStep, plan: Plan): string | undefined {
   if (items?.kind === "follow" && (pack ?? plan[items.step]?.pack) !== undefined)
-    return "each.follow, in either of the two steps";
+    return refusal("each.follow, in either of the two steps");
   return pack === undefined ? undefined : packConflict(spec, items?.kind);
 }
 
@@ -38,7 +34,7 @@ type Settings = Partial<Pick<TaskSpec, "driver" | "retry" | "ports">> & {
   ]?: unknown;
 };
 
-/** The first setting that works only by task. `kind` is that of the items. */
+/** A message about the first setting that works only by task. `kind` is that of the items. */
 export function packConflict(spec: Settings, kind: string | undefined): string | undefined {
   const { driver = keeperDriverName, retry } = spec;
   const conflicts = {
@@ -54,5 +50,10 @@ export function packConflict(spec: Settings, kind: string | undefined): string |
     "one member on every node": kind === "nodes",
     "items that are files": kind === "uploads" || kind === "parts" || kind === "glob",
   };
-  return Object.entries(conflicts).find(([, isUsed]) => Boolean(isUsed))?.[0];
+  const found = Object.entries(conflicts).find(([, isUsed]) => Boolean(isUsed));
+  return found && refusal(found[0]);
+}
+
+function refusal(setting: string): string {
+  return `pack cannot be combined with ${setting}; remove one of them.`;
 }
