@@ -13,6 +13,7 @@ import { stateOfCode } from "../../core/pack/states.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { counted } from "../../present/count.ts";
 import type { ResultRequests } from "../files/results.ts";
 import type { LogOptions, OutputItem } from "../log.ts";
 import { isAboutMember, type Leaf, type MemberSource, type Piece } from "./members.ts";
@@ -77,7 +78,7 @@ async function ownItems(
 }
 
 function missingReport(id: string, count: number): BlanketError {
-  const items = count === 1 ? "item" : `${count} items`;
+  const items = counted(count, "item");
   const message = `the report of the pack ${id} is missing; cannot read its ${items}.`;
   return new BlanketError("FILES_GONE", message);
 }
