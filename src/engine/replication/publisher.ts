@@ -135,11 +135,12 @@ function queue(state: State, change: RecordChange): void {
   const queued = changes.get(record.id);
   changes.set(record.id, { before: queued ? queued.before : knownToPeers(deps, before), record });
   if (due === "all") return;
-  const peers = audienceOf(state, change);
+  const others = deps.members.others();
+  const peers = audienceOf(state, change, others);
   if (peers === "all") return hurry(state);
   for (const peer of peers) due.set(peer, (due.get(peer) ?? new Set<TaskId>()).add(record.id));
   // With this many peers, repeating the changes in the batch would cost more than it saves.
-  if (due.size > deps.members.others().length / 2) state.due = "all";
+  if (due.size > others.length / 2) state.due = "all";
   scheduleTick(state);
   // All nodes send at the same times, so that a receiver stores their batches with one write.
   const { clock } = deps.ports;
@@ -148,12 +149,15 @@ function queue(state: State, change: RecordChange): void {
 }
 
 /** The peers that need this change at once. */
-function audienceOf(state: State, { record, before }: RecordChange): readonly NodeId[] | "all" {
+function audienceOf(
+  state: State,
+  { record, before }: RecordChange,
+  others: readonly NodeId[],
+): readonly NodeId[] | "all" {
   const { members, replica } = state.deps;
   if (!standsAlone(record) || replica.rows.dependentsOf(record.id).length > 0) return "all";
   // Until a node has this task, the name means an older one there.
   if (before === undefined && record.decided.spec.name !== undefined) return "all";
-  const others = members.others();
   if (!others.every((peer) => members.find(peer)?.member.features?.includes(batchesFeature)))
     return "all";
   // The nodes that could have started the task must also hear that it is no longer open.
