@@ -45,8 +45,8 @@ export interface LinkOptions extends KeeperProgram {
 }
 
 /**
- * A running keeper responds at once. A new one must load first, and if that is slow, its
- * replacement would be no faster. One that crashes closes the connection, so this is for hangs.
+ * Timeouts that detect a hung keeper. A crash is noticed at once, because it closes the connection.
+ * A new keeper gets longer, because it must load first and a restart would not load any faster.
  */
 const helloWithinMs = { old: 5_000, new: 60_000 } as const;
 /** Exit code of a keeper that found another keeper running. */
