@@ -158,6 +158,8 @@ async function startAndGreet(state: LinkState): Promise<Way> {
     // A kill from outside may be an isolated event.
     const isKilled = end === "SIGKILL" || end === "SIGTERM";
     if (isKilled) return { kind: started.isKilled() ? "broken" : "failed", error };
+    // A slow keeper exits cleanly when it finds that the daemon has given up.
+    if (end === 0) return { kind: "broken", error };
     const how = typeof end === "number" ? `it exited with code ${end}` : `it was ended by ${end}`;
     const output = started.errorLine();
     return { kind: "broken", error: new Error(output === "" ? how : `${how} (${output})`) };

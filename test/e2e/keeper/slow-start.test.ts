@@ -16,10 +16,8 @@ import { createTestKeeper } from "../../support/keeper.ts";
 
 const realEntry = new URL("../../../dist/keeper/main.js", import.meta.url).href;
 
-it.each([
-  { lagMs: 0, loadMs: 50_000 },
-  { lagMs: 2_000, loadMs: 100_000 },
-])("a daemon with a lag of $lagMs ms waits $loadMs ms", async ({ lagMs, loadMs }) => {
+/** Resolves while the keeper waits at its gate. */
+async function startSlowKeeper(lagMs) {
   const { dataDirectory, dispose } = createTestKeeper();
   const [keeperEntry, pid, gate] = ["slow.mjs", "pid", "gate"].map((name) =>
     join(dataDirectory, name),
@@ -42,8 +40,25 @@ await import("${realEntry}");`,
   });
   await runner.start();
   await eventually("it loads", () => existsSync(pid));
+  const openGate = () => writeFileSync(gate, "");
+  return { clock, runner, openGate, pid: () => Number(readFileSync(pid, "utf8")) };
+}
+
+it.each([
+  { lagMs: 0, loadMs: 50_000 },
+  { lagMs: 2_000, loadMs: 100_000 },
+])("a daemon with a lag of $lagMs ms waits $loadMs ms", async ({ lagMs, loadMs }) => {
+  const { clock, runner, openGate, pid } = await startSlowKeeper(lagMs);
   await clock.run(loadMs);
-  writeFileSync(gate, "");
+  openGate();
   await eventually("it is connected", () => runner.status().connected);
-  expect(runner.status().keeperPid).toBe(Number(readFileSync(pid, "utf8")));
+  expect(runner.status().keeperPid).toBe(pid());
+});
+
+it("names the timeout if the keeper then exits by itself", async () => {
+  const { clock, runner, openGate } = await startSlowKeeper(0);
+  await clock.run(60_500);
+  openGate();
+  await eventually("it has failed", () => runner.status().problem);
+  expect(runner.status().problem).toContain("it did not respond within 60 s");
 });
