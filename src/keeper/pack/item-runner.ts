@@ -7,7 +7,7 @@ import { createMasker } from "../../core/log/masker.ts";
 import type { ItemDetails, Manifest } from "../../core/pack/report.ts";
 import { createPipeCalls, type PipeCalls } from "../output/pipe-calls.ts";
 import type { Koffi } from "../process/posix-spawner.ts";
-import { listProcesses, signal } from "../process/processes.ts";
+import { listProcesses, signal, withDescendants } from "../process/processes.ts";
 import type { Command } from "../process/spawner.ts";
 import { type Child, createChildren } from "./children.ts";
 
@@ -102,9 +102,9 @@ export function createItemRunner(
 
 /** Signals the item's group, and its processes that have left it, as `timeout` and `setsid` do. */
 function terminate(group: number): void {
-  const byParent = Map.groupBy(listProcesses().processes, ({ parent }) => parent);
-  const found = [...(byParent.get(process.pid) ?? [])];
-  for (const { pid } of found) found.push(...(byParent.get(pid) ?? []));
+  const { processes } = listProcesses();
+  const children = processes.filter(({ parent }) => parent === process.pid);
+  const found = withDescendants(children, processes);
   const outside = found.filter((one) => one.group !== group).map(({ pid }) => pid);
   for (const target of [-group, ...outside])
     for (const name of ["SIGTERM", "SIGCONT"] as const) signal(target, name);

@@ -9,6 +9,7 @@ import {
   nonceOf,
   readProcess,
   sharedNoncePrefix,
+  withDescendants,
 } from "./processes.ts";
 
 /** Finds the processes of a run, wherever they went. */
@@ -190,16 +191,4 @@ function mayBeOrphans(untold: readonly ProcessStat[], living: readonly ProcessSt
 /** Group numbers are pids, so they come back; a session keeps the groups of two keepers apart. */
 export function isInGroup(run: Run, { group, session }: ProcessStat): boolean {
   return run.pid > 0 && group === run.pid && session === run.session;
-}
-
-function withDescendants(
-  roots: readonly ProcessStat[],
-  living: readonly ProcessStat[],
-): readonly ProcessStat[] {
-  const children = Map.groupBy(living, ({ parent }) => parent);
-  const found = new Map(roots.map((root) => [root.pid, root]));
-  for (const { pid } of found.values()) {
-    for (const child of children.get(pid) ?? []) found.set(child.pid, child);
-  }
-  return [...found.values()];
 }

@@ -62,6 +62,18 @@ export function listProcesses(): ProcessList {
   return { processes: found, isWhole: false };
 }
 
+export function withDescendants(
+  roots: readonly ProcessStat[],
+  processes: readonly ProcessStat[],
+): readonly ProcessStat[] {
+  const children = Map.groupBy(processes, ({ parent }) => parent);
+  const found = new Map(roots.map((root) => [root.pid, root]));
+  for (const { pid } of found.values()) {
+    for (const child of children.get(pid) ?? []) found.set(child.pid, child);
+  }
+  return [...found.values()];
+}
+
 /** The nonce in a process's environment; undefined where there is none or it can't be read. */
 export function nonceOf(pid: number): string | undefined {
   const text = readEnvironment(pid);
