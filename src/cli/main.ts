@@ -4,11 +4,11 @@ import { aliases } from "./command-aliases.ts";
 import { commands, subcommands } from "./command-table.ts";
 import { reportFailure } from "./terminal/report-failure.ts";
 import { readScreen } from "./terminal/screen.ts";
-import { endWithoutReaders, print } from "./terminal/terminal.ts";
+import { outliveReaders, print } from "./terminal/terminal.ts";
 
 /** Runs one command line. Never throws: an error goes to stderr and sets the exit code. */
 export async function main(argv: readonly string[]): Promise<void> {
-  endWithoutReaders();
+  outliveReaders();
   try {
     await dispatch(argv);
   } catch (error) {

@@ -3,7 +3,6 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { outliveReaders } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
 
@@ -23,7 +22,6 @@ export async function changeNodes(
   sentence: (node: NodeView) => string,
 ): Promise<void> {
   const client = connect(flags);
-  outliveReaders();
   await forEachId(names, async (name) => {
     const node = await change(client, name);
     return flags.json === true ? asJson(node) : `${sentence(node)}\n`;

@@ -10,7 +10,7 @@ import {
   type GivenFlags,
 } from "../flags/flag-table.ts";
 import { taskSentence } from "../present/sentence.ts";
-import { confirm, outliveReaders, say } from "../terminal/terminal.ts";
+import { confirm, say } from "../terminal/terminal.ts";
 import { forEachId, taskChangesAtOnce } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
 import { readAllFilter, resolveBatches, taskCount } from "./task-ids.ts";
@@ -79,7 +79,6 @@ export async function changeTasks<Task extends TaskView>(
   if (risk !== undefined && !yes && ids.length > 0) {
     await confirm(`${risk} ${verb} ${taskCount(ids.length)} anyway?`);
   }
-  outliveReaders();
   const changed: Task[] = [];
   async function changeOne(id: string): Promise<string> {
     const task = await change(client, id);

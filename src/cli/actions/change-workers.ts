@@ -4,7 +4,7 @@ import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { workerChanges, type WorkerView } from "../../core/worker.ts";
 import { shortId } from "../present/short-id.ts";
-import { outliveReaders, say } from "../terminal/terminal.ts";
+import { say } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
 
@@ -36,7 +36,6 @@ export async function changeWorkers(
     if (json === true) return asJson(worker);
     return quiet === true ? `${worker.id}\n` : `${worker.id} ${sentences[change]}\n`;
   };
-  outliveReaders();
   // Run concurrently, so that no worker keeps claiming tasks while another one drains.
   await forEachId(ids, act, ids.length);
 }

@@ -9,7 +9,7 @@ import { BlanketError, orUndefined } from "../../core/errors.ts";
 import { unshownName } from "../../core/file-name.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
-import { print } from "../terminal/terminal.ts";
+import { endWithoutReaders, print } from "../terminal/terminal.ts";
 import { untilStopped } from "./save.ts";
 import { createObserver } from "./transfer-progress.ts";
 
@@ -52,6 +52,7 @@ export async function getFile(
     throw invalidFlag("--file", file, advice);
   }
   if (output === "-") {
+    endWithoutReaders();
     for await (const chunk of await ask()) await print(chunk);
     return undefined;
   }

@@ -14,7 +14,7 @@ import { packHint } from "../groups/pack-hint.ts";
 import { submittedSentence, taskSentence } from "../present/sentence.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
-import { print, say } from "../terminal/terminal.ts";
+import { endWithoutReaders, print, say } from "../terminal/terminal.ts";
 import { resolveId } from "./task-ids.ts";
 import { followTask, reportEnd, waitForTask } from "./wait-for-task.ts";
 import { checkUploads, type UploadFlags, withUploads } from "./with-uploads.ts";
@@ -136,6 +136,7 @@ function firstLine({ task, created }: SubmittedTask, { quiet }: Tell): string {
 }
 
 async function follow(client: Client, submitted: SubmittedTask, tell: Tell): Promise<void> {
+  if (tell.get === undefined && tell["exit-code"] !== true) endWithoutReaders();
   // stdout is reserved for the task's output.
   if (tell.json !== true) say(firstLine(submitted, tell));
   await followToEnd(client, submitted.task, tell);

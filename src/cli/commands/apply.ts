@@ -17,7 +17,7 @@ import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.t
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { typeWarnings } from "../groups/step-warnings.ts";
-import { outliveReaders, print } from "../terminal/terminal.ts";
+import { print } from "../terminal/terminal.ts";
 
 const applyFlags = {
   "dry-run": { kind: "switch", summary: "Show what would change, and change nothing." },
@@ -65,7 +65,6 @@ export class Apply extends Command {
     // The node checks every file before the first one is stored.
     const planned: Change[] = [];
     for (const step of steps) planned.push(await step(true).catch(explainOldNode(client, "type")));
-    outliveReaders();
     const changes: Change[] = [];
     try {
       for (const [index, step] of steps.entries()) {

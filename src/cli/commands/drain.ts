@@ -13,7 +13,7 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { holdingsNote, pinnedText } from "../present/removal.ts";
-import { outliveReaders, print, say } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 /** Poll interval while waiting for a node's tasks. */
 const pauseMs = 1_000;
@@ -37,7 +37,6 @@ export class Drain extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Drain);
     if (flags.evacuate) {
-      outliveReaders();
       for (const node of await evacuate(connect(flags), args.node)) {
         const line = `${node.name} is safe to remove: stop it, then run \`blanket rm node ${node.name}\`\n`;
         await print(flags.json ? asJson(node) : line);

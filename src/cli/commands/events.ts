@@ -3,7 +3,12 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { eventLine } from "../present/event-line.ts";
-import { interruptedExitCode, interruption, print } from "../terminal/terminal.ts";
+import {
+  endWithoutReaders,
+  interruptedExitCode,
+  interruption,
+  print,
+} from "../terminal/terminal.ts";
 
 const eventsFlags = {
   types: {
@@ -26,6 +31,7 @@ export class Events extends Command {
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Events);
+    endWithoutReaders();
     const signal = interruption();
     try {
       for await (const event of connect(flags).events(flags.types?.join(","), signal)) {

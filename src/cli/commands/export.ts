@@ -14,7 +14,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readNames } from "../flags/read-flag.ts";
 import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { print, printChunks, say } from "../terminal/terminal.ts";
+import { endWithoutReaders, print, printChunks, say } from "../terminal/terminal.ts";
 
 const exportFlags = {
   all: { kind: "switch", summary: "Also export unfinished tasks and their uploads." },
@@ -63,6 +63,7 @@ export class Export extends Command {
     // Counted first, so that a task that ends during the export is not missed by both.
     const leftBehind = flags.all ? 0 : await countUnfinished(client, options);
     if (args.dir === "-") {
+      endWithoutReaders();
       await printChunks(await client.exportTasks(options));
       sayLeftBehind(leftBehind);
       sayNotExported(false);

@@ -17,7 +17,7 @@ import { invalidFlag, readAttempt, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { shortId } from "../present/short-id.ts";
 import { resolveRun, runArgument } from "../schedule/find.ts";
-import { print, say } from "../terminal/terminal.ts";
+import { endWithoutReaders, print, say } from "../terminal/terminal.ts";
 
 const getFlags = {
   file: {
@@ -121,6 +121,7 @@ async function getTask(
   }
   const watch = watchOmissions();
   if (place === "-") {
+    endWithoutReaders();
     for await (const chunk of watch.through(tarball())) await print(chunk);
     reportOmissions(shortId(id), watch.result());
   } else if (isArchiveName(place)) {

@@ -16,7 +16,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readAttempt, readWholeNumber, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { resolveRun, runArgument } from "../schedule/find.ts";
-import { print } from "../terminal/terminal.ts";
+import { endWithoutReaders, print } from "../terminal/terminal.ts";
 
 const logsFlags = {
   follow: {
@@ -63,6 +63,7 @@ export class Logs extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Logs);
+    endWithoutReaders();
     const stream = readStream(flags.stream);
     const attempt = readAttempt(flags.attempt);
     const tail = readTail(flags.tail);

@@ -41,7 +41,7 @@ import { renderOwners } from "../ps/owners.ts";
 import { cutOff } from "../ps/ps-table.ts";
 import { asIdLines, asJsonArray, newestTasks, selectedPages } from "../ps/task-pages.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { print, printColoured, say } from "../terminal/terminal.ts";
+import { endWithoutReaders, print, printColoured, say } from "../terminal/terminal.ts";
 
 const lsFlags = {
   ...filterFlags,
@@ -92,6 +92,7 @@ export class Ls extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Ls);
+    endWithoutReaders();
     const kind = readKind(args.kind);
     const filter = readListFilter(kind, flags);
     const form = readForm(flags);

@@ -3,7 +3,7 @@ import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { say } from "../terminal/terminal.ts";
+import { endWithoutReaders, say } from "../terminal/terminal.ts";
 
 export class Mcp extends Command {
   static override summary = "Serve the cluster to an AI agent, over MCP.";
@@ -24,6 +24,7 @@ export class Mcp extends Command {
     const { serve } = await import("../mcp/serve.ts");
     // A pending request to the node must not keep the process after its agent has gone.
     process.stdin.once("close", () => process.stdout.write("", () => process.exit()));
+    endWithoutReaders();
     serve(client, flags["read-only"]);
   }
 }

@@ -11,7 +11,7 @@ import { isUnderNohup } from "../terminal/hangup.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { onStopSignals, type StopSignal } from "../terminal/stop-signals.ts";
-import { interruptedExitCode, outliveReaders, say } from "../terminal/terminal.ts";
+import { interruptedExitCode, say } from "../terminal/terminal.ts";
 
 export class Node extends Command {
   static override summary = "Start a node in the foreground.";
@@ -38,7 +38,6 @@ export class Node extends Command {
     const given = await readNodeFlags(flags);
     const temporary = readTemporaryFlags(flags);
     const { startNode } = await import("../../node/start.ts");
-    outliveReaders();
     const node = await startNode({ flags: given, temporary, environment: process.env });
     if (node.temporary === undefined) supervise(node);
     else superviseTemporary(node.temporary);

@@ -9,7 +9,7 @@ import { readPastTime } from "../flags/read-time.ts";
 import { ps, readPsOptions, type PsOptions } from "../ps/ps.ts";
 import { watchPs } from "../ps/watch-ps.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { print } from "../terminal/terminal.ts";
+import { endWithoutReaders, print } from "../terminal/terminal.ts";
 import { ownTerminal } from "../watch/terminal-page.ts";
 import { untilQuit } from "../watch/until-quit.ts";
 
@@ -34,6 +34,7 @@ export class Ps extends Command {
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Ps);
+    endWithoutReaders();
     const options = readPsOptions(flags, readPastTime);
     if (flags.group !== undefined)
       return listMembers(connect(flags), flags.group, options, flags.watch);

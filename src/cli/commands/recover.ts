@@ -11,7 +11,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { renderFindings, toResult } from "../present/findings.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { confirm, outliveReaders, print, printColoured, say } from "../terminal/terminal.ts";
+import { confirm, print, printColoured, say } from "../terminal/terminal.ts";
 
 /** Each request waits on the node. A `rerun` task can take this many to outlast its lease. */
 const idleRequestsMax = 3;
@@ -47,7 +47,6 @@ export class Recover extends Command {
     if (flags["dry-run"]) return flags.json ? print(asJson(plan)) : undefined;
     if (rows.length > 0 && !flags.yes)
       await confirm("Are the lost machines off, and gone for good?");
-    outliveReaders();
     const remaining = await untilSettled(client, names);
     const findings = examine(await readFacts(client), Date.now());
     if (flags.json) await print(asJson({ ...plan, remaining, doctor: findings.map(toResult) }));

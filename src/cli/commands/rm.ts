@@ -15,7 +15,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { removedSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
-import { confirm, outliveReaders } from "../terminal/terminal.ts";
+import { confirm } from "../terminal/terminal.ts";
 
 const rmFlags = {
   force: { kind: "switch", summary: "Also remove HELD tasks that cannot be cancelled." },
@@ -51,7 +51,6 @@ export class Rm extends Command {
     }
     const client = connect(flags);
     const { batches, atOnce, remove } = await removals[kind](client, words, flags);
-    outliveReaders();
     async function removeOne(word: string): Promise<string> {
       const { id, line } = await remove(word);
       if (flags.json) return asJson({ id });

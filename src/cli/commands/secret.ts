@@ -12,7 +12,7 @@ import { wordArgument } from "../flags/word-argument.ts";
 import { renderTable } from "../present/table.ts";
 import { readSecret } from "../terminal/read-secret.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { outliveReaders, print, say } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 const secretFlags = { ...connectionFlags, ...jsonFlag } as const satisfies FlagTable;
 
@@ -80,7 +80,6 @@ async function listSecrets(client: Client, isJson: boolean): Promise<void> {
 }
 
 async function remove(client: Client, names: readonly string[], isJson: boolean): Promise<void> {
-  outliveReaders();
   await forEachId(names, async (name) => {
     const removed = await client.removeSecret(name);
     const types = removed.usedBy.join(", ");

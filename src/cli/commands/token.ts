@@ -17,7 +17,7 @@ import {
   workSentences,
 } from "../present/tokens.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { outliveReaders, print, say } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 const tokenFlags = {
   scope: {
@@ -188,7 +188,6 @@ async function removeTokens(
       "missing the access token to remove; run `blanket token ls` to list them.",
     );
   }
-  outliveReaders();
   await forEachId(names, async (name) => {
     const removed = await client
       .removeAccessToken(name, stop)

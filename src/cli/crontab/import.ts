@@ -16,7 +16,7 @@ import { wordArgument } from "../flags/word-argument.ts";
 import { renderTable } from "../present/table.ts";
 import { readZone, zoneFlag } from "../schedule/zone.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { outliveReaders, print, say } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 import type { ImportOptions } from "./crontab-schedules.ts";
 import {
   byLine,
@@ -101,7 +101,6 @@ export class ScheduleImport extends Command {
       crontabs.set(file, flags.anacron ? parseAnacrontab(text) : parseCrontab(text, format));
     }
     if (crontabs.get("-")?.entries.length === 0) refuseFlags(flags, ["prune"], emptyPipe);
-    outliveReaders();
     const client = connect(flags);
     const { results, stale } = await importAll(client, crontabs, args.file, flags);
     const isPruned = flags.prune && !flags["dry-run"];

@@ -6,7 +6,7 @@ import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { type FlagTable, type GivenFlags, jsonFlag } from "../flags/flag-table.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
-import { outliveReaders, print, say } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 import type { HostFacts } from "./host-facts.ts";
 import { failure, type Note, type Outcome } from "./request.ts";
 import { openSession, type Session } from "./session.ts";
@@ -52,7 +52,6 @@ export async function forEachHost(
 ): Promise<void> {
   const odd = given.find((host) => host !== undefined && /^-|[\s\p{Cc}]/u.test(host));
   if (odd !== undefined) throw invalidFlag("the host", odd, "use HOST or USER@HOST");
-  outliveReaders();
   const waiting = [...new Set(given)];
   const failed: string[] = [];
   let login: Promise<unknown> = Promise.resolve();

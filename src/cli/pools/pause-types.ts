@@ -8,7 +8,7 @@ import { explainOldNode } from "../connect/failures.ts";
 import { filterNames } from "../flags/filter.ts";
 import type { GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
-import { outliveReaders, say } from "../terminal/terminal.ts";
+import { say } from "../terminal/terminal.ts";
 
 /** Whether the words of `pause` or `resume` are `type NAME…`. Alone, `type` names a task. */
 export function namesTypes(words: readonly string[]): boolean {
@@ -34,7 +34,6 @@ export async function setTypesPaused(
   refuseFlags(flags, filterNames, "cannot be used with a task type");
   const client = connect(flags);
   const unconfirmed = new Set<string>();
-  outliveReaders();
   await forEachId(names, async (name) => {
     const request = paused ? client.pauseTaskType(name) : client.resumeTaskType(name);
     const result = await request.catch(explainOldNode(client, "pause"));

@@ -11,7 +11,7 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { outliveReaders, say } from "../terminal/terminal.ts";
+import { say } from "../terminal/terminal.ts";
 import { schedulesArgument } from "./arguments.ts";
 import { timeIn, timeUntil } from "./describe.ts";
 import { quietFlag, type OutputFlags } from "./report.ts";
@@ -102,7 +102,6 @@ function changeEach(
   { json, quiet }: OutputFlags,
   change: (name: string) => Promise<readonly [ScheduleView, line: string]>,
 ): Promise<void> {
-  outliveReaders();
   return forEachId([...new Set(names)], async (name) => {
     const [schedule, line] = await change(name);
     return json === true ? asJson(schedule) : `${quiet === true ? name : line}\n`;

@@ -12,7 +12,7 @@ import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
 import { submittedSentence } from "../present/sentence.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
-import { outliveReaders, print, say } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 import {
   batchesOf,
   bytesOf,
@@ -49,7 +49,6 @@ interface Reading {
  * other are checked as a whole first.
  */
 export async function submitLines(client: Client, options: LinesOptions): Promise<void> {
-  outliveReaders();
   const held = (await fileHas(options.from, hasLinks)) ? [] : undefined;
   const reading: Reading = { client, options, sent: [], held, hasUnreadable: false, isFirst: true };
   const linked = await readAndLink(reading).catch((error: unknown) => {

@@ -34,37 +34,34 @@ async function write(data: string | Uint8Array): Promise<void> {
 let closedPipeCode: number | undefined;
 
 /**
- * A closed pipe, as in `blanket ps | head`, ends the command quietly, with the code that it has
- * set.
- */
-export function endWithoutReaders(): void {
-  for (const stream of [process.stdout, process.stderr]) {
-    stream.on("error", (error: NodeJS.ErrnoException) => {
-      if (error.code !== "EPIPE") process.exit(reportFailure(error));
-      process.exit(process.exitCode || closedPipeCode);
-    });
-  }
-}
-
-/** For a command that stands in for a local program, which a closed pipe would kill. */
-export function failWithoutReaders(): void {
-  closedPipeCode = shellCode({ signal: "SIGPIPE" });
-}
-
-/**
- * Keeps the process running after its output pipe closes, so a node keeps serving and a change is
- * not left half done. Any other write error still fails the command.
+ * Keeps the process running after its output pipe closes, so that no work is left half done and the
+ * exit code stays true. Any other write error still fails the command.
  */
 export function outliveReaders(): void {
   let isTold = false;
   for (const stream of [process.stdout, process.stderr]) {
-    stream.removeAllListeners("error");
     stream.on("error", (error: NodeJS.ErrnoException) => {
-      if (error.code === "EPIPE" || isTold) return;
+      const isClosed = error.code === "EPIPE";
+      if (closedPipeCode !== undefined)
+        process.exit(isClosed ? process.exitCode || closedPipeCode : reportFailure(error));
+      if (isClosed || isTold) return;
       isTold = true;
       process.exitCode = reportFailure(unwritten(error));
     });
   }
+}
+
+/**
+ * For a command that has nothing left to do but print. A closed pipe, as in `blanket logs ID | head`,
+ * then ends it quietly, with the code that it has set or else with this one.
+ */
+export function endWithoutReaders(code = 0): void {
+  closedPipeCode = code;
+}
+
+/** For a command that stands in for a local program, which a closed pipe would kill. */
+export function failWithoutReaders(): void {
+  endWithoutReaders(shellCode({ signal: "SIGPIPE" }));
 }
 
 function unwritten(error: Error): BlanketError {

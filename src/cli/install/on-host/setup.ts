@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 
-import { outliveReaders, readStdin } from "../../terminal/terminal.ts";
+import { readStdin } from "../../terminal/terminal.ts";
 import { marker, type Outcome, type Place, type Request } from "../request.ts";
 import { add } from "./add.ts";
 import { type Changes, createChanges } from "./changes.ts";
@@ -14,7 +14,6 @@ import { upgrade } from "./upgrade.ts";
 export async function setUp(): Promise<void> {
   const request = JSON.parse(await readStdin()) as Request & Place;
   // If the connection breaks, the work still ends one way or the other.
-  outliveReaders();
   for (const signal of ["SIGHUP", "SIGINT"] as const) process.on(signal, () => undefined);
   // The service does not have the variables of this login.
   for (const name of Object.keys(process.env).filter((each) => each.startsWith("BLANKET_")))
