@@ -39,6 +39,8 @@ describe("Redis in the box", { tags: ["smoke"] }, () => {
     await redis().command("SET", "key", "value");
     await redis().restart();
     expect(await redis().command("GET", "key")).toBe("value");
-    expect(Object.keys(networkInterfaces())).toEqual(["lo"]);
+    // The compose test may have a podman network in the same box at this moment.
+    const own = Object.keys(networkInterfaces()).filter((name) => !/^(podman|veth)\d+$/.test(name));
+    expect(own).toEqual(["lo"]);
   });
 });
