@@ -6,7 +6,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, test } from "vitest";
 
 import { createCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
@@ -33,13 +33,13 @@ async function run(script: string, state: "SUCCESS" | "ERROR" = "SUCCESS") {
 describe.concurrent("a task", () => {
   needs("gzip");
 
-  test("says in `show` that leftover processes had to be killed", async () => {
+  test("says in `show` that leftover processes had to be killed", async ({ expect }) => {
     const { id, reason } = await run("sleep 600 & exit 3", "ERROR");
     expect(reason).toMatch(/^Killed 1 process .*\(sleep\)/);
     expect(await createCli(node.url).output("show", id)).toContain(reason);
   });
 
-  test("can open its stdout and stderr by name", async () => {
+  test("can open its stdout and stderr by name", async ({ expect }) => {
     const { id } = await run(
       "seq 1000; echo summary > /dev/stdout; echo a >&2; echo b | tee /dev/stderr > /proc/self/fd/1",
     );
@@ -47,7 +47,7 @@ describe.concurrent("a task", () => {
     expect(await text(`/results/${id}/blanket.stderr.log`)).toBe("a\nb\n");
   });
 
-  test("keeps the output of process substitutions", async () => {
+  test("keeps the output of process substitutions", async ({ expect }) => {
     const teed = await run(
       "exec > >(sleep 0.1; tee run.txt) 2>&1; echo important; exit 1",
       "ERROR",
@@ -61,7 +61,9 @@ describe.concurrent("a task", () => {
     expect([lines.toString(), await stdoutOf(id), reason]).toEqual(["300000\n", "300000\n", null]);
   });
 
-  test("can clean its directory, and its log is served during and after the run", async () => {
+  test("can clean its directory, and its log is served during and after the run", async ({
+    expect,
+  }) => {
     const clean = "echo x > own.log; gzip *.log; find . -mindepth 1 -delete";
     const wait = "until [ -e go ]; do sleep 0.02; done";
     const { id } = await node.submit(

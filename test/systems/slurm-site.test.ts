@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, assert, beforeAll, describe, it } from "vitest";
 
 import { createCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
@@ -27,7 +27,7 @@ describe("Slurm at a site", { concurrent: true }, () => {
   const slurm = useSystem(async () => {
     // The box has its own mounts. Slurm gets a copy of them when it starts.
     const modules = "/usr/share/modules/modulefiles";
-    expect(process.env.BLANKET_BOX).toBe("inside");
+    assert.equal(process.env.BLANKET_BOX, "inside");
     execFileSync("mount", ["-t", "tmpfs", "-o", "mode=755", "box", modules]);
     mkdirSync(join(modules, ".bin"));
     writeFileSync(join(modules, "tool"), `#%Module\nprepend-path PATH ${modules}/.bin\n`);
@@ -43,7 +43,7 @@ describe("Slurm at a site", { concurrent: true }, () => {
   afterAll(() => own.node.dispose());
   const limitOf = ({ job }) => slurm().run("squeue", "-htall", `-j${job.id}`, "-o%l");
 
-  it("loads a module, with no further flags", smoke, async () => {
+  it("loads a module, with no further flags", smoke, async ({ expect }) => {
     const ran = await cli.blanket(
       "run",
       "--follow",
@@ -58,7 +58,7 @@ describe("Slurm at a site", { concurrent: true }, () => {
     );
   });
 
-  it("reports a job that will never start, with what to change", smoke, async () => {
+  it("reports a job that will never start, with what to change", smoke, async ({ expect }) => {
     const id = await own.submit("true", { timeout: "2h" });
     const first = await own.until(id, ({ job }) => job?.state === "stalled");
     expect(first.job.status).toContain("lower the timeout");
@@ -70,7 +70,7 @@ describe("Slurm at a site", { concurrent: true }, () => {
     await cli.output("cancel", id);
   });
 
-  it("waits for a drained partition, and meanwhile uses the others", async () => {
+  it("waits for a drained partition, and meanwhile uses the others", async ({ expect }) => {
     const id = await own.submit("true", { driverOptions: { partition: "maint" } });
     await own.until(id, ({ reason }) => reason?.includes("partition not available"));
     expect(await own.ended(await own.submit("true"))).toMatchObject({ state: "SUCCESS" });
@@ -84,7 +84,7 @@ describe("Slurm at a site", { concurrent: true }, () => {
     ["--gpus=1", { gpus: 2 }, "$SLURM_GPUS_ON_NODE", "1"],
   ] as const)(
     "lets %s replace the task's request",
-    async ([options, resources, variable, value]) => {
+    async ([options, resources, variable, value], { expect }) => {
       const { id, reason } = await own.ended(
         await own.submit(`echo ${variable}`, { resources, driverOptions: { options } }),
       );
@@ -92,30 +92,38 @@ describe("Slurm at a site", { concurrent: true }, () => {
     },
   );
 
-  it.for(["hold", "rerun"])("does not count a suspension against a %s task", async (onLost) => {
-    const id = await own.submit("for i in 1 2 3 4 5 6 7 8; do sleep 1; done", {
-      timeout: 20,
-      onLost,
-    });
-    const { job } = await own.until(id, ({ state }) => state === "RUNNING");
-    await slurm().run("scontrol", "suspend", job.id);
-    await eventually("it says so", async () => (await cli.output("why", id)).includes("suspended"));
-    // The suspension must outlast the timeout, and no event marks that.
-    await new Promise((resolve) => setTimeout(resolve, 22_000));
-    await slurm().run("scontrol", "resume", job.id);
-    expect(await own.ended(id)).toMatchObject({ state: "SUCCESS", attempt: 1 });
-  });
+  it.for(["hold", "rerun"])(
+    "does not count a suspension against a %s task",
+    async (onLost, { expect }) => {
+      const id = await own.submit("for i in 1 2 3 4 5 6 7 8; do sleep 1; done", {
+        timeout: 20,
+        onLost,
+      });
+      const { job } = await own.until(id, ({ state }) => state === "RUNNING");
+      await slurm().run("scontrol", "suspend", job.id);
+      await eventually("it says so", async () =>
+        (await cli.output("why", id)).includes("suspended"),
+      );
+      // The suspension must outlast the timeout, and no event marks that.
+      await new Promise((resolve) => setTimeout(resolve, 22_000));
+      await slurm().run("scontrol", "resume", job.id);
+      expect(await own.ended(id)).toMatchObject({ state: "SUCCESS", attempt: 1 });
+    },
+  );
 
-  it.for(["--full", "--batch"])("passes on the TERM of scancel %s exactly once", async (flag) => {
-    const id = await own.submit("trap 'echo term' TERM; echo up; sleep 600 & wait; sleep 1");
-    await eventually("it runs", async () => (await cli.blanket("logs", id)).out === "up\n");
-    const { job } = await own.until(id, ({ state }) => state === "RUNNING");
-    await slurm().run("scancel", "--signal=TERM", flag, job.id);
-    await own.ended(id);
-    expect((await cli.blanket("logs", id)).out).toBe("up\nterm\n");
-  });
+  it.for(["--full", "--batch"])(
+    "passes on the TERM of scancel %s exactly once",
+    async (flag, { expect }) => {
+      const id = await own.submit("trap 'echo term' TERM; echo up; sleep 600 & wait; sleep 1");
+      await eventually("it runs", async () => (await cli.blanket("logs", id)).out === "up\n");
+      const { job } = await own.until(id, ({ state }) => state === "RUNNING");
+      await slurm().run("scancel", "--signal=TERM", flag, job.id);
+      await own.ended(id);
+      expect((await cli.blanket("logs", id)).out).toBe("up\nterm\n");
+    },
+  );
 
-  it("records a job's usage", smoke, async () => {
+  it("records a job's usage", smoke, async ({ expect }) => {
     const command = `awk 'BEGIN { s = "x"; for (i = 0; i < 26; i++) s = s s; for (i = 0; i < 1e7; i++); system("sleep 3") }'`;
     const { usage } = await own.ended(
       await own.submit(command, { resources: { memory: "400MB" } }),
@@ -127,7 +135,7 @@ describe("Slurm at a site", { concurrent: true }, () => {
   it(
     "passes secrets through private files, and masks them across a restart",
     { concurrent: false },
-    async () => {
+    async ({ expect }) => {
       const secret = "hunter2-hunter2";
       await own.node.request("PUT", "/secret/KEY", { value: secret });
       const command =
@@ -156,7 +164,7 @@ describe("Slurm at a site", { concurrent: true }, () => {
     },
   );
 
-  it("doctor --driver passes, and names the step that fails", smoke, async () => {
+  it("doctor --driver passes, and names the step that fails", smoke, async ({ expect }) => {
     const [good, bad] = await Promise.all([
       cli.blanket("doctor", "--driver", "slurm"),
       cli.blanket("doctor", "--driver", "slurm", "--driver-option", "partition=nowhere"),

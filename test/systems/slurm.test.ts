@@ -6,7 +6,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, it } from "vitest";
 
 import { createCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
@@ -31,7 +31,7 @@ describe("Slurm", () => {
   const cancel = (id: string) => own.node.request("PUT", `/task/${id}/cancel`);
 
   describe("with a working controller", { concurrent: true }, () => {
-    it("requests the task's resources, and keeps Slurm's variables", async () => {
+    it("requests the task's resources, and keeps Slurm's variables", async ({ expect }) => {
       const command = `echo "$SLURM_CPUS_PER_TASK $SLURM_MEM_PER_NODE $CUDA_VISIBLE_DEVICES"
         srun printenv BLANKET_ATTEMPT; echo n=1 >"$BLANKET_OUTPUT"`;
       const resources = { cpus: 1.5, memory: 150 * 2 ** 20, gpus: 1 };
@@ -42,7 +42,7 @@ describe("Slurm", () => {
       await eventually("Slurm agrees", async () => (await field(task.job?.id)) === "COMPLETED");
     });
 
-    it("shows why a job waits, and cancels it", async () => {
+    it("shows why a job waits, and cancels it", async ({ expect }) => {
       const id = await own.submit("echo >>starts", held);
       const task = await own.until(id, ({ job }) => job?.status.includes("JobHeldUser"));
       expect(task.state).toBe("CLAIMED");
@@ -56,12 +56,12 @@ describe("Slurm", () => {
       [{ options: "--arr=1-3" }, "--array"],
       [{ options: "--no-such-option" }, "unrecognized option"],
       [{ colour: "red" }, "colour"],
-    ] as const)("fails a task with the options %j", async ([driverOptions, cause]) => {
+    ] as const)("fails a task with the options %j", async ([driverOptions, cause], { expect }) => {
       const task = await own.ended(await own.submit("true", { driverOptions }));
       expect(task).toMatchObject({ state: "ERROR", reason: expect.stringContaining(cause) });
     });
 
-    it("quotes Slurm for a command that it killed for its memory", async () => {
+    it("quotes Slurm for a command that it killed for its memory", async ({ expect }) => {
       const resources = { memory: 50 * 2 ** 20 };
       const task = await own.ended(
         await own.submit("head -c 300M /dev/zero | tail", { resources }),
@@ -72,35 +72,37 @@ describe("Slurm", () => {
       });
     });
 
-    it("fails a job that the administrator cancels, even if it exits with 0", async () => {
+    it("fails a job that the administrator cancels, even if it exits with 0", async ({
+      expect,
+    }) => {
       const { id, job } = await own.start("trap 'exit 0' TERM; sleep 600 & wait");
       await slurm().run("scancel", job);
       const task = await own.ended(id);
       expect(task).toMatchObject({ state: "ERROR", reason: expect.stringContaining("CANCELLED") });
     });
 
-    it("explains a job whose script was killed", async () => {
+    it("explains a job whose script was killed", async ({ expect }) => {
       const { id, job } = await own.start("sleep 600");
       await slurm().run("scancel", "--signal=KILL", job);
       const task = await own.ended(id);
       expect(task).toMatchObject({ state: "ERROR", reason: expect.stringContaining(`job ${job}`) });
     });
 
-    it("forwards a warning signal", async () => {
+    it("forwards a warning signal", async ({ expect }) => {
       const { id, job } = await own.start("trap 'exit 5' USR1; echo >ready; sleep 600 & wait");
       await eventually("its trap is set", () => own.read(id, "ready") === "\n");
       await slurm().run("scancel", "--batch", "--signal=USR1", job);
       expect(await own.ended(id)).toMatchObject({ state: "ERROR", exitCode: 5 });
     });
 
-    it("refuses exec into a job", async () => {
+    it("refuses exec into a job", async ({ expect }) => {
       const { id } = await own.start("sleep 600");
       const { err } = await createCli(own.node.url).blanket("exec", id, "--", "true");
       await cancel(id);
       expect(err).toContain("not supported");
     });
 
-    it("does not run a requeued job again", async () => {
+    it("does not run a requeued job again", async ({ expect }) => {
       const { id, job } = await own.start("sleep 600");
       await slurm().run("scontrol", "update", `job=${job}`, "requeue=1");
       await slurm().run("scontrol", "requeue", job);
@@ -109,7 +111,7 @@ describe("Slurm", () => {
       expect(own.read(id, "starts")).toBe("\n");
     });
 
-    it("names the directory that a compute host cannot see", async () => {
+    it("names the directory that a compute host cannot see", async ({ expect }) => {
       // The node's results are on a file system that only it has mounted.
       const data = join(slurm().directory, "private");
       mkdirSync(data);
@@ -124,7 +126,7 @@ describe("Slurm", () => {
     });
   });
 
-  it("waits for a frozen controller, and runs a timed-out submission once", async () => {
+  it("waits for a frozen controller, and runs a timed-out submission once", async ({ expect }) => {
     const running = await own.start("sleep 600");
     slurm().signalController("SIGSTOP");
     const id = await own.submit("echo >>starts");
@@ -140,7 +142,7 @@ describe("Slurm", () => {
     expect(own.read(id, "starts")).toBe("\n");
   });
 
-  it("finishes a cancel after both the node and the controller were down", async () => {
+  it("finishes a cancel after both the node and the controller were down", async ({ expect }) => {
     const running = await own.start("until [ -e release ]; do sleep 0.1; done; exit 7");
     const id = await own.submit("true", held);
     const { job } = await own.until(id, (task) => task.job?.id);

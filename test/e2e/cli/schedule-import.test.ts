@@ -11,7 +11,7 @@ import {
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, test } from "vitest";
 
 import { createCli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -49,7 +49,7 @@ async function run({ name }) {
   return node.reaches(id, "SUCCESS", "ERROR");
 }
 
-test.concurrent("jobs get cron's shell, directory, input and variables", async () => {
+test.concurrent("jobs get cron's shell, directory, input and variables", async ({ expect }) => {
   const { code, entries } = await imported([
     `@yearly echo "$0 $SHELL $PWD" '{{.Names}} 5\\%' > plain`,
     "@yearly cat > input%it's%%$HOME",
@@ -74,7 +74,9 @@ test.concurrent("jobs get cron's shell, directory, input and variables", async (
   expect(await scheduleOf(entries[3])).toMatchObject({ timezone: "Europe/Lisbon" });
 });
 
-test.concurrent("importing again makes no duplicates, and only @reboot stays pinned", async () => {
+test.concurrent("importing again makes no duplicates, and only @reboot stays pinned", async ({
+  expect,
+}) => {
   const lines = ["0 1 1 1 * again", "0 2 1 1 * again", "@reboot again"];
   const { entries } = await imported(lines);
   const results = async (...args) => (await imported(...args)).entries.map(({ result }) => result);
@@ -86,7 +88,9 @@ test.concurrent("importing again makes no duplicates, and only @reboot stays pin
   );
 });
 
-test.concurrent("bad lines and other users' entries are named, and the rest imported", async () => {
+test.concurrent("bad lines and other users' entries are named, and the rest imported", async ({
+  expect,
+}) => {
   const lines = [
     `@yearly ${userInfo().username} touch mine`,
     "@yearly stranger touch theirs",
@@ -102,7 +106,7 @@ test.concurrent("bad lines and other users' entries are named, and the rest impo
   expect(["mine", "theirs"].map((name) => existsSync(join(home, name)))).toEqual([true, true]);
 });
 
-test.concurrent("an anacron job catches up without a window", async () => {
+test.concurrent("an anacron job catches up without a window", async ({ expect }) => {
   const lines = ["RANDOM_DELAY=45", "@monthly 15 cron.monthly true"];
   const { entries } = await imported(lines, "--anacron", "--paused");
   expect(await scheduleOf(entries[0])).toMatchObject({
@@ -114,7 +118,7 @@ test.concurrent("an anacron job catches up without a window", async () => {
   });
 });
 
-test("importing again keeps the settings that a crontab cannot express", async () => {
+test("importing again keeps the settings that a crontab cannot express", async ({ expect }) => {
   const [{ name }] = (await imported(["OLD=1", "0 3 1 1 * echo kept"], "--source", "kept")).entries;
   const edit = ["--notify", "ops", "--timeout", "2h", "--overlap", "skip"];
   await createCli(node.url).blanket("schedule", "edit", name, ...edit);
@@ -130,7 +134,9 @@ test("importing again keeps the settings that a crontab cannot express", async (
   expect([task.environment.OLD, task.environment.NEW]).toEqual([undefined, "1"]);
 });
 
-test("a job takes no slot, and its descendants outlive it and the tasks beside it", async () => {
+test("a job takes no slot, and its descendants outlive it and the tasks beside it", async ({
+  expect,
+}) => {
   const cli = createCli(node.url);
   const hog = await cli.sleeping();
   await node.reaches(hog, "RUNNING");
@@ -150,7 +156,9 @@ test("a job takes no slot, and its descendants outlive it and the tasks beside i
   expect(alive).toEqual([true, true, false]);
 });
 
-test("a directory is imported file by file, and --prune follows its changes", async () => {
+test("a directory is imported file by file, and --prune follows its changes", async ({
+  expect,
+}) => {
   const directory = join(home, "cron.d");
   mkdirSync(directory);
   const write = (name, text) => writeFileSync(join(directory, name), text);
@@ -179,7 +187,7 @@ test("a directory is imported file by file, and --prune follows its changes", as
   });
 });
 
-test("--to writes type files that run the same jobs", async () => {
+test("--to writes type files that run the same jobs", async ({ expect }) => {
   const [directory, { output }] = [join(home, "jobs"), createCli(node.url)];
   const lines = ["WHO=world", `@yearly (echo "$WHO" '{{.Names}}'; cat) > typed%in`];
   const { entries } = await imported(lines, "--to", directory);

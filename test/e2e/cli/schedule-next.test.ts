@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
-import { expect, test } from "vitest";
+import { assert, test } from "vitest";
 
 import { createCli } from "../../support/cli.ts";
 
@@ -10,18 +10,20 @@ import { createCli } from "../../support/cli.ts";
 const cli = createCli("http://127.0.0.1:1");
 
 async function next(zone, ...args) {
-  const { code, out } = await cli.start(["schedule", "next", ...args], { TZ: zone }).ended;
-  expect(code).toBe(0);
+  const { code, out, err } = await cli.start(["schedule", "next", ...args], { TZ: zone }).ended;
+  assert.equal(code, 0, err);
   return args.includes("--json") ? JSON.parse(out) : out;
 }
 
-test.concurrent("the zone defaults to the CLI's own, and --after is read in it", async () => {
+test.concurrent("the zone defaults to the CLI's own, and --after is read in it", async ({
+  expect,
+}) => {
   expect(await next("Europe/Berlin", "30 2 * * *", "--after", "2027-03-27", "-n", "2")).toBe(
     "Sat 2027-03-27 02:30:00 +01:00\nSun 2027-03-28 03:00:00 +02:00\n",
   );
 });
 
-test.concurrent("an ISO repeat keeps its own offset, and --json prints UTC", async () => {
+test.concurrent("an ISO repeat keeps its own offset, and --json prints UTC", async ({ expect }) => {
   const when = "R2/2026-03-28T09:00:00.500+01:00/P1D";
   expect(await next("Europe/Berlin", when, "--after", "2026-01-01T00:00:00Z", "--json")).toEqual([
     "2026-03-28T08:00:00.500Z",
@@ -29,12 +31,14 @@ test.concurrent("an ISO repeat keeps its own offset, and --json prints UTC", asy
   ]);
 });
 
-test.concurrent("--name gives H its value", async () => {
+test.concurrent("--name gives H its value", async ({ expect }) => {
   const args = ["--tz", "utc", "--name", "backup", "--after", "2027-01-01", "-n", "1", "--json"];
   expect(await next("Asia/Tokyo", "H H * * *", ...args)).toEqual(["2027-01-01T10:47:00Z"]);
 });
 
-test.concurrent("a dry run lists entries and errors, and names each bad line", async () => {
+test.concurrent("a dry run lists entries and errors, and names each bad line", async ({
+  expect,
+}) => {
   const stem = fileURLToPath(new URL("../../support/cron/crontabs/mistakes", import.meta.url));
   const { entries, errors } = JSON.parse(readFileSync(`${stem}.expected.json`, "utf8"));
   const ended = await cli.blanket("schedule", "import", `${stem}.crontab`, "--dry-run", "--json");
@@ -45,7 +49,7 @@ test.concurrent("a dry run lists entries and errors, and names each bad line", a
   for (const { line } of errors) expect(ended.err).toContain(`mistakes.crontab:${line}: `);
 });
 
-test.concurrent("a subcommand has its own help and completion", async () => {
+test.concurrent("a subcommand has its own help and completion", async ({ expect }) => {
   expect(await cli.output("schedule", "next", "--help")).toContain("--after TIME");
   const completed = await cli.output("completion", "--line", "blanket schedule next --a");
   expect(completed).toMatch(/^--after\t/);
