@@ -52,7 +52,7 @@ export function outliveReaders(): void {
 }
 
 /**
- * For a command that has nothing left to do but print. A closed pipe, as in `blanket logs ID | head`,
+ * For a command that has nothing left to do but print. A closed pipe, as in `blanket ps | head`,
  * then ends it quietly, with the code that it has set or else with this one.
  */
 export function endWithoutReaders(code = 0): void {
