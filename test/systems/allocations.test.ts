@@ -47,7 +47,9 @@ describe("allocations on real Slurm", () => {
     const reaches = (id: string, state: string) =>
       until(`${id} is ${state}`, `/task/${id}`, (task) => task.state === state);
     const isReturned = () => until("the nodes are gone", "/node/", ({ length }) => length === 1);
-    return { node, scratch, text, until, jobs, run, reaches, isReturned };
+    const jobFiles = join(node.dataDirectory, "results", ".slurm");
+    const tokenFile = join(node.dataDirectory, "allocations", "short.token");
+    return { node, scratch, jobFiles, tokenFile, text, until, jobs, run, reaches, isReturned };
   }
 
   const roomy = 'resources = { cpus = 2, memory = "1GB" }';
@@ -64,16 +66,17 @@ describe("allocations on real Slurm", () => {
     expect(results.join("")).toBe("1\n2\n3\n4\n5\n");
     expect(readdirSync(login.scratch)).toEqual([]);
 
-    const { dataDirectory } = login.node;
-    const tokenFile = join(dataDirectory, "allocations", "short.token");
+    // The driver keeps a job's files until its result is stored.
+    const { node, jobFiles, tokenFile } = login;
+    await eventually("the job's files are gone", () => readdirSync(jobFiles).length === 0, waitMs);
     expect(statSync(tokenFile).mode & 0o077).toBe(0);
-    const files = readdirSync(join(dataDirectory, "results"), {
+    const files = readdirSync(join(node.dataDirectory, "results"), {
       recursive: true,
       withFileTypes: true,
     })
       .filter((entry) => entry.isFile())
       .map((entry) => readFileSync(join(entry.parentPath, entry.name), "utf8"));
-    const visible = [...files, JSON.stringify(job), login.node.output()].join("\n");
+    const visible = [...files, JSON.stringify(job), node.output()].join("\n");
     expect(visible).not.toContain(readFileSync(tokenFile, "utf8").trim());
   });
 
@@ -83,6 +86,11 @@ describe("allocations on real Slurm", () => {
     await login.reaches(id, "RUNNING");
     const log = `/results/${id}/blanket.stdout.log`;
     await eventually("it has begun", async () => (await login.text(log)) === "begun\n");
+    const [attempt] = readdirSync(login.jobFiles);
+    for (const name of ["script", "command"]) {
+      const submitted = readFileSync(join(login.jobFiles, attempt, name), "utf8");
+      expect(submitted).not.toContain(readFileSync(login.tokenFile, "utf8").trim());
+    }
     const [job] = await login.jobs();
     await login.node.request("PUT", `/task/${job.id}/cancel`);
     await login.reaches(job.id, "STOPPED");
