@@ -42,11 +42,13 @@ export function outliveReaders(): void {
   for (const stream of [process.stdout, process.stderr]) {
     stream.on("error", (error: NodeJS.ErrnoException) => {
       const isClosed = error.code === "EPIPE";
-      if (closedPipeCode !== undefined)
-        process.exit(isClosed ? process.exitCode || closedPipeCode : reportFailure(error));
+      if (closedPipeCode !== undefined) {
+        process.exit(isClosed ? process.exitCode || closedPipeCode : reportUnwritten(error));
+      }
       if (isClosed || isTold) return;
       isTold = true;
-      process.exitCode = reportFailure(unwritten(error));
+      const advice = "; the command continued, so check the result with `blanket ls`";
+      process.exitCode = reportUnwritten(error, advice);
     });
   }
 }
@@ -64,13 +66,9 @@ export function failWithoutReaders(): void {
   endWithoutReaders(shellCode({ signal: "SIGPIPE" }));
 }
 
-function unwritten(error: Error): BlanketError {
-  return new BlanketError(
-    "INTERNAL",
-    `could not write all output (${error.message}); the command continued, so check the result with \`blanket ls\`.`,
-    {},
-    error,
-  );
+function reportUnwritten(error: Error, advice = ""): number {
+  const message = `could not write all output (${error.message})${advice}.`;
+  return reportFailure(new BlanketError("INTERNAL", message, {}, error));
 }
 
 /** Writes a message to stderr, so that it never mixes with data. */

@@ -78,3 +78,10 @@ test("it ends `events`", async () => {
   });
   expect(await code).toBe(0);
 });
+
+test("a full disk is named as the reason for missing output", async () => {
+  const id = await cli.submitted("echo_task", "--wait");
+  const { code, err } = await shell(`blanket logs ${id} >/dev/full`, { BLANKET_URL: node.url });
+  expect(err).toMatch(/could not write all output \(ENOSPC[^;]*\)\.\n$/);
+  expect(code).toBe(1);
+});
