@@ -7,11 +7,14 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync } fro
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
+import { controlOf } from "../../src/adapters/driver-container/command-lines.ts";
+import { reportPath } from "../../src/adapters/driver-container/entry-script.ts";
+import { reportFile } from "../../src/adapters/driver-container/runtime.ts";
 import { createCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
-import { processesWith } from "../support/keeper.ts";
+import { isAlive, processesWith } from "../support/keeper.ts";
 import { skipUnless } from "../support/needs.ts";
 import { killKeeper } from "../support/node.ts";
 import { canRun, useSystem } from "../support/systems/box.ts";
@@ -105,6 +108,26 @@ describe("podman", () => {
         expect(await own.ended(id)).toMatchObject({ state: "STOPPED" });
         await expectNothingOf(id);
       }
+    });
+
+    // The test above meets this case only rarely.
+    it("ends an unstarted container that has lost its monitor and its record", async () => {
+      const [host, name] = [{ directory: own.shared, environment: {} }, "blanket-unstarted"];
+      const report = reportFile(host, name);
+      await account.run("sh", "-c", 'mkdir "${0%/*}" && : >"$0"', report);
+      const flags = [`--name=${name}`, "--user=1000", `--volume=${report}:${reportPath}`];
+      await account.run("podman", "create", ...flags, podman().image, "true");
+      onTestFinished(() => account.run("podman", "rm", "--force", "--time=0", name));
+      await account.run("podman", "init", name);
+      const pidOf = async (field: string) =>
+        Number(await account.run("podman", "inspect", `--format={{.State.${field}}}`, name));
+      const [monitor, first] = [await pidOf("ConmonPid"), await pidOf("Pid")];
+      process.kill(monitor, "SIGKILL");
+      await eventually("the monitor is gone", () => !isAlive(monitor));
+      expect(isAlive(first)).toBe(true);
+      // Without a record, `podman rm --ignore` does as little as `true`.
+      await account.run(...controlOf(host, { name: "podman", program: "true" }, name).teardown);
+      await eventually("its first process is gone", () => !isAlive(first), 5_000);
     });
 
     it("ends a container at its timeout with no daemon, after the keeper's death", async () => {

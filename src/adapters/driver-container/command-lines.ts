@@ -4,7 +4,14 @@ import { notYetExitCode, type RunControl } from "../../core/driver/control.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import type { RunRequest } from "../../ports/runner.ts";
-import { endExecScript, type Entry, entryOf, homePath, stopScript } from "./entry-script.ts";
+import {
+  endExecScript,
+  type Entry,
+  entryOf,
+  homePath,
+  reportPath,
+  stopScript,
+} from "./entry-script.ts";
 import { type ContainerOptions, type Mount, quoted, Refusal } from "./options.ts";
 import { type Host, idFile, reportFile, type Runtime, variablesOf } from "./runtime.ts";
 
@@ -171,13 +178,18 @@ const locating =
 /**
  * If podman is killed just after it has started its monitor, conmon, it has no record of that
  * process, which then waits for ever with an unstarted container. An empty report shows the risk.
+ * The container's first process can outlive conmon, so it is found by the report in its root.
  */
 const podmanTeardown = `"$0" rm --force --volumes --ignore "$1" || exit
-[ -s "$2" ] || for file in $(grep -lszxF -e "$1" /proc/[0-9]*/cmdline); do
+[ ! -s "$2" ] || exit 0
+for file in $(grep -lszxF -e "$1" /proc/[0-9]*/cmdline); do
   pid=\${file#/proc/}; pid=\${pid%/*}
   [ "$(cat /proc/$pid/comm)" = conmon ] || continue
   kill -KILL $(cat /proc/$pid/task/$pid/children); sleep 0.1
   [ "$(cat /proc/$pid/comm)" != conmon ] || kill -KILL $(cat /proc/$pid/task/$pid/children) $pid
+done
+for process in /proc/[0-9]*; do
+  [ $process/root${reportPath} -ef "$2" ] && kill -KILL \${process#/proc/}
 done
 exit 0`;
 
