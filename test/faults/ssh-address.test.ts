@@ -78,7 +78,9 @@ describe("an ssh:// address", () => {
       // A busy machine has the same effect as this stop.
       "kill -STOP $!; kill -INT -$!",
       "while pgrep -g $! -r R,S,D -x ssh >/dev/null; do sleep 0.1; done",
-      "kill -CONT $!; wait -f $!; echo $?; cat said; blanket cancel $id >/dev/null 2>&1",
+      // Bash's `wait -f` is unreliable for a job that was stopped a moment ago.
+      "kill -CONT $!; while kill -0 $! 2>/dev/null; do sleep 0.1; done",
+      "wait $!; echo $?; cat said; blanket cancel $id >/dev/null 2>&1",
     ];
     expect(await shell.run(script.join("; "))).toMatch(/^130\n/);
   });
