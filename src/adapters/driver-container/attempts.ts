@@ -18,7 +18,7 @@ import { reportPath } from "./entry-script.ts";
 import { mountsOf } from "./mounts.ts";
 import { readOptions } from "./options.ts";
 import { outcomeOf, parseReport } from "./outcome.ts";
-import { accountOf, imageOf, milliCpusMaxOf, passwdOf } from "./runtime-facts.ts";
+import { accountOf, imageOf, initialize, milliCpusMaxOf, passwdOf } from "./runtime-facts.ts";
 import { containerName, type Host, reportFile, type Runtime } from "./runtime.ts";
 
 /** The entry script writes about 4 KB. */
@@ -33,6 +33,7 @@ export async function prepare(host: Host, runtime: Runtime, request: DriverReque
   const report = { source: reportFile(host, name), target: reportPath, isReadOnly: false };
   const given = readOptions(request.input?.options ?? {});
   const asked = await mountsOf(request, given.mounts, host.allowedMounts);
+  await initialize(host, runtime);
   const account = await accountOf(host, runtime, given);
   const options = { ...given, image: await imageOf(host, runtime, given.image) };
   const passwd = { source: join(directory, "passwd"), target: "/etc/passwd", isReadOnly: true };
@@ -147,6 +148,7 @@ export async function removeStrays(
   isRunning: (name: string) => boolean,
 ): Promise<readonly string[]> {
   if (runtime.name === "apptainer" || !(await exists(usedPath(host, runtime)))) return [];
+  await initialize(host, runtime);
   const filter = `--filter=label=${lines.nodeLabel}=${host.nodeId}`;
   const listed = await call(host, [runtime.program, "ps", "--all", filter, "--format={{.Names}}"]);
   const strays = listed

@@ -9,23 +9,37 @@ import { homePath } from "./entry-script.ts";
 import type { ContainerOptions } from "./options.ts";
 import type { Host, Runtime } from "./runtime.ts";
 
-const infos = new WeakMap<Runtime, string>();
+const infos = new WeakMap<Runtime, Promise<string>>();
 const localImages = new WeakMap<Runtime, Set<string>>();
 
 /**
- * The call has a second purpose. podman's first call starts a process that stays for ever, and it
+ * Must precede any other call of podman, whose first call is special. It creates podman's locks,
+ * which fails if another does so at once. It also starts a process that stays for ever, and that
  * must not inherit the environment of a task's client, with that task's secrets.
  */
-async function infoOf(host: Host, runtime: Runtime): Promise<string> {
+export async function initialize(host: Host, runtime: Runtime): Promise<void> {
+  if (runtime.name === "podman") await infoOf(host, runtime);
+}
+
+function infoOf(host: Host, runtime: Runtime): Promise<string> {
+  const info =
+    infos.get(runtime) ??
+    askForInfo(host, runtime).catch((error: unknown) => {
+      infos.delete(runtime);
+      throw error;
+    });
+  infos.set(runtime, info);
+  return info;
+}
+
+async function askForInfo(host: Host, runtime: Runtime): Promise<string> {
   const fields =
     runtime.name === "podman"
       ? "rootless={{.Host.Security.Rootless}}"
       : "{{.NCPU}} {{.SecurityOptions}}";
-  const info =
-    infos.get(runtime) ?? (await call(host, [runtime.program, "info", `--format=${fields}`]));
+  const info = await call(host, [runtime.program, "info", `--format=${fields}`]);
   // An older Docker client prints zeros if its engine is down.
   if (info.startsWith("0 ")) throw new Error("Cannot connect to the Docker daemon.");
-  infos.set(runtime, info);
   return info;
 }
 
