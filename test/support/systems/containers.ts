@@ -8,7 +8,7 @@ import { launcher } from "../cli.ts";
 import { eventually } from "../eventually.ts";
 import { startTestNode, type TestNode } from "../node.ts";
 import { clientsOf, type Environment, type System, systemDirectory } from "./box.ts";
-import type { Podman } from "./podman.ts";
+import { importImage, type Podman } from "./podman.ts";
 
 export const testerId = 25_000;
 
@@ -51,8 +51,7 @@ export async function asTester(podman: Podman): Promise<Account> {
   };
   const run: System["run"] = (...argv) =>
     clientsOf(environment)("unshare", ...prefix.slice(1), ...argv);
-  const archive = join(podman.directory, "image.tar");
-  await run("podman", "import", "--quiet", "--change=ENV=PATH=/bin", archive, podman.image);
+  await importImage(run, join(podman.directory, "image.tar"), podman.image);
   return { userId: testerId, prefix, environment, run };
 }
 

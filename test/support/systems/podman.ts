@@ -40,7 +40,7 @@ tmp_dir = "${at("libpod")}"
 
   const image = "localhost/tiny:1";
   await packImage(directory);
-  await run("podman", "import", "--quiet", "--change=ENV=PATH=/bin", at("image.tar"), image);
+  await importImage(run, at("image.tar"), image);
 
   return {
     directory,
@@ -58,6 +58,12 @@ tmp_dir = "${at("libpod")}"
       });
     },
   };
+}
+
+/** Test files share podman's locks in /dev/shm, and two first calls would race to create them. */
+export async function importImage(run: System["run"], archive: string, image: string) {
+  const podman = ["podman", "import", "--quiet", "--change=ENV=PATH=/bin", archive, image];
+  await run("flock", "--close", "/dev/shm", ...podman);
 }
 
 /** Writes the files of an image with only BusyBox to `image/`, and packs them as `image.tar`. */
