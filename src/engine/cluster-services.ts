@@ -76,8 +76,7 @@ export function createClusterServices(tasks: TaskServices) {
 /** Fewer waiting tasks are gone too soon for larger batches to matter. */
 const backlogMin = 16;
 
+/** Only slots count, because the workers of a driver such as `crontab` are nearly always free. */
 function isBacklogged({ picker, workers }: TaskServices): boolean {
-  return (
-    picker.waiting() >= backlogMin && [...workers.groups()].every(({ free }) => free.size === 0)
-  );
+  return picker.waiting() >= backlogMin && workers.free() === 0;
 }

@@ -23,7 +23,7 @@ export interface PublisherDeps {
 }
 
 export interface PublisherCallbacks {
-  /** Whether many tasks wait and no worker is free here, so that news can start nothing. */
+  /** Whether many tasks wait and no slot is free here, so that news is seldom urgent. */
   isBacklogged(): boolean;
   /** A frame was sent or received. */
   inFlight(): void;

@@ -5,6 +5,7 @@
 import { expect, it } from "vitest";
 
 import { batchesFeature, supportedFeatures } from "../../../../src/core/features.ts";
+import { createCrontabDriver } from "../../../../src/engine/drivers/crontab-driver.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 it.each([{}, { key: "weekly" }])("a task with %j is news to all", async (fields) => {
@@ -44,6 +45,30 @@ it("the node that should run a task is told directly, even if it does not vote o
     }
     await cluster.pass(10_000);
   }
+});
+
+it("a node with a backlog sends fewer frames, even if a driver's workers are idle", async () => {
+  let frames = 0;
+  function voice(message) {
+    if (message.kind === "news") frames += 1;
+    return message;
+  }
+  // Every real node with slots has this driver.
+  const drivers = (_clock, runner) => [createCrontabDriver(runner, "ada")];
+  const cluster = await startVirtualCluster({ rabbit: { voice, drivers }, otter: {} });
+  cluster.weather.delayMs = () => 1;
+  for (const { disk } of Object.values(cluster.machines)) disk().syncMs = () => 1;
+  async function framesFor(tasks) {
+    frames = 0;
+    for (let count = 0; count < tasks; count += 1) {
+      await cluster.submit("rabbit", 60_000);
+      await cluster.pass(10);
+    }
+    return frames;
+  }
+  expect(await framesFor(10)).toBeGreaterThanOrEqual(10);
+  await framesFor(20);
+  expect(await framesFor(20)).toBeLessThanOrEqual(10);
 });
 
 /** Nine nodes with quick links and disks, each with its name as a tag. */
