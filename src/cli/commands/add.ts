@@ -38,7 +38,7 @@ export class Add extends Command {
   static override examples = [
     "blanket add otter badger",
     "blanket add root@gpu1 --system --tags gpu --slots 2",
-    "blanket add pi@shed --archive release/blanket-0.3.0-linux-arm64.tar.gz",
+    "blanket add pi@shed --archive release/blanket-0.4.0-linux-arm64.tar.gz",
   ];
   static override args = {
     host: wordArgument({ required: true, multiple: true, description: "A destination for ssh." }),
