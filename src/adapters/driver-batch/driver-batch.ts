@@ -61,7 +61,7 @@ const looksPerSecondMax = 200;
 /** As long as the engine's leases, which it renews every few seconds. */
 const renewalWaitMs = 15_000;
 
-/** Runs attempts as the jobs of a batch system. @see docs/drivers.md#batch-systems */
+/** Runs attempts as the jobs of a batch system. @see docs/batch-systems.md */
 export function createBatchDriver(deps: BatchDeps, options: BatchOptions): BatchDriver {
   const { clock } = deps;
   const state = createState(deps, options);

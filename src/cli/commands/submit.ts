@@ -43,7 +43,7 @@ const submitFlags = {
 export class Submit extends Command {
   static override summary = "Submit a task of a given type.";
   static override description = [
-    "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. Members see $BLANKET_ITEM and $BLANKET_INDEX. See docs/workflows.md.",
+    "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. Members see $BLANKET_ITEM and $BLANKET_INDEX. See docs/arrays.md.",
     "--nodes N --gang starts one member on each of N nodes together. Members see $BLANKET_RANK, $BLANKET_SIZE and $BLANKET_HOSTS. See docs/gangs.md.",
     "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its line and does not stop the others. You cannot combine --from with --key, --file, --stdin, --each, --wait, --follow or --get.",
     '    seq 1000 | sed \'s/.*/{"environment": {"FRAME": &}}/\' | blanket submit render --from - -q | blanket wait -',

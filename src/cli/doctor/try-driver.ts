@@ -1,4 +1,4 @@
-// `blanket doctor --driver NAME`. @see docs/drivers.md#check-a-site
+// `blanket doctor --driver NAME`. @see docs/batch-systems.md#check-a-site
 
 import { setTimeout as sleep } from "node:timers/promises";
 

@@ -43,7 +43,7 @@ const common = {
 
 const table = (title: string) => ({
   additionalProperties: false,
-  description: `Submit tasks to [${title}](drivers.md#batch-systems). An empty table is enough.`,
+  description: `Submit tasks to [${title}](batch-systems.md). An empty table is enough.`,
   unset: "not used",
 });
 

@@ -170,7 +170,7 @@ export const configFileSchema = Type.Object(
       Type.Unsafe<Readonly<Record<string, unknown>>>({
         type: "object",
         description:
-          "One `[allocations.NAME]` table for each kind of [borrowed node](drivers.md#borrowing-whole-nodes).",
+          "One `[allocations.NAME]` table for each kind of [borrowed node](batch-systems.md#borrowing-whole-nodes).",
         unset: "none",
       }),
     ),

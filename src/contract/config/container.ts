@@ -20,7 +20,7 @@ export const containerConfigSchema = Type.Object(
   },
   {
     additionalProperties: false,
-    description: "Settings for tasks that run in [containers](drivers.md#containers).",
+    description: "Settings for tasks that run in [containers](containers.md).",
     unset: "the defaults below",
   },
 );

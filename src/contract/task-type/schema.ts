@@ -131,7 +131,7 @@ const cleanup = Type.Object(
   },
 );
 
-/** The schema of a task type file. @see docs/task-types.md */
+/** The schema of a task type file. @see docs/task-type-keys.md */
 export const taskTypeSchema = Type.Object(
   {
     command: Type.Optional(

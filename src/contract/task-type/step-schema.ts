@@ -28,7 +28,7 @@ const word = (description: string) => ({ type: "string", description });
 export const eachForms =
   'a list such as ["a", "b"], { file = "samples.csv" }, { files = "data/*.fq" }, { variable = "HOSTS" }, { step = "list", file = "items.txt" }, { step = "split", files = "parts/*" } or { follow = "align" }';
 
-/** The schema of a `[steps.NAME]` table. @see docs/task-types.md#steps */
+/** The schema of a `[steps.NAME]` table. @see docs/task-type-keys.md#steps */
 export const stepSchema = Type.Object(
   {
     command: typeKeys.command,

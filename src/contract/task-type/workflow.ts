@@ -1,6 +1,6 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { mayBeTable } from "../../core/group/item-file.ts";
-// Reads the `[steps]` of a type file as a whole. @see docs/task-types.md#steps
+// Reads the `[steps]` of a type file as a whole. @see docs/task-type-keys.md#steps
 import { variablePrefix } from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { limits } from "../../core/limits.ts";

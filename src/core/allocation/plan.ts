@@ -7,7 +7,7 @@ import { backoffMs } from "../retry.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import type { AllocationStatus, Offer } from "./allocation.ts";
 
-// Decides how many jobs an allocation should have (docs/drivers.md#borrowing-whole-nodes).
+// Decides how many jobs an allocation should have (docs/batch-systems.md#borrowing-whole-nodes).
 
 type Wanted = Pick<TaskSpec, "tags" | "resources" | "requires" | "driver">;
 

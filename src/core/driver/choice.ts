@@ -1,4 +1,4 @@
-// Which driver runs a task, and with which options. @see docs/drivers.md#choosing-a-driver
+// Which driver runs a task, and with which options. @see docs/task-type-keys.md#choosing-a-driver
 
 import { crontabDriverName, keeperDriverName } from "./names.ts";
 import type { DriverOptions } from "./options.ts";

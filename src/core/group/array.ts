@@ -1,4 +1,4 @@
-// An array: one task for each of a list of items. @see docs/workflows.md#arrays
+// An array: one task for each of a list of items. @see docs/arrays.md
 
 import type { PackSize } from "../pack/pack.ts";
 

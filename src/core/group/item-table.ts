@@ -1,4 +1,4 @@
-// CSV and TSV as spreadsheets save them. @see docs/workflows.md#arrays
+// CSV and TSV as spreadsheets save them. @see docs/arrays.md
 import { limits } from "../limits.ts";
 import { isVariableName, nameAdvice } from "../task-type/variable.ts";
 import { numbered } from "./inline-items.ts";

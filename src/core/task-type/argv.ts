@@ -3,7 +3,7 @@ import { posixShellOf, programName } from "./executor.ts";
 
 /**
  * The argv that runs a command: `cmd /c`, `powershell -Command`, or `X -c command` for any other
- * executor X (docs/task-types.md). A shell would parse a command that starts with `-` or `+` as
+ * executor X (docs/task-type-keys.md). A shell would parse a command that starts with `-` or `+` as
  * options, so such a command gets a leading space.
  */
 export function argvOf(executor: string, command: string): readonly string[] {

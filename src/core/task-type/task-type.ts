@@ -38,7 +38,7 @@ interface TypeCleanup extends CleanupRule {
   readonly timeoutMs: number;
 }
 
-/** The validated contents of one task type file (docs/task-types.md). */
+/** The validated contents of one task type file (docs/task-type-keys.md). */
 export interface TaskType extends TypeDriver {
   readonly name: string;
   readonly command: Template;
@@ -118,7 +118,7 @@ export type StepWork =
   | { readonly kind: "inline"; readonly type: TaskType }
   | { readonly kind: "type"; readonly name: string; readonly overrides: StepOverrides };
 
-/** A `[steps.NAME]` table. @see docs/workflows.md#workflows */
+/** A `[steps.NAME]` table. @see docs/workflows.md */
 export interface Step extends ArrayLimits, StepControls {
   readonly name: string;
   readonly work: StepWork;

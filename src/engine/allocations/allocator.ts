@@ -58,7 +58,7 @@ interface Tracked {
 
 /**
  * Submits the jobs that start temporary nodes while tasks wait for them. A job is an ordinary task.
- * @see docs/drivers.md#borrowing-whole-nodes
+ * @see docs/batch-systems.md#borrowing-whole-nodes
  */
 export function createAllocator(deps: AllocatorDeps, allocations: readonly Allocation[]): Loop {
   const { clock, log } = deps.ports;

@@ -1,23 +1,26 @@
 /**
- * Goal: docs/task-types.md tells every key of a task type file with its true default, and nothing
- * that does not work.
- * Method: the page is read, its tables are held against the schema, and its examples are loaded.
+ * Goal: docs/task-type-keys.md tells every key of a task type file with its true default. Neither
+ * it nor the guide, docs/task-types.md, tells anything that does not work.
+ * Method: their tables are held against the schema, and their examples are loaded.
  */
-import { readFileSync } from "node:fs";
-
 import { describe, expect, it } from "vitest";
 
 import { loadType } from "../../../../src/config/task-type/load-type.ts";
 import { taskTypeSchema, typeDefaults } from "../../../../src/contract/task-type/schema.ts";
 import { stepSchema } from "../../../../src/contract/task-type/step-schema.ts";
 import { parseDuration } from "../../../../src/core/duration.ts";
+import { pageText } from "../../../support/printed-commands.ts";
 
-const page = readFileSync(new URL("../../../../docs/task-types.md", import.meta.url), "utf8");
+const reference = pageText("docs/task-type-keys.md");
+const guide = pageText("docs/task-types.md");
 
 /** The rows of all tables: the first cell's code word, and the second cell. */
-const rows = new Map(
-  [...page.matchAll(/^\| `([\w.]+)` \| (.*?) \|/gm)].map(([, key = "", cell = ""]) => [key, cell]),
-);
+function rowsOf(page: string): Map<string, string> {
+  const found = [...page.matchAll(/^\| `([\w.]+)` \| (.*?) \|/gm)];
+  return new Map(found.map(([, key = "", cell = ""]) => [key, cell]));
+}
+
+const rows = rowsOf(reference);
 
 interface SchemaNode {
   readonly type?: unknown;
@@ -42,8 +45,8 @@ function shown(key: string): string {
   return /`"?([^"`]*)"?`$/.exec(rows.get(key) ?? "")?.[1] ?? "";
 }
 
-describe("docs/task-types.md", () => {
-  it("has a row for every key of the schema, and none for others", () => {
+describe("the pages on task types", () => {
+  it("the reference has a row for every key of the schema, and none for others", () => {
     const stepKeys = Object.keys(stepSchema.properties)
       .filter((key) => key === "command" || !Object.hasOwn(taskTypeSchema.properties, key))
       .map((key) => `steps.NAME.${key}`);
@@ -51,7 +54,9 @@ describe("docs/task-types.md", () => {
     expect([...rows.keys()].filter((key) => keys.has(key)).toSorted()).toEqual(
       [...keys].toSorted(),
     );
-    const known = [...rows.keys()].filter((key) => /^[a-z]/.test(key) && !key.endsWith("_task"));
+    const known = [...rowsOf(reference + guide).keys()].filter(
+      (key) => /^[a-z]/.test(key) && !key.endsWith("_task"),
+    );
     const shipped = [
       "python_hello",
       "sweep_example",
@@ -63,7 +68,7 @@ describe("docs/task-types.md", () => {
     expect(known.filter((key) => !keys.has(key))).toEqual(shipped);
   });
 
-  it("tells the true defaults", () => {
+  it("the reference tells the true defaults", () => {
     const { retry } = typeDefaults;
     expect(shown("executor")).toBe(typeDefaults.executor);
     expect(parseDuration(shown("timeout"))).toBe(typeDefaults.timeoutMs);
@@ -77,7 +82,10 @@ describe("docs/task-types.md", () => {
     expect(Number(shown("retry.jitter"))).toBe(retry.jitterPercent);
   });
 
-  it("has examples that load", () => {
+  it.each([
+    ["guide", guide],
+    ["reference", reference],
+  ])("the %s has examples that load", (_name, page) => {
     const examples = [...page.matchAll(/```toml\n(.*?)```/gs)].map(([, text = ""]) => text);
     expect(examples.length).toBeGreaterThan(0);
     for (const example of examples) {
