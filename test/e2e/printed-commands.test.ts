@@ -30,7 +30,7 @@ let directory: string;
 
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), "blanket-printed-"));
-  for (const folder of ["bin", "task-types", "jobs"]) mkdirSync(join(directory, folder));
+  for (const folder of ["bin", "data", "task-types", "jobs"]) mkdirSync(join(directory, folder));
   // Makes curl exit with an error if the response is one.
   write(".curlrc", "fail\n");
 });
@@ -63,7 +63,7 @@ describe("printed commands", { tags: "smoke" }, () => {
   beforeAll(async () => {
     createExampleFiles();
     node = await startTestNode({
-      args: ["--name", "rabbit"],
+      args: ["--name", "rabbit", "--config", join(directory, "rabbit.toml")],
       cwd: directory,
       environment: { PATH: path() },
     });
@@ -101,6 +101,9 @@ function createExampleFiles(): void {
   for (const name of ["blanket.json", "logo.png", "new.csv"]) write(name, "1");
   write("data.json", '{"type": "python_hello"}');
   write("samples.csv", "sample,reads\nliver,liver.fq\n");
+  write("data/june.csv", "1\n");
+  write("analyse.sh", "#!/bin/sh\nwc -l data/*.csv | tee report.txt\n", 0o755);
+  write("rabbit.toml", 'resources.gpus = 1\nchannels.ops = { kind = "task", type = "plain" }\n');
   for (const name of ["convert", "aligner", "counter"])
     write(`bin/${name}`, '#!/bin/sh\necho "$@"\n', 0o755);
   // Unlike the shipped types, this one needs no tags.
