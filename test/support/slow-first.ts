@@ -6,7 +6,7 @@ const slowFiles = [
   /\/property\/(?:engine-chaos|external-workers|register)\./,
   /\/contract\/(?:runner|network-libp2p)\./,
   /\/e2e\/(?:cluster|cli\/commands\.|keeper\/|node-(?:stop|restart)\.)/,
-  /\/e2e\/(?:printed-commands|tutorial|cli\/(?:cluster|export-import|many|tasks))\./,
+  /\/e2e\/(?:printed-commands|tutorial|home|cli\/(?:cluster|export-import|many|tasks))\./,
   /\/heavy\/(?:package|cluster-rotation|kill-keeper)\./,
   /\/compat\/(?:rolling-upgrade|work-in-flight|surface\/command-line)\./,
 ];
