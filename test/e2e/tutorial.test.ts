@@ -11,30 +11,22 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
 import { checkout } from "../support/fault-tree.ts";
+import { follow, stepsOf } from "../support/guide.ts";
 import { processesWith } from "../support/keeper.ts";
 import { freePort, removeAll } from "../support/node.ts";
-import { openTerminal, pageText, printedCommands } from "../support/printed-commands.ts";
+import { openTerminal } from "../support/printed-commands.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 
-const page = "docs/tutorial.md";
-const fences = pageText(page).matchAll(/^```sh\n([^]*?)\n```\n(?:\n```text\n([^]*?)```$)?/gm);
-const steps = [...fences].map(([, commands = "", output]) => ({ commands, output }));
-
 test("the tutorial works from top to bottom", { timeout: 180_000 }, async () => {
-  expect(steps.map(({ commands }) => commands)).toEqual(
-    printedCommands({ page }).map(({ line }) => line),
-  );
-  expect(steps.filter(({ output }) => output !== undefined)).toHaveLength(
-    pageText(page).split("```text").length - 1,
-  );
+  const steps = stepsOf("docs/tutorial.md");
   const home = await tempDirectory();
   onTestFinished(() => removeAll(home));
   const shell = await openShell(home);
 
-  for (const { commands, output } of steps.slice(0, -1)) {
-    const printed = await shell.run(commands);
-    if (output !== undefined) expect(printed, commands).toMatch(patternOf(output));
-  }
+  const cluster = steps.findIndex(({ section }) => section === "3. Add two nodes");
+  await follow(shell, steps.slice(0, cluster));
+  expect(await shell.run("blanket logs first")).toBe("3\n");
+  await follow(shell, steps.slice(cluster, -1));
 
   expect(await shell.run("blanket ps -a")).toContain("first");
   expect(await shell.run("blanket show first")).toContain("rabbit");
@@ -57,9 +49,4 @@ async function openShell(home: string) {
     // With `set -e`, every command of a fence must succeed, not only the last.
     rewrite: (commands) => `set -e\n${commands.replaceAll(/\b880([123])\b/g, portFor)}`,
   });
-}
-
-function patternOf(output: string): RegExp {
-  const parts = output.split("…").map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&"));
-  return new RegExp(`^${parts.join(".+")}$`);
 }
