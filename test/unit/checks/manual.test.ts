@@ -1,5 +1,5 @@
 /**
- * Goal: a reader finds every page of the manual, and no link leads nowhere.
+ * Goal: a reader finds every page of the manual, no link leads nowhere, and the changelog is short.
  * Method: the links of all pages, and the pages that the code names, are compared with the files
  * and their headings.
  */
@@ -65,4 +65,28 @@ test("the pages and sections that help texts and comments name exist", () => {
   );
   expect(links.map(({ link }) => link)).toContain("docs/gangs.md");
   expect(links.filter(({ link }) => isBroken(link))).toEqual([]);
+});
+
+/** The words of each release in a changelog, without its section "Upgrading to". */
+function wordsByRelease(changelog: string) {
+  const entries = changelog.split(/^## /m).slice(1);
+  return entries.map((entry) => {
+    const sections = entry.split(/^### /m).filter((text) => !text.startsWith("Upgrading to "));
+    const [release, ...words] = sections.join("").trim().split(/\s+/);
+    return { release, words: words.length };
+  });
+}
+
+test("only the upgrade steps of a release are left out of its word count", () => {
+  const changelog = "# Log\n## 2.0\na b\n### Upgrading to 2.0\nc\n### Fixed\nd\n## 1.0\ne\n";
+  expect(wordsByRelease(changelog)).toEqual([
+    { release: "2.0", words: 4 },
+    { release: "1.0", words: 1 },
+  ]);
+});
+
+test("a release has at most 1,000 words in the changelog, besides its upgrade steps", () => {
+  const releases = wordsByRelease(textOf("docs/changelog.md"));
+  expect(releases.map(({ release }) => release)).toContain("0.3.0");
+  expect(releases.filter(({ words }) => words > 1000)).toEqual([]);
 });
