@@ -32,7 +32,7 @@ export interface Selection {
 export const quickStart = { page: "docs/migration.md", section: "The original quick start" };
 
 const inNamespaces = "test/faults/cluster-readme.test.ts runs it on hosts of its own";
-const aboutRun = "needs a run that waits or has failed; see test/e2e/cluster-pipelines.test.ts";
+const aboutRun = "needs a run that waits for approval; see test/e2e/cluster-pipelines.test.ts";
 const remote = "needs another machine; see test/e2e/access.test.ts";
 
 /** Commands that the page-by-page run in test/e2e/printed-commands.test.ts skips, and why. */
@@ -61,7 +61,6 @@ export const exceptions: readonly (Selection & { readonly why: string })[] = [
   { page: "docs/security.md", section: "Access tokens", why: remote },
   { page: "docs/tutorial.md", why: "starts its own nodes; see test/e2e/tutorial.test.ts" },
   { page: "docs/workflows.md", section: "Approvals", why: aboutRun },
-  { page: "docs/workflows.md", section: "Retry", why: aboutRun },
 ];
 
 export function matches(command: PrintedCommand, selection: Selection): boolean {
