@@ -16,7 +16,7 @@ import { shareBugs } from "./share-bugs.ts";
 import { shownBugs } from "./shown-bugs.ts";
 import { taskBugs } from "./task-bugs.ts";
 
-/** All flaws that the simulation must find; docs/simulation.md says which rule each one breaks. */
+/** All flaws that the simulation must find; see docs/simulation.md#planted-flaws. */
 export const bugs: Bugs = {
   ...registerBugs,
   ...leaseBugs,
