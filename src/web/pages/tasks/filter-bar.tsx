@@ -5,6 +5,7 @@ import { link } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { isRestricted } from "../../app/caller.ts";
 import { Icon } from "../../ui/icon.tsx";
+import { useKeys } from "../../ui/use-keys.ts";
 import { chipText } from "./chip-text.ts";
 import {
   changed,
@@ -16,7 +17,6 @@ import {
   valueOf,
   withImpliedMembers,
 } from "./filter.ts";
-import { useKeys } from "./use-keys.ts";
 
 interface FilterBarProps {
   readonly filter: Filter;

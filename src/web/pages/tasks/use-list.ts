@@ -2,12 +2,13 @@ import type { RefObject } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { canChange } from "../../app/caller.ts";
+import { useKeys } from "../../ui/use-keys.ts";
 import { type Filter, queryOf } from "./filter.ts";
 import { type Fold, lengthOf, type Listed, placeOf } from "./row-window.ts";
 import { type Selection, useSelection } from "./selection.tsx";
 import { type Counts, useCounts } from "./use-counts.ts";
 import { type Folds, useFolds } from "./use-folds.ts";
-import { useKeys, useLineFocus } from "./use-keys.ts";
+import { useLineFocus } from "./use-line-focus.ts";
 import { type Rows, useRows } from "./use-rows.ts";
 import { linePx, linesMax, useVirtualLines, type VirtualLines } from "./use-virtual-lines.ts";
 
