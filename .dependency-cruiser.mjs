@@ -45,6 +45,7 @@ const layers = {
       "@preact/signals",
       "uplot",
       "anser",
+      "minisearch",
       "@dagrejs/dagre",
       "@tanstack/virtual-core",
       "@codemirror/.+",

@@ -21,7 +21,12 @@ const builds = [
   {
     command: [process.execPath, "scripts/build-web.ts"],
     output: "dist/web/index.html",
-    sources: ["src/web/**/*.*", "scripts/build-web.ts"],
+    sources: [
+      "src/web/**/*.*",
+      "scripts/{build-web,manual/*}.ts",
+      "README.md",
+      "docs/**/*.{md,png,svg}",
+    ],
   },
 ] as const;
 

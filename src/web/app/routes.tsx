@@ -50,6 +50,10 @@ const Types = lazyPage(
   /^types/,
   async () => (await import("../pages/types/types-page.tsx")).TypesPage,
 );
+const Manual = lazyPage(
+  /^manual/,
+  async () => (await import("../pages/manual/manual-page.tsx")).ManualPage,
+);
 
 export function Routes() {
   const [error, reset] = useErrorBoundary((cause) => reportError(cause));
@@ -64,6 +68,7 @@ export function Routes() {
     ["nodes/:name?", isRestricted() ? Unavailable : Nodes],
     ["pools/:name?", isRestricted() ? Unavailable : Pools],
     ["types/:name?/:tab?", isRestricted() ? TypesWithoutEditor : Types],
+    ["manual/:page?", Manual],
   ];
   return (
     <Router onRouteChange={scrollToTop}>

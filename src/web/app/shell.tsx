@@ -24,6 +24,7 @@ const sections: readonly Section[] = [
   { path: "nodes", label: "Nodes", icon: "server", isClusterWide: true },
   { path: "pools", label: "Pools", icon: "layers", isClusterWide: true },
   { path: "types", label: "Types", icon: "file" },
+  { path: "manual", label: "Manual", icon: "book" },
 ];
 
 export function Shell({ children }: { readonly children: ComponentChildren }) {
@@ -94,7 +95,7 @@ function Footer() {
         <span class="truncate">{caller.value?.node}</span>
       </span>
       <a class="button quiet icon" href={apiUrl("/docs")} title="REST API" aria-label="REST API">
-        <Icon name="book" />
+        <Icon name="code" />
       </a>
       <button
         type="button"

@@ -45,7 +45,16 @@ test("works behind a path prefix, from a deep link on another site", async ({ op
   await page.getByRole("heading", { name: "Tasks", exact: true }).waitFor();
   expect(page.url()).toBe(`${root}/ui/tasks`);
 
-  await page.getByRole("link", { name: "REST API" }).click();
+  await page.goto(`${root}/ui/manual/readme`);
+  await page
+    .getByRole("article")
+    .getByRole("img")
+    .first()
+    .evaluate((image) => image.decode());
+  await page.getByRole("main").getByRole("link", { name: "Tutorial" }).first().click();
+  await page.waitForURL(`${root}/ui/manual/tutorial`);
+
+  await page.getByRole("banner").getByRole("link", { name: "REST API" }).click();
   await page.getByRole("heading", { name: "REST API" }).waitFor();
   expect(strays.filter((url) => url !== "/favicon.ico")).toEqual([]);
 });
@@ -69,6 +78,8 @@ test("asks another machine for a token, and hides what it may not do", async ({ 
   await newTask.click();
   await page.getByRole("button", { name: "Submit" }).waitFor();
   expect(await page.getByText(/Add a variable|Drop files|Working directory/).count()).toBe(0);
+  await section(page, "Manual").click();
+  await page.getByRole("heading", { name: "Blanket manual" }).waitFor();
   await page.goto(`${node.url}/ui/schedules?new`);
   await page.getByText("not available with this token").waitFor();
 

@@ -3,43 +3,19 @@
  * Method: the links of all pages, and the pages that the code names, are compared with the files
  * and their headings.
  */
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { expect, test } from "vitest";
 
+import { brokenLinks, indexFile as index, isBroken } from "../../../scripts/manual/manual.ts";
+import { readSources } from "../../../scripts/manual/sources.ts";
 import { checkout } from "../../support/fault-tree.ts";
 
-const index = "docs/README.md";
-const pages = globSync(["README.md", "docs/**/*.md"], { cwd: checkout });
+const sources = readSources(checkout);
+const pages = [...sources.documents.keys()];
 const textOf = (file: string) => readFileSync(join(checkout, file), "utf8");
-const proseOf = (page: string) => textOf(page).replaceAll(/^ *```[^]*?^ *```$/gm, "");
-
-/** The targets of a page's links to other files, as paths from the checkout with any anchor. */
-function linksOf(page: string): readonly string[] {
-  const prose = proseOf(page).replaceAll(/`[^`\n]*`/g, "");
-  return (prose.match(/(?<=\]\()(?!\w+:)[^)\s]+(?=\))/g) ?? []).map((link) =>
-    link.startsWith("#") ? page + link : join(dirname(page), link),
-  );
-}
-
-/** GitHub derives an anchor from each heading in this way. */
-function anchorsOf(page: string): readonly string[] {
-  return (proseOf(page).match(/(?<=^#+ ).+/gm) ?? []).map((heading) =>
-    heading
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\d _-]/gu, "")
-      .replaceAll(" ", "-"),
-  );
-}
-
-const anchors = new Map(pages.map((page) => [page, anchorsOf(page)]));
-
-function isBroken(link: string): boolean {
-  const [file = "", anchor] = link.split("#");
-  if (anchor === undefined) return !existsSync(join(checkout, file));
-  return anchors.get(file)?.includes(anchor) !== true;
-}
+const linksOf = (page: string) => sources.documents.get(page)?.links ?? [];
 
 test("the index lists every page", () => {
   const others = pages.filter((page) => dirname(page) === "docs" && page !== index);
@@ -49,13 +25,12 @@ test("the index lists every page", () => {
 
 test("a link is broken if its file or its heading is missing", () => {
   const links = [index, `${index}#start`, `${index}#nowhere`, "docs/nowhere"];
-  expect(links.map(isBroken)).toEqual([false, false, true, true]);
+  expect(links.map((link) => isBroken(link, sources))).toEqual([false, false, true, true]);
 });
 
 test("the links of every page resolve", () => {
-  const links = pages.flatMap((page) => linksOf(page).map((link) => ({ page, link })));
-  expect(links).toContainEqual({ page: "README.md", link: index });
-  expect(links.filter(({ link }) => isBroken(link))).toEqual([]);
+  expect(linksOf("README.md")).toContain(index);
+  expect(brokenLinks(sources)).toEqual([]);
 });
 
 test("the pages and sections that help texts and comments name exist", () => {
@@ -64,7 +39,7 @@ test("the pages and sections that help texts and comments name exist", () => {
     (textOf(file).match(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g) ?? []).map((link) => ({ file, link })),
   );
   expect(links.map(({ link }) => link)).toContain("docs/gangs.md");
-  expect(links.filter(({ link }) => isBroken(link))).toEqual([]);
+  expect(links.filter(({ link }) => isBroken(link, sources))).toEqual([]);
 });
 
 /** The words of each release in a changelog, without its section "Upgrading to". */
