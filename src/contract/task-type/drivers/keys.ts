@@ -1,4 +1,4 @@
-// The keys of a type or a step that choose its driver. @see docs/task-type-keys.md#choosing-a-driver
+// The keys that choose a type's or a step's driver. @see docs/task-type-keys.md#choosing-a-driver
 import Type, { type Static, type TObject, type TProperties } from "typebox";
 
 import {
