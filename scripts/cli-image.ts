@@ -105,6 +105,8 @@ async function convert(ids: readonly string[], graph: Graph) {
   });
   return outputFiles.map(({ path, text }) => {
     const id = relative(".", path).replace(/\.js$/, "");
+    // As an entry point, a JSON file would get no exports.
+    if (id.endsWith(".json")) return [id, `module.exports = ${readFileSync(id, "utf8")};`] as const;
     let code = text.replaceAll(/\bimport\("([^"]+)"\)/g, (_, other: string) =>
       isOwn(other) && !(other in graph)
         ? `__host.importFile("${other}")`

@@ -6,6 +6,7 @@
  */
 import { execFile } from "node:child_process";
 import * as fs from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
@@ -149,23 +150,36 @@ test("a command that can never finish does not report success", async () => {
   await expect(run()).rejects.toMatchObject({ code: 13 });
 });
 
-test("each module of the real image runs, and all that it imports is there", () => {
+test("each module of the real image exports what its file does, and has its imports", () => {
   const path = join(checkout, imagePath);
   const image = openImage(path);
+  const url = (id: string) => pathToFileURL(join(checkout, id)).href;
   const loader = createLoader({
     image,
     cache: createCodeCache(undefined, ""),
     command: "all",
-    url: (id) => pathToFileURL(join(checkout, id)).href,
+    url,
     importFile: () => Promise.reject(new Error("not while a module loads")),
   });
+  const require = createRequire(url(""));
+  const kinds = (exports) =>
+    Object.entries(exports)
+      .filter(([name]) => name !== "__esModule")
+      .map(([name, value]) => `${name}: ${typeof value}`)
+      .toSorted();
   const ids = new Set(["dist/cli/start.js"]);
   for (const id of ids) {
     expect(image.source(id), id).toBeDefined();
-    expect(loader.load(id), id).toBeDefined();
-    if (!id.startsWith("dist/")) continue;
+    const loaded = loader.load(id);
+    // A package of ES modules is one bundle, with no file of its own.
+    if (fs.statSync(join(checkout, id)).isDirectory()) continue;
+    const real = require(join(checkout, id));
+    expect(kinds(loaded), id).toEqual(kinds(real));
+    if (id.endsWith(".json")) expect(loaded, id).toEqual(real);
     const imports = `${image.source(id)}`.matchAll(/(?:require|__host\.load)\("(?!node:)(.+?)"\)/g);
-    for (const [, other = ""] of imports) ids.add(other);
+    // oclif asks for TypeScript only to load plugins, which Blanket does not have.
+    for (const [, other = ""] of imports) if (other !== "typescript") ids.add(other);
   }
   expect(ids.size).toBeGreaterThan(400);
+  expect([...ids].filter((id) => id.endsWith(".json"))).not.toEqual([]);
 });
