@@ -1,4 +1,5 @@
-import type { Command, Declaration } from "./command.ts";
+import type { Command } from "./command.ts";
+import type { Declaration } from "./outline/outline.ts";
 import { scheduleCommands } from "./schedule/subcommands.ts";
 
 type CommandClass = Declaration & (new (id: string, argv: readonly string[]) => Command);

@@ -6,6 +6,13 @@ import {
   type ParserOutput,
 } from "@oclif/core/parser";
 
+import { markValue } from "./flags/oclif-flags.ts";
+import { readWords, type Word } from "./flags/read-words.ts";
+import { usageError } from "./mistakes/arguments.ts";
+import { checkFlags, warningOf } from "./mistakes/flags.ts";
+import { outlineOf, type Declaration, type UsualFlags } from "./outline/outline.ts";
+import { say } from "./terminal/terminal.ts";
+
 type Values = Record<string, unknown>;
 
 /**
@@ -19,6 +26,7 @@ export abstract class Command {
   static examples: readonly string[];
   static args: ArgInput = {};
   static flags: FlagInput = {};
+  static usualFlags?: UsualFlags;
 
   /** The command's name, such as `schedule next`. */
   readonly id: string;
@@ -32,15 +40,29 @@ export abstract class Command {
 
   abstract run(): Promise<void>;
 
-  protected parse<Flags extends Values, Args extends Values>(
-    declared: Input<Flags, Values, Args>,
+  /** Lets a command change what the words mean, before they are checked. */
+  protected interpret(words: readonly Word[]): readonly Word[] {
+    return words;
+  }
+
+  protected async parse<Flags extends Values, Args extends Values>(
+    declared: Input<Flags, Values, Args> & Declaration,
     argv = this.argv,
   ): Promise<ParserOutput<Flags, Flags, Args>> {
-    // The parser only passes the context on to its errors, from which `usageError` reads the id.
-    const context = { id: this.id } as NonNullable<typeof declared.context>;
-    return parse([...argv], { ...declared, context });
+    const { id } = this;
+    const outline = outlineOf(id, "", declared);
+    const words = this.interpret(readWords(outline.flags, argv));
+    checkFlags(id, outline.flags, words);
+    const warning = warningOf(id, words, process.getBuiltinModule("node:tty").isatty(2));
+    if (warning !== undefined) say(`blanket: warning: ${warning}`);
+    return parse<Flags, Values, Args>(words.flatMap(spell), declared).catch((error: unknown) => {
+      throw usageError(error, id, outline, words);
+    });
   }
 }
 
-/** The static members of a command. */
-export type Declaration = Omit<typeof Command, "prototype">;
+function spell(word: Word): readonly string[] {
+  if (word.kind !== "flag") return [word.text];
+  const name = `--${word.flag.name}`;
+  return word.value === undefined ? [name] : [name, markValue(word.value)];
+}

@@ -1,7 +1,8 @@
-import { didYouMean } from "../core/did-you-mean.ts";
-import { BlanketError } from "../core/errors.ts";
-import { aliases } from "./command-aliases.ts";
+import { findCommand, type CommandLine } from "./command-line.ts";
 import { commands, subcommands } from "./command-table.ts";
+import { readWords } from "./flags/read-words.ts";
+import { checkLeadingFlags, unknownCommand } from "./mistakes/commands.ts";
+import { flagsInUsersCommand } from "./mistakes/flags.ts";
 import { reportFailure } from "./terminal/report-failure.ts";
 import { readScreen } from "./terminal/screen.ts";
 import { outliveReaders, print } from "./terminal/terminal.ts";
@@ -16,17 +17,23 @@ export async function main(argv: readonly string[]): Promise<void> {
   }
 }
 
-async function dispatch(argv: readonly string[]): Promise<void> {
-  const [first, ...rest] = argv;
-  if (asksForHelp(argv)) return showHelp(argv);
-  if (first === "--version" || first === "-v") return runCommand("version", rest);
+async function dispatch(words: readonly string[]): Promise<void> {
+  const line = commandIn(words);
+  const end = words.includes("--") ? words.indexOf("--") : words.length;
+  if (line.id === "help" || words.slice(0, end).some(isHelpFlag)) return showHelp(line);
+  if (line.id !== undefined) return runCommand(line.id, line.argv);
+  if (words[0] === "--version" || words[0] === "-v") return runCommand("version", words.slice(1));
   // `blanket` without a command starts a node.
-  if (first === undefined || first.startsWith("-")) return runCommand("node", argv);
-  const id = aliases[first] ?? first;
-  const subcommand = `${id} ${rest[0]}`;
-  return Object.hasOwn(subcommands, subcommand)
-    ? runCommand(subcommand, rest.slice(1))
-    : runCommand(id, rest);
+  if (words.length > 0) checkLeadingFlags(words);
+  return runCommand("node", words);
+}
+
+function commandIn(words: readonly string[]): CommandLine {
+  return findCommand(words, (id) => Object.hasOwn(subcommands, id));
+}
+
+function isHelpFlag(word: string): boolean {
+  return word === "--help" || word === "-h";
 }
 
 async function runCommand(id: string, argv: readonly string[]): Promise<void> {
@@ -38,43 +45,26 @@ async function runCommand(id: string, argv: readonly string[]): Promise<void> {
   await new Loaded(id, argv).run();
 }
 
-/** What other tools call these commands. */
-const synonyms: ReadonlyMap<string, readonly string[]> = new Map([
-  ["stop", ["cancel"]],
-  ["kill", ["cancel", "signal"]],
-  ["status", ["show", "ps"]],
-]);
-
-function unknownCommand(id: string): BlanketError {
-  const meant = synonyms.get(id)?.filter((name) => Object.hasOwn(commands, name));
-  const close =
-    meant?.join(" or ") ??
-    didYouMean(id, ["help", ...Object.keys(commands), ...Object.keys(aliases)]);
-  const advice =
-    close === undefined ? "run `blanket help` to list the commands." : `did you mean ${close}?`;
-  return new BlanketError("COMMAND_INVALID", `unknown command ${id}; ${advice}`, {
-    command: id,
-  });
-}
-
-/** True for `help`, or for `--help` anywhere before `--`. */
-function asksForHelp(argv: readonly string[]): boolean {
-  const end = argv.indexOf("--");
-  const own = end < 0 ? argv : argv.slice(0, end);
-  return argv[0] === "help" || own.includes("--help") || own.includes("-h");
-}
-
-async function showHelp(argv: readonly string[]): Promise<void> {
-  const [first, second] = argv.filter((word) => !["help", "--help", "-h"].includes(word));
+async function showHelp(line: CommandLine): Promise<void> {
+  const words = [...(line.id?.split(" ") ?? []), ...line.argv];
+  const topic = words.filter((word) => !isHelpFlag(word) && word !== "help" && word !== "--all");
   const { readOutlines } = await import("./outline/read-outlines.ts");
   const { renderCommands, renderHelp } = await import("./outline/help.ts");
-  const { subcommandOf } = await import("./outline/outline.ts");
+  const { outlineAt } = await import("./outline/outline.ts");
   const outlines = await readOutlines();
   const { columns } = readScreen(process.env);
-  if (first === undefined) return print(renderCommands(outlines, columns));
-  // As in `dispatch`, flags without a command belong to `blanket node`.
-  const id = first.startsWith("-") ? "node" : (aliases[first] ?? first);
-  const outline = Object.hasOwn(outlines, id) ? outlines[id] : undefined;
+  // As in `dispatch`, flags without a command belong to `node`, unless they are connection flags.
+  const { id = "node" } = commandIn([...topic, "help"]);
+  if (id === "help") {
+    return print(renderCommands(outlines, columns));
+  }
+  const outline = outlineAt(outlines, id);
   if (outline === undefined) throw unknownCommand(id);
-  return print(renderHelp(subcommandOf(outline, second) ?? outline, columns));
+  if (line.id === "help") return print(renderHelp(outline, columns));
+  // `blanket run df -h` is a mistake, which the command explains.
+  const misplaced = flagsInUsersCommand(id, readWords(outline.flags, line.argv));
+  if (misplaced.some((word) => word.kind === "unknown" && isHelpFlag(word.text))) {
+    return runCommand(id, line.argv);
+  }
+  return print(renderHelp(outline, columns));
 }

@@ -14,6 +14,7 @@ import { checkout, runTool } from "../support/fault-tree.ts";
 import { needs } from "../support/needs.ts";
 import { buildArchive, unpack, userId } from "../support/release.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
+import { refusalOnTerminal } from "../support/terminal.ts";
 
 needs("tar");
 
@@ -46,6 +47,18 @@ test("two nodes join, run a task and serve the web UI", { tags: "smoke" }, async
   const page = await (await rabbit.request("GET", "/ui/")).text();
   const [script] = /assets\/[\w-]+\.js/.exec(page) ?? [];
   expect((await rabbit.request("GET", `/ui/${script}`)).status).toBe(200);
+});
+
+test("mistakes on a terminal get advice", { tags: "smoke" }, async () => {
+  const { tree } = await unpack(archive);
+  for (const [line, advice] of [
+    ["ps --bogus", "see `blanket ps --help`"],
+    ["ps --limit", "--limit N"],
+    ["run", "blanket run -- make test"],
+    ["show 0e4f 9ab0", "blanket show ID"],
+  ]) {
+    expect(await refusalOnTerminal(join(tree, "bin/blanket"), line)).toContain(advice);
+  }
 });
 
 test("it has the client, completions, a man page and the licences", async () => {

@@ -1,6 +1,8 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { findCommand } from "../../src/cli/command-line.ts";
+import { commands, subcommands } from "../../src/cli/command-table.ts";
 import { shell } from "./shell.ts";
 import { tempDirectory } from "./temp-directory.ts";
 
@@ -31,4 +33,12 @@ export async function commandLines(line: string): Promise<readonly (readonly str
   return readdirSync(heard).map((file) =>
     readFileSync(join(heard, file), "utf8").split("\0").slice(0, -1),
   );
+}
+
+/** The flags and arguments that a command gets from these words, without running it. */
+export async function parseLine(words: readonly string[]) {
+  const { id = "node", argv } = findCommand(words, (one) => Object.hasOwn(subcommands, one));
+  const Loaded = await { ...commands, ...subcommands }[id]();
+  const { flags, args } = await new Loaded(id, argv).parse(Loaded);
+  return { id, ...args, ...flags };
 }

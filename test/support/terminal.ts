@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 
 import { needs } from "./needs.ts";
 
@@ -22,7 +22,8 @@ export function startOnTerminal(
   environment: Readonly<Record<string, string | undefined>>,
 ): OnTerminal {
   needs("python3");
-  const env = { ...process.env, TERM: "xterm", ...environment };
+  // Libraries treat a terminal as a pipe if CI is set.
+  const env = { ...process.env, TERM: "xterm", CI: undefined, ...environment };
   const child = spawn("python3", ["-c", program, ...command], {
     env,
     stdio: ["pipe", "pipe", "inherit"],
@@ -35,4 +36,16 @@ export function startOnTerminal(
     type: (keys) => void child.stdin.write(keys),
     ended: once(child, "close").then(([code]) => code as number | null),
   };
+}
+
+/** The one line with which the CLI must refuse a command line, with exit code 2. */
+export async function refusalOnTerminal(launcher: string, line: string): Promise<string> {
+  const terminal = startOnTerminal([launcher, ...line.split(" ")], { BLANKET_URL: "127.0.0.1:1" });
+  const code = await terminal.ended;
+  expect({ line, code, out: terminal.out() }).toEqual({
+    line,
+    code: 2,
+    out: expect.stringMatching(/^blanket: [^\n]+\r\n$/),
+  });
+  return terminal.out();
 }

@@ -8,7 +8,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { Command } from "../command.ts";
 import { acrossRestart, ownTask } from "../connect/own-task.ts";
 import { connectionFlags } from "../flags/flag-table.ts";
-import { oclifFlags } from "../flags/oclif-flags.ts";
+import { oclifFlags, unmarkValue } from "../flags/oclif-flags.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 
 export class Checkpoint extends Command {
@@ -27,6 +27,7 @@ export class Checkpoint extends Command {
       char: "f",
       helpValue: "PATH",
       multiple: true,
+      parse: unmarkValue,
       summary: "Files or directories in the task's directory. Put TEXT before this flag.",
     }),
     ...oclifFlags(connectionFlags),

@@ -10,7 +10,11 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { shellLine } from "../flags/task-flags.ts";
 
 const execFlags = {
-  interactive: { kind: "switch", char: "i", summary: "Give the command a terminal." },
+  interactive: {
+    kind: "switch",
+    char: "i",
+    summary: "Give the command a terminal. -it means the same.",
+  },
   ...connectionFlags,
 } as const satisfies FlagTable;
 
@@ -22,7 +26,7 @@ export class Exec extends Command {
   static override examples = [
     "blanket exec last -- ls -l",
     "blanket exec train -- 'tail metrics.csv | cut -d, -f2'",
-    "blanket exec -i train -- python3",
+    "blanket exec -it train -- python3",
   ];
   static override args = {
     id: taskArgument,

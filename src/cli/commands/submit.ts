@@ -9,6 +9,7 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
+import { argumentsOf, type Word } from "../flags/read-words.ts";
 import { newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { groupFlags, readGroupFields } from "../groups/flags.ts";
@@ -20,7 +21,8 @@ const submitFlags = {
     kind: "text",
     char: "t",
     value: "TYPE",
-    summary: "Task type, as an alternative to the TYPE argument.",
+    summary:
+      "Task type, as an alternative to the TYPE argument. Beside that argument, -t means --tags.",
   },
   tags: {
     kind: "texts",
@@ -63,6 +65,22 @@ export class Submit extends Command {
   };
   static override flags = oclifFlags(submitFlags);
 
+  /** Beside the TYPE argument, `-t` means tags, as it does for `run`. */
+  protected override interpret(words: readonly Word[]): readonly Word[] {
+    const [type, surplus] = argumentsOf(words);
+    if (surplus !== undefined && words.some(({ kind }) => kind === "end")) {
+      throw new BlanketError(
+        "COMMAND_INVALID",
+        "`blanket submit` takes a task type; to run a command, use `blanket run -- COMMAND`.",
+      );
+    }
+    return words.map((word) =>
+      type !== undefined && word.kind === "flag" && word.typed === "-t" && word.value !== type
+        ? { ...word, flag: { name: "tags", value: submitFlags.tags.value } }
+        : word,
+    );
+  }
+
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Submit);
 
@@ -104,7 +122,7 @@ function typeOf(argument: string | undefined, flag: string | undefined): string 
   if (argument !== undefined && flag !== undefined && argument !== flag) {
     throw new BlanketError(
       "COMMAND_INVALID",
-      `${argument} and -t ${flag} are different task types; pass only one, or use --tags for tags.`,
+      `${argument} and --type ${flag} are different task types; pass only one, or use --tags for tags.`,
     );
   }
   return argument ?? flag;

@@ -1,10 +1,7 @@
-import { aliases } from "../command-aliases.ts";
-import {
-  subcommandOf,
-  type Outline,
-  type OutlinedFlag,
-  type Outlines,
-} from "../outline/outline.ts";
+import { findCommand } from "../command-line.ts";
+import { connectionFlags } from "../flags/flag-table.ts";
+import { argumentsOf, knownFlags, readWords } from "../flags/read-words.ts";
+import { outlineAt, type Outline, type Outlines } from "../outline/outline.ts";
 import { valuesOf, type Candidate, type Values } from "./values.ts";
 
 /** The completion context at the cursor. */
@@ -24,29 +21,20 @@ const listLabels: ReadonlySet<string> = new Set(["STATES", "TYPES", "NODES", "EV
 export function readLine(outlines: Outlines, line: string): Place {
   const [, ...words] = line.trimStart().split(/\s+/);
   const typed = words.pop() ?? "";
-  const [first = typed] = words;
-  const isCommand = words.length === 0 || first === "help";
-  if (isCommand && !typed.startsWith("-")) return placeOf(typed, { words: commandsOf(outlines) });
-  // Flags without a command belong to `blanket node`.
-  const isNode = first.startsWith("-");
-  const id = isNode ? "node" : (aliases[first] ?? first);
-  const outline = Object.hasOwn(outlines, id) ? outlines[id] : undefined;
+  const isSubcommand = (id: string) => outlineAt(outlines, id) !== undefined;
+  const { id, argv } = findCommand(words, isSubcommand);
+  const outline = outlineAt(outlines, id ?? "node");
+  const isTopLevel = id === undefined || id === "help";
+  const names = isTopLevel ? outlines : outline?.subcommands;
+  const isNameNext = findCommand([...argv, "name"], () => false).id === "name";
+  if (names !== undefined && isNameNext && !typed.startsWith("-")) {
+    return placeOf(typed, { words: commandsOf(names) });
+  }
   if (outline === undefined) return placeOf(typed, {});
-  const place = outline.subcommands === undefined ? placeIn : placeInSubcommand;
-  return place(id, outline, isNode ? words : words.slice(1), typed);
-}
-
-function placeInSubcommand(
-  id: string,
-  outline: Outline,
-  words: readonly string[],
-  typed: string,
-): Place {
-  const [word, ...rest] = words;
-  if (word === undefined) return placeOf(typed, { words: commandsOf(outline.subcommands ?? {}) });
-  const subcommand = subcommandOf(outline, word);
-  if (subcommand === undefined) return placeOf(typed, {});
-  return placeIn(`${id} ${word}`, subcommand, rest, typed);
+  if (names === undefined) return placeIn(id ?? "node", outline, argv, typed);
+  // Connection flags may come before the name. Without a name, other flags belong to `node`.
+  const flags = [...outline.flags, ...knownFlags(connectionFlags)];
+  return placeIn(id ?? "node", { ...outline, flags }, argv, typed);
 }
 
 function placeOf(typed: string, values: Values): Place {
@@ -57,10 +45,20 @@ function commandsOf(outlines: Outlines): readonly Candidate[] {
   return Object.entries(outlines).map(([word, { summary }]) => ({ word, text: summary }));
 }
 
-function placeIn(id: string, outline: Outline, words: readonly string[], typed: string): Place {
-  const { given, args, open, isOver } = readWords(outline, words);
-  const equals = typed.startsWith("--") ? typed.indexOf("=") : -1;
-  const flag = open ?? (equals < 0 || isOver ? undefined : findFlag(outline, typed)?.flag);
+function placeIn(id: string, outline: Outline, argv: readonly string[], typed: string): Place {
+  const { flags } = outline;
+  const words = readWords(flags, argv);
+  const given = Object.fromEntries(
+    words.flatMap((word) =>
+      word.kind === "flag" && word.value !== undefined ? [[word.flag.name, word.value]] : [],
+    ),
+  );
+  const isOver = words.some(({ kind }) => kind === "end");
+  const last = words.at(-1);
+  const isOpen = last?.kind === "flag" && last.flag.value !== undefined && last.value === undefined;
+  const open = isOpen ? last.flag : undefined;
+  const equals = typed.indexOf("=");
+  const flag = open ?? flags.find(({ name }) => !isOver && typed.startsWith(`--${name}=`));
   if (flag?.value !== undefined) {
     const from = open === undefined ? equals + 1 : 0;
     const comma = listLabels.has(flag.value) ? typed.lastIndexOf(",") + 1 : 0;
@@ -69,55 +67,10 @@ function placeIn(id: string, outline: Outline, words: readonly string[], typed: 
     return { typed: typed.slice(start), kept: typed.slice(0, start), values, given };
   }
   if (typed.startsWith("-") && !isOver) {
-    const flags = outline.flags.map(({ name, summary }) => ({ word: `--${name}`, text: summary }));
-    return { typed, kept: "", values: { words: flags }, given };
+    const names = flags.map(({ name, summary }) => ({ word: `--${name}`, text: summary }));
+    return { typed, kept: "", values: { words: names }, given };
   }
-  return { typed, kept: "", values: argumentValues(id, outline, args), given };
-}
-
-interface ReadWords {
-  readonly given: Readonly<Record<string, string>>;
-  readonly args: readonly string[];
-  /** The flag whose value comes next. */
-  readonly open: OutlinedFlag | undefined;
-  /** True after `--`, which ends the flags. */
-  readonly isOver: boolean;
-}
-
-function readWords(outline: Outline, words: readonly string[]): ReadWords {
-  const given: Record<string, string> = {};
-  const args: string[] = [];
-  let open: OutlinedFlag | undefined;
-  for (const [index, word] of words.entries()) {
-    if (open !== undefined) {
-      given[open.name] = word;
-      open = undefined;
-      continue;
-    }
-    if (word === "--") {
-      return { given, args: [...args, ...words.slice(index + 1)], open, isOver: true };
-    }
-    const found = findFlag(outline, word);
-    if (found === undefined) {
-      if (!/^-./.test(word)) args.push(word);
-    } else if (found.flag.value !== undefined) {
-      if (found.attached === undefined) open = found.flag;
-      else given[found.flag.name] = found.attached;
-    }
-  }
-  return { given, args, open, isOver: false };
-}
-
-function findFlag(
-  { flags }: Outline,
-  word: string,
-): { readonly flag: OutlinedFlag; readonly attached: string | undefined } | undefined {
-  const long = /^--(?<name>[^=]+)(?:=(?<value>.*))?$/.exec(word)?.groups;
-  const short = /^-(?<name>[^-])(?<value>.+)?$/.exec(word)?.groups;
-  const flag = flags.find(
-    ({ name, char }) => name === long?.["name"] || char === (short?.["name"] ?? "-"),
-  );
-  return flag === undefined ? undefined : { flag, attached: (long ?? short)?.["value"] };
+  return { typed, kept: "", values: argumentValues(id, outline, argumentsOf(words)), given };
 }
 
 /** What follows the first argument of these commands. */

@@ -17,6 +17,15 @@ export function oclifFlags<const T extends FlagTable>(
   };
 }
 
+/** oclif refuses a value that looks like a flag, even in `--grep=-f`. No argument has a NUL. */
+export function markValue(value: string): string {
+  return value.startsWith("-") ? `\0${value}` : value;
+}
+
+export async function unmarkValue(value: string): Promise<string> {
+  return value.replace("\0", "");
+}
+
 function oclifFlag(row: FlagRow) {
   const { kind, char, value } = row;
   const shown = {
@@ -29,8 +38,8 @@ function oclifFlag(row: FlagRow) {
     case "switch":
       return boolean(shown);
     case "text":
-      return string(shown);
+      return string({ ...shown, parse: unmarkValue });
     case "texts":
-      return string({ ...shown, multiple: true, multipleNonGreedy: true });
+      return string({ ...shown, parse: unmarkValue, multiple: true, multipleNonGreedy: true });
   }
 }

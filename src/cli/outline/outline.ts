@@ -1,4 +1,18 @@
-import type { Declaration } from "../command.ts";
+import type { ArgInput, FlagInput } from "@oclif/core/parser";
+
+/** The static members of a command. */
+export interface Declaration {
+  readonly summary: string;
+  readonly description?: string;
+  readonly usage?: string;
+  readonly examples: readonly string[];
+  readonly args: ArgInput;
+  readonly flags: FlagInput;
+  readonly usualFlags?: UsualFlags;
+}
+
+/** The flags that `--help` describes, by heading. Default: all but the connection flags. */
+export type UsualFlags = Readonly<Record<string, readonly string[]>>;
 
 /** A command's self-description, shared by help, completion and docs/cli.md. */
 export interface Outline {
@@ -11,6 +25,7 @@ export interface Outline {
   readonly description: string;
   readonly args: readonly OutlinedArgument[];
   readonly flags: readonly OutlinedFlag[];
+  readonly usualFlags?: UsualFlags;
   readonly examples: readonly string[];
   /** Keyed by the second word. Set if the subcommands have their own flags. */
   readonly subcommands?: Outlines;
@@ -45,8 +60,11 @@ export function byGroup(
   return [...Map.groupBy(Object.entries(outlines), ([, { group }]) => group)];
 }
 
-export function subcommandOf({ subcommands = {} }: Outline, word = ""): Outline | undefined {
-  return Object.hasOwn(subcommands, word) ? subcommands[word] : undefined;
+/** `id` is a command, or a subcommand such as `schedule next`. */
+export function outlineAt(outlines: Outlines, id: string): Outline | undefined {
+  const [name = "", ...rest] = id.split(" ");
+  const outline = Object.hasOwn(outlines, name) ? outlines[name] : undefined;
+  return rest.length === 0 ? outline : outlineAt(outline?.subcommands ?? {}, rest.join(" "));
 }
 
 export function outlineOf(id: string, group: string, command: Declaration): Outline {
@@ -68,6 +86,7 @@ export function outlineOf(id: string, group: string, command: Declaration): Outl
       ...(flag.type === "option" ? { value: flag.helpValue?.toString() ?? "VALUE" } : {}),
       summary: flag.summary ?? "",
     })),
+    ...(command.usualFlags === undefined ? {} : { usualFlags: command.usualFlags }),
     examples: command.examples,
   };
 }

@@ -49,8 +49,8 @@ export class ScheduleAdd extends Command {
   ].join("\n\n");
   static override usage = "schedule add NAME WHEN --type TYPE|-- COMMAND…";
   static override examples = [
-    'blanket schedule add backup "30 2 * * *" --tz Europe/Berlin --type backup -e TARGET=/srv',
     'blanket schedule add ping "@every 30s" -- curl -fsS localhost:9000/health',
+    'blanket schedule add backup "30 2 * * *" --tz Europe/Berlin --type backup -e TARGET=/srv',
     "blanket schedule add tidy @daily --on-every-node -f tidy.sh -- ./tidy.sh",
     "blanket schedule add jupyter @always -- jupyter lab",
   ];

@@ -70,7 +70,7 @@ export function withoutOneTimeFlags<T extends object>(table: T): Omit<T, Refused
 
 /** Rethrows a parse error, with the alternative if it is about a flag of `run` or `submit`. */
 export function explainTaskFlag(error: unknown): never {
-  const { flags } = error as { readonly flags?: unknown };
+  const flags = error instanceof BlanketError ? error.details["flags"] : undefined;
   for (const word of Array.isArray(flags) ? flags : []) {
     const flag = String(word).replace(/=.*/s, "");
     const alternative = alternatives[flag];

@@ -1,7 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { escaped } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
-import { usageError } from "../usage-error.ts";
 import { exitCode } from "./exit-codes.ts";
 
 /** Prints a one-line error to stderr and returns its exit code. */
@@ -18,8 +17,6 @@ export function reportFailure(error: unknown): number {
 
 function toBlanketError(error: unknown): BlanketError {
   if (error instanceof BlanketError) return error;
-  const usage = usageError(error);
-  if (usage !== undefined) return usage;
   if (error instanceof Error && "code" in error && error.code === "ECONNRESET") {
     const sentence = "the connection closed before the response was complete; try again.";
     return new BlanketError("DOWNLOAD_FAILED", sentence, {}, error);

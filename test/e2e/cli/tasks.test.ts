@@ -28,7 +28,7 @@ describe("submit", () => {
   test("says what became of it, with a reason where it waits", async () => {
     const line = await cli.output("submit", "bash_task", "-e", "DEFAULT_COMMAND=true");
     expect(line).toMatch(/^[0-9a-f]{8} is (?:starting|running) on rabbit\n$/);
-    const waits = await cli.output("submit", "bash_task", "--tags", "gpu");
+    const waits = await cli.output("submit", "bash_task", "-t", "gpu");
     expect(waits).toMatch(
       /^([0-9a-f]{8}) is waiting: no live node has tag gpu \(blanket why \1\)\n$/,
     );
@@ -78,6 +78,7 @@ describe("submit", () => {
   test.each([
     [["bash_taks"], "did you mean bash_task?"],
     [[], "missing task type"],
+    [["bash_task", "--type", "echo_task"], "are different task types"],
     [["bash_task", "-e", "{"], "-e starts with { but is not valid JSON"],
     [["bash_task", "-e", '{"a": {"b": 1}}'], "environment.a"],
     [["bash_task", "--prority", "1"], "has no flag --prority; did you mean --priority?"],

@@ -124,6 +124,19 @@ test("a detached shell goes on, and `attach` shows its recent screen", async () 
   await enter("echo same $kept", /^same frog$/m);
 });
 
+test("Docker's -it works for `run` and `exec`, also after a connection flag", async () => {
+  const { blanket, client, press, enter, endsWith } = openTerminal();
+  const run = `-u ${pair.entry.url} run -it -t node:otter -- '${bash}'`;
+  const [, id = ""] = await blanket(run, /(\w+) is starting[^]*far:$/);
+  // The launcher sets this for a node, and a line that starts with a flag may start one.
+  expect(readFileSync(`/proc/${client()}/environ`, "utf8")).not.toContain("MALLOC_MMAP");
+  await enter("echo kept >note; echo wrote $?", /^wrote 0$/m);
+  press("exit 3", "Enter");
+  await endsWith(3);
+  await blanket(`exec -it ${id} 'test -t 0 && cat note'`, /^kept$/m);
+  await endsWith(0);
+});
+
 test("`cancel` does not wait for the grace of an interactive bash", async () => {
   const { id } = await pair.entry.submit({ type: "patient", interactive: true, ...onHost });
   const { blanket, endsWith } = openTerminal();

@@ -5,12 +5,11 @@
  */
 import { readdirSync } from "node:fs";
 
-import { parse } from "@oclif/core/parser";
 import { expect, test } from "vitest";
 
 import { aliases } from "../../../src/cli/command-aliases.ts";
 import { commands, subcommands } from "../../../src/cli/command-table.ts";
-import { commandLines } from "../../support/command-lines.ts";
+import { commandLines, parseLine } from "../../support/command-lines.ts";
 
 const folder = new URL("../../../src/cli/commands", import.meta.url);
 const all = { ...commands, ...subcommands };
@@ -44,13 +43,7 @@ test.each(Object.entries(all))("%s has examples that it takes", async (id, load)
     expect([example, names[index]]).toEqual([example, expect.arrayContaining([id.split(" ")[0]])]);
   }
   expect(examples).not.toEqual([]);
-  for (const [name = "", ...argv] of lines.flat()) {
-    const subcommand = subcommands[`${name} ${argv[0]}`];
-    const { flags = {}, args = {} } =
-      (await (subcommand ?? commands[aliases[name] ?? name])?.()) ?? {};
-    await expect(
-      parse(argv.slice(subcommand === undefined ? 0 : 1), { flags, args, strict: true }),
-      name,
-    ).resolves.toBeDefined();
+  for (const words of lines.flat()) {
+    await expect(parseLine(words), words.join(" ")).resolves.toBeDefined();
   }
 });

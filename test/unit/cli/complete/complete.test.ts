@@ -46,6 +46,13 @@ test.each([
   ["run --wait -- ma", [":files"]],
   ["export ", [":files"]],
   ["version x", []],
+  ["-u otter sho", ["show"]],
+  ["--context=lab -p 1 ps --st", ["--states"]],
+  ["-u otter schedule ne", ["next"]],
+  ["schedule -u otter ne", ["next"]],
+  ["--context lo", ["local"]],
+  ["-u otter --cont", ["--context"]],
+  ["run -it --fol", ["--follow"]],
   ["wait last --timeout ", []],
 ])("%s can go on with %j", async (line, words) => {
   expect(await offered(`blanket ${line}`)).toEqual(words);
@@ -63,6 +70,7 @@ test("what the node knows, and the command can be done to", async () => {
   expect(await offered("blanket worker drain ")).toEqual([worker?.id]);
   expect(await offered("blanket submit bash")).toEqual(["bash_task"]);
   expect(await offered(`blanket show -p ${rest.port} aab`, "127.0.0.1:1")).toEqual(["aabbbbbb"]);
+  expect(await offered(`blanket -p ${rest.port} show aab`, "127.0.0.1:1")).toEqual(["aabbbbbb"]);
 });
 
 test("a node that speaks HTTPS alone, where its certificate is believed", async () => {

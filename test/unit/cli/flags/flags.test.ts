@@ -124,6 +124,7 @@ describe("the fast reader of flags", () => {
       types: ["a=b"],
       requiredTags: ["x"],
     });
+    expect(read("-l=5")).toEqual({ limit: "5" });
     expect(read("-ql5", "--json", "--json")).toEqual({ quiet: true, limit: "5", json: true });
   });
 
@@ -138,7 +139,8 @@ describe("the fast reader of flags", () => {
     [["--limit"]],
     [["--limit="]],
     [["-l", "-5"]],
-    [["-l=5"]],
+    [["-types=a"]],
+    [["-t", "--"]],
     [["-l", "1", "-l", "2"]],
     [["--constructor", "x"]],
   ])("leaves %j to oclif", (argv) => {

@@ -1,0 +1,54 @@
+/** Rewrites the errors of oclif's parser, which span several paragraphs. */
+import { BlanketError } from "../../core/errors.ts";
+import type { Word } from "../flags/read-words.ts";
+import type { Outline } from "../outline/outline.ts";
+
+/** oclif does not export its error classes. */
+interface ParseError {
+  readonly message: string;
+  /** Declarations of missing arguments, or unexpected arguments as typed. */
+  readonly args?: readonly ({ readonly name: string } | string)[];
+}
+
+/** Returns any other error unchanged. */
+export function usageError(
+  error: unknown,
+  id: string,
+  outline: Outline,
+  words: readonly Word[],
+): unknown {
+  if (!(error instanceof Error) || !("oclif" in error)) return error;
+  const { message, args: [first] = [] } = error as ParseError;
+  let sentence: string;
+  if (first === undefined) sentence = firstLine(message);
+  else if (typeof first === "string") sentence = surplus(first, id, outline);
+  else
+    sentence = `\`blanket ${id}\` requires ${first.name.toUpperCase()}${missing(id, outline, words)}.`;
+  return new BlanketError("COMMAND_INVALID", sentence, {}, error);
+}
+
+function surplus(text: string, id: string, { args, usage, examples }: Outline): string {
+  const problem = `unexpected argument ${JSON.stringify(text)}`;
+  if (id === "node" && /^(?:ls|list)$/.test(text)) return `${problem}; use \`blanket ls nodes\`.`;
+  if (args.length > 0) return `${problem}; use \`blanket ${usage}\`.`;
+  const example = examples.find((one) => one.startsWith(`blanket ${id} -`));
+  const advice = example === undefined ? "no arguments" : `only flags, as in \`${example}\``;
+  return `${problem}; \`blanket ${id}\` takes ${advice}.`;
+}
+
+function missing(id: string, { examples }: Outline, words: readonly Word[]): string {
+  const given = words.flatMap((word) => (word.kind === "flag" ? [word.flag.name] : []));
+  if (id === "run" && given.includes("each")) {
+    return "; add `-- COMMAND {}`, or `-- {}` to run each item as a command line";
+  }
+  if (id === "run" && given.includes("interactive")) {
+    return " after --, as in `blanket run -it -- bash`; a word right after -t is a tag";
+  }
+  return `, as in \`${examples[0]}\``;
+}
+
+/** For a message such as "Flag --limit can only be specified once". */
+function firstLine(message: string): string {
+  const [line = ""] = message.split("\n");
+  return `${line.replace(/^Flag /, "").replace(/\.$/, "")}.`;
+}
