@@ -45,18 +45,20 @@ async function runCommand(id: string, argv: readonly string[]): Promise<void> {
   await new Loaded(id, argv).run();
 }
 
+/** `--help` is short. `help COMMAND` and `help --all` are complete. */
 async function showHelp(line: CommandLine): Promise<void> {
   const words = [...(line.id?.split(" ") ?? []), ...line.argv];
   const topic = words.filter((word) => !isHelpFlag(word) && word !== "help" && word !== "--all");
   const { readOutlines } = await import("./outline/read-outlines.ts");
   const { renderCommands, renderHelp } = await import("./outline/help.ts");
+  const { renderOverview, renderShortHelp } = await import("./outline/short-help.ts");
   const { outlineAt } = await import("./outline/outline.ts");
   const outlines = await readOutlines();
   const { columns } = readScreen(process.env);
   // As in `dispatch`, flags without a command belong to `node`, unless they are connection flags.
   const { id = "node" } = commandIn([...topic, "help"]);
   if (id === "help") {
-    return print(renderCommands(outlines, columns));
+    return print((words.includes("--all") ? renderCommands : renderOverview)(outlines, columns));
   }
   const outline = outlineAt(outlines, id);
   if (outline === undefined) throw unknownCommand(id);
@@ -66,5 +68,5 @@ async function showHelp(line: CommandLine): Promise<void> {
   if (misplaced.some((word) => word.kind === "unknown" && isHelpFlag(word.text))) {
     return runCommand(id, line.argv);
   }
-  return print(renderHelp(outline, columns));
+  return print(renderShortHelp(id, outline, columns));
 }

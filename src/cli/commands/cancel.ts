@@ -28,6 +28,10 @@ export class Cancel extends Command {
         "Still run the `always` steps of a workflow run. The command does not wait for them.",
     },
   });
+  static override usualFlags = {
+    Flags: ["yes", "force"],
+    Filters: ["states", "types", "name", "label", "mine"],
+  };
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Cancel);

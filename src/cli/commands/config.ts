@@ -13,6 +13,9 @@ export class Config extends Command {
     "Takes the same flags as `blanket node` and prints the settings that a node would start with. It does not contact a node. To see the settings of a running node, call `GET /config/`.";
   static override examples = ["blanket config", "blanket config --config node.toml --json"];
   static override flags = oclifFlags({ ...nodeFlags, ...jsonFlag });
+  static override usualFlags = {
+    Flags: ["config", "data", "json"],
+  };
 
   async run(): Promise<void> {
     const { json, ...flags } = (await this.parse(Config)).flags;

@@ -68,6 +68,11 @@ export class Edit extends Command {
   ];
   static override args = { id: idArgument };
   static override flags = oclifFlags(editFlags);
+  static override usualFlags = {
+    Input: ["env", "file"],
+    Placement: ["tags", "gpus", "cpus", "memory"],
+    Timing: ["priority", "in", "at", "timeout", "retries"],
+  };
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Edit);

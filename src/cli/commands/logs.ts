@@ -60,6 +60,11 @@ export class Logs extends Command {
     id: wordArgument({ description: `${runArgument.description} Required without --grep.` }),
   };
   static override flags = oclifFlags(logsFlags);
+  static override usualFlags = {
+    Flags: ["follow", "tail", "stream", "attempt"],
+    Groups: ["step", "failed"],
+    Search: ["grep", "states", "since"],
+  };
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Logs);

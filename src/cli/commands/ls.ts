@@ -89,6 +89,10 @@ export class Ls extends Command {
     }),
   };
   static override flags = oclifFlags(lsFlags);
+  static override usualFlags = {
+    Filters: ["states", "types", "limit"],
+    Output: ["output", "quiet", "json"],
+  };
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Ls);

@@ -30,6 +30,10 @@ export class Node extends Command {
     "blanket node --http 8783 --listen 0.0.0.0:8784 --data ~/blanket-2 --name second",
   ];
   static override flags = oclifFlags({ ...nodeFlags, ...temporaryFlags });
+  static override usualFlags = {
+    Node: ["name", "slots", "tags", "data", "config"],
+    Network: ["http", "listen", "join"],
+  };
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Node);

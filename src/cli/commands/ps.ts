@@ -31,6 +31,21 @@ export class Ps extends Command {
     "blanket ps --template '{{.id}} {{.state}}'",
   ];
   static override flags = oclifFlags(psFlags);
+  static override usualFlags = {
+    Filters: [
+      "all",
+      "states",
+      "types",
+      "name",
+      "label",
+      "search",
+      "node",
+      "since",
+      "mine",
+      "group",
+    ],
+    Output: ["watch", "output", "quiet", "json"],
+  };
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Ps);

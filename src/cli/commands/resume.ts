@@ -16,6 +16,10 @@ export class Resume extends Command {
   ];
   static override args = { id: idsArgument };
   static override flags = oclifFlags(changeFlags);
+  static override usualFlags = {
+    Flags: ["yes"],
+    Filters: ["states", "types", "name", "label", "mine"],
+  };
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Resume);

@@ -58,6 +58,11 @@ export class Retry extends Command {
   ];
   static override args = { id: idsArgument };
   static override flags = oclifFlags(retryFlags);
+  static override usualFlags = {
+    Flags: ["wait", "follow", "from", "dry-run", "yes"],
+    Changes: ["env", "file", "memory", "timeout"],
+    Filters: ["states", "since"],
+  };
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Retry);

@@ -42,6 +42,10 @@ export class Rm extends Command {
   ];
   static override args = { id: idsArgument };
   static override flags = oclifFlags(rmFlags);
+  static override usualFlags = {
+    Flags: ["yes", "force"],
+    Filters: ["states", "types", "label", "until"],
+  };
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Rm);

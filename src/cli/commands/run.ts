@@ -73,6 +73,12 @@ export class Run extends Command {
     }),
   };
   static override flags = oclifFlags(runFlags);
+  static override usualFlags = {
+    Input: ["file", "env", "cwd"],
+    Placement: ["tags", "gpus", "memory"],
+    Arrays: ["array", "each"],
+    Result: ["name", "timeout", "wait", "follow", "get", "interactive"],
+  };
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Run);

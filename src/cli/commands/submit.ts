@@ -64,6 +64,12 @@ export class Submit extends Command {
     type: wordArgument({ description: "Task type. Run `blanket ls types` to list them." }),
   };
   static override flags = oclifFlags(submitFlags);
+  static override usualFlags = {
+    Input: ["file", "env"],
+    Placement: ["tags", "gpus", "memory"],
+    Arrays: ["array", "matrix", "each"],
+    Result: ["name", "timeout", "wait", "follow", "get"],
+  };
 
   /** Beside the TYPE argument, `-t` means tags, as it does for `run`. */
   protected override interpret(words: readonly Word[]): readonly Word[] {

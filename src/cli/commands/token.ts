@@ -102,6 +102,9 @@ export class Token extends Command {
     }),
   };
   static override flags = oclifFlags(tokenFlags);
+  static override usualFlags = {
+    "Access tokens": ["scope", "name", "expires", "types", "user", "own"],
+  };
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Token);

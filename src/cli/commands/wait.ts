@@ -31,6 +31,10 @@ export class Wait extends Command {
   ];
   static override args = { id: idsArgument };
   static override flags = oclifFlags(waitFlags);
+  static override usualFlags = {
+    Flags: ["for", "timeout", "json"],
+    Filters: ["states", "name", "label", "mine"],
+  };
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Wait);

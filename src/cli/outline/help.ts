@@ -1,5 +1,12 @@
 import { displayWidth } from "../present/width.ts";
-import { byGroup, formsOf, labelOf, type Outline, type Outlines } from "./outline.ts";
+import {
+  byGroup,
+  formsOf,
+  labelOf,
+  type Outline,
+  type OutlinedFlag,
+  type Outlines,
+} from "./outline.ts";
 
 /** Longer lines are hard to read, however wide the terminal is. */
 const columnsMax = 100;
@@ -15,10 +22,16 @@ const firstSteps = [
   ["blanket ps", "list recent tasks"],
 ] as const;
 
-/** `blanket help`. */
-export function renderCommands(outlines: Outlines, columns: number | undefined): string {
+type Row = readonly [label: string, text: string];
+
+export function renderIntro(columns: number | undefined): string {
   const exampleWidth = Math.max(...firstSteps.map(([line]) => line.length));
   const examples = firstSteps.map(([line, note]) => `  ${line.padEnd(exampleWidth)}  # ${note}\n`);
+  return `${wrap(tagline, columns)}\n\nEXAMPLES\n${examples.join("")}`;
+}
+
+/** `blanket help --all`. */
+export function renderCommands(outlines: Outlines, columns: number | undefined): string {
   // Pad every name to the same width, so that the groups line up.
   const nameWidth = Math.max(...Object.keys(outlines).map((id) => id.length));
   const groups = byGroup(outlines).map(([heading, commands]) =>
@@ -29,50 +42,44 @@ export function renderCommands(outlines: Outlines, columns: number | undefined):
     ),
   );
   return [
-    `${wrap(tagline, columns)}\n`,
-    `EXAMPLES\n${examples.join("")}`,
+    renderIntro(columns),
     ...groups,
-    `${wrap("Run `blanket COMMAND --help` for a command's flags and examples.", columns)}\n`,
+    `${wrap("Run `blanket help COMMAND` for a command's flags and examples.", columns)}\n`,
   ].join("\n");
 }
 
 /** `blanket help COMMAND`. */
 export function renderHelp(outline: Outline, columns: number | undefined): string {
-  const { summary, usage, args, flags, description, examples } = outline;
+  const { summary, usage, flags, description, examples } = outline;
   const paragraphs = description.split("\n\n").map((paragraph) => wrap(paragraph, columns));
   return [
     `${wrap(summary, columns)}\n`,
     description === "" ? "" : `${paragraphs.join("\n\n")}\n`,
     `USAGE\n  blanket ${usage}\n`,
-    list(
-      "SUBCOMMANDS",
-      Object.entries(outline.subcommands ?? {}).map(([word, { summary: text }]) => [word, text]),
-      columns,
-    ),
-    list(
-      "ARGUMENTS",
-      args.map((argument) => [labelOf(argument), argument.summary]),
-      columns,
-    ),
-    list(
-      "FLAGS",
-      flags.map((flag) => [
-        `${flag.char === undefined ? "    " : ""}${formsOf(flag)}`,
-        flag.summary,
-      ]),
-      columns,
-    ),
+    subcommandList(outline, columns),
+    argumentList(outline, columns),
+    list("FLAGS", flags.map(flagRow), columns),
     `EXAMPLES\n${examples.map((example) => `  ${example}\n`).join("")}`,
   ]
     .filter((part) => part !== "")
     .join("\n");
 }
 
-function list(
-  heading: string,
-  rows: readonly (readonly [label: string, text: string])[],
-  columns: number | undefined,
-): string {
+export function subcommandList({ subcommands = {} }: Outline, columns: number | undefined): string {
+  const rows = Object.entries(subcommands).map(([word, { summary }]): Row => [word, summary]);
+  return list("SUBCOMMANDS", rows, columns);
+}
+
+export function argumentList({ args }: Outline, columns: number | undefined): string {
+  const rows = args.map((argument): Row => [labelOf(argument), argument.summary]);
+  return list("ARGUMENTS", rows, columns);
+}
+
+export function flagRow(flag: OutlinedFlag): Row {
+  return [`${flag.char === undefined ? "    " : ""}${formsOf(flag)}`, flag.summary];
+}
+
+export function list(heading: string, rows: readonly Row[], columns: number | undefined): string {
   if (rows.length === 0) return "";
   const widths = rows.map(([label]) => displayWidth(label));
   const width = Math.max(...widths.filter((one) => one <= labelColumnsMax), 0);
@@ -86,7 +93,7 @@ function list(
 }
 
 /** Wraps at spaces. Text indented by four spaces is code and is left unchanged. */
-function wrap(text: string, columns = 80, indent = ""): string {
+export function wrap(text: string, columns = 80, indent = ""): string {
   if (text.startsWith("    ")) return text;
   const width = Math.max(Math.min(columns, columnsMax) - indent.length, 20);
   const lines: string[] = [];

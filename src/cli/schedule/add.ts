@@ -65,6 +65,11 @@ export class ScheduleAdd extends Command {
     }),
   };
   static override flags = oclifFlags(addFlags);
+  static override usualFlags = {
+    Timing: ["tz", "overlap", "catch-up"],
+    Task: ["type", "tags", "file", "env", "cwd", "timeout", "retries"],
+    Alerts: ["notify"],
+  };
 
   async run(): Promise<void> {
     const { own, command } = splitCommand(this.argv);

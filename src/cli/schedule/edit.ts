@@ -61,6 +61,11 @@ export class ScheduleEdit extends Command {
     when: wordArgument({ multiple: true, description: whenSummary }),
   };
   static override flags = oclifFlags(editFlags);
+  static override usualFlags = {
+    Timing: ["when", "tz", "overlap", "catch-up"],
+    Task: ["tags", "file", "env", "cwd", "timeout", "retries"],
+    Alerts: ["notify"],
+  };
 
   async run(): Promise<void> {
     const { own, command } = splitCommand(this.argv);

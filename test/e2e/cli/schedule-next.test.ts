@@ -51,6 +51,7 @@ test.concurrent("a dry run lists entries and errors, and names each bad line", a
 
 test.concurrent("a subcommand has its own help and completion", async ({ expect }) => {
   expect(await cli.output("schedule", "next", "--help")).toContain("--after TIME");
+  expect(await cli.output("help", "schedule", "next")).toContain("--after TIME");
   const completed = await cli.output("completion", "--line", "blanket schedule next --a");
   expect(completed).toMatch(/^--after\t/);
 });

@@ -39,18 +39,20 @@ describe("whoever is asked for nothing", () => {
   });
 
   test.each([
-    [["frobnicate"], "unknown command frobnicate; run `blanket help` to list the commands."],
+    [["frobnicate"], "unknown command frobnicate; run `blanket help` to list the commands"],
     [["shwo", "1"], "unknown command shwo; did you mean show?"],
     [["hlep"], "unknown command hlep; did you mean help?"],
     [["ps", "--sates", "ERROR"], "`blanket ps` has no flag --sates; did you mean --states?"],
     [["ls", "nodes", "-o", "tall"], '--output is "tall"; use one of wide, plain, json, name.'],
     [["show", ""], "ID is empty; if it comes from a shell variable"],
     [["rm", "0e4f", ""], "ID is empty; "],
-    [["show"], "`blanket show` requires ID; see `blanket show --help`."],
+    [["show"], "`blanket show` requires ID, as in `blanket show 0e4f`."],
     [["ps", "x"], 'unexpected argument "x"'],
-    [["ps", "-l"], "--limit expects a value."],
+    [["ps", "-l"], "--limit expects a value, as in `-l N`."],
     [["ls", "what"], "`blanket ls` cannot list what"],
     [["rm"], "`blanket rm` requires ID"],
+    [["run", "df", "-h"], "`blanket run` has no flag -h; put -- before"],
+    [["constructor"], "unknown command constructor; "],
     [["--slots", "many"], '--slots is "many"'],
   ])("%j is refused with exit 2", async (args, sentence) => {
     const ended = await cli.blanket(...args);
@@ -72,8 +74,11 @@ describe("whoever is asked for nothing", () => {
     expect(await cli.output("version")).toContain(`blanket ${version} (Node v`);
     expect(await cli.output("--version")).toBe(await cli.output("version"));
     expect(await cli.output("help")).toContain("submit ");
-    expect(await cli.output("submit", "--help")).toBe(await cli.output("help", "submit"));
-    expect(await cli.output("-n", "2", "--help")).toBe(await cli.output("help", "node"));
+    expect(await cli.output("help", "--all")).toMatch(/^ {2}uncordon +Allow /m);
+    expect(await cli.output("help", "submit")).toMatch(/^ +--gitignore +Leave /m);
+    expect(await cli.output("-u", "otter", "-h")).toBe(await cli.output("help"));
+    expect(await cli.output("submit", "--help")).toContain("`blanket help submit`");
+    expect(await cli.output("-n", "2", "--help")).toBe(await cli.output("node", "-h"));
   });
 });
 

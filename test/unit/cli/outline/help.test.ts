@@ -4,17 +4,18 @@
  */
 import { beforeAll, expect, test } from "vitest";
 
-import { commandGroups, commands } from "../../../../src/cli/command-table.ts";
+import { commandGroups, commands, subcommands } from "../../../../src/cli/command-table.ts";
 import { renderCommands, renderHelp } from "../../../../src/cli/outline/help.ts";
-import type { Outlines } from "../../../../src/cli/outline/outline.ts";
+import { outlineAt, type Outlines } from "../../../../src/cli/outline/outline.ts";
 import { readOutlines } from "../../../../src/cli/outline/read-outlines.ts";
+import { renderOverview, renderShortHelp } from "../../../../src/cli/outline/short-help.ts";
 
 let outlines: Outlines;
 beforeAll(async () => {
   outlines = await readOutlines();
 });
 
-test("the overview has a description, three examples, and every command in one group", () => {
+test("the complete overview has a description, three examples, and every command in one group", () => {
   const [description, examples = "", ...rest] = renderCommands(outlines, 80).split("\n\n");
   expect(description).toMatch(/^Blanket .+\.$/);
   expect(examples).toMatch(/^EXAMPLES(?:\n {2}blanket .+){3}$/);
@@ -74,3 +75,36 @@ EXAMPLES
   blanket get nightly --step report --file report.pdf
 `);
 });
+
+/** A long example takes several rows of a terminal. */
+const rowsOf = (page) =>
+  page
+    .trimEnd()
+    .split("\n")
+    .reduce((sum, line) => sum + Math.max(Math.ceil(line.length / 80), 1), 0);
+
+test("the short overview fits in 45 lines, and has each command once", () => {
+  const page = renderOverview(outlines, 80);
+  expect(rowsOf(page)).toBeLessThanOrEqual(45);
+  const [, , usual, others] = page.split("\n\n");
+  const described = usual.match(/(?<=^ {2})\w+(?= +[A-Z])/gm);
+  const named = others.match(/(?<=\S {2,}|, |^ {4,})[a-z]+/gm);
+  expect(described).toContain("run");
+  const listed: string[] = [...described, ...named];
+  expect(listed.toSorted()).toEqual(Object.keys(commands).toSorted());
+});
+
+test.each(Object.keys({ ...commands, ...subcommands }))(
+  "the short help of %s fits in 60 lines, starts with examples and has every flag",
+  (id) => {
+    const outline = outlineAt(outlines, id);
+    const page = renderShortHelp(id, outline, 80);
+    expect(rowsOf(page)).toBeLessThanOrEqual(60);
+    expect(page.split("\n\n")[1]).toMatch(/^EXAMPLES\n/);
+    const names = outline.flags.map(({ name }) => name);
+    expect(names).toEqual(expect.arrayContaining(Object.values(outline.usualFlags ?? {}).flat()));
+    const described = page.match(/(?<=^ {2}(?:-\w, | {4})--)[\w-]+/gm) ?? [];
+    const named = /^OTHER FLAGS\n(.+?)\n\n/ms.exec(page)?.[1].match(/(?<=--)\S+/g) ?? [];
+    expect([...described, ...named].toSorted()).toEqual(names.toSorted());
+  },
+);
