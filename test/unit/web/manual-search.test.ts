@@ -21,6 +21,14 @@ test.for([
   ["notif", "notifications"],
   ["how do I open the firewall?", "clusters"],
   ["blanket run", "cli#blanket-run"],
+  ["timeout", "how-to#set-a-timeout"],
+  ["priority", "how-to#set-a-priority"],
+  ["logs", "how-to#read-logs"],
+  ["log in", "connecting#log-in"],
+  ["email", "notifications#send-email"],
+  ["cancel a task", "how-to#cancel-a-task"],
+  ["how do I add a machine", "clusters#add-a-machine"],
+  ["task stuck waiting", "troubleshooting#a-task-is-stuck-waiting"],
 ])("%j leads first to %s", ([query, place]) => {
   expect(search(query)[0]?.path).toContain(`manual/${place}`);
 });
