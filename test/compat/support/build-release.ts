@@ -63,6 +63,7 @@ async function build(directory: string, commit: string): Promise<void> {
   await run("tar", "-xf", archive);
   // No test opens a release's web UI. Without it, the build needs none of the browser packages.
   writeFileSync(join(directory, "scripts/build-web.ts"), "");
+  skipTypeCheck(join(directory, "src/tsconfig.json"));
 
   const dropped = droppedPackages(readLock(checkout), readLock(directory));
   if (dropped !== undefined) {
@@ -73,6 +74,13 @@ async function build(directory: string, commit: string): Promise<void> {
     await run("sh", "scripts/link-node.sh");
   }
   await run("npm", "run", "--silent", "build");
+}
+
+/** Checking and declaring types takes most of a build's time, and does not change its JavaScript. */
+function skipTypeCheck(file: string): void {
+  const config = JSON.parse(readFileSync(file, "utf8"));
+  const compilerOptions = { ...config.compilerOptions, noCheck: true, declaration: false };
+  writeFileSync(file, JSON.stringify({ ...config, compilerOptions }));
 }
 
 function linkPackages(directory: string): void {

@@ -20,42 +20,62 @@ const interfaces: [string, (build: Build) => Promise<Interface>, Record<string, 
   [
     "commands, arguments and flags",
     commands,
-    { "0.1.0": "ps -a is --all", "0.2.0": "schedule add --overlap VALUE" },
+    {
+      "0.1.0": "ps -a is --all",
+      "0.2.0": "schedule add --overlap VALUE",
+      "0.3.0": "run --pack VALUE",
+    },
   ],
   ["command aliases", table("aliases"), { "0.1.0": "task-validate: validate" }],
   [
     "error codes and their kinds",
     table("errorKinds"),
-    { "0.1.0": "KEY_REUSED: conflict", "0.2.0": "SCHEDULE_EXISTS: conflict" },
+    {
+      "0.1.0": "KEY_REUSED: conflict",
+      "0.2.0": "SCHEDULE_EXISTS: conflict",
+      "0.3.0": "HOOK_UNKNOWN: unknown",
+    },
   ],
   ["exit codes of errors", exitCodes, { "0.1.0": "KEY_REUSED: 5", "0.2.0": "SCHEDULE_EXISTS: 5" }],
   [
     "config file keys",
     schema("configFileSchema"),
-    { "0.1.0": "$.retention.archive_max_bytes", "0.2.0": "$.slurm.max_jobs" },
+    {
+      "0.1.0": "$.retention.archive_max_bytes",
+      "0.2.0": "$.slurm.max_jobs",
+      "0.3.0": "$.hook_listen",
+    },
   ],
   [
     "task type keys",
     schema("taskTypeSchema"),
-    { "0.1.0": '$.retry.backoff = "linear"', "0.2.0": '$.schedule[].catch_up = "all"' },
+    {
+      "0.1.0": '$.retry.backoff = "linear"',
+      "0.2.0": '$.schedule[].catch_up = "all"',
+      "0.3.0": '$.hook[].verify = "github"',
+    },
   ],
-  ["workflow step keys", schema("stepSchema"), { "0.2.0": "$.each.file" }],
+  ["workflow step keys", schema("stepSchema"), { "0.2.0": "$.each.file", "0.3.0": "$.approve" }],
   [
     "shipped task types",
     shippedTypes,
-    { "0.1.0": "bash_task.toml", "0.2.0": "workflow_example.toml" },
+    { "0.1.0": "bash_task.toml", "0.2.0": "workflow_example.toml", "0.3.0": "deploy_example.toml" },
   ],
   [
     "client methods",
     clientMethods,
-    { "0.1.0": "cancelTask: function", "0.2.0": "setSecret: function" },
+    {
+      "0.1.0": "cancelTask: function",
+      "0.2.0": "setSecret: function",
+      "0.3.0": "download: function",
+    },
   ],
   [
     "exports of the client's files",
     clientExports,
     { "0.1.0": "client.js createClient", "0.2.0": "index.js BlanketError" },
   ],
-  ["types that the package exports", packageTypes, { "0.2.0": "NewArray" }],
+  ["types that the package exports", packageTypes, { "0.2.0": "NewArray", "0.3.0": "WaitOptions" }],
 ];
 
 describe.each(releases)("$version", (release) => {
@@ -113,8 +133,10 @@ async function clientExports({ directory }: Build): Promise<Interface> {
   return offer(...(await Promise.all(lines)).flat());
 }
 
-async function packageTypes({ directory }: Build): Promise<Interface> {
-  const declarations = readFileSync(join(directory, "dist/client/index.d.ts"), "utf8");
+/** Releases are built without declarations, but the source has the same lists of exports. */
+async function packageTypes(build: Build): Promise<Interface> {
+  const file = build === current ? "dist/client/index.d.ts" : "src/client/index.ts";
+  const declarations = readFileSync(join(build.directory, file), "utf8");
   const lists = [...declarations.matchAll(/^export (?:type )?\{([^}]*)\}/gm)];
   return offer(...lists.flatMap(([, list = ""]) => list.match(/\w+(?=\s*(?:,|$))/g) ?? []));
 }
