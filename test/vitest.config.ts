@@ -77,11 +77,12 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
   },
   // `npm run test:compat`.
   {
-    workers: 2,
+    workers: 3,
     suites: [
       {
         name: "compat",
-        timeoutMs: 180_000,
+        // An upgrade of three nodes takes over three minutes on a very busy machine.
+        timeoutMs: 360_000,
         env: realProcesses.env,
         globalSetup: [...realProcesses.globalSetup, "test/compat/support/build-release.ts"],
       },

@@ -19,14 +19,14 @@ import { script } from "./support/requests.ts";
 
 const containing = (fields: object) => expect.arrayContaining([expect.objectContaining(fields)]);
 
+let node: TestNode;
+
+beforeAll(async () => {
+  node = await startNode(current, { args: ["--name", "rabbit", "--slots", "2"] });
+});
+afterAll(() => node?.dispose());
+
 describe.each(releases)("$version", (release) => {
-  let node: TestNode;
-
-  beforeAll(async () => {
-    node = await startNode(current, { args: ["--name", "rabbit", "--slots", "2"] });
-  });
-  afterAll(() => node?.dispose());
-
   const blanket = (...args: string[]) => runCli(release, args, { BLANKET_URL: node.url });
   const json = <T>(...args: string[]) => runCliJson<T>(release, args, { BLANKET_URL: node.url });
 
@@ -46,8 +46,9 @@ describe.each(releases)("$version", (release) => {
     const directory = await tempDirectory();
     writeFileSync(join(directory, "in.txt"), "uploaded\n");
     const args = ["-e", "DEFAULT_COMMAND=tee out.txt < in.txt", "-f", `${directory}/in.txt:in.txt`];
-    const { id } = await json<TaskView>("submit", "bash_task", "--key", "once", ...args);
-    expect(await json("submit", "bash_task", "--key", "once", ...args)).toMatchObject({ id });
+    const submit = () => json<TaskView>("submit", "bash_task", "--key", release.version, ...args);
+    const { id } = await submit();
+    expect(await submit()).toMatchObject({ id });
 
     expect(await blanket("wait", id)).toMatchObject({ code: 0 });
     expect(await json("show", id.slice(0, 8))).toMatchObject({ id, state: "SUCCESS", exitCode: 0 });
@@ -88,8 +89,9 @@ describe.each(releases)("$version", (release) => {
   test("ls, worker, cordon, token and doctor", async () => {
     expect(await json("ls", "types")).toEqual(containing({ name: "bash_task", valid: true }));
     expect(await json("ls", "nodes")).toMatchObject([{ name: "rabbit", version: current.version }]);
-    expect(await json("worker", "-d", "-t", "gpu")).toMatchObject([{ tags: ["gpu"] }]);
-    expect(await json("ls", "workers")).toEqual(containing({ tags: ["gpu"] }));
+    const tags = [`gpu-${release.version}`];
+    expect(await json("worker", "-d", "-t", ...tags)).toMatchObject([{ tags }]);
+    expect(await json("ls", "workers")).toEqual(containing({ tags }));
     expect(await json("cordon", "rabbit")).toMatchObject({ cordoned: true });
     expect(await json("uncordon", "rabbit")).toMatchObject({ cordoned: false });
     expect(await json("token")).toMatchObject({ token: expect.any(String) });
