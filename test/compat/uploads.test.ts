@@ -10,7 +10,7 @@ import { joinTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import { firstRelease, importFrom, releases, startNode } from "./support/builds.ts";
+import { firstRelease, importFrom, isAtLeast, releases, startNode } from "./support/builds.ts";
 
 test("single files reach a node of 0.1.0, and a directory is refused", async () => {
   const old = await startTestNode({
@@ -57,7 +57,7 @@ test.each(releases)("the client repeats a key of $version, and gets the results"
   const { id } = (await before.submit(fields, files)).task;
   const again = await client.submit(fields, files);
   expect(again).toMatchObject({ created: false, task: { id } });
-  expect(again.warnings.join()).toContain("will not stay private");
+  expect(again.warnings.join().includes("will not stay private")).toBe(!isAtLeast(build, "0.3.0"));
   let output = "";
   await client.follow(id, ({ bytes }) => (output += String(bytes)));
   expect([output, (await client.wait(id)).state]).toEqual(["hello\n", "SUCCESS"]);

@@ -1,7 +1,8 @@
 /**
  * A cluster of a release is upgraded node by node while a schedule ticks, a pool is full, and
  * arrays and a workflow are under way. One wave of each is held across every restart, and the next
- * wave starts after it. So work passes through each mix of the two versions.
+ * wave starts after it. So work passes through each mix of the two versions. The features that
+ * came with 0.3.0 share this upgrade; see support/later-features.ts.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,7 +21,8 @@ import { tempDirectory } from "../support/temp-directory.ts";
 import { current, releasesSince, runCliJson, withinMs, type Build } from "./support/builds.ts";
 import { readDefinitions } from "./support/definitions.ts";
 import { createGates, type Gates } from "./support/gates.ts";
-import { call, getText, script } from "./support/requests.ts";
+import { startLaterFeatures } from "./support/later-features.ts";
+import { call, getText, script, succeeds } from "./support/requests.ts";
 import { expectNoRejectedData, names, startReleaseCluster } from "./support/upgrade.ts";
 
 const poolLimit = 2;
@@ -103,6 +105,7 @@ test.each(releasesSince("0.2.0"))("the work of $version survives an upgrade", as
   await cli(release, ["pool", "set", "db", String(poolLimit)]);
   const paused = { when: "@every 1s", paused: true, task: { type: "beat" } };
   await call(rabbit, "PUT", "/schedule/dormant", paused);
+  const features = await startLaterFeatures({ release, nodes, gates, directory });
   const definitions = await readDefinitions(rabbit);
   await expectLogins(nodes, "HUNTER2");
 
@@ -131,6 +134,7 @@ test.each(releasesSince("0.2.0"))("the work of $version survives an upgrade", as
       workflow: steps,
     };
     for (const [kind, count] of Object.entries(started)) await gates.untilStarted(kind, count);
+    for (const feature of features) await feature.untilHeld?.(wave);
     if ("upgrade" in rest) await replace(rest.upgrade.index, current, rest.upgrade.signal);
 
     const now = Date.now();
@@ -138,6 +142,7 @@ test.each(releasesSince("0.2.0"))("the work of $version survives an upgrade", as
     const waiting = queries.length - started.pool;
     await expectPool(nodes, { held: poolLimit, waiting });
     expect(await rabbit.task(dependent.id)).toMatchObject({ attempt: 0 });
+    await Promise.all(features.map((feature) => feature.check(wave)));
     for (const [kind, count] of Object.entries(started)) {
       expect(gates.starts(kind), kind).toHaveLength(count);
       gates.open(kind);
@@ -186,17 +191,10 @@ test.each(releasesSince("0.2.0"))("the work of $version survives an upgrade", as
   await cli(current, ["schedule", "resume", "dormant"]);
   await eventually("the resumed schedule ticks", () => ticks("dormant").length > 0, withinMs);
 
+  await Promise.all(features.map((feature) => feature.finish()));
   await expectEveryTickOnce(rabbit, () => ticks("beat"));
   for (const node of nodes) await expectNoRejectedData(node);
 });
-
-async function succeeds(node: TestNode, id: string): Promise<void> {
-  const ended = async () => {
-    const task = await node.task(id);
-    return task.finishedAt !== null && task;
-  };
-  expect(await eventually(`${id} ends`, ended, withinMs)).toMatchObject({ state: "SUCCESS" });
-}
 
 /** Each node runs an applied type, which needs its included file and the secret. */
 async function expectLogins(nodes: readonly TestNode[], password: string): Promise<void> {

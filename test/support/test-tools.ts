@@ -12,6 +12,7 @@ export async function testTool(
     | "mcp"
     | "nginx"
     | "promtool"
+    | "pytest"
     | "python"
     | "rocksdb"
     | "sshd"

@@ -24,12 +24,12 @@ export function createGates(directory: string) {
   const starts = (kind: string) => events(kind).flatMap(({ isStart, id }) => (isStart ? [id] : []));
 
   return {
-    /** Bash that records a start, and blocks until the task's gate opens. */
-    hold: (kind: string) =>
+    /** Bash that records a start, and blocks until its gate opens. A packed item needs an `id`. */
+    hold: (kind: string, id = "$BLANKET_TASK_ID") =>
       [
-        `echo "${kind} start $BLANKET_TASK_ID" >> '${log}'`,
-        `until [ -e '${directory}/open/'"$BLANKET_TASK_ID" ]; do sleep 0.2; done`,
-        `echo "${kind} end $BLANKET_TASK_ID" >> '${log}'`,
+        `echo "${kind} start ${id}" >> '${log}'`,
+        `until [ -e '${directory}/open/'"${id}" ]; do sleep 0.2; done`,
+        `echo "${kind} end ${id}" >> '${log}'`,
       ].join("\n"),
     /** The id of the task for each start, in order. */
     starts,

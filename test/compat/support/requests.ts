@@ -2,7 +2,11 @@ import { expect } from "vitest";
 
 import { statedReason } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
+import { backsOff } from "../../support/back-off.ts";
+import { eventually } from "../../support/eventually.ts";
+import { signed } from "../../support/hooks.ts";
 import type { TestNode } from "../../support/node.ts";
+import { withinMs } from "./builds.ts";
 
 /** @throws unless the status is 2xx */
 export async function call<T>(node: TestNode, method: string, path: string, body?: unknown) {
@@ -13,6 +17,47 @@ export async function call<T>(node: TestNode, method: string, path: string, body
 /** @throws unless the status is 2xx */
 export async function getText(node: TestNode, path: string): Promise<string> {
   return (await successful(node.request("GET", path))).text();
+}
+
+/** Sends a request with an access token, and returns any response. */
+export async function callAs(
+  token: string,
+  { url }: TestNode,
+  method: string,
+  path: string,
+  body?: object,
+) {
+  const headers = { authorization: `Bearer ${token}` };
+  const send = () => fetch(url + path, { method, headers, body: JSON.stringify(body) });
+  let response = await send();
+  while (await backsOff(response)) response = await send();
+  return { status: response.status, body: await response.json() };
+}
+
+export async function createToken(node: TestNode, fields: object): Promise<string> {
+  return (await call<{ token: string }>(node, "POST", "/token/", fields)).token;
+}
+
+/** Delivers an event to the hook `push` as GitHub does, again and again until it is decided. */
+export function deliver({ url }: TestNode, event: object, secret?: string) {
+  const send = async () => {
+    const response = await fetch(`${url}/hook/push`, { method: "POST", ...signed(event, secret) });
+    const result = { status: response.status, body: await response.json() };
+    return ![202, 429, 503].includes(result.status) && result;
+  };
+  return eventually("the delivery is decided", send, withinMs);
+}
+
+export async function untilEnded(node: TestNode, id: string): Promise<TaskView> {
+  const ended = async () => {
+    const task = await node.task(id);
+    return task.finishedAt !== null && task;
+  };
+  return eventually(`${id} ends`, ended, withinMs);
+}
+
+export async function succeeds(node: TestNode, id: string): Promise<void> {
+  expect(await untilEnded(node, id)).toMatchObject({ state: "SUCCESS" });
 }
 
 export function listTasks(node: TestNode): Promise<readonly TaskView[]> {

@@ -7,18 +7,31 @@ import { join } from "node:path";
 
 import { describe, expect, test } from "vitest";
 
+import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
-import { current, isAtLeast, releases, runCli, startNode, type Build } from "../support/builds.ts";
+import {
+  current,
+  isAtLeast,
+  releases,
+  runCli,
+  startNode,
+  withinMs,
+  type Build,
+  type CliResult,
+} from "../support/builds.ts";
 import { describeCommands, readOutlines } from "./commands.ts";
 import { removed, type Surface } from "./compare.ts";
 import { describeOutput } from "./json-output.ts";
 
-/** A command line and its exit code. Null means that the code depends on the machine. */
-type Step = readonly [line: string, code: number | null];
+/**
+ * A command line and its exit code. Null means that the code depends on the machine. A step with
+ * "repeat" waits for a task, so it is repeated for as long as it is refused with code 5.
+ */
+type Step = readonly [line: string, code: number | null, repeat?: "repeat"];
 
 /**
  * By the version that added them. They run in order on one node, and `DIR` is a scratch directory.
- * No task is running when a step prints it, so the keys do not depend on timing.
+ * No task is changing its state when a step prints it, so the keys do not depend on timing.
  */
 const stepsByVersion: Readonly<Record<string, readonly Step[]>> = {
   "0.1.0": [
@@ -90,16 +103,57 @@ const stepsByVersion: Readonly<Record<string, readonly Step[]>> = {
     ["schedule show hello", 4],
     ["token rotate --json", 0],
   ],
+  "0.3.0": [
+    ["whoami --json", 0],
+    ["context ls --json", 0],
+    ["token create --scope submit --name course --user ada --own --max-priority 0 --json", 0],
+    ["token rm course --stop --json", 0],
+    ["run --array 1-3 --pack 2 --name packed --wait --json -- echo found", 0],
+    ["logs packed --grep found --json", 0],
+    ["get packed DIR/packed --json", 0],
+    ["ps --mine --json", 0],
+    ["ls owners --json", 0],
+    ["apply DIR/gated.toml --json", 0],
+    ["ls hooks --json", 0],
+    ["submit gated --name gated", 0],
+    ["approve gated one --json", 0, "repeat"],
+    ["reject gated two --json", 0, "repeat"],
+    ["schedule add service @always --paused --type echo_task --json", 0],
+    ["run --name sleeper -- sleep 600", 0],
+    ["signal sleeper CONT --json", 0, "repeat"],
+    ["exec sleeper -- true", 0],
+    ["recover --dry-run --json", 0],
+    ["backup DIR/cluster.backup --json", 0],
+    ["restore DIR/cluster.backup", 5],
+  ],
 };
 
-/** `events` does not end by itself, and the others need a running task or a plug-in. */
-const notRun = ["events", "plugin", "progress", "checkpoint"];
+const notRun = [
+  // It does not end by itself.
+  "events",
+  // These need a plug-in, or run inside a task.
+  "plugin",
+  "progress",
+  "checkpoint",
+  // These need hosts with SSH.
+  "add",
+  "upgrade",
+  "uninstall",
+  // It needs a second cluster, so backup.test.ts compares its keys.
+  "restore",
+];
 
 const files = {
   "report.toml": `command = "true"
 secrets = ["PASSWORD"]
 concurrency = { pool = "db", limit = 1 }
 schedule = [{ when = "@at 2100-01-01T00:00" }]
+`,
+  // The run is RUNNING before and after each answer, because `one` can never start.
+  "gated.toml": `hook = [{ name = "push", verify = "token", secret = "PASSWORD" }]
+steps.first = { command = "true" }
+steps.one = { command = "true", needs = ["first"], approve = "One?", tags = ["nobody"] }
+steps.two = { command = "true", needs = ["first"], approve = "Two?" }
 `,
   crontab: "30 2 * * * true\n",
   "node.toml": 'channels.pager = { kind = "task", type = "echo_task" }\n',
@@ -127,11 +181,13 @@ async function runSteps(cli: Build, server: Build): Promise<Surface> {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
   const config = isAtLeast(server, "0.2.0") ? ["--config", join(directory, "node.toml")] : [];
   const node = await startNode(server, { args: ["--name", "rabbit", "--slots", "2", ...config] });
+  const environment = { BLANKET_URL: node.url, BLANKET_BACKUP_PASSPHRASE: "correct horse" };
   const surface: string[] = [];
   try {
-    for (const [line, expected] of stepsOf(cli, server)) {
+    for (const [line, expected, repeat] of stepsOf(cli, server)) {
       const args = line.split(" ").map((word) => word.replace(/^DIR/, directory));
-      const { code, out, err } = await runCli(cli, args, { BLANKET_URL: node.url }, "hunter2");
+      const run = () => runCli(cli, args, environment, "hunter2");
+      const { code, out, err } = await (repeat ? untilNotRefused(line, run) : run());
       const step = `${cli.version} against ${server.version}: ${line}\n${err}`;
       expect(code, step).toBeOneOf(expected === null ? [0, 1] : [expected]);
       if (!args.includes("--json")) continue;
@@ -142,6 +198,15 @@ async function runSteps(cli: Build, server: Build): Promise<Surface> {
     await node.dispose();
   }
   return surface;
+}
+
+function untilNotRefused(line: string, run: () => Promise<CliResult>): Promise<CliResult> {
+  const attempt = async () => {
+    const result = await run();
+    if (result.code === 5) throw new Error(result.err);
+    return result;
+  };
+  return eventually(`blanket ${line} is not refused`, attempt, withinMs);
 }
 
 describe.each(releases)("$version", (release) => {

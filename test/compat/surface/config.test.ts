@@ -113,7 +113,24 @@ async function sampleSettings(release: Build) {
     accept_cluster_types: false,
     apply: directory,
   };
-  return { settings: { ...settings, ...since020 }, file };
+  if (!isAtLeast(release, "0.3.0")) return { settings: { ...settings, ...since020 }, file };
+
+  const { channels, allocations } = since020;
+  const headers = { "X-Team": "lab" };
+  const folding = { fold: true, remind: "2h" };
+  const since030 = {
+    hook_listen: "127.0.0.1:9007",
+    allow_exec: false,
+    fair_share: false,
+    channels: {
+      chat: { ...channels.chat, ...folding, headers, format: "ntfy" },
+      mail: { ...channels.mail, ...folding },
+      pager: { ...channels.pager, ...folding },
+      monitor: { kind: "heartbeat", url: "http://127.0.0.1:9008", headers },
+    },
+    allocations: { night: { ...allocations.night, grace: "20s" } },
+  };
+  return { settings: { ...settings, ...since020, ...since030 }, file };
 }
 
 /** Returns the keys that kept their default value. */

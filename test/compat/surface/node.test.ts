@@ -127,6 +127,7 @@ describe.each(releases)("$version", (release) => {
         "message NOTIFY_EVENT",
       ]),
     );
+    expect(before.includes("teardown BLANKET_RUN_STATE")).toBe(isAtLeast(release, "0.3.0"));
     expect(removed(before, after)).toEqual([]);
   });
 });
@@ -167,6 +168,7 @@ async function roleVariables(node: TestNode, name: string): Promise<Surface> {
     array: { ...print("array"), needs: ["first"], array: "1-1" },
     gang: { ...print("gang"), gang: 1 },
     failing: { command: "false", cleanup: print("cleanup") },
+    teardown: { ...print("teardown"), needs: ["failing"], if: "always" },
   };
   await writeType(node, `message_${name}`, print("message"));
   await writeType(node, `scheduled_${name}`, print("scheduled"));
@@ -179,7 +181,7 @@ async function roleVariables(node: TestNode, name: string): Promise<Surface> {
   await call(node, "POST", `/schedule/${name}/run`);
 
   const read = () =>
-    ["array", "gang", "cleanup", "scheduled", "message"].flatMap((role) =>
+    ["array", "gang", "cleanup", "teardown", "scheduled", "message"].flatMap((role) =>
       readFileSync(join(node.dataDirectory, `${role}.variables`), "utf8")
         .trimEnd()
         .split("\n"),
