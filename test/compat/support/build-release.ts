@@ -76,7 +76,7 @@ async function build(directory: string, commit: string): Promise<void> {
   await run("npm", "run", "--silent", "build");
 }
 
-/** Checking and declaring types takes most of a build's time, and does not change its JavaScript. */
+/** Type checks and declarations take most of a build's time, and do not change its JavaScript. */
 function skipTypeCheck(file: string): void {
   const config = JSON.parse(readFileSync(file, "utf8"));
   const compilerOptions = { ...config.compilerOptions, noCheck: true, declaration: false };
