@@ -43,6 +43,7 @@ export class Ps extends Command {
       "since",
       "mine",
       "group",
+      "limit",
     ],
     Output: ["watch", "output", "quiet", "json"],
   };

@@ -2,6 +2,7 @@ import type { Client } from "../../client/client.ts";
 import type { RetryChanges } from "../../client/edit.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import { withFiles } from "../../client/uploads/with-uploads.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
 import { followToEnd } from "../actions/submit.ts";
@@ -12,6 +13,7 @@ import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
+import { argumentsOf, type Word } from "../flags/read-words.ts";
 import { planLines, type Retried, resumeLine, retrySentence } from "../groups/retry-plan.ts";
 import { shortId } from "../present/short-id.ts";
 import { interruptedExitCode, say } from "../terminal/terminal.ts";
@@ -63,6 +65,17 @@ export class Retry extends Command {
     Changes: ["env", "file", "memory", "timeout"],
     Filters: ["states", "since"],
   };
+
+  /** Otherwise the old command would run again, and the new one would be looked up as an id. */
+  protected override interpret(words: readonly Word[]): readonly Word[] {
+    const end = words.findIndex(({ kind }) => kind === "end");
+    const hasIdBefore = argumentsOf(words.slice(0, Math.max(end, 0))).length > 0;
+    if (!hasIdBefore || end === words.length - 1) return words;
+    throw new BlanketError(
+      "COMMAND_INVALID",
+      "`blanket retry` takes no command after --; to change that of `run`, pass -e DEFAULT_COMMAND='COMMAND'.",
+    );
+  }
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Retry);

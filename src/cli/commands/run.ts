@@ -74,10 +74,10 @@ export class Run extends Command {
   };
   static override flags = oclifFlags(runFlags);
   static override usualFlags = {
-    Input: ["file", "env", "cwd"],
-    Placement: ["tags", "gpus", "memory"],
-    Arrays: ["array", "each"],
-    Result: ["name", "timeout", "wait", "follow", "get", "interactive"],
+    Input: ["file", "env", "cwd", "interactive"],
+    Limits: ["tags", "gpus", "cpus", "memory", "timeout", "retries"],
+    Arrays: ["array", "matrix", "each"],
+    Result: ["name", "wait", "follow", "get"],
   };
 
   async run(): Promise<void> {

@@ -45,6 +45,7 @@ const submitFlags = {
 export class Submit extends Command {
   static override summary = "Submit a task of a given type.";
   static override description = [
+    "A task type is a TOML file with a command, or with the steps of a workflow. See docs/task-types.md.",
     "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. Members see $BLANKET_ITEM and $BLANKET_INDEX. See docs/arrays.md.",
     "--nodes N --gang starts one member on each of N nodes together. Members see $BLANKET_RANK, $BLANKET_SIZE and $BLANKET_HOSTS. See docs/gangs.md.",
     "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its line and does not stop the others. You cannot combine --from with --key, --file, --stdin, --each, --wait, --follow or --get.",
@@ -53,6 +54,7 @@ export class Submit extends Command {
   static override examples = [
     "blanket submit bash_task -e DEFAULT_COMMAND='make test'",
     "blanket submit python_hello -f data.csv:input/data.csv --wait",
+    "blanket submit train -t gpu -e EPOCHS=3",
     "blanket submit backup --key backup-2026-11-24 --in 10m",
     "blanket submit render --array 1-1000 --max-parallel 20",
     "blanket submit train --matrix LR=0.1,0.01 --matrix SEED=1,2,3",

@@ -85,7 +85,7 @@ function takeValue(
   return isFlag && !isText ? undefined : rest.shift();
 }
 
-/** Docker's `-it`, `-ti` and `-i -t` become `-i`, unless a tag for `-t` follows. */
+/** Docker's `-it`, `-ti` and `-i -t` become `-i`, unless `-t` is last and a tag follows. */
 function withDockerHabits(flags: readonly KnownFlag[], argv: readonly string[]): string[] {
   if (!flags.some(({ name }) => name === "interactive")) return [...argv];
   const takesTags = flags.some(({ char }) => char === "t");
@@ -93,7 +93,7 @@ function withDockerHabits(flags: readonly KnownFlag[], argv: readonly string[]):
   const hasInteractive = argv.slice(0, end).includes("-i");
   return argv.map((text, index) => {
     const isHabit = text === "-it" || text === "-ti" || (text === "-t" && hasInteractive);
-    const hasTag = takesTags && !(argv[index + 1] ?? "--").startsWith("-");
+    const hasTag = takesTags && text !== "-ti" && !(argv[index + 1] ?? "--").startsWith("-");
     return index < end && isHabit && !hasTag ? "-i" : text;
   });
 }

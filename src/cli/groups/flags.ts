@@ -98,7 +98,7 @@ export function readGroupFields(flags: GroupFlags): GroupFields {
     refuseFlags(
       flags,
       ["nodes"],
-      "requires --gang; for independent tasks, use --on-every-node or --array",
+      "requires --gang; for independent tasks, use --on-every-node or --array, and to choose a node, --tags node:NAME",
     );
   } else {
     const others = [...itemFlags, "max-parallel", "max-failures", "pack"] as const;

@@ -19,7 +19,7 @@ export const hostFlags = {
   },
   system: {
     kind: "switch",
-    summary: "The node is a system service, which needs root or sudo without a password.",
+    summary: "Use a system service for the node, which needs root or sudo without a password.",
     fallback: "what the host has, or else a user service",
   },
   ...jsonFlag,

@@ -22,18 +22,29 @@ export function usageError(
   let sentence: string;
   if (first === undefined) sentence = firstLine(message);
   else if (typeof first === "string") sentence = surplus(first, id, outline);
-  else
-    sentence = `\`blanket ${id}\` requires ${first.name.toUpperCase()}${missing(id, outline, words)}.`;
+  else sentence = `\`blanket ${id}\` requires ${required(outline)}${missing(id, outline, words)}.`;
   return new BlanketError("COMMAND_INVALID", sentence, {}, error);
 }
 
-function surplus(text: string, id: string, { args, usage, examples }: Outline): string {
+function surplus(text: string, id: string, { args, flags, usage, examples }: Outline): string {
   const problem = `unexpected argument ${JSON.stringify(text)}`;
   if (id === "node" && /^(?:ls|list)$/.test(text)) return `${problem}; use \`blanket ls nodes\`.`;
+  if (/^[A-Z_a-z]\w*=/.test(text) && flags.some(({ name }) => name === "env")) {
+    return `${problem}; to set a variable, put -e before it.`;
+  }
+  if (id === "ps" && /^(?:last|[\da-f-]{4,})$/.test(text)) {
+    return `${problem}; for one task, use \`blanket show ${text}\`.`;
+  }
   if (args.length > 0) return `${problem}; use \`blanket ${usage}\`.`;
   const example = examples.find((one) => one.startsWith(`blanket ${id} -`));
   const advice = example === undefined ? "no arguments" : `only flags, as in \`${example}\``;
   return `${problem}; \`blanket ${id}\` takes ${advice}.`;
+}
+
+/** Names them all, because the parser cannot know which one was left out. */
+function required({ args }: Outline): string {
+  const names = args.filter(({ isRequired }) => isRequired).map(({ name }) => name.toUpperCase());
+  return names.join(" and ");
 }
 
 function missing(id: string, { examples }: Outline, words: readonly Word[]): string {

@@ -97,6 +97,8 @@ const otherNames: readonly (readonly [theirs: RegExp, ours: string])[] = [
   [/^(?:-p|--port)(?:=|$)/, "http"],
   [/^--time-?zone/, "tz"],
   [/^-f$/, "force"],
+  [/^-A$/, "all"],
+  [/^--restart/, "retries"],
 ];
 
 /** Flags of other tools that have no counterpart. Each pattern matches `COMMAND FLAG`. */
@@ -107,6 +109,10 @@ const otherHabits: readonly (readonly [theirs: RegExp, advice: string])[] = [
   [/^(?:run|submit) --node(?:list)?$/, "choose a node with --tags node:NAME."],
   [/^(cancel|pause|resume|retry|rm|wait) (?:-a|--all)$/, "use `blanket $1 all`."],
   [/^signal -([A-Z]\w+)$/, "use `blanket signal ID $1`."],
+  [/^(apply|restore|import) -f$/, "leave it out, as in `blanket $1 PATH`."],
+  [/^ps --filter$/, "use a flag such as --states, --name, --label or --search."],
+  [/^(?:run|submit) -n$/, "use --name for a name, or --array for several tasks."],
+  [/^(?:run|submit) -o$/, "read the output with --follow, or download the files with --get DIR."],
   [/^exec (?:-t|--tty)$/, "use -it for a terminal."],
 ];
 

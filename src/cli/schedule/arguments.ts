@@ -33,7 +33,9 @@ export function readWhen(first: string, rest: readonly string[] = []): string {
   if (/^@(?:every|at)$/i.test(first) || rest.length === 0) return [first, ...rest].join(" ");
   if (/\s|^@|^R\d*\//.test(first)) {
     const word = JSON.stringify(rest[0]?.slice(0, 80));
-    throw usage(`unexpected argument ${word}; put -- before the command that you want to run.`);
+    throw usage(
+      `unexpected argument ${word}; put -- before the command that you want to run, or --type before a task type.`,
+    );
   }
   throw usage(
     `the shell split the expression into ${rest.length + 1} words, and may have replaced * with file names; put it in quotes, as in "30 2 * * *".`,

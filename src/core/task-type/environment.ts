@@ -98,7 +98,7 @@ function missingRequired(type: TaskType, environment: Environment): EnvironmentP
 function missingAdvice(name: string, environment: Environment): string {
   const other = didYouMean(name, Object.keys(environment));
   const hint = other === undefined ? "" : ` (is ${other} a typo?)`;
-  return `set it in the environment${hint}`;
+  return `pass -e ${name}=VALUE, or set it in the task's \`environment\`${hint}`;
 }
 
 function wrongKinds(type: TaskType, environment: Environment): EnvironmentProblem[] {

@@ -133,12 +133,10 @@ describe("checkSubmission", () => {
         code: "VARIABLE_MISSING",
         name: "SCENE",
         message:
-          "render needs the variable SCENE (The file to render): set it in the environment (is SCEN a typo?).",
+          "render needs the variable SCENE (The file to render): pass -e SCENE=VALUE, or set it in the task's `environment` (is SCEN a typo?).",
       },
     ]);
-    expect(checkSubmission(typeOf("x", [required]), {})[0]?.message).toContain(
-      "set it in the environment",
-    );
+    expect(checkSubmission(typeOf("x", [required]), {})[0]?.message).toContain("-e SCENE=VALUE");
   });
 
   it("names what the command uses and nobody defines, optional variables included", () => {
