@@ -1,7 +1,10 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { counted } from "../../present/count.ts";
 import type { Terminal } from "../watch/terminal-page.ts";
 import { watch, type View } from "../watch/watch.ts";
 import { renderPsTable } from "./ps-table.ts";
@@ -24,11 +27,30 @@ export async function watchPs(
     lines([tasks, nodes], { rows, ...screen }) {
       const table = renderPsTable(tasks, nodes, options, screen);
       const [headings = "", ...lines] = table.trimEnd().split("\n");
-      // Keep the end, which has the newest tasks and the summary.
-      return [headings, ...(lines.length < rows ? lines : lines.slice(1 - rows))];
+      if (lines.length < rows || tasks.length === 0) return [headings, ...lines].slice(0, rows);
+      const listed = tasks.slice(-(options.filter.limit ?? limits.listDefault));
+      const summary = lines.slice(listed.length);
+      const kept = keptRows(listed, rows - 2 - summary.length);
+      const note = `… ${counted(listed.length - kept.length, "more task")}; narrow the list with -s or -l`;
+      return [headings, note, ...kept.map((index) => lines[index] ?? ""), ...summary].slice(-rows);
     },
   };
   await watch(client, view, terminal, signal);
+}
+
+/** For a screen that is too short: running tasks, then queued, then ended, newest first. */
+function keptRows(tasks: readonly TaskView[], room: number): readonly number[] {
+  return tasks
+    .map((task, index) => ({ index, rank: rankOf(task) }))
+    .toSorted((a, b) => a.rank - b.rank || b.index - a.index)
+    .slice(0, Math.max(room, 0))
+    .map(({ index }) => index)
+    .toSorted((a, b) => a - b);
+}
+
+function rankOf({ state }: TaskView): number {
+  if (isFinal(state)) return 2;
+  return state === "RUNNING" ? 0 : 1;
 }
 
 /** @throws COMMAND_INVALID */

@@ -57,13 +57,16 @@ test(
   },
 );
 
-test("a list that is too long for the screen keeps headings, newest tasks and sum", async () => {
+test("a list that is too long for the screen keeps running and new tasks, and says so", async () => {
+  rest.control.put(shownTask({ id: "00cccccc-0000-8000-8000-000000000001", state: "RUNNING" }));
   for (let number = 10; number < 30; number += 1) {
     rest.control.put(shownTask({ id: `${number}bbbbbb-0000-8000-8000-000000000001` }));
   }
   const { lines } = watch(5);
   await eventually("a page is drawn", () => lines().length === 5);
   expect(lines()[0]).toMatch(/^ID +NAME/);
+  expect(lines()[1]).toMatch(/^… \d+ more tasks/);
+  expect(lines().filter((line) => line.startsWith("00cccccc"))).toHaveLength(1);
   expect(lines()[3]).toMatch(/^\w{8} /);
   expect(lines()[4]).toMatch(/ slots free on /);
 });
