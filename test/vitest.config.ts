@@ -81,8 +81,7 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
     suites: [
       {
         name: "compat",
-        // An upgrade of three nodes takes over three minutes on a very busy machine.
-        timeoutMs: 360_000,
+        timeoutMs: 180_000,
         env: realProcesses.env,
         globalSetup: [...realProcesses.globalSetup, "test/compat/support/build-release.ts"],
       },
