@@ -12,11 +12,10 @@ import { sayFailures } from "../groups/failures.ts";
 import type { GroupFlags } from "../groups/flags.ts";
 import { packHint } from "../groups/pack-hint.ts";
 import { submittedSentence, taskSentence } from "../present/sentence.ts";
-import { createProgress } from "../terminal/progress.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { endWithoutReaders, print, say } from "../terminal/terminal.ts";
 import { resolveId } from "./task-ids.ts";
-import { followTask, reportEnd, waitForTask } from "./wait-for-task.ts";
+import { followTask, reportEnd, waitForTask, whileWaiting } from "./wait-for-task.ts";
 import { checkUploads, type UploadFlags, withUploads } from "./with-uploads.ts";
 
 /** Output flags shared by `run` and `submit`. */
@@ -154,11 +153,11 @@ export async function followToEnd(client: Client, task: TaskView, tell: Tell): P
 
 async function wait(client: Client, submitted: SubmittedTask, tell: Tell): Promise<void> {
   const { task } = submitted;
-  if (tell.json !== true) await print(`${firstLine(submitted, tell)}\n`);
-  const seenAt = Date.now();
-  const ended = isFinal(task.state)
-    ? task
-    : await waitForTask(client, task.id, () => false, { seenAt, progress: createProgress() });
+  const ended = await whileWaiting(task.id, async (progress) => {
+    if (tell.json !== true) await print(`${firstLine(submitted, tell)}\n`);
+    if (isFinal(task.state)) return task;
+    return waitForTask(client, task.id, () => false, { seenAt: Date.now(), progress });
+  });
   if (tell.json === true) await print(asJson(ended));
   else if (tell.quiet !== true && ended.state === "SUCCESS" && ended !== task) {
     await print(`${taskSentence(ended, Date.now())}\n`);

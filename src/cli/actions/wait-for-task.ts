@@ -75,15 +75,39 @@ export async function followTask(
   } catch (error) {
     progress.end();
     if (!signal.aborted) throw goesOn(error, id, "logs -f");
-    const short = shortId(id);
-    say(
-      `${short} was not cancelled; follow it with \`blanket logs -f ${short}\` or stop it with \`blanket cancel ${short}\`.`,
-    );
+    sayNotCancelled(id);
     process.exitCode = interruptedExitCode;
     return undefined;
   } finally {
     ended.abort();
     progress.end();
+  }
+}
+
+function sayNotCancelled(id: string): void {
+  const short = shortId(id);
+  say(
+    `${short} was not cancelled; follow it with \`blanket logs -f ${short}\` or stop it with \`blanket cancel ${short}\`.`,
+  );
+}
+
+/** Runs `wait`. On a terminal, Ctrl-C meanwhile says that the task goes on. */
+export async function whileWaiting<T>(
+  id: string,
+  wait: (progress: Progress) => Promise<T>,
+): Promise<T> {
+  const progress = createProgress();
+  function leave(): void {
+    progress.end();
+    sayNotCancelled(id);
+    // A shell stops its script only if the command dies of the signal.
+    process.kill(process.pid, "SIGINT");
+  }
+  if (process.stderr.isTTY) process.once("SIGINT", leave);
+  try {
+    return await wait(progress);
+  } finally {
+    process.off("SIGINT", leave);
   }
 }
 

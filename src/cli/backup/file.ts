@@ -12,7 +12,9 @@ import { readLines } from "../../archive/read-lines.ts";
 import { syncPath } from "../../archive/sync-path.ts";
 import type { Ask } from "../../client/files/save-archive.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { createMeter } from "../actions/transfer-progress.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
+import { createProgress } from "../terminal/progress.ts";
 
 /** A backup that was saved from `POST /backup`, or unpacked, is not compressed. */
 export async function* linesOf(path: string): AsyncGenerator<string> {
@@ -68,8 +70,18 @@ export async function saveBackup(ask: Ask, path: string) {
     throw invalidFlag("FILE", path, `${whyUnusable(error)}, so choose another path`);
   });
   await handle.close();
+  const progress = createProgress();
+  async function* metered(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    const show = createMeter(progress, "saving");
+    let bytes = 0;
+    for await (const chunk of chunks) {
+      bytes += chunk.length;
+      show(bytes);
+      yield chunk;
+    }
+  }
   try {
-    await pipeline(await ask(), createGzip(), createWriteStream(part, { flush: true }));
+    await pipeline(await ask(), metered, createGzip(), createWriteStream(part, { flush: true }));
     const saved = await verifyBackup(linesOf(part));
     await rename(part, target);
     await syncPath(dirname(target));
@@ -79,5 +91,7 @@ export async function saveBackup(ask: Ask, path: string) {
     if (error instanceof BlanketError && error.code !== "UPLOAD_INVALID") throw error;
     const message = `the backup failed (${causeOf(error)}), and ${path} is unchanged; try again.`;
     throw new BlanketError("DOWNLOAD_FAILED", message, { place: path }, error);
+  } finally {
+    progress.end();
   }
 }

@@ -78,16 +78,7 @@ export class Get extends Command {
     const { args, flags } = await this.parse(Get);
     const attempt = readAttempt(flags.attempt);
     const { file, output } = flags;
-    if (file === undefined) refuseFlags(flags, ["output"], "requires --file");
-    else if (args.dir !== undefined) throw invalidFlag("DIR", args.dir, "with --file, use -o");
-    if (file !== undefined) refuseFlags(flags, ["changed"], "cannot be used with --file");
-    if (file !== undefined || args.dir === "-" || isArchiveName(args.dir ?? "")) {
-      refuseFlags(
-        flags,
-        ["outputs"],
-        "saves into a directory, so it cannot be used with --file or a tarball",
-      );
-    }
+    checkDestination(args.dir, flags);
     const client = connect(flags);
     const named = await client.task(await resolveRun(client, args.id));
     const { task, step } = await findStep(client, named, flags.step?.split("/"));
@@ -100,6 +91,23 @@ export class Get extends Command {
       return print(flags.json ? asJson({ id, place: path }) : `saved ${file} to ${path}\n`);
     }
     return getTask(client, task, place, attempt, flags);
+  }
+}
+
+function checkDestination(dir: string | undefined, flags: GivenFlags<typeof getFlags>): void {
+  const { file } = flags;
+  if (file === undefined) refuseFlags(flags, ["output"], "requires --file");
+  else if (dir !== undefined) throw invalidFlag("DIR", dir, "with --file, use -o");
+  if (file !== undefined) refuseFlags(flags, ["changed"], "cannot be used with --file");
+  if (file !== undefined || dir === "-" || isArchiveName(dir ?? "")) {
+    refuseFlags(
+      flags,
+      ["outputs"],
+      "saves into a directory, so it cannot be used with --file or a tarball",
+    );
+  }
+  if (dir === "-" && process.stdout.isTTY) {
+    throw invalidFlag("DIR", "-", "pipe the tarball, as in `| tar tz`, or name a directory");
   }
 }
 

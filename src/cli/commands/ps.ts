@@ -81,9 +81,9 @@ async function listMembers(
 }
 
 function refuseWithoutTerminal(): void {
-  if (process.stdout.isTTY) return;
+  if (process.stdout.isTTY && process.env["TERM"] !== "dumb") return;
   throw new BlanketError(
     "COMMAND_INVALID",
-    "--watch requires a terminal; in scripts, use `blanket events`.",
+    "--watch requires a terminal that can redraw; in scripts, use `blanket events`.",
   );
 }

@@ -1,7 +1,7 @@
 import { escapedLine } from "../../present/escape.ts";
 import { fit } from "../present/width.ts";
 
-/** A status line that is redrawn in place. Does nothing if stderr is not a terminal. */
+/** A status line that is redrawn in place. Does nothing unless the terminal can erase it. */
 export interface Progress {
   readonly isShown: boolean;
   tell(text: string): void;
@@ -13,7 +13,7 @@ const everyMs = 200;
 const eraseLine = "\r\u001B[K";
 
 export function createProgress(): Progress {
-  const isShown = process.stderr.isTTY;
+  const isShown = process.stderr.isTTY && process.env["TERM"] !== "dumb";
   let toldAt = 0;
   let isThere = false;
   return {

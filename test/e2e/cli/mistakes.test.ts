@@ -15,6 +15,7 @@ test.each([
   ["ps --limit", "--limit N"],
   ["run", "blanket run -- make test"],
   ["show 0e4f 9ab0", "blanket show ID"],
+  ["get last -", "| tar tz"],
 ])("blanket %s suggests %s", async (line, advice) => {
   expect(await refusal(line)).toContain(advice);
 });

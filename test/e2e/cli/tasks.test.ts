@@ -9,10 +9,11 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import type { TaskView } from "../../../src/core/task/task-view.ts";
-import { createCli, short, type Cli } from "../../support/cli.ts";
+import { createCli, launcher, short, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
+import { startOnTerminal } from "../../support/terminal.ts";
 
 let node: TestNode;
 let cli: Cli;
@@ -223,4 +224,19 @@ describe("the next step", () => {
     expect(err).toMatch(/`blanket logs \w+ --failed`/);
     expect(err).toMatch(/exit 1\n +bad item\n/);
   });
+});
+
+test("on a terminal, Ctrl-C during --wait says that the task goes on", async () => {
+  const argv = [launcher, "-u", node.url, "run", "--wait", "-t", "nowhere", "--", "true"];
+  const terminal = startOnTerminal(argv, { TERM: "dumb" });
+  const [, id] = await eventually(
+    "it waits",
+    () => /blanket why (\w+)/.exec(terminal.out()) ?? false,
+  );
+  terminal.type("\u0003");
+  await terminal.ended;
+  expect(terminal.out()).toContain(`blanket cancel ${id}`);
+  expect(terminal.out()).not.toContain("\u001B");
+  expect(await cli.output("show", id)).toContain("WAITING");
+  await cli.output("cancel", id);
 });
