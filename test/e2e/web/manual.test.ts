@@ -24,7 +24,7 @@ test("loads only when it is opened, and a search leads to the section", async ({
   for (const [query, place, heading] of [
     ["conda", "how-to#", /conda/],
     ["GPU", "resources", /GPU/],
-    ["backup", "backup", /Back ?up/],
+    ["backup", "backup#take-a-backup", /Take a backup/],
   ] as const) {
     await page.keyboard.press("/");
     await page.keyboard.type(query);
