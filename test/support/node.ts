@@ -120,7 +120,7 @@ function testNode(
     dataDirectory,
     process: child,
     output,
-    ...nodeApi(url),
+    ...nodeApi(url, () => `exit code ${child.exitCode}, output:\n${output().slice(-2_000)}`),
     kill,
     async restart(args = options.args ?? [], program = options.program ?? [launcher]) {
       return startTestNode({ ...options, args, program });
@@ -134,11 +134,15 @@ function testNode(
 
 export type NodeApi = Pick<TestNode, "request" | "submit" | "task" | "reaches">;
 
-export function nodeApi(url: string): NodeApi {
+/** `describe` tells what became of a node that does not answer. */
+export function nodeApi(url: string, describe = () => ""): NodeApi {
   const request: NodeApi["request"] = (method, path, body) =>
     fetch(url + path, {
       method,
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    }).catch((error: Error) => {
+      error.message += ` (${method} ${url}${path}) ${describe()}`;
+      throw error;
     });
 
   async function task(id: string): Promise<TaskView> {
@@ -202,9 +206,29 @@ export function keeperPid(dataDirectory: string): number | undefined {
  */
 export async function freePort(): Promise<number> {
   for (;;) {
-    const port = 10_240 + Math.floor(Math.random() * 20_000);
-    if (await isFree(port)) return port;
+    const port = ownPorts.pop();
+    if (port === undefined) await reservePorts();
+    else if (await isFree(port)) return port;
   }
+}
+
+const ownPorts: number[] = [];
+const portsPerBlock = 50;
+
+/**
+ * A node takes seconds to bind its port. If another test process chose the same one meanwhile, both
+ * tests would talk to one node. So a process holds an abstract socket for each block that it uses.
+ */
+async function reservePorts(): Promise<void> {
+  const first = 10_240 + portsPerBlock * Math.floor(Math.random() * 400);
+  const lock = createServer().listen(`\0blanket-test-ports-${first}`).unref();
+  try {
+    await once(lock, "listening");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") return;
+    throw error;
+  }
+  ownPorts.push(...Array.from({ length: portsPerBlock }, (_, index) => first + index));
 }
 
 async function isFree(port: number): Promise<boolean> {
