@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 import { commands, subcommands } from "../../../src/cli/command-table.ts";
 import { launcher } from "../../support/cli.ts";
-import { refusalOnTerminal } from "../../support/terminal.ts";
+import { refusalOnTerminal, startOnTerminal } from "../../support/terminal.ts";
 
 const refusal = (line) => refusalOnTerminal(launcher, line);
 
@@ -21,8 +21,15 @@ test.each([
 });
 
 test("every command and subcommand names an unknown flag", { tags: "smoke" }, async () => {
-  for (const id of Object.keys({ ...commands, ...subcommands })) {
+  const ids = Object.keys({ ...commands, ...subcommands });
+  const script = 'for id; do "$0" $id --bogus; echo "code $?"; done';
+  const terminal = startOnTerminal(["sh", "-c", script, launcher, ...ids], {
+    BLANKET_URL: "127.0.0.1:1",
+  });
+  await terminal.ended;
+  const expected = ids.flatMap((id) => {
     const advice = id === "schedule" ? "needs a subcommand" : "has no flag --bogus";
-    expect(await refusal(`${id} --bogus`)).toContain(`\`blanket ${id}\` ${advice}`);
-  }
+    return [expect.stringContaining(`blanket: \`blanket ${id}\` ${advice}`), "code 2"];
+  });
+  expect(terminal.out().trimEnd().split("\r\n")).toEqual(expected);
 });
