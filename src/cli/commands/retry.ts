@@ -13,7 +13,7 @@ import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
-import { argumentsOf, type Word } from "../flags/read-words.ts";
+import { argumentsBeforeEnd, type Word } from "../flags/read-words.ts";
 import { planLines, type Retried, resumeLine, retrySentence } from "../groups/retry-plan.ts";
 import { shortId } from "../present/short-id.ts";
 import { interruptedExitCode, say } from "../terminal/terminal.ts";
@@ -68,9 +68,7 @@ export class Retry extends Command {
 
   /** Otherwise the old command would run again, and the new one would be looked up as an id. */
   protected override interpret(words: readonly Word[]): readonly Word[] {
-    const end = words.findIndex(({ kind }) => kind === "end");
-    const hasIdBefore = argumentsOf(words.slice(0, Math.max(end, 0))).length > 0;
-    if (!hasIdBefore || end === words.length - 1) return words;
+    if (argumentsBeforeEnd(words).length === 0 || words.at(-1)?.kind === "end") return words;
     throw new BlanketError(
       "COMMAND_INVALID",
       "`blanket retry` takes no command after --; to change that of `run`, pass -e DEFAULT_COMMAND='COMMAND'.",

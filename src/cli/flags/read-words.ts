@@ -54,6 +54,12 @@ export function argumentsOf(words: readonly Word[]): readonly string[] {
   return words.flatMap((word) => (word.kind === "argument" ? [word.text] : []));
 }
 
+/** Empty if the line has no `--`. */
+export function argumentsBeforeEnd(words: readonly Word[]): readonly string[] {
+  const end = words.findIndex(({ kind }) => kind === "end");
+  return end < 0 ? [] : argumentsOf(words.slice(0, end));
+}
+
 /** The value is only what is in the same word, as in `--limit=5`, `-l5` and `-l=5`. */
 function readWord(flags: readonly KnownFlag[], text: string): Word {
   const [, dashes, name, value] = /^([-–—]+)([^=]*)(?:=(.*))?$/s.exec(text) ?? [];

@@ -1,7 +1,12 @@
 /** Mistakes in flags. oclif's parser lets some of these through, and misreads the line. */
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { argumentsOf, type FlagWord, type KnownFlag, type Word } from "../flags/read-words.ts";
+import {
+  argumentsBeforeEnd,
+  type FlagWord,
+  type KnownFlag,
+  type Word,
+} from "../flags/read-words.ts";
 
 /** @throws COMMAND_INVALID, with `details.flags` if flags are unknown */
 export function checkFlags(id: string, flags: readonly KnownFlag[], words: readonly Word[]): void {
@@ -53,8 +58,7 @@ export function warningOf(
   words: readonly Word[],
   isTerminal: boolean,
 ): string | undefined {
-  const end = words.findIndex(({ kind }) => kind === "end");
-  const early = argumentsOf(words.slice(0, Math.max(end, 0)))[argumentsBeforeCommand[id] ?? -1];
+  const early = argumentsBeforeEnd(words)[argumentsBeforeCommand[id] ?? -1];
   if (early !== undefined) {
     return `${JSON.stringify(early)} comes before --, but starts the command; a flag takes one value, so repeat the flag or use quotes.`;
   }

@@ -1,5 +1,5 @@
-import { connectionFlags } from "../flags/flag-table.ts";
 /** The pages of `--help`, which fit on a screen. They name whatever they do not describe. */
+import { connectionFlags } from "../flags/flag-table.ts";
 import { flagRow, list, renderIntro, subcommandList, wrap, argumentList } from "./help.ts";
 import { byGroup, type Outline, type Outlines } from "./outline.ts";
 
