@@ -29,10 +29,12 @@ describe("submit", () => {
   test("says what became of it, with a reason where it waits", async () => {
     const line = await cli.output("submit", "bash_task", "-e", "DEFAULT_COMMAND=true");
     expect(line).toMatch(/^[0-9a-f]{8} is (?:starting|running) on rabbit\n$/);
-    const waits = await cli.output("submit", "bash_task", "-t", "gpu");
-    expect(waits).toMatch(
-      /^([0-9a-f]{8}) is waiting: no live node has tag gpu \(blanket why \1\)\n$/,
-    );
+    for (const flag of ["--tags", "-t"]) {
+      const waits = await cli.output("submit", "bash_task", flag, "gpu");
+      expect(waits).toMatch(
+        /^([0-9a-f]{8}) is waiting: no live node has tag gpu \(blanket why \1\)\n$/,
+      );
+    }
     expect(await cli.output("submit", "bash_task", "--in", "100m")).toMatch(
       / starts in (?:100m|99m)\n$/,
     );
