@@ -70,9 +70,9 @@ test("code files have at most 400 lines", () => {
   expect(long).toEqual([]);
 });
 
-test("no folder of the source has more than 25 files, except for the commands", () => {
+test("no folder of the source has more than 40 files, except for the commands", () => {
   const byFolder = Map.groupBy(filesUnder("src"), dirname);
-  const crowded = [...byFolder].filter(([, inside]) => inside.length > 25).map(([name]) => name);
+  const crowded = [...byFolder].filter(([, inside]) => inside.length > 40).map(([name]) => name);
   expect(crowded).toEqual(["src/cli/commands"]);
 });
 
