@@ -7,6 +7,7 @@
  */
 import { expect, it } from "vitest";
 
+import { missingCounts } from "../sim/required-counts.ts";
 import { runSimulator } from "../support/simulator.ts";
 
 it.each([
@@ -22,6 +23,7 @@ it.each([
   const { code, output } = await runSimulator("--mode", mode, "--seed", "101", "--seeds", seeds);
   expect(code, output).toBe(0);
   expect(output).toContain(`${seeds} of ${seeds} seeds`);
+  expect(missingCounts(mode, output)).toEqual([]);
 });
 
 /**

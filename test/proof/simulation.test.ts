@@ -7,50 +7,25 @@
 import { describe, expect, it } from "vitest";
 
 import { bugNames } from "../sim/planted/bugs.ts";
+import { missingCounts } from "../sim/required-counts.ts";
 import { runSimulator } from "../support/simulator.ts";
 
 describe("the simulator", () => {
   it.each([
-    { mode: "safety", seeds: "1000" },
-    { mode: "liveness", seeds: "300" },
-  ])("finds nothing in the first $seeds seeds of mode $mode", async ({ mode, seeds }) => {
+    { mode: "safety", seeds: "1000", often: /\d{5,} {2}command starts/ },
+    { mode: "liveness", seeds: "300", often: /\d{5,} {2}command starts/ },
+    { mode: "schedules", seeds: "300", often: /\d{3,} {2}schedule: backfill/ },
+    { mode: "pools", seeds: "200", often: /\d{3,} {2}command starts/ },
+    { mode: "groups", seeds: "200", often: /\d{3,} {2}group reopened/ },
+    { mode: "cleanups", seeds: "100", often: /\d{3,} {2}command starts/ },
+    { mode: "gangs", seeds: "100", often: /\d{3,} {2}command starts/ },
+    { mode: "disasters", seeds: "200", often: /\d{3,} {2}recover/ },
+  ])("finds nothing in the first $seeds seeds of mode $mode", async ({ mode, seeds, often }) => {
     const { code, output } = await runSimulator("--mode", mode, "--seeds", seeds);
     if (code !== 0) expect.fail(output);
     console.log(`${mode}: ${output.match(/^.* virtual time$/gm)?.at(-1)}, nothing found`);
-    expect(output).toMatch(/\d{5,} {2}command starts/);
-  });
-
-  it("finds nothing in the first 300 seeds of mode schedules", async () => {
-    const { code, output } = await runSimulator("--mode", "schedules", "--seeds", "300");
-    expect(code, output).toBe(0);
-    expect(output).toMatch(/\d{3,} {2}schedule: backfill/);
-  });
-
-  it("finds nothing in the first 200 seeds of mode pools", async () => {
-    const { code, output } = await runSimulator("--mode", "pools", "--seeds", "200");
-    expect(code, output).toBe(0);
-  });
-
-  it("finds nothing in the first 200 seeds of mode groups", async () => {
-    const { code, output } = await runSimulator("--mode", "groups", "--seeds", "200");
-    expect(code, output).toBe(0);
-    expect(output).toMatch(/\d{3,} {2}group reopened/);
-  });
-
-  it("finds nothing in the first 100 seeds of mode cleanups", async () => {
-    const { code, output } = await runSimulator("--mode", "cleanups", "--seeds", "100");
-    expect(code, output).toBe(0);
-  });
-
-  it("finds nothing in the first 100 seeds of mode gangs", async () => {
-    const { code, output } = await runSimulator("--mode", "gangs", "--seeds", "100");
-    expect(code, output).toBe(0);
-  });
-
-  it("finds nothing in the first 200 seeds of mode disasters", async () => {
-    const { code, output } = await runSimulator("--mode", "disasters", "--seeds", "200");
-    expect(code, output).toBe(0);
-    expect(output).toMatch(/\d{3,} {2}recover/);
+    expect(output).toMatch(often);
+    expect(missingCounts(mode, output)).toEqual([]);
   });
 
   it.concurrent.for(bugNames)("finds the bug %s", async (bug, { expect: expectOfBug }) => {

@@ -1,0 +1,29 @@
+import type { Mode } from "./simulate.ts";
+
+/**
+ * What must happen in the random runs of each mode, by its name in `trace.count`. Both the short
+ * and the long runs in test/proof/ fail if one of these counts is zero.
+ */
+const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
+  safety: ["command starts"],
+
+  liveness: ["came to rest"],
+
+  schedules: ["schedule: backfill"],
+
+  groups: ["group reopened"],
+
+  gangs: [],
+
+  pools: [],
+
+  cleanups: [],
+
+  disasters: [],
+};
+
+/** The required counts that are missing from the simulator's output. */
+export function missingCounts(mode: string, output: string): readonly string[] {
+  const counted = new Set(output.match(/(?<=^ *\d+ {2}).*$/gm));
+  return requiredCounts[mode as Mode].filter((what) => !counted.has(what));
+}
