@@ -11,7 +11,7 @@ import { graceMs, lagOf, type Lagging } from "../../core/peer/lag.ts";
 import { gossipsubTopic } from "./gossip/gossipsub-topic.ts";
 import type { Topic, TopicListener } from "./gossip/topic.ts";
 import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
-import { socketTimeouts } from "./keep-alive/silence.ts";
+import { socketTimeouts } from "./keep-alive.ts";
 import { listenFault } from "./listen-fault.ts";
 import { localDiscovery } from "./local-discovery.ts";
 import { adaptHandshakes } from "./pacing/handshake-limits.ts";

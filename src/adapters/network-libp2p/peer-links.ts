@@ -5,7 +5,7 @@ import { afterGrace } from "../../core/peer/lag.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { type ControlStream, createControlStream } from "./control-stream.ts";
-import { silenceMs } from "./keep-alive/silence.ts";
+import { silenceMs } from "./keep-alive.ts";
 import { isDirect } from "./relay/circuit-address.ts";
 
 export interface LinkListener {

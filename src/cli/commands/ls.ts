@@ -27,8 +27,8 @@ import { readOutputForm, screenFor, type OutputForm } from "../flags/output-form
 import { readStatesAmong, refuseFlags } from "../flags/read-flag.ts";
 import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { renderHooks } from "../hooks/render.ts";
 import { allocationsOn, renderAllocations } from "../present/allocations.ts";
+import { renderHooks } from "../present/hooks.ts";
 import {
   nodeNotes,
   renderNodes,

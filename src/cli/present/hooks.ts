@@ -1,7 +1,7 @@
 import type { HookView } from "../../core/hook/hook.ts";
 import { age } from "../../present/times.ts";
-import { shortId } from "../present/short-id.ts";
-import { type ListScreen, renderTable } from "../present/table.ts";
+import { shortId } from "./short-id.ts";
+import { type ListScreen, renderTable } from "./table.ts";
 
 /** For each hook, on a terminal. */
 const deliveriesShownMax = 10;

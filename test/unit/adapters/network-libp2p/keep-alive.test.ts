@@ -4,10 +4,7 @@
  */
 import { expect, it } from "vitest";
 
-import {
-  silenceMs,
-  socketTimeouts,
-} from "../../../../src/adapters/network-libp2p/keep-alive/silence.ts";
+import { silenceMs, socketTimeouts } from "../../../../src/adapters/network-libp2p/keep-alive.ts";
 import { periodMs } from "../../../../src/core/membership/ping.ts";
 
 it.each([1, 9, 49, 90])("two rounds of probes over %i links come before a link ping", (links) => {
