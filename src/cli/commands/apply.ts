@@ -16,8 +16,8 @@ import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { typeWarnings } from "../groups/step-warnings.ts";
 import { print } from "../terminal/terminal.ts";
+import { typeWarnings } from "../validate/step-warnings.ts";
 
 const applyFlags = {
   "dry-run": { kind: "switch", summary: "Show what would change, and change nothing." },

@@ -74,7 +74,7 @@ export class Logs extends Command {
     const tail = readTail(flags.tail);
     const client = connect(flags);
     if (flags.grep !== undefined) {
-      const { printMatches } = await import("../groups/grep.ts");
+      const { printMatches } = await import("../search/grep.ts");
       return printMatches(client, args.id, { ...flags, grep: flags.grep }, { stream, attempt });
     }
     refuseFlags(flags, filterNames, "can be used only with --grep");

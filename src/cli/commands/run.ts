@@ -96,7 +96,7 @@ export class Run extends Command {
     const client = connect(flags);
     const typed = args.command.join(" ");
     if (typed.includes("inputs/")) {
-      const { dependencyGlobs } = await import("../groups/step-data.ts");
+      const { dependencyGlobs } = await import("../validate/step-data.ts");
       const { sayWarnings } = await import("../groups/habits.ts");
       const after = [fields.after, fields.afterAny, fields.afterFailure].flatMap(
         (one) => one ?? [],

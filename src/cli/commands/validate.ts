@@ -5,14 +5,14 @@ import { stepNamesOf } from "../../core/task-type/type-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { differingNodes, typeDifference } from "../../present/type-difference.ts";
 import { asJson } from "../actions/submit.ts";
-import type { TypeReport } from "../actions/validate-files.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { typeWarnings } from "../groups/step-warnings.ts";
 import { print } from "../terminal/terminal.ts";
+import { typeWarnings } from "../validate/step-warnings.ts";
+import type { TypeReport } from "../validate/validate-files.ts";
 
 export class Validate extends Command {
   static override summary = "Check task types for errors.";
@@ -32,7 +32,7 @@ export class Validate extends Command {
     const { args, flags } = await this.parse(Validate);
     // The schema takes long to load, and help does not need it.
     const { validateFiles, validateNesting, validateView } =
-      await import("../actions/validate-files.ts");
+      await import("../validate/validate-files.ts");
     const all = args.type === undefined ? await connect(flags).taskTypes() : undefined;
     const read = (all ?? []).map(validateView);
     for (const word of args.type ?? []) {

@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import type { FetchedFile } from "../../client/files/results.ts";
 import type { OutputItem } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
-import { gapText, matchText, searchLogs, tasksIn } from "../groups/search-logs.ts";
+import { gapText, matchText, searchLogs, tasksIn } from "../search/search-logs.ts";
 import {
   compact,
   firstLines,

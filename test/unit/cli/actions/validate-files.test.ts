@@ -8,7 +8,7 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
-import { validateFiles } from "../../../../src/cli/actions/validate-files.ts";
+import { validateFiles } from "../../../../src/cli/validate/validate-files.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";
 
 test("checks a file, or every type file in a directory", async () => {

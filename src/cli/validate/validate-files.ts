@@ -7,8 +7,8 @@ import { createNestingCheck, type WrittenType } from "../../core/group/nesting.t
 import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { harmless } from "../../present/harmless.ts";
-import { skippedDataProblems } from "../groups/step-data.ts";
 import { say } from "../terminal/terminal.ts";
+import { skippedDataProblems } from "./step-data.ts";
 
 export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems"> &
   Partial<Pick<TaskTypeView, "nodes" | "source" | "schedule" | "hook" | "steps">> &

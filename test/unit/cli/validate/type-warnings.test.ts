@@ -4,8 +4,8 @@ import { fileURLToPath } from "node:url";
 
 import { expect, test } from "vitest";
 
-import { validateFiles, validateView } from "../../../../src/cli/actions/validate-files.ts";
-import { typeWarnings } from "../../../../src/cli/groups/step-warnings.ts";
+import { typeWarnings } from "../../../../src/cli/validate/step-warnings.ts";
+import { validateFiles, validateView } from "../../../../src/cli/validate/validate-files.ts";
 import { loadType } from "../../../../src/config/task-type/load-type.ts";
 import type { TaskTypeView } from "../../../../src/core/task-type/type-view.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";

@@ -5,7 +5,7 @@ import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import { readActions } from "../../core/task-type/template-actions.ts";
 import type { LoadedType } from "../../core/task-type/type-entry.ts";
-import { placeholder } from "./item-placeholder.ts";
+import { placeholder } from "../groups/item-placeholder.ts";
 import { dataWarnings, isSensor, skippedDataProblems } from "./step-data.ts";
 
 /** A type that a step can run, with the keys of its file. */
