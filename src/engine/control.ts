@@ -22,13 +22,13 @@ import { createTaskApi } from "./api/tasks.ts";
 import { createWorkerApi } from "./api/workers.ts";
 import { createStreamSlots } from "./base/stream-slots.ts";
 import { createExternalPoll } from "./dispatch/external-poll.ts";
+import type { FeatureServices } from "./feature-services.ts";
 import { createListing } from "./query/listing.ts";
 import type { StoreGuard } from "./recovery/store-guard.ts";
-import type { ScheduleServices } from "./schedule-services.ts";
 import { createStreamApi } from "./streams/open.ts";
 
 /** Builds the API that REST calls, one part for each resource. */
-export function createControl(services: ScheduleServices, storeGuard: StoreGuard): Control {
+export function createControl(services: FeatureServices, storeGuard: StoreGuard): Control {
   const { ports, replica, members, presenter } = services;
   const streaming = { ...services, streamSlots: createStreamSlots() };
   const nodeApi = createNodeApi(services);

@@ -1,7 +1,6 @@
 import type { AdmissionFault } from "../core/membership/admission.ts";
 import type { DisownedReason } from "../core/membership/state.ts";
 import type { Control } from "../ports/control/control.ts";
-import { addAllocationServices } from "./allocation-services.ts";
 import type { TemporaryLife } from "./allocations/temporary-life.ts";
 import { declareClusterGauges, declarePeerGauges, declareGauges } from "./api/gauges.ts";
 import type { EngineOptions, EnginePorts, ServedAt } from "./base/ports.ts";
@@ -9,18 +8,19 @@ import { createClusterServices } from "./cluster-services.ts";
 import { createControl } from "./control.ts";
 import { offerOf } from "./drivers/offers.ts";
 import { clearQueuedStatus, recordJob } from "./execution/record-job.ts";
-import { createGroupServices } from "./group-services.ts";
+import {
+  addAllocationServices,
+  createFeatureServices,
+  type FeatureServices,
+} from "./feature-services.ts";
 import { checkJoin } from "./membership/join-check.ts";
-import { createNamedServices } from "./named-services.ts";
 import { type NodeCallbacks, createNodeServices, type NodeServices } from "./node-services.ts";
-import { addPoolServices } from "./pool-services.ts";
 import { handOff } from "./recovery/handoff.ts";
 import { loadSession } from "./recovery/load-session.ts";
 import { isUnrecorded, onUnrecordedEnd, recoverUnrecorded } from "./recovery/recover-unrecorded.ts";
 import { recover, type Recovered } from "./recovery/recover.ts";
 import { createScrub } from "./recovery/scrub.ts";
 import { createStoreGuard } from "./recovery/store-guard.ts";
-import { createScheduleServices, type ScheduleServices } from "./schedule-services.ts";
 import { type TaskServices, createTaskServices } from "./task-services.ts";
 import { endRuns } from "./tasks/end-runs.ts";
 
@@ -105,7 +105,7 @@ function createServices(
   ports: EnginePorts,
   options: EngineOptions,
   disowned: NodeCallbacks["disowned"],
-): ScheduleServices {
+): FeatureServices {
   const node = createNodeServices(ports, options, {
     disowned,
     dropExpiredKey: (next) => tasks.expiredKeys.dropPredecessor(next),
@@ -117,10 +117,7 @@ function createServices(
     },
   });
   node.replica.onPublished(({ record }) => void recoverUnrecorded(tasks, record.id));
-  const services: ScheduleServices = createScheduleServices(
-    createNamedServices(createGroupServices(createClusterServices(tasks))),
-  );
-  addPoolServices(services);
+  const services: FeatureServices = createFeatureServices(createClusterServices(tasks));
   return services;
 }
 

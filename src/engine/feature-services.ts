@@ -1,0 +1,97 @@
+import { createAllocator } from "./allocations/allocator.ts";
+import { createReaper } from "./allocations/reaper.ts";
+import { createTemporaryLife, type TemporaryLife } from "./allocations/temporary-life.ts";
+import type { ClusterServices } from "./cluster-services.ts";
+import { createGroupAdvancer } from "./groups/advancer.ts";
+import { createCascade } from "./groups/cascade.ts";
+import { createGroupDriver } from "./groups/driver.ts";
+import { createGangBarrier, createGangCleanupHook } from "./groups/gang-barrier.ts";
+import { createGangWatch } from "./groups/gang-watch.ts";
+import { createPackHook } from "./groups/packs/start-hook.ts";
+import { createIncludeFetcher } from "./named/fetch-includes.ts";
+import { createNamedRecords } from "./named/named-records.ts";
+import { createSecretKeys } from "./named/secret-keys.ts";
+import { createNamedTakeover } from "./named/takeover.ts";
+import { createNotifier } from "./notifications/notifier.ts";
+import { declarePoolGauges } from "./pools/gauges.ts";
+import { createGranter } from "./pools/granter.ts";
+import { watchBlockers } from "./pools/unblock.ts";
+import { createAdvancer } from "./schedules/advance.ts";
+import { createOutboxDelivery } from "./schedules/deliver.ts";
+import { declareScheduleGauges } from "./schedules/gauges.ts";
+import { createRunPlanner } from "./schedules/plan-runs.ts";
+import { createRunPruner } from "./schedules/prune-runs.ts";
+import { createRunHistory } from "./schedules/run-history.ts";
+import { createScheduleClock } from "./schedules/schedule-clock.ts";
+import { createScheduler } from "./schedules/scheduler.ts";
+import { createWatchdog } from "./schedules/watchdog.ts";
+import { createCurrentStats } from "./stats/current.ts";
+
+/** The cluster services, plus those of the modules `groups` to `stats`. */
+export type FeatureServices = ReturnType<typeof createFeatureServices>;
+
+export function createFeatureServices(cluster: ClusterServices) {
+  const services = createScheduleServices(createNamedServices(createGroupServices(cluster)));
+  watchBlockers(services);
+  services.lifecycle.add(createGranter(services));
+  declarePoolGauges(services);
+  return services;
+}
+
+function createGroupServices(cluster: ClusterServices) {
+  const { lifecycle } = cluster;
+  const services = { ...cluster, cascade: createCascade(cluster) };
+  const groupAdvancer = lifecycle.add(createGroupAdvancer(services));
+  const groupDriver = lifecycle.add(createGroupDriver({ ...services, groupAdvancer }));
+  lifecycle.add(createGangWatch({ ...services, groupDriver }));
+  services.startHooks.add(createGangBarrier(services));
+  services.startHooks.add(createGangCleanupHook(services));
+  services.startHooks.add(createPackHook(services));
+  return { ...services, groupDriver };
+}
+
+function createNamedServices(cluster: ReturnType<typeof createGroupServices>) {
+  const { lifecycle, named, session, announce, picker } = cluster;
+  const services = { ...cluster, namedRecords: createNamedRecords(cluster) };
+  lifecycle.add(createNamedTakeover(cluster));
+  lifecycle.add(createIncludeFetcher(cluster));
+  // Secrets and cluster types both change which task types this node can run.
+  for (const kind of ["secret", "type"] as const) {
+    named.onChange(kind, () => {
+      if (!session.isRecovered) return;
+      announce();
+      picker.pick();
+    });
+  }
+  return { ...services, secretKeys: lifecycle.add(createSecretKeys(services)) };
+}
+
+function createScheduleServices(named: ReturnType<typeof createNamedServices>) {
+  const { lifecycle } = named;
+  const runHistory = createRunHistory(named);
+  const services = {
+    ...named,
+    scheduleClock: lifecycle.add(createScheduleClock(named)),
+    runHistory,
+    runPlanner: createRunPlanner(named),
+    delivery: createOutboxDelivery(named),
+    notifier: lifecycle.add(createNotifier({ ...named, runHistory })),
+    currentStats: createCurrentStats(named),
+  };
+  const advancer = createAdvancer(services);
+  lifecycle.add(createScheduler({ ...services, advancer }));
+  lifecycle.add(createRunPruner(services));
+  declareScheduleGauges({ ...services, watchdog: lifecycle.add(createWatchdog(services)) });
+  return services;
+}
+
+/** Adds the services of the module `allocations`. Returns the life of a temporary node. */
+export function addAllocationServices(services: FeatureServices): TemporaryLife | undefined {
+  const { lifecycle, options } = services;
+  if (options.temporary !== undefined) {
+    return lifecycle.add(createTemporaryLife(services, options.temporary));
+  }
+  lifecycle.add(createReaper(services));
+  if (options.allocations?.length) lifecycle.add(createAllocator(services, options.allocations));
+  return undefined;
+}
