@@ -12,11 +12,11 @@ export function bytesOfAll(files: readonly Pick<Blob, "sizeBytes">[]): number {
 /**
  * The distinct blobs that are needed whole, largest first. Empty unless they are large together.
  */
-export function largeBlobs(files: readonly Blob[]): readonly Blob[] {
-  if (bytesOfAll(files) < limits.largeBytes) return [];
+export function largeBlobs(files: readonly Blob[], bytesMin = limits.largeBytes): readonly Blob[] {
+  if (bytesOfAll(files) < bytesMin) return [];
   const whole = files.filter(({ slice }) => slice === undefined);
   const blobs = [...new Map(whole.map((file) => [file.sha256, file])).values()];
-  if (bytesOfAll(blobs) < limits.largeBytes) return [];
+  if (bytesOfAll(blobs) < bytesMin) return [];
   return blobs.toSorted((a, b) => b.sizeBytes - a.sizeBytes);
 }
 

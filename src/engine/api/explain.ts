@@ -84,7 +84,7 @@ async function whyNoFiles(
   deps: ExplainDeps,
   { decided: { spec, value } }: TaskRecord,
 ): Promise<Partial<Why>> {
-  const blobs = largeBlobs(spec.files);
+  const blobs = largeBlobs(spec.files, deps.options.largeBytes);
   if (value.phase !== "CLAIMED" || blobs.length === 0) return {};
   const holding = await holdingOf(deps, value.owner, blobs);
   const [node, totalBytes] = [deps.members.nameOf(value.owner), bytesOfAll(blobs)];

@@ -80,6 +80,8 @@ export interface EngineOptions {
   readonly resultsDirectory: string;
   /** Size limit for each uploaded file. */
   readonly uploadBytesMax: number;
+  /** Replaces `limits.largeBytes`, so that the simulator's large files can be small. */
+  readonly largeBytes?: number;
   /** Size limit for an attempt's two logs together. Beyond it, their middle is cut out. */
   readonly logBytesMax: number;
   /** Tasks may set only the variables that their type declares. */

@@ -118,11 +118,11 @@ function waitMsFor(deps: ClaimOrderDeps, task: WaitingTask, nodes: readonly Node
  * @see Zaharia et al., "Delay Scheduling", 2010
  */
 function ranksForFiles(
-  { ports }: ClaimOrderDeps,
+  { ports, options }: ClaimOrderDeps,
   record: TaskRecord | undefined,
   nodes: number,
 ): number {
-  const blobs = nodes > 1 ? largeBlobs(record?.decided.spec.files ?? []) : [];
+  const blobs = nodes > 1 ? largeBlobs(record?.decided.spec.files ?? [], options.largeBytes) : [];
   const heldBytes = blobs.reduce((sum, { sha256 }) => sum + ports.files.heldBytes(sha256), 0);
   return heldBytes < bytesOfAll(blobs) / 2 ? Math.min(nodes, fileRanksMax) : 0;
 }

@@ -14,7 +14,7 @@ import { storeBlobsOn } from "./replicate-blobs.ts";
 const waitMs = 250;
 
 export function createCopyAhead(deps: HoldersDeps): SubmitControl["copyUploads"] {
-  const { ports, members } = deps;
+  const { ports, options, members } = deps;
   /** The copies in progress, by node and hash. */
   const copying = new Map<string, Promise<boolean>>();
 
@@ -34,7 +34,7 @@ export function createCopyAhead(deps: HoldersDeps): SubmitControl["copyUploads"]
   }
 
   return async (planned): Promise<CopyProgress> => {
-    const blobs = largeBlobs(planned.blobs);
+    const blobs = largeBlobs(planned.blobs, options.largeBytes);
     const [needs, totalBytes] = [needsFor(deps, planned), bytesOfAll(blobs)];
     const holders = blobs.length === 0 ? [] : await likelyHolders(deps, blobs, needs);
     await assertRoom(deps, blobs, needs, holders);

@@ -100,7 +100,8 @@ async function fetchFrom(
     const rest = offset > 0 && (await ask({ kind: "slice", sha256, start: offset, end: bytesMax }));
     const body = rest || (await ask({ kind: "blob", sha256 }));
     if (body === undefined) return "absent";
-    const expected = bytesMax < limits.largeBytes ? undefined : { sha256, sizeBytes, offset };
+    const isLarge = bytesMax >= (options.largeBytes ?? limits.largeBytes);
+    const expected = isLarge ? { sha256, sizeBytes, offset } : undefined;
     const chunks = rest || !expected || offset === 0 ? body : skipBytes(body, offset);
     const stored = await ports.files.storeBlob(chunks, bytesMax, expected);
     return stored.sha256 === sha256 ? "stored" : "damaged";

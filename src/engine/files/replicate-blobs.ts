@@ -42,7 +42,7 @@ export async function storeBlobsOn(
 ): Promise<readonly NodeId[]> {
   const listed = hasLists(files) ? await expandLists(deps.ports, files) : [];
   const waitMs = transferMsMax([...files, ...listed]) + listed.length * listedFileMs;
-  const large = largeBlobs(files);
+  const large = largeBlobs(files, deps.options.largeBytes);
   const store = (node: NodeId) => hold(deps, node, files, waitMs);
   if (large.length === 0 || nodes.length <= needed) return awaitQuorum(nodes, needed, store);
   const queue = (await byHolding(deps, nodes, large)).map(({ node }) => node);
@@ -66,7 +66,7 @@ async function hold(
     ports: { clock },
   } = deps;
   const canRepeat = members.find(node)?.member.features?.includes(repeatedHoldFeature);
-  const large = largeBlobs(files);
+  const large = largeBlobs(files, deps.options.largeBytes);
   let [endsAt, heldBefore] = [clock.monotonic() + waitMs, 0];
   for (let waits = 0; ; waits += 1) {
     const timeoutMs = canRepeat ? backoffMs(repeatMs, waits) : waitMs;

@@ -105,7 +105,7 @@ async function create(state: State, spec: TaskSpec, retry?: RetryFacts): Promise
   const { ports, options, session, members, replica } = state.deps;
   const unresponsive = new Set<NodeId>();
   const files = [...spec.files, ...checkpointFiles(retry?.checkpoint)];
-  const large = largeBlobs(files);
+  const large = largeBlobs(files, options.largeBytes);
   const [best] = large.length === 0 ? [] : await likelyHolders(state.deps, large, needsOf(spec));
   const holder = best?.node;
   for (;;) {
