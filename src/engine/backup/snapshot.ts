@@ -2,7 +2,7 @@ import { type LeftOut, missing, omitted } from "../../core/backup/backup.ts";
 import { currentValue } from "../../core/backup/restored.ts";
 import { cleanupId, cleanupRecord } from "../../core/cleanup/cleanup-record.ts";
 import { unended } from "../../core/group/dependency.ts";
-import type { TaskId } from "../../core/ids.ts";
+import type { NodeId, TaskId } from "../../core/ids.ts";
 import { valueIn } from "../../core/named/named.ts";
 import { quorum } from "../../core/register/value.ts";
 import { runRecords } from "../../core/schedule/runs.ts";
@@ -41,38 +41,39 @@ const syncTriesMax = 3;
  */
 export async function takeSnapshot(deps: SnapshotDeps): Promise<Snapshot> {
   const { rows } = deps.replica;
-  await syncWithAll(deps);
+  const unsynced = await syncWithAll(deps);
   const named = deps.named.records();
   const at = deps.ports.clock.now();
   const roots = rows.buckets().flatMap((each) => Array.from(rows.topLevel(each), ({ id }) => id));
   const open = [...rows.bucket("open"), ...rows.bucket("claimed")];
   const moment = new Map(open.flatMap(({ record }) => (record ? [[record.id, record]] : [])));
-  const leftOut = unsyncedNodes(deps, await syncWithAll(deps));
+  const leftOut = unsyncedNodes(deps, new Set([...unsynced, ...(await syncWithAll(deps))]));
   const snapshot: Snapshot = { at, named, ended: new Set(), unfinished: new Map(), leftOut };
   select(deps, snapshot, roots, moment);
   await addUncreated(deps, snapshot);
   return snapshot;
 }
 
-/** Returns the names of the other nodes that this one could not sync with. */
+/** Returns the other nodes that this one could not sync with. */
 export async function syncWithAll({
   members,
   options,
   antiEntropy,
-}: Pick<SnapshotDeps, "members" | "options" | "antiEntropy">): Promise<readonly string[]> {
+}: Pick<SnapshotDeps, "members" | "options" | "antiEntropy">): Promise<readonly NodeId[]> {
   const others = members.all().filter(({ member, status }) => {
     return status !== "retired" && member.id !== options.nodeId;
   });
-  const failed = others.map(async ({ member: { id, name } }) => {
+  const failed = others.map(async ({ member: { id } }) => {
     for (let tries = 0; tries < syncTriesMax && members.isAlive(id); tries += 1) {
       if (await antiEntropy.syncWith(id)) return [];
     }
-    return [name];
+    return [id];
   });
   return (await Promise.all(failed)).flat();
 }
 
-function unsyncedNodes({ members }: SnapshotDeps, names: readonly string[]): LeftOut[] {
+function unsyncedNodes({ members }: SnapshotDeps, nodes: ReadonlySet<NodeId>): LeftOut[] {
+  const names = Array.from(nodes, members.nameOf);
   if (names.length === 0) return [];
   const count = members.all().filter(({ status }) => status !== "retired").length;
   const what = `any changes that are only on ${names.join(", ")}, which could not be reached`;

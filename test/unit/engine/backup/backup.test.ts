@@ -236,6 +236,28 @@ test("a backup names an output that only unreachable nodes have", async () => {
   ]);
 });
 
+test("a backup is incomplete if its node caught up only after the moment", async () => {
+  let isSyncLost = () => false;
+  const voice = (message) =>
+    message.question?.kind === "compare" && isSyncLost() ? undefined : message;
+  const source = await startGroupCluster(trio, { voice });
+  const [late, other] = trio;
+  source.machines[late].killDaemon();
+  const { id } = await source.ended(await source.job("a", {}, other));
+  isSyncLost = () => true;
+  await source.pass(5_000);
+  await source.start(late);
+  await source.sees(late, other, "alive");
+  await source.pass(1_000);
+  // The three tries of the first sync take a second each.
+  const { clock } = source.machines[late];
+  const mendedAt = clock.now() + 2_990;
+  isSyncLost = () => clock.now() < mendedAt;
+  const lines = await backUp(source, {}, late);
+  expect(lines.join()).not.toContain(id);
+  expect(await missingIn(lines)).toMatchObject([{ what: expect.stringContaining(other) }]);
+});
+
 test("a truncated, changed or newer backup is refused", async () => {
   const source = await startGroupCluster(["rabbit"]);
   await source.ended(await source.job("a"));
