@@ -6,6 +6,7 @@ export type { Finding, HealthReport } from "../core/health/finding.ts";
 export type { UsageView } from "../core/resources/usage-view.ts";
 export type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view.ts";
 export type { TaskTypeView } from "../core/task-type/type-view.ts";
+export type { TaskCause } from "../core/task/causes.ts";
 export type { TaskView } from "../core/task/task-view.ts";
 export type { WorkerView } from "../core/worker.ts";
 export type { Notice, TransferProgress } from "./api/observer.ts";

@@ -3,6 +3,7 @@ import type { TaskId } from "./ids.ts";
 import type { Outcome } from "./register/value.ts";
 import type { Reservation } from "./resources/ledger.ts";
 import type { Usage } from "./resources/usage.ts";
+import type { TaskCause } from "./task/causes.ts";
 
 /**
  * An entry in the owner's start journal, a write-ahead log of attempts (docs/protocol.md). It is
@@ -94,6 +95,8 @@ export interface RunEnd {
   /** A signal name such as `SIGKILL` or `SIGSEGV`. */
   readonly signal?: string;
   readonly reason?: string;
+  /** The limit that it reached. An older keeper or daemon drops this, but refuses a new `cause`. */
+  readonly breach?: TaskCause;
   /** Absent if the command never ran or could not be measured. */
   readonly usage?: Usage;
 }

@@ -2,8 +2,8 @@ import { formatDuration } from "./duration.ts";
 import type { RunEnd } from "./journal.ts";
 import type { Command } from "./register/commands.ts";
 import type { Outcome } from "./register/value.ts";
-import { isOutOfMemory } from "./resources/breach.ts";
 import { rfc3339 } from "./rfc3339.ts";
+import { outcomeCause, type Reason, type TaskCause } from "./task/causes.ts";
 import type { TaskRecord } from "./task/record.ts";
 import { isSensor, type RetryPolicy } from "./task/spec.ts";
 import type { OnLost } from "./task/user-fields.ts";
@@ -29,9 +29,25 @@ export function outcomeOf(end: RunEnd): Outcome {
     at,
     ...(exitCode === undefined ? {} : { exitCode }),
     ...(signal === undefined ? {} : { signal }),
-    ...(reason === undefined ? {} : { reason }),
+    ...(reason === undefined ? {} : { reason, cause: endCause(end) }),
     ...(usage === undefined ? {} : { usage }),
   };
+}
+
+const endCauses = {
+  unstartable: "start-failed",
+  timedout: "timeout",
+  stopped: "cancelled",
+  lapsed: "node-lost",
+  lost: "outcome-unknown",
+} as const;
+
+/** Never reads `reason`, which an external worker or a plug-in may have written. */
+function endCause({ cause, breach, exitCode, signal }: RunEnd): TaskCause {
+  if (cause !== "exited") return endCauses[cause];
+  if (signal !== undefined) return breach ?? "signal";
+  if (exitCode === 0) return "completed";
+  return breach ?? (exitCode === undefined ? "failed" : "exit-code");
 }
 
 function outcomeKind({ cause, exitCode, signal }: RunEnd): Outcome["kind"] {
@@ -67,13 +83,14 @@ export function nextAttempt(
 }
 
 /** Whether the next attempt gets more memory. */
-export function growsMemory({ memoryPercent }: RetryPolicy, { kind, reason }: Outcome): boolean {
-  return memoryPercent !== undefined && kind === "error" && isOutOfMemory(reason);
+export function growsMemory({ memoryPercent }: RetryPolicy, outcome: Outcome): boolean {
+  return memoryPercent !== undefined && outcomeCause(outcome) === "out-of-memory";
 }
 
 /** With `onExit`, only a normal exit with one of those codes is retried. */
 function isRetryable(policy: RetryPolicy, outcome: Outcome): boolean {
-  const [{ onExit }, { kind, exitCode }] = [policy, outcome];
+  const { onExit } = policy;
+  const { kind, exitCode } = outcome;
   if (kind !== "error" && kind !== "timedout") return false;
   if (onExit === undefined || growsMemory(policy, outcome)) return true;
   return kind === "error" && exitCode !== undefined && onExit.includes(exitCode);
@@ -140,7 +157,8 @@ export function commandAfter(ended: EndedAttempt, now: number, random01: number)
   const tries = ended.endedBefore === 0 ? "1 check" : `${ended.endedBefore + 1} checks`;
   const last = outcome.reason === undefined ? "" : `; the last one failed: ${outcome.reason}`;
   const reason = `its condition was not met within ${formatDuration(withinMs)} (${tries})${last}`;
-  return { kind: "finish", n, outcome: { kind: "timedout", at: outcome.at, reason } };
+  const unmet = { kind: "timedout", at: outcome.at, reason, cause: "condition-unmet" } as const;
+  return { kind: "finish", n, outcome: unmet };
 }
 
 /** Reruns of lost attempts are unlimited but back off, since the task may be causing the loss. */
@@ -151,11 +169,12 @@ function delayOf({ endedBefore, outcome, onLost, retry }: EndedAttempt, random01
 }
 
 /** The reason of a task that waits for its next attempt. `last` is its last attempt's outcome. */
-export function whyRetrying({ decided, createdAt }: TaskRecord, last: Outcome): string {
+export function whyRetrying({ decided, createdAt }: TaskRecord, last: Outcome): Reason {
   const { retry } = decided.spec;
-  if (!isSensor(retry)) return "waiting before its next attempt";
+  if (!isSensor(retry)) return { cause: "retry-delay", text: "waiting before its next attempt" };
   const why = last.reason === undefined ? "" : ` (${last.reason.replace(/\.$/, "")})`;
   const waiting = `waiting for its condition: not met at check ${decided.value.ended ?? 1}${why}`;
-  if (retry.withinMs === undefined) return waiting;
-  return `${waiting}; gives up at ${rfc3339(createdAt + retry.withinMs).replace(/\.\d+Z$/, "Z")}`;
+  if (retry.withinMs === undefined) return { cause: "condition", text: waiting };
+  const deadline = rfc3339(createdAt + retry.withinMs).replace(/\.\d+Z$/, "Z");
+  return { cause: "condition", text: `${waiting}; gives up at ${deadline}` };
 }

@@ -5,6 +5,7 @@ import type { RunEnd, RunFacts } from "../core/journal.ts";
 import { limits } from "../core/limits.ts";
 import { pidsLimitReached } from "../core/resources/breach.ts";
 import { execPrefix } from "../core/stream/request.ts";
+import type { Reason } from "../core/task/causes.ts";
 import { type JournalLine, type PastRun, runKey } from "./journal-lines.ts";
 import type { Confinement, Guard } from "./limits/guard.ts";
 import type { Loss } from "./output/disk.ts";
@@ -69,7 +70,7 @@ export interface Run extends RunName {
   /** When the guards last checked, in `performance.now()` time. */
   checkedAtMs: number;
   /** The reason why a limit ends the run. */
-  breach: string | undefined;
+  breach: Reason | undefined;
   /** The `pids` limit kept it from starting a process or thread. */
   wasForkRefused: boolean;
   readonly meter: Meter;
@@ -192,11 +193,13 @@ export function factsOf({ pid, startedAt, end, voided }: Run): RunFacts {
 /** The outcome. Call this only when all of the run's processes are gone. */
 export function endOf(run: Run, at: number, loss: Loss | undefined): RunEnd {
   const how = causeOf(run, loss);
-  const reasons = reasonsOf(run, how.cause, loss);
+  const breaches = breachesOf(run, how.cause);
+  const breach = breaches[0] && { breach: breaches[0].cause };
+  const reasons = [...breaches.map(({ text }) => text), ...reasonsOf(run, how.cause, loss)];
   const reason = reasons.length === 0 ? {} : { reason: reasons.join(" ") };
   // An inherited run that was never sampled has no figures, and a client's are not the work's.
   const isMeasured = !run.control && (run.isChild || run.meter.sampledAtMs !== undefined);
-  return { ...how, at, ...reason, ...(isMeasured ? { usage: usageOf(run.meter) } : {}) };
+  return { ...how, at, ...reason, ...breach, ...(isMeasured ? { usage: usageOf(run.meter) } : {}) };
 }
 
 function causeOf(run: Run, loss: Loss | undefined): Pick<RunEnd, "cause"> & ChildExit {
@@ -210,12 +213,17 @@ function causeOf(run: Run, loss: Loss | undefined): Pick<RunEnd, "cause"> & Chil
   return { cause: stop ?? (isChild ? "exited" : "lost"), ...exit };
 }
 
-function reasonsOf(run: Run, cause: RunEnd["cause"], loss: Loss | undefined): readonly string[] {
-  const { breach, beyondReach, killedLeftovers } = run;
-  const reasons = breach === undefined ? [] : [breach];
+function breachesOf(run: Run, cause: RunEnd["cause"]): readonly Reason[] {
+  const breaches = run.breach === undefined ? [] : [run.breach];
   if (run.wasForkRefused && (cause !== "exited" || run.exit?.exitCode !== 0)) {
-    reasons.push(pidsLimitReached(run.confinement?.limits.pids));
+    breaches.push(pidsLimitReached(run.confinement?.limits.pids));
   }
+  return breaches;
+}
+
+function reasonsOf(run: Run, cause: RunEnd["cause"], loss: Loss | undefined): readonly string[] {
+  const { beyondReach, killedLeftovers } = run;
+  const reasons: string[] = [];
   if (cause === "lost") reasons.push("The keeper was killed, so the exit status is unknown.");
   if (cause === "lapsed")
     reasons.push("The attempt's lease expired because its node was cut off from the cluster.");

@@ -1,4 +1,5 @@
 import type { StepView } from "../core/group/view.ts";
+import { causeOf } from "../core/task/causes.ts";
 import { isFinal, type TaskState, taskStates } from "../core/task/state.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 
@@ -16,9 +17,9 @@ interface Source {
 
 export const unfinishedStates = taskStates.filter((state) => !isFinal(state));
 
-/** A group's reason has its own questions, and those of the first nested run that is stuck. */
-export function waitsForApproval({ group, state, reason }: TaskView): boolean {
-  return group !== null && !isFinal(state) && reason?.includes("waiting for approval: ") === true;
+/** True for a group with a question of its own, or in the first nested run that is stuck. */
+export function waitsForApproval(task: TaskView): boolean {
+  return causeOf(task) === "approval";
 }
 
 /** Each nested run costs two requests, and an array can have a thousand that wait. */

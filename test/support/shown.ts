@@ -9,6 +9,7 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     type: "bash_task",
     state: "WAITING",
     reason: null,
+    cause: null,
     progress: 0,
     progressNote: null,
     checkpoint: null,

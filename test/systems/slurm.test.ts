@@ -69,6 +69,7 @@ describe("Slurm", () => {
       expect(task).toMatchObject({
         state: "ERROR",
         reason: expect.stringContaining("OUT_OF_MEMORY"),
+        cause: "out-of-memory",
       });
     });
 

@@ -156,6 +156,7 @@ function explanation(situation: Situation): Partial<RunEnd> | undefined {
   }
   const reason = `${named} ended as ${job.detail}.`;
   if (job.isOverTime) return { cause: "timedout", reason };
+  if (job.isOverMemory) return { reason, breach: "out-of-memory" };
   return job.isHostLost ? { cause: "lost", reason } : { reason };
 }
 

@@ -54,6 +54,7 @@ export interface ListedJob extends JobRef {
   readonly isSuspended?: boolean;
   /** The system ended the job because its wall time was over. */
   readonly isOverTime?: boolean;
+  readonly isOverMemory?: boolean;
   /** The job ended because its host failed or was taken away, so its task is not at fault. */
   readonly isHostLost?: boolean;
 }

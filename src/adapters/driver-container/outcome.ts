@@ -39,9 +39,11 @@ export function outcomeOf(client: RunEnd, evidence: Evidence): RunEnd {
   const { how, reason } = commandEnd(client, evidence);
   const isRefused = how.exitCode !== 0 && (figure(report, "refusedForks") ?? 0) > 0;
   const { pids } = evidence.limits;
-  return withReasons({ ...how, at, ...usageOf(client, report) }, [
+  const refusal = isRefused && pids !== undefined ? pidsLimitReached(pids) : undefined;
+  const breach = how.breach ?? refusal?.cause ?? client.breach;
+  return withReasons({ ...how, at, ...(breach && { breach }), ...usageOf(client, report) }, [
     reason,
-    isRefused && pids !== undefined ? pidsLimitReached(pids) : undefined,
+    refusal?.text,
     unenforced(evidence),
     client.reason,
   ]);
@@ -50,7 +52,7 @@ export function outcomeOf(client: RunEnd, evidence: Evidence): RunEnd {
 function commandEnd(
   { cause, exitCode, signal }: RunEnd,
   { runtime, report, limits: { memoryBytes }, hasOomFile }: Evidence,
-): { readonly how: Pick<RunEnd, "cause" | "exitCode" | "signal">; readonly reason?: string } {
+): { readonly how: Omit<RunEnd, "at">; readonly reason?: string } {
   const own = report.get("exit");
   const client = {
     cause,
@@ -59,8 +61,9 @@ function commandEnd(
   };
   if (cause !== "exited") return { how: client };
   if (hasOwnCgroup(report) && (hasOomFile || (figure(report, "oomKills") ?? 0) > 0)) {
-    const reason = memoryBytes === undefined ? "Killed: out of memory." : outOfMemory(memoryBytes);
-    return { how: { cause, signal: "SIGKILL" }, reason };
+    const unlimited = { cause: "node-out-of-memory", text: "Killed: out of memory." } as const;
+    const kill = memoryBytes === undefined ? unlimited : outOfMemory(memoryBytes);
+    return { how: { cause, signal: "SIGKILL", breach: kill.cause }, reason: kill.text };
   }
   if (own === exitCode && signal === undefined) return { how: client };
   const ended = signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`;

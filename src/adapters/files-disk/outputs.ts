@@ -87,6 +87,6 @@ async function reading<T>(root: string, path: string, read: Promise<T>): Promise
 
 function refused(path: string, why: string): BlanketError {
   const shown = shownName(path).slice(0, limits.omissionCharsMax) || ".";
-  const message = `${shown} ${why}; replace it with a regular file, or leave it out of outputs.`;
+  const message = `${shown} ${why}; replace it with a regular file, or leave it out.`;
   return new BlanketError("FILE_UNKNOWN", message, { path: shown });
 }

@@ -1,6 +1,5 @@
 import type { Client } from "../../client/client.ts";
 import { hasCode } from "../../client/failures.ts";
-import { restoredReason } from "../../core/backup/backup.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { Condition } from "../../core/group/dependency.ts";
 import type { DependencyView } from "../../core/group/view.ts";
@@ -135,8 +134,7 @@ export async function explainWait(
   }
   if (isFinal(task.state)) return sentence + (await failureText(client, task));
   if (task.state === "HELD") return renderWhy(why, screen, outer);
-  if (task.state === "PAUSED")
-    return sentence + ifPaused(task.reason === restoredReason ? task : { ...task, parent: null });
+  if (task.state === "PAUSED") return sentence + ifPaused({ ...task, parent: null });
   if (task.group?.gang && task.state === "WAITING" && task.group.waiting > 0)
     return renderWhy({ ...why, tagsToRun: null }, screen, outer);
   const approvals = await approvalText(client, task);

@@ -1,3 +1,4 @@
+import { causeOf } from "../../core/task/causes.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { missingFilesHint, unsentFileHint } from "./missing-files.ts";
 import { shortId } from "./short-id.ts";
@@ -8,7 +9,7 @@ export function failureHint(task: TaskView): string | undefined {
 }
 
 /** A member is retried with its group. */
-export function memoryHint({ id, parent, state, reason }: TaskView): string | undefined {
-  if (state !== "ERROR" || reason?.includes("out of memory (limit") !== true) return undefined;
-  return `To give it more memory, run \`blanket retry ${shortId(parent ?? id)} --memory SIZE\``;
+export function memoryHint(task: TaskView): string | undefined {
+  if (task.state !== "ERROR" || causeOf(task) !== "out-of-memory") return undefined;
+  return `To give it more memory, run \`blanket retry ${shortId(task.parent ?? task.id)} --memory SIZE\``;
 }

@@ -1,6 +1,7 @@
-import { restoredReason } from "../../core/backup/backup.ts";
 import { formatDuration } from "../../core/duration.ts";
+import { describeCounts, withoutCounts } from "../../core/group/counts.ts";
 import type { GroupView } from "../../core/group/view.ts";
+import { causeOf } from "../../core/task/causes.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted, countText } from "../../present/count.ts";
@@ -84,36 +85,30 @@ function groupSentence(task: TaskView, group: GroupView, now: number): string {
   const hasRun = startedAt !== null && finishedAt !== null && group.total > 0;
   const took = hasRun && formatDuration(Date.parse(finishedAt) - Date.parse(startedAt));
   const time = took ? (isRetriedGroup(task) ? `; ${took} ${sinceFirstStart}` : ` in ${took}`) : "";
-  // An ended group's reason is its counts, after the steps that failed or another cause.
-  const cause =
-    state === "ERROR" || state === "SUCCESS"
-      ? /^(.+): [^:]+$/.exec(task.reason ?? "")?.[1]
-      : undefined;
-  const why = (state === "WAITING" ? whyWaiting(task, group) : cause) ?? "";
+  const problem = state === "ERROR" || state === "SUCCESS" ? withoutCounts(task.reason) : "";
+  const why = state === "WAITING" ? whyWaiting(task, group) : problem;
   return `${verb} (${totalText(group)}${time})${why === "" ? "" : `: ${why}`}`;
 }
 
-/** Such as a full `max_runs`. Undefined if the reason is the group's counts. */
-function whyWaiting({ reason }: TaskView, { gang }: GroupView): string | undefined {
-  const counts = gang ? /^\d+ waiting$/ : /^(?:\d|no items)/;
-  return reason === null || counts.test(reason) ? undefined : reason;
+/** Such as a full `max_runs`. Empty if the reason begins with the group's counts. */
+function whyWaiting({ reason }: TaskView, group: GroupView): string {
+  const counts = describeCounts(group);
+  const isCounts = group.gang ? reason === counts : reason?.startsWith(counts);
+  return isCounts ? "" : (reason ?? "");
 }
 
 type Sentence = (task: TaskView, now: number) => string;
 
 const sentences: Readonly<Record<TaskState, Sentence>> = {
   SCHEDULED: (task, now) => taskDetail(task, now) || "is scheduled",
-  BLOCKED: (task, now) =>
-    task.reason?.startsWith("waiting for ")
-      ? `is ${task.reason}`
-      : `is waiting for other tasks${because(task, now)}`,
+  BLOCKED: ({ reason }) => `is ${reason ?? "waiting for other tasks"}`,
   WAITING(task, now) {
     const why = because(task, now);
     // A reason may end with a hint of its own.
     if (why === "" || /\(blanket [^()]+\)$/.test(why)) return `is waiting${why}`;
     return `is waiting${why} (blanket why ${shortId(task.id)})`;
   },
-  PAUSED: ({ reason }) => (reason === restoredReason ? `is paused: ${reason}` : "is paused"),
+  PAUSED: (task) => (causeOf(task) === "restored" ? `is paused: ${task.reason}` : "is paused"),
   HELD: (task, now) => `is held${because(task, now)}`,
   CLAIMED: (task, now) => `is starting${place(task)}${task.job?.status ? because(task, now) : ""}`,
   RUNNING: (task, now) => `is running${place(task)}${because(task, now)}`,

@@ -1,4 +1,5 @@
 import type { GroupCounts } from "../../core/group/view.ts";
+import { causeOf } from "../../core/task/causes.ts";
 import { statedReason, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
@@ -35,9 +36,13 @@ const details: Readonly<Partial<Record<TaskState, Detail>>> = {
 };
 
 /** A signal or an exit code alone would hide that a task ran out of memory, or never started. */
-export function failureText(end: Pick<TaskView, "exitCode" | "signal" | "reason">): string {
+export function failureText(
+  end: Pick<TaskView, "exitCode" | "signal" | "reason" | "cause">,
+): string {
   const reason = statedReason(end) ?? "";
-  if (reason.includes("out of memory") || endText(end) === "") return reason;
+  const cause = causeOf({ ...end, state: "ERROR" });
+  if (cause === "out-of-memory" || cause === "node-out-of-memory" || endText(end) === "")
+    return reason;
   return reason !== "" && startFailures.has(end.exitCode)
     ? `${endText(end)}: ${reason}`
     : endText(end);

@@ -1,6 +1,5 @@
-import { restoredReason } from "../../core/backup/backup.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
-import { saysStranded } from "../../core/register/no-quorum.ts";
+import { causeOf } from "../../core/task/causes.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -43,8 +42,9 @@ export function renderWhy(
 }
 
 /** A member that has a reason is paused with its group. */
-export function ifPaused({ id, state, parent, reason }: TaskView): string {
-  if (reason === restoredReason) return "To continue: blanket restore --resume\n";
+export function ifPaused(task: TaskView): string {
+  const { id, state, parent, reason } = task;
+  if (causeOf(task) === "restored") return "To continue: blanket restore --resume\n";
   return state === "PAUSED" ? resumeHint(reason !== null && parent ? parent : id) : "";
 }
 
@@ -80,7 +80,7 @@ function adviceFor(id: string, tags: readonly string[]): string {
 }
 
 function waysOutOf(task: TaskView, group: string | null): string {
-  if (!isFinal(task.state) && saysStranded(task.reason))
+  if (causeOf(task) === "voters-removed")
     return "To continue without the removed nodes: blanket recover\n";
   if (task.state !== "HELD") return ifPaused(task);
   const id = shortId(task.id);

@@ -10,6 +10,7 @@ import {
   reportName,
 } from "../../core/pack/report.ts";
 import { stateOfCode } from "../../core/pack/states.ts";
+import { causeOf } from "../../core/task/causes.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -106,13 +107,16 @@ function itemView(
   state: TaskState,
 ): TaskView {
   const own: Partial<ItemRun> = stateOfCode(run?.code ?? "") === state ? { ...run } : {};
-  const reason = own.code === undefined && state !== "SKIPPED" ? task.reason : own.reason;
+  const isOfPack = own.code === undefined && state !== "SKIPPED";
+  const reason = isOfPack ? task.reason : own.reason;
+  const cause = causeOf(isOfPack ? task : { ...own, state });
   return {
     ...task,
     index,
     item: text,
     state,
     reason: reason ?? null,
+    cause: reason ? cause : null,
     exitCode: state === "SUCCESS" ? 0 : (own.exitCode ?? null),
     signal: own.signal ?? null,
     result: own.result ?? null,

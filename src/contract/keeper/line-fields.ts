@@ -1,6 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { RunEnd } from "../../core/journal.ts";
 import type { Usage } from "../../core/resources/usage.ts";
+import { olderCause, taskCauses } from "../../core/task/causes.ts";
 
 /**
  * A parsed JSON line. The field readers below are hand-written, because the keeper must stay small
@@ -63,7 +64,7 @@ export function endOf(fields: Fields, name: string): RunEnd {
   const end = objectOf(fields[name], name);
   const cause = textOf(end, "cause");
   if (!Object.hasOwn(causes, cause)) throw new LineFault("unknown cause");
-  return {
+  const given = {
     cause: cause as RunEnd["cause"],
     at: countOf(end, "at"),
     ...(end["exitCode"] === undefined ? {} : { exitCode: countOf(end, "exitCode") }),
@@ -71,6 +72,9 @@ export function endOf(fields: Fields, name: string): RunEnd {
     ...(end["reason"] === undefined ? {} : { reason: textOf(end, "reason") }),
     ...(end["usage"] === undefined ? {} : { usage: usageOf(objectOf(end["usage"], "usage")) }),
   };
+  const stated = end["breach"] ?? olderCause({ ...given, state: "ERROR" });
+  const breach = taskCauses.find((known) => known === stated);
+  return breach === undefined ? given : { ...given, breach };
 }
 
 export function usageOf(fields: Fields): Usage {

@@ -2,6 +2,7 @@ import Type from "typebox";
 
 import { listOf } from "../schema/list-of.ts";
 import {
+  cause,
   count,
   fileReference,
   milliseconds,
@@ -147,7 +148,13 @@ const gangTry = Type.Object({
   members: listOf(taskId),
   refused: listOf(count),
   go: Type.Optional(listOf(Type.Object({ node: nodeId, attempt: count, host: text }))),
-  stop: Type.Optional(Type.Object({ reason: text, againAt: Type.Optional(milliseconds) })),
+  stop: Type.Optional(
+    Type.Object({
+      reason: text,
+      cause: Type.Optional(cause),
+      againAt: Type.Optional(milliseconds),
+    }),
+  ),
 });
 
 const progress = Type.Object({

@@ -93,6 +93,7 @@ const schedule = Type.Object({
       count,
       isEstimate: flag,
       reason: text,
+      cause: Type.Optional(text),
       notify: Type.Optional(Type.Object({ to: texts, at: milliseconds, revision: count })),
     }),
   ),

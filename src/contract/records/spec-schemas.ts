@@ -1,6 +1,7 @@
 import Type from "typebox";
 
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import type { TaskCause } from "../../core/task/causes.ts";
 
 // The parts of a task's spec, as stored and sent: do not rename their fields.
 
@@ -14,6 +15,9 @@ export const count = Type.Integer({ minimum: 0 });
 export const milliseconds = Type.Number();
 
 export const text = Type.String();
+
+/** Any text, because a later release may add causes. */
+export const cause = Type.Unsafe<TaskCause>(text);
 
 export const texts = Type.Immutable(Type.Array(text));
 

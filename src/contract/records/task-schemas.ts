@@ -4,6 +4,7 @@ import type { NodeId } from "../../core/ids.ts";
 import { compiledOnce } from "../schema/compiled-once.ts";
 import { named } from "./named-schemas.ts";
 import {
+  cause,
   count,
   milliseconds,
   namedTexts,
@@ -35,6 +36,7 @@ export const outcome = Type.Object({
   exitCode: Type.Optional(Type.Integer()),
   signal: Type.Optional(text),
   reason: Type.Optional(text),
+  cause: Type.Optional(cause),
   result: Type.Optional(namedTexts),
   outputs: Type.Optional(Type.Object({ sha256: text, sizeBytes: count })),
   usage: Type.Optional(Type.Object({ cpuMs: count, memoryBytesPeak: count })),

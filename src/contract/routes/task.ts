@@ -2,6 +2,7 @@ import { Type } from "typebox";
 
 import { type UserAction, userActions } from "../../core/access/actions.ts";
 import { deliveryStates } from "../../core/notify/receipt.ts";
+import { type TaskCause, taskCauses } from "../../core/task/causes.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { viewProperties } from "../rest/user-fields.ts";
 import { groupProperties } from "./group.ts";
@@ -33,6 +34,11 @@ export const usageProperties = {
 const maybeUsage = (description: string) =>
   Type.Union([Type.Object(usageProperties), Type.Null()], { description });
 
+/** Not an enum, so that a generated client accepts the values of a later release. */
+const Cause = Type.Union([Type.Unsafe<TaskCause>(Type.String()), Type.Null()], {
+  description: `A stable code for \`reason\`: ${taskCauses.join(", ")}. Later releases may add codes.`,
+});
+
 const Attempt = Type.Object({
   attempt: Type.Integer({ description: "The attempt number, starting at 1." }),
   node: Type.String(),
@@ -44,6 +50,7 @@ const Attempt = Type.Object({
   signal: maybeText("The signal that killed the command, if any."),
   usage: maybeUsage("Null until the attempt ends, and if it was not measured."),
   reason: maybeText("Why the attempt ended, if the exit code and signal do not explain it."),
+  cause: Cause,
 });
 
 const File = Type.Object({
@@ -81,6 +88,7 @@ export const Task = Type.Object(
     type: Type.String({ examples: ["bash_task"] }),
     state: State,
     reason: maybeText("Why the task is waiting or held, or why it ended."),
+    cause: Cause,
     progress: Type.Number({ description: "Percent complete, from 0 to 100." }),
     progressNote: maybeText("The note from the latest progress report."),
     checkpoint: maybeText("The latest checkpoint saved for later attempts."),

@@ -20,7 +20,7 @@ import { type ChangeFacts, withSettings } from "../schedule/change.ts";
 import { pinnedNode } from "../schedule/runs.ts";
 import type { Schedule } from "../schedule/schedule.ts";
 import { withoutHoldings } from "../task/holder.ts";
-import { givenUpReason } from "../task/lost-owner.ts";
+import { givenUp } from "../task/lost-owner.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { specHash, type TaskSpec } from "../task/spec.ts";
 import type { TaskEntry } from "./backup.ts";
@@ -55,7 +55,7 @@ function valueAfterLoss(entry: TaskEntry, facts: RestoreFacts): OpenValue | Clos
   const value = currentValue(record);
   if (value.phase === "CLOSED") return value;
   const { spec } = record.decided;
-  if (record.forced) return closedAs(value, lost(facts, givenUpReason));
+  if (record.forced) return closedAs(value, givenUp(facts.backupAt));
   const pinned = spec.schedule && pinnedNode(spec.tags);
   const isStranded = pinned !== undefined && !facts.hasNode(pinned);
   // It would never end, and its schedule would skip every tick meanwhile.

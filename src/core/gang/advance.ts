@@ -4,6 +4,7 @@ import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { Outcome } from "../register/value.ts";
 import { commandAfter } from "../retry.ts";
+import { outcomeCause } from "../task/causes.ts";
 import { ownerAwayMs } from "../task/lost-owner.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import type { Standing } from "./lineup.ts";
@@ -101,7 +102,9 @@ function stopped(gang: GangTry, rank: number, failure: Failure, facts: GangFacts
   const ended = { ...policy, n: gang.number, endedBefore: gang.failures, outcome, stop: false };
   const next = commandAfter(ended, now, random01);
   const again = next.kind === "retry" && { againAt: next.notBefore ?? now };
-  return { ...gang, failures: gang.failures + 1, stop: { reason, ...again } };
+  const cause = outcomeCause(outcome);
+  const stop = { reason, ...(cause === "out-of-memory" && { cause }), ...again };
+  return { ...gang, failures: gang.failures + 1, stop };
 }
 
 const endVerbs = {

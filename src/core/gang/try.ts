@@ -1,4 +1,5 @@
 import type { NodeId, TaskId } from "../ids.ts";
+import type { TaskCause } from "../task/causes.ts";
 
 /** The attempt that runs a rank, and the address at which the other members reach it. */
 export type Placement = { readonly node: NodeId; readonly attempt: number; readonly host: string };
@@ -18,5 +19,9 @@ export type GangTry = {
   /** The decision to start, by rank. */
   readonly go?: readonly Placement[];
   /** The decision to stop all members. If `againAt` is set, another try follows at that time. */
-  readonly stop?: { readonly reason: string; readonly againAt?: number };
+  readonly stop?: {
+    readonly reason: string;
+    readonly cause?: TaskCause;
+    readonly againAt?: number;
+  };
 };

@@ -1,5 +1,6 @@
 import { formatDuration } from "../duration.ts";
 import type { Outcome } from "../register/value.ts";
+import type { TaskCause } from "../task/causes.ts";
 import type { Decided } from "../task/record.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import { countEnds, hasTooManyFailures, isBad, isUnfinished } from "./advance.ts";
@@ -126,8 +127,18 @@ export function groupOutcome(spec: TaskSpec, plan: Plan, at: number): Outcome {
     const limit = formatDuration(spec.workflow?.timeoutMs ?? 0);
     return { kind: "timedout", at, reason: `it exceeded its run_timeout of ${limit}: ${summary}` };
   }
-  const cause = spec.array === undefined ? whyFailed(progress, plan) : whyStopped(plan, progress);
-  return { kind: "error", at, reason: cause === undefined ? summary : `${cause}: ${summary}` };
+  const why = spec.array === undefined ? whyFailed(progress, plan) : whyStopped(plan, progress);
+  const reason = why === undefined ? summary : `${why}: ${summary}`;
+  return { kind: "error", at, reason, cause: failureCause(progress) };
+}
+
+function failureCause(progress: Progress | undefined): TaskCause {
+  return progress?.gang?.stop?.cause ?? "members-failed";
+}
+
+/** An ended group's reason without the counts at its end. Empty if it has nothing else. */
+export function withoutCounts(reason: string | null): string {
+  return reason?.replace(/(?:^|: )(?:\d+ \w+(?:, \d+ \w+)*|no items)$/, "") ?? "";
 }
 
 /** Why an array did not launch all of its members. */

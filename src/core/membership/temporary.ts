@@ -28,7 +28,8 @@ export const graceMsDefault = 4_000;
  */
 export function interrupted(outcome: Outcome, why: string): Outcome {
   if (outcome.kind === "success" || outcome.kind === "timedout") return outcome;
-  return { ...outcome, kind: "lost", reason: `Its temporary node left, because ${why}.` };
+  const reason = `Its temporary node left, because ${why}.`;
+  return { ...outcome, kind: "lost", reason, cause: "node-lost" };
 }
 
 /** The end of the wall time is kept for handing over the last results. */

@@ -2,6 +2,7 @@
 
 import type { Outcome } from "../register/value.ts";
 import type { Environment } from "../task-type/environment.ts";
+import { outcomeCause } from "../task/causes.ts";
 import type { RetryPolicy } from "../task/spec.ts";
 import { countCodes, decodeCodes, encodeCodes, failureCodes, itemCodes } from "./pack.ts";
 
@@ -149,7 +150,9 @@ export function packOutcome(items: string, report: Report, exit: Outcome): Outco
     ...(reason && { reason }),
     pack,
   };
-  return isFailed ? { kind: "error", ...own } : { kind: "success", exitCode: 0, ...own };
+  if (!isFailed) return { kind: "success", exitCode: 0, ...own };
+  const cause = outcomeCause(exit) === "out-of-memory" ? "out-of-memory" : "members-failed";
+  return { kind: "error", cause, ...own };
 }
 
 /** Each warning of the items that succeeded, with the first item that has it. */

@@ -2,6 +2,7 @@ import type { WorkerKind } from "../driver/offer.ts";
 import { describeMissingSecrets } from "../named/secret.ts";
 import { fitOf, type Room } from "../resources/room.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
+import type { TaskCause } from "../task/causes.ts";
 import { missingTags, type Needs } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem, describeJobsInUse } from "./why-no-driver.ts";
 
@@ -46,6 +47,21 @@ export function whyWaiting(
   if (able.length > 0) return cordoned(able);
   const driver = configuredDriver(needs);
   return driver === undefined ? whyUnable(needs, groups) : whyNoDriver(needs, driver, groups);
+}
+
+/** The code for `whyWaiting`. If nothing blocks the task, the nodes must be leaving it to others. */
+export function waitingCause(
+  needs: Needs,
+  typeFault: TypeFault,
+  groups: readonly WorkerGroup[],
+): TaskCause {
+  if (typeFault !== undefined) return "type-unavailable";
+  const open = groups.filter((group) => acceptsTasks(group) && canRun(needs, group));
+  if (open.length === 0) return "no-node";
+  const idle = open.filter((group) => group.free > 0);
+  if (idle.length === 0) return "slots-busy";
+  if (whyNotStarted(needs, idle) === "") return "nodes-declined";
+  return needs.resources === undefined ? "slots-busy" : "resources-busy";
 }
 
 /** `groups` are only those of the nodes that have the driver. */

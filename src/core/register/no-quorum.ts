@@ -22,8 +22,3 @@ export function describeNoQuorum(total: number, { removed, unreachable }: Absent
   ];
   return some(each, "are missing");
 }
-
-/** Whether a reason says that no node's return can restore the quorum. */
-export function saysStranded(reason: string | null | undefined): boolean {
-  return /\bvoters? (?:was|were) removed \(/.test(reason ?? "");
-}

@@ -2,6 +2,7 @@ import type { NodeId } from "../ids.ts";
 import type { Checkpoint } from "../output/checkpoint.ts";
 import type { PackEnd } from "../pack/pack.ts";
 import type { Usage } from "../resources/usage.ts";
+import type { TaskCause } from "../task/causes.ts";
 import type { TaskSpec } from "../task/spec.ts";
 
 /** A proposal number: (round, node, boot), compared in that order (CASPaxos, Rystsov 2018). */
@@ -43,6 +44,11 @@ export interface Outcome {
   readonly signal?: string;
   /** A human-readable explanation, if the exit code and signal are not enough. */
   readonly reason?: string;
+  /**
+   * Read it with `outcomeCause`. An outcome that several nodes compute must not have one, because
+   * an older node would compute it without.
+   */
+  readonly cause?: TaskCause;
   /** The `NAME=value` lines that the command wrote to `$BLANKET_OUTPUT`. */
   readonly result?: Readonly<Record<string, string>>;
   /** The blob with the task's declared outputs, as an uncompressed tar file. */

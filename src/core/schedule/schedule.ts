@@ -68,6 +68,8 @@ export interface SkippedTicks {
   /** There were too many to count, so `count` is a lower bound. */
   readonly isEstimate?: true;
   readonly reason: string;
+  /** `overlap` if the previous run had not ended. */
+  readonly cause?: string;
   /** The channels that must hear of missed ticks, and when and from which revision they were. */
   readonly notify?: {
     readonly to: readonly string[];

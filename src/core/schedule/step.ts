@@ -172,10 +172,13 @@ function withTick(
 ): Schedule {
   const { definition, queue } = schedule;
   if (definition.overlap === "skip" && isBusy && !isDraining) {
-    if (stuck === undefined) return skipTicks(schedule, [tick], "the previous run had not ended");
+    const cause = "overlap";
+    if (stuck === undefined)
+      return skipTicks(schedule, [tick], "the previous run had not ended", cause);
     // The policy did not intend this, so it must be reported like an outage.
     const reason = `the previous run cannot start: ${stuck}`;
-    return withSkipped(schedule, { kind: "missed", from: tick, to: tick, count: 1, reason }, true);
+    const missed = { kind: "missed", from: tick, to: tick, count: 1, reason, cause } as const;
+    return withSkipped(schedule, missed, true);
   }
   // A queue without the flag is a backfill or a catch-up, which a new tick must not discard.
   if (definition.overlap === "replace" && (queue.length === 0 || schedule.isReplacing)) {
@@ -187,10 +190,16 @@ function withTick(
 }
 
 /** Records that these ticks will not run. */
-export function skipTicks(schedule: Schedule, ticks: readonly number[], reason: string): Schedule {
+export function skipTicks(
+  schedule: Schedule,
+  ticks: readonly number[],
+  reason: string,
+  cause?: "overlap",
+): Schedule {
   if (ticks.length === 0) return schedule;
   const [from, to] = [Math.min(...ticks), Math.max(...ticks)];
-  return withSkipped(schedule, { kind: "skipped", from, to, count: ticks.length, reason });
+  const why = { reason, ...(cause && { cause }) };
+  return withSkipped(schedule, { kind: "skipped", from, to, count: ticks.length, ...why });
 }
 
 /**

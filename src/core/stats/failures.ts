@@ -1,3 +1,4 @@
+import { withoutCounts } from "../group/counts.ts";
 import { statedReason, type TaskState } from "../task/state.ts";
 import type { TaskView } from "../task/task-view.ts";
 
@@ -21,7 +22,7 @@ export function failureReason(
   const { state, exitCode, signal, group } = task;
   const reason = statedReason(task);
   // A group's reason ends with its counts, which differ from run to run.
-  if (group) return reason?.replace(/(?:^|: )\d+ \w+(?:, \d+ \w+)*$/, "") || "members failed";
+  if (group) return withoutCounts(reason) || "members failed";
   if (reason !== null) return reason;
   if (state === "TIMEDOUT") return "timed out";
   if (signal !== null) return `killed by ${signal}`;

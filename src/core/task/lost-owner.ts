@@ -1,11 +1,16 @@
 import { formatDuration } from "../duration.ts";
+import type { Outcome } from "../register/value.ts";
 import type { OnLost } from "./user-fields.ts";
 
 /** How long a node must be unreachable before its attempts count as lost, if `onLost` allows it. */
 export const ownerAwayMs = 30_000;
 
-/** The reason shown for a HELD task that an operator gave up. */
 export const givenUpReason = "given up by an operator";
+
+/** The outcome of a HELD task that an operator gave up. */
+export function givenUp(at: number): Outcome {
+  return { kind: "lost", at, reason: givenUpReason, cause: "given-up" };
+}
 
 /** The local view of a claimed task whose owner is unreachable. */
 export interface LostOwner {

@@ -108,6 +108,8 @@ export function outcomeState(kind: keyof typeof outcomeStates): TaskState {
   return outcomeStates[kind];
 }
 
+const killedBy = "the command was killed by ";
+const exitedWith = "the command exited with code ";
 const impliedReasons: Readonly<Partial<Record<TaskState, string>>> = {
   ERROR: "it failed without an exit code",
   TIMEDOUT: "it ran longer than its timeout",
@@ -122,13 +124,14 @@ export function impliedReason(
   state: TaskState,
   { exitCode, signal }: { readonly exitCode: number | null; readonly signal: string | null },
 ): string | null {
-  if (state === "ERROR" && signal !== null) return `the command was killed by ${signal}`;
-  if (state === "ERROR" && exitCode !== null) return `the command exited with code ${exitCode}`;
+  if (state === "ERROR" && signal !== null) return killedBy + signal;
+  if (state === "ERROR" && exitCode !== null) return `${exitedWith}${exitCode}`;
   return impliedReasons[state] ?? null;
 }
 
 /** For text that shows the state and the exit code: null if the reason only repeats them. */
 export function statedReason({ reason }: { readonly reason: string | null }): string | null {
   if (reason === null || Object.values(impliedReasons).includes(reason)) return null;
-  return /^the command (?:was killed by|exited with code) \S+$/.test(reason) ? null : reason;
+  const withoutValue = reason.replace(/\S+$/, "");
+  return withoutValue === killedBy || withoutValue === exitedWith ? null : reason;
 }

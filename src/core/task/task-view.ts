@@ -3,6 +3,7 @@ import type { JobStatus } from "../driver/job.ts";
 import type { GroupFieldsView } from "../group/view.ts";
 import type { NotificationView } from "../notify/view.ts";
 import type { Usage } from "../resources/usage.ts";
+import type { TaskCause } from "./causes.ts";
 import type { FileReference } from "./file-reference.ts";
 import type { TaskState } from "./state.ts";
 import type { UserFieldsView } from "./user-fields.ts";
@@ -18,6 +19,8 @@ export interface AttemptView {
   readonly signal: string | null;
   readonly usage: Usage | null;
   readonly reason: string | null;
+  /** The code for `reason`. Nodes before 0.4.0 omit it, and later ones may add values. */
+  readonly cause: TaskCause | null;
 }
 
 /** The task that cleans up after an attempt. */
@@ -43,6 +46,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView {
   readonly type: string;
   readonly state: TaskState;
   readonly reason: string | null;
+  /** The code for `reason`. Nodes before 0.4.0 omit it, and later ones may add values. */
+  readonly cause: TaskCause | null;
   readonly progress: number;
   readonly progressNote: string | null;
   /** The last checkpoint that an attempt saved for later attempts. */

@@ -10,6 +10,7 @@ import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
 import { maskVariables } from "../task-type/run-variables.ts";
+import { causeOf, type Reason, type TaskCause } from "./causes.ts";
 import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "./holder.ts";
 import type { Started, TaskRecord } from "./record.ts";
 import { impliedReason, isFinal, outcomeState, type TaskState } from "./state.ts";
@@ -28,7 +29,7 @@ export interface ViewFacts {
   readonly state: TaskState;
   readonly owner: string;
   /** Why the task is waiting or held, or null. */
-  readonly reason: string | null;
+  readonly reason: Reason | null;
   readonly progress: Progress | undefined;
   readonly retriedBy: string | undefined;
   readonly group?: GroupView | undefined;
@@ -59,12 +60,11 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
   const started = record.started[value.n];
   const outcome = lastOutcome(value, record);
   const shown = shownVariables(record, started, context);
-  const reason = context.reason ?? outcome?.reason ?? null;
   return {
     id: record.id,
     type: spec.type,
     state: context.state,
-    reason: reason ? shown.text(reason) : impliedReason(context.state, endFields(outcome)),
+    ...reasonFields(record, outcome, context, shown),
     ...progressFields(context),
     ...recoveryFields(record, context),
     tags: userTags(spec.tags),
@@ -95,6 +95,26 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     revision: value.rev,
     ...timeFields(record, started, outcome, context),
   };
+}
+
+function reasonFields(
+  record: TaskRecord,
+  outcome: Outcome | undefined,
+  context: ViewFacts,
+  shown: Masked,
+): Pick<TaskView, "reason" | "cause"> {
+  const { state, reason: current } = context;
+  if (current) return { reason: shown.text(current.text), cause: current.cause };
+  const stated = outcome?.reason;
+  const reason = stated ? shown.text(stated) : impliedReason(state, endFields(outcome));
+  if (reason === null) return { reason, cause: null };
+  // The outcome may be that of the attempt before a cancel, or of one that was not run again.
+  if (state === "STOPPED" || state === "EXPIRED") return { reason, cause: causeOf({ state }) };
+  const isOwn = outcome && (state !== "SKIPPED" || outcome.kind === "lost");
+  const facts = { job: record.job ?? null, group: context.group };
+  const start = record.decided.value.n === 0 && { startedAt: null };
+  const ended = isOwn ? outcomeState(outcome.kind) : state;
+  return { reason, cause: causeOf({ ...outcome, ...facts, ...start, state: ended }) };
 }
 
 function copiesOf(record: TaskRecord, context: ViewFacts): readonly CopyView[] | null {
@@ -265,7 +285,8 @@ function attemptsOf(
     const isSuperseded = !isNewest || record.decided.value.phase === "OPEN";
     const outcome =
       record.ended[attempt] ?? (isNewest && isFinal(context.state) ? last : undefined);
-    const reason = outcome?.reason && shown.text(outcome.reason);
+    const stated = outcome?.reason && shown.text(outcome.reason);
+    const reason = stated || attemptReason(record, outcome, isSuperseded, context.state);
     return {
       attempt,
       node: context.nodeName(started.node),
@@ -274,9 +295,20 @@ function attemptsOf(
       startedAt: rfc3339(started.at),
       finishedAt: timeText(outcome?.at),
       ...endFields(outcome),
-      reason: reason || attemptReason(record, outcome, isSuperseded, context.state),
+      reason,
+      cause: reason === null ? null : attemptCause(record, outcome, isSuperseded, context.state),
     };
   });
+}
+
+function attemptCause(
+  { job }: TaskRecord,
+  outcome: Outcome | undefined,
+  isSuperseded: boolean,
+  state: TaskState,
+): TaskCause | null {
+  if (outcome === undefined) return isSuperseded ? "node-lost" : causeOf({ state });
+  return causeOf({ ...outcome, job: job ?? null, state: outcomeState(outcome.kind) });
 }
 
 /** Only its owner reports an attempt's end, so an attempt that was rerun elsewhere has none. */

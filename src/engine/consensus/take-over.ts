@@ -1,4 +1,6 @@
+import type { NodeId } from "../../core/ids.ts";
 import { quorum } from "../../core/register/value.ts";
+import type { Reason } from "../../core/task/causes.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
@@ -28,6 +30,16 @@ export async function takeOver(
 
 /** Whether so many of its voters were permanently removed that they can decide nothing again. */
 export function isStranded(members: Members, record: TaskRecord): boolean {
-  const voters = votersOf(record);
+  return areTooFewLeft(members, votersOf(record));
+}
+
+function areTooFewLeft(members: Members, voters: readonly NodeId[]): boolean {
   return voters.filter((id) => !members.isRetired(id)).length < quorum(voters.length);
+}
+
+/** Undefined if the voters have a quorum. */
+export function whyNoQuorum(members: Members, voters: readonly NodeId[]): Reason | undefined {
+  const text = members.whyUndecided(voters);
+  if (text === undefined) return undefined;
+  return { cause: areTooFewLeft(members, voters) ? "voters-removed" : "no-quorum", text };
 }

@@ -78,7 +78,8 @@ export function createCompleter(deps: CompleterDeps): Completer {
     ended: (id, attempt, end) => ended(deps, collected, id, attempt, outcomeOf(end)),
     skipped(id, attempt, reason) {
       if (!canSettle(deps.session)) return;
-      const outcome = { kind: "success", at: deps.ports.clock.now(), reason } as const;
+      const at = deps.ports.clock.now();
+      const outcome = { kind: "success", at, reason, cause: "already-exists" } as const;
       const task = claimedHere(deps, id, attempt);
       if (task === undefined) reportLateOutcome(deps, id, attempt, outcome);
       else concludeWith(deps, task, attempt, outcome);

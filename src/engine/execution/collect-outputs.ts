@@ -113,7 +113,7 @@ async function pack(
 /** Drops the exit code, because callers take 0 to mean success. */
 function failed({ at, result }: Outcome, why: string): Outcome {
   const reason = `the command succeeded, but ${why}`;
-  return { kind: "error", at, reason, ...(result && { result }) };
+  return { kind: "error", at, reason, cause: "outputs-failed", ...(result && { result }) };
 }
 
 function problem(reason: string): ResultReading {

@@ -35,7 +35,7 @@ async function collectPack(deps: CollectDeps, run: EndedRun, { items }: Pack): P
     };
   } catch (error) {
     const reason = `the ends of its items cannot be collected: ${errorMessage(error)}`;
-    return { kind: "error", at: run.outcome.at, reason };
+    return { kind: "error", at: run.outcome.at, reason, cause: "outputs-failed" };
   }
 }
 

@@ -63,6 +63,7 @@ export function createGroupAdvancer(deps: AdvancerDeps): GroupAdvancer {
           kind: "error",
           at: deps.ports.clock.now(),
           reason: problemOf(error),
+          cause: "start-failed",
         } as const;
         const ending = { spec: group.decided.spec, end: { why: "done", outcome } } as const;
         return (await propose(deps, group, ending)) !== undefined;

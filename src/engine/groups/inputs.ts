@@ -11,6 +11,7 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
+import { outcomeCause } from "../../core/task/causes.ts";
 import { formatFileList, type FileReference } from "../../core/task/file-reference.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -84,13 +85,13 @@ export async function inputsFrom(deps: InputsDeps, record: TaskRecord): Promise<
     return joinInputs(all);
   }
   const outputs = outputsOf(record);
-  const { result = {}, reason } = finalOutcome(record) ?? {};
+  const outcome = finalOutcome(record);
   return {
     files: outputs
       ? [{ path: ".", sha256: outputs.sha256, sizeBytes: outputs.sizeBytes, unpack: true }]
       : [],
-    variables: result,
-    skipped: spec.creates !== undefined && reason?.startsWith("skipped: ") ? reason : undefined,
+    variables: outcome?.result ?? {},
+    skipped: outcome && outcomeCause(outcome) === "already-exists" ? outcome.reason : undefined,
   };
 }
 

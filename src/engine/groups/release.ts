@@ -75,10 +75,8 @@ export async function release(deps: ReleaseDeps, task: TaskRecord): Promise<Prop
   try {
     return { spec: await withInputs(deps, task, { ...spec, after }, [...ends.values()]) };
   } catch (error) {
-    return {
-      spec,
-      end: { why: "skipped", outcome: { kind: "error", at, reason: problemOf(error) } },
-    };
+    const outcome = { kind: "error", at, reason: problemOf(error), cause: "start-failed" } as const;
+    return { spec, end: { why: "skipped", outcome } };
   }
 }
 

@@ -61,7 +61,7 @@ export function showPool(deps: PoolViewDeps, name: string, types: readonly TaskT
     holders: holders.map((id) => showTask(deps, id)),
     waiting: (waiters?.size() ?? 0) + gangs.length,
     waiters: first.map((id) => showTask(deps, id)),
-    held: whyPoolHeld(deps, name) ?? null,
+    held: whyPoolHeld(deps, name)?.text ?? null,
   };
 }
 

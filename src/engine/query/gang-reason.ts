@@ -74,7 +74,7 @@ function whyUnpermitted(deps: GangReasonDeps, gang: GangTry): string | undefined
   const member = gang.members
     .flatMap((id) => deps.replica.rows.get(id)?.record ?? [])
     .find((record) => deps.startGate.blocker(record)?.kind === "no-permit");
-  return (member && whyNoPermit(deps, member.decided.spec)) ?? undefined;
+  return member && whyNoPermit(deps, member.decided.spec)?.text;
 }
 
 function holderNames({ replica, members }: GangReasonDeps, gang: GangTry): readonly string[] {

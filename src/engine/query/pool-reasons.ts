@@ -2,10 +2,12 @@ import { namedId } from "../../core/named/named.ts";
 import { laneOf, permitRule } from "../../core/pool/membership.ts";
 import { emptyPool, shortageOf, useOf } from "../../core/pool/pool.ts";
 import { describeShortage } from "../../core/pool/view.ts";
+import type { Reason } from "../../core/task/causes.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
+import { whyNoQuorum } from "../consensus/take-over.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -21,24 +23,25 @@ export interface PoolReasonDeps {
 }
 
 /** Why a task that lacks only a permit has none. */
-export function whyNoPermit(deps: PoolReasonDeps, spec: TaskSpec): string | null {
+export function whyNoPermit(deps: PoolReasonDeps, spec: TaskSpec): Reason | null {
   const rule = permitRule(spec);
   if (rule === undefined) return null;
   const held = whyPoolHeld(deps, rule.pool);
-  if (held !== undefined) return `the pool ${rule.pool} cannot grant permits: ${held}`;
+  if (held !== undefined)
+    return { ...held, text: `the pool ${rule.pool} cannot grant permits: ${held.text}` };
   const pool = deps.named.get("pool", rule.pool) ?? emptyPool;
   const shortage = shortageOf(pool, useOf(pool), rule, laneOf(deps.ports.hash, spec));
-  return describeShortage(rule, shortage, deps.members.time());
+  return { cause: "pool", text: describeShortage(rule, shortage, deps.members.time()) };
 }
 
 /** Why the pool's record cannot be changed, or created; undefined if it can. */
-export function whyPoolHeld(deps: PoolReasonDeps, name: string): string | undefined {
+export function whyPoolHeld(deps: PoolReasonDeps, name: string): Reason | undefined {
   const { ports, replica, members, keySpace } = deps;
   const record = replica.live(namedId(ports.hash, "pool", name))?.published;
-  if (record !== undefined) return members.whyUndecided(votersOf(record));
+  if (record !== undefined) return whyNoQuorum(members, votersOf(record));
   if (featuresSomeNodeLacks(deps, { requires: ["pool"] }).length > 0) {
-    return "a live node does not support pools; upgrade it";
+    return { cause: "pool", text: "a live node does not support pools; upgrade it" };
   }
   const voters = keySpace.voters()?.voters;
-  return voters && members.whyUndecided(voters);
+  return voters && whyNoQuorum(members, voters);
 }

@@ -1,5 +1,7 @@
 import { needsOf } from "../../core/placement/eligible.ts";
-import { fixedPorts } from "../../core/stream/ports.ts";
+import type { WorkerGroup } from "../../core/placement/why.ts";
+import { namesWith } from "../../core/resources/room.ts";
+import { fixedPorts, portResources } from "../../core/stream/ports.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -11,13 +13,17 @@ interface PortHoldersDeps {
 
 const namedHoldersMax = 3;
 
-/** Adds the tasks that have the fixed ports which `why` says are lacking. */
+/** Adds the tasks that have the fixed ports which the idle workers lack. */
 export function withPortHolders(
   { replica, members }: PortHoldersDeps,
   spec: TaskSpec,
+  groups: readonly WorkerGroup[],
   why: string,
 ): string {
-  const lacking = fixedPorts(spec.ports).filter((port) => new RegExp(`port ${port}\\b`).test(why));
+  const rooms = groups.flatMap(({ free, room }) => (free > 0 && room) || []);
+  const lacking = fixedPorts(spec.ports).filter((port) =>
+    rooms.some((room) => namesWith("later", portResources([port]), room).length > 0),
+  );
   if (lacking.length === 0) return why;
   const nodes = members.eligible(needsOf(spec));
   const holders = [...replica.rows.bucket("claimed")].flatMap(({ id, record }) => {

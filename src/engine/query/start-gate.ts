@@ -7,8 +7,8 @@ import {
 } from "../../core/placement/start-blocker.ts";
 import { permitRule } from "../../core/pool/membership.ts";
 import { isPermitted } from "../../core/pool/pool.ts";
-import { saysStranded } from "../../core/register/no-quorum.ts";
 import { type Value, initialValue } from "../../core/register/value.ts";
+import type { Reason } from "../../core/task/causes.ts";
 import { whyLeased, whyOwnerAway, whyOwnerRemoved } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -17,6 +17,7 @@ import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { damagedVote } from "../consensus/decisions.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
+import { whyNoQuorum } from "../consensus/take-over.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Members } from "../membership/members.ts";
@@ -49,7 +50,7 @@ export interface StartGate {
   /** For a task that is about to be created and has no votes yet. */
   blockerOfNew(spec: TaskSpec): StartBlocker | undefined;
   /** Why no change to the task, not even its outcome, can be decided now; otherwise undefined. */
-  heldReason(record: TaskRecord): string | undefined;
+  heldReason(record: TaskRecord): Reason | undefined;
   stateOf(record: TaskRecord): TaskState;
 }
 
@@ -65,7 +66,8 @@ export function createStartGate(deps: StartGateDeps): StartGate {
   const factsOf = (record: TaskRecord): StartFacts => ({
     ...common(record.decided.spec),
     hasPermit: hasPermit(deps, record),
-    heldReason: record.decided.value.phase === "CLOSED" ? undefined : heldReason(deps, record),
+    heldReason:
+      record.decided.value.phase === "CLOSED" ? undefined : heldReason(deps, record)?.text,
     isRecovering: unrecorded.has(record.id),
     cleanup: cleanupBlocker(deps, record),
     restraint: restraintOn(record, (id) => deps.replica.live(id)?.published),
@@ -84,7 +86,7 @@ export function createStartGate(deps: StartGateDeps): StartGate {
       if (progress === undefined) return taskState(record, facts);
       return taskState(record, {
         ...facts,
-        heldReason: facts.heldReason ?? whyMemberHolds(deps, record),
+        heldReason: facts.heldReason ?? whyMemberHolds(deps, record)?.text,
         isIdle: deps.memberStates.isIdle(progress),
       });
     },
@@ -111,24 +113,23 @@ function hasPermit({ named }: StartGateDeps, record: TaskRecord): boolean {
   return pool !== undefined && isPermitted(pool, record);
 }
 
-function heldReason(deps: StartGateDeps, record: TaskRecord): string | undefined {
+function heldReason(deps: StartGateDeps, record: TaskRecord): Reason | undefined {
   const { members, pendingSubmissions } = deps;
   const pending = pendingSubmissions.reasonFor(record.id);
-  if (pending !== undefined) return pending;
-  if (lacksOnlyVote(deps, record)) return damagedVote;
+  if (pending !== undefined) return { cause: "key-undecided", text: pending };
+  if (lacksOnlyVote(deps, record)) return { cause: "record-damaged", text: damagedVote };
   const { value } = record.decided;
-  const undecided = members.whyUndecided(votersOf(record));
+  const undecided = whyNoQuorum(members, votersOf(record));
   return value.phase === "CLAIMED" ? whyClaimHeld(deps, record, value, undecided) : undecided;
 }
 
 /** This is no blocker, because the group must still launch its other members. */
-function whyMemberHolds({ memberStates }: StartGateDeps, record: TaskRecord): string | undefined {
+function whyMemberHolds({ memberStates }: StartGateDeps, record: TaskRecord): Reason | undefined {
   const { value, spec } = record.decided;
   const id = value.phase === "OPEN" ? memberStates.damagedMember(spec.progress) : undefined;
-  return (
-    id &&
-    `the record of its member ${id.slice(0, shortIdDigits)} is damaged, and no other node has sent a copy`
-  );
+  if (id === undefined) return undefined;
+  const text = `the record of its member ${id.slice(0, shortIdDigits)} is damaged, and no other node has sent a copy`;
+  return { cause: "record-damaged", text };
 }
 
 function lacksOnlyVote({ options, votes, replica }: StartGateDeps, record: TaskRecord): boolean {
@@ -141,23 +142,28 @@ function lacksOnlyVote({ options, votes, replica }: StartGateDeps, record: TaskR
 /** `undecided` is the reason why the voters have no quorum, if they have none. */
 function whyClaimHeld(
   { members, options, session }: StartGateDeps,
-  { decided: { spec }, ended }: TaskRecord,
+  { decided, ended }: TaskRecord,
   { n, owner, stop }: Extract<Value, { phase: "CLAIMED" }>,
-  undecided: string | undefined,
-): string | undefined {
-  if (owner === options.nodeId && session.storeProblem !== undefined) return session.storeProblem;
+  undecided: Reason | undefined,
+): Reason | undefined {
+  if (owner === options.nodeId && session.storeProblem !== undefined)
+    return { cause: "store-failed", text: session.storeProblem };
   const awayMs = members.awayMs(owner);
-  if (awayMs === undefined && members.isStoreless(owner))
-    return whyStoreless(members.nameOf(owner));
-  if (awayMs === undefined && ended[n] !== undefined) return undecided ?? whyLeased(n, stop);
-  if (awayMs === undefined || members.find(owner) === undefined) return undecided;
-  if (members.isRetired(owner)) return undecided ?? whyOwnerRemoved(members.nameOf(owner));
+  if (awayMs === undefined) {
+    if (members.isStoreless(owner)) return whyStoreless(members.nameOf(owner));
+    return undecided ?? (ended[n] && { cause: "lease", text: whyLeased(n, stop) });
+  }
+  if (members.find(owner) === undefined) return undecided;
+  const node = members.nameOf(owner);
+  const { onLost } = decided.spec;
+  if (members.isRetired(owner))
+    return undecided ?? { cause: "node-removed", text: whyOwnerRemoved(node) };
   // Rerunning or skipping the task needs a quorum, so report the missing quorum first.
-  if (undecided !== undefined && (spec.onLost !== "hold" || saysStranded(undecided)))
-    return undecided;
-  return whyOwnerAway({ node: members.nameOf(owner), awayMs, onLost: spec.onLost, stop });
+  if (undecided && (onLost !== "hold" || undecided.cause === "voters-removed")) return undecided;
+  return { cause: "node-unreachable", text: whyOwnerAway({ node, awayMs, onLost, stop }) };
 }
 
-function whyStoreless(node: string): string {
-  return `${node} cannot write to its disk; the task's outcome is unknown until it can`;
+function whyStoreless(node: string): Reason {
+  const text = `${node} cannot write to its disk; the task's outcome is unknown until it can`;
+  return { cause: "store-failed", text };
 }

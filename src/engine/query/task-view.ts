@@ -10,11 +10,12 @@ import { isGroup } from "../../core/group/plan.ts";
 import type { Restraint } from "../../core/group/restraint.ts";
 import type { GroupView } from "../../core/group/view.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
-import { whyWaiting } from "../../core/placement/why.ts";
+import { waitingCause, whyWaiting } from "../../core/placement/why.ts";
 import { describePausedType } from "../../core/pool/view.ts";
 import { whyRetrying } from "../../core/retry.ts";
 import { runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import type { Reason, TaskCause } from "../../core/task/causes.ts";
 import { holderOf } from "../../core/task/holder.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
@@ -162,12 +163,12 @@ function reasonWithCleanup(
   record: TaskRecord,
   state: TaskState,
   group?: GroupView,
-): string | null {
+): Reason | null {
   const reasonOf = (cleanup: TaskRecord) =>
-    reasonWithCleanup(deps, cleanup, deps.startGate.stateOf(cleanup));
+    reasonWithCleanup(deps, cleanup, deps.startGate.stateOf(cleanup))?.text ?? null;
   const isWaiting = state === "BLOCKED" || state === "WAITING";
-  const why = isWaiting ? whyCleanupBlocks(deps, record, reasonOf) : undefined;
-  return why ?? reasonFor(deps, record, state, group);
+  const text = isWaiting ? whyCleanupBlocks(deps, record, reasonOf) : undefined;
+  return text === undefined ? reasonFor(deps, record, state, group) : { cause: "cleanup", text };
 }
 
 function reasonFor(
@@ -175,24 +176,29 @@ function reasonFor(
   record: TaskRecord,
   state: TaskState,
   group?: GroupView,
-): string | null {
+): Reason | null {
   if (state === "HELD") return deps.startGate.heldReason(record) ?? null;
   const { spec, value } = record.decided;
-  if (state === "LOST" && value.phase !== "CLOSED") return givenUpReason;
+  if (state === "LOST" && value.phase !== "CLOSED")
+    return { cause: "given-up", text: givenUpReason };
   if (state === "SCHEDULED") return whyScheduled(deps, record, group);
-  if (state === "BLOCKED")
-    return deps.stalls.explain(record.id, `waiting for ${describeDependencies(unended(spec))}`);
+  if (state === "BLOCKED") {
+    const text = `waiting for ${describeDependencies(unended(spec))}`;
+    return { cause: "dependency", text: deps.stalls.explain(record.id, text) };
+  }
   if (isFinal(state)) return null;
-  if (value.phase === "OPEN" && value.restored === "active") return restoredReason;
-  return jobStatusOf(record.job, value) || whyUnfinished(deps, record, state, group);
+  if (value.phase === "OPEN" && value.restored === "active")
+    return { cause: "restored", text: restoredReason };
+  const text = jobStatusOf(record.job, value);
+  return text ? { cause: "driver", text } : whyUnfinished(deps, record, state, group);
 }
 
-function whyScheduled(deps: PresenterDeps, record: TaskRecord, group?: GroupView): string | null {
-  const {
-    spec: { hours },
-    value,
-  } = record.decided;
-  if (hours) return `it starts only from ${hours.from}:00 to ${hours.to}:00 (${hours.timezone})`;
+function whyScheduled(deps: PresenterDeps, record: TaskRecord, group?: GroupView): Reason | null {
+  const { spec, value } = record.decided;
+  if (spec.hours) {
+    const { from, to, timezone } = spec.hours;
+    return { cause: "hours", text: `it starts only from ${from}:00 to ${to}:00 (${timezone})` };
+  }
   return value.n > 0 && !group ? whyDelayed(deps, record) : null;
 }
 
@@ -206,13 +212,13 @@ function whyUnfinished(
   record: TaskRecord,
   state: TaskState,
   group?: GroupView,
-): string | null {
+): Reason | null {
   const { spec } = record.decided;
   const blocker = blockerToShow(deps, record, state);
   const kind = blocker?.kind;
-  if (kind === "type-paused" && !group) return describePausedType(spec.type);
+  if (kind === "type-paused" && !group) return { cause: kind, text: describePausedType(spec.type) };
   const inGang = gangReason(deps, record);
-  if (inGang !== undefined) return deps.stalls.explain(record.id, inGang);
+  if (inGang !== undefined) return { cause: "gang", text: deps.stalls.explain(record.id, inGang) };
   if (blocker?.kind === "restrained" && !isOrHasHeldAttempt(deps, record))
     return whyRestrained(deps, spec, blocker.why);
   if (group && kind !== "no-permit") return groupReason(deps, record, state, group);
@@ -221,16 +227,19 @@ function whyUnfinished(
   return lacksPermit ? whyNoPermit(deps, spec) : whyUnclaimed(deps, record);
 }
 
-const restraints: Readonly<Record<Restraint, string>> = {
-  paused: "its group is paused",
-  cancelled: "its group is being cancelled",
-  full: "waiting for a place, because its group limits how many members run at once",
-  gang: "waiting for its gang",
+const restraints: Readonly<Record<Restraint, Reason>> = {
+  paused: { cause: "group-paused", text: "its group is paused" },
+  cancelled: { cause: "group-cancelled", text: "its group is being cancelled" },
+  full: {
+    cause: "max-parallel",
+    text: "waiting for a place, because its group limits how many members run at once",
+  },
+  gang: { cause: "gang", text: "waiting for its gang" },
 };
 
-function whyRestrained({ replica }: PresenterDeps, { member }: TaskSpec, why: Restraint): string {
-  const isOrphan = member !== undefined && replica.damaged.has(member.group);
-  return isOrphan ? "the record of its group is damaged on this node" : restraints[why];
+function whyRestrained({ replica }: PresenterDeps, { member }: TaskSpec, why: Restraint): Reason {
+  if (member === undefined || !replica.damaged.has(member.group)) return restraints[why];
+  return { cause: "record-damaged", text: "the record of its group is damaged on this node" };
 }
 
 /** The counts, and why the group does not move if none of its members is running. */
@@ -239,23 +248,28 @@ function groupReason(
   { id, decided: { spec, value } }: TaskRecord,
   state: TaskState,
   group: GroupView,
-): string {
+): Reason {
   const counts = describeProgress({ spec, value }, group);
+  const asks = openQuestions(spec).length > 0;
+  const reason = (cause: TaskCause, text: string): Reason => ({
+    cause: asks ? "approval" : cause,
+    text,
+  });
   const unfinished = state === "PAUSED" ? [] : unfinishedMembers(deps, spec);
   const held = unfinished.find((member) => isOrHasHeldAttempt(deps, member));
   const stalled = unfinished.find((member) => isStalled(deps, member));
   const stuck = held ?? stalled ?? (group.running === 0 ? unfinished[0] : undefined);
   if (stuck === undefined) {
     const isTypePaused = deps.named.get("pause", spec.type) !== undefined;
-    if (isTypePaused) return `${counts}; ${describePausedType(spec.type)}`;
-    return deps.stalls.explain(id, counts);
+    if (isTypePaused) return reason("type-paused", `${counts}; ${describePausedType(spec.type)}`);
+    return reason(deps.stalls.has(id) ? "files" : "members", deps.stalls.explain(id, counts));
   }
   const stuckState = deps.startGate.stateOf(stuck);
   const why = reasonWithCleanup(deps, stuck, stuckState, groupOf(deps, stuck, stuckState));
-  if (!why) return counts;
+  if (!why) return reason("members", counts);
   const { step, index } = stuck.decided.spec.member ?? {};
   const name = [step ?? "member", index].filter((part) => part !== undefined).join(" ");
-  return `${counts}; ${name}: ${why}`;
+  return reason(why.cause, `${counts}; ${name}: ${why.text}`);
 }
 
 function unfinishedMembers(deps: PresenterDeps, { progress }: TaskSpec): readonly TaskRecord[] {
@@ -278,34 +292,38 @@ function isStalled(deps: PresenterDeps, { id, decided: { spec } }: TaskRecord): 
   return unfinishedMembers(deps, spec).some((member) => isStalled(deps, member));
 }
 
-function whyUnclaimed(deps: PresenterDeps, record: TaskRecord): string | null {
+function whyUnclaimed(deps: PresenterDeps, record: TaskRecord): Reason | null {
   const { spec } = record.decided;
   if (isGroup(spec)) return null;
   const needs = needsOf(spec);
-  const why = withBorrowedNodes(deps, record, workerGroups(deps, needs), (usable) =>
-    withHealth(deps, record, usable, (groups) =>
-      whyWaiting(needs, clusterTypeFault(deps, spec.type), groups),
-    ),
+  const fault = clusterTypeFault(deps, spec.type);
+  const all = workerGroups(deps, needs);
+  const why = withBorrowedNodes(deps, record, all, (usable) =>
+    withHealth(deps, record, usable, (groups) => whyWaiting(needs, fault, groups)),
   );
   if (why === "") return null;
+  const cause = waitingCause(needs, fault, all);
   const features = featuresSomeNodeLacks(deps, needs);
-  return features.length === 0
-    ? withPortHolders(deps, spec, why)
-    : `${why} (counting only nodes that support ${describeFeatures(features)})`;
+  if (features.length > 0)
+    return {
+      cause,
+      text: `${why} (counting only nodes that support ${describeFeatures(features)})`,
+    };
+  return { cause, text: cause === "resources-busy" ? withPortHolders(deps, spec, all, why) : why };
 }
 
 /**
  * Why the next attempt has not started. If the last attempt has no outcome, it was released because
  * its files could not be fetched.
  */
-function whyDelayed({ members }: PresenterDeps, record: TaskRecord): string {
+function whyDelayed({ members }: PresenterDeps, record: TaskRecord): Reason {
   const last = record.ended[record.decided.value.n];
   if (last !== undefined) return whyRetrying(record, last);
   const sources = new Set([record.origin, ...votersOf(record)]);
   const unreachable = [...sources].filter(
     (node) => !members.isAlive(node) && !members.isRetired(node),
   );
-  return unreachable.length === 0
-    ? "waiting for its files, which could not be fetched"
-    : `waiting for its files, which ${unreachable.map(members.nameOf).join(" or ")} may have`;
+  const names = unreachable.map(members.nameOf).join(" or ");
+  const which = names === "" ? "could not be fetched" : `${names} may have`;
+  return { cause: "files", text: `waiting for its files, which ${which}` };
 }

@@ -3,7 +3,7 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { traitsOf } from "../../core/task/kind.ts";
-import { givenUpReason, ownerAwayMs, whyOwnerRemoved } from "../../core/task/lost-owner.ts";
+import { givenUp, ownerAwayMs, whyOwnerRemoved } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -149,7 +149,7 @@ function closingCommand({ ports }: FailoverDeps, { decided }: TaskRecord): Comma
   const at = ports.clock.now();
   if (value.phase === "OPEN") return { kind: "cancel", at };
   if (value.phase !== "CLAIMED") return undefined;
-  const outcome = { kind: "lost", at, reason: givenUpReason } as const;
+  const outcome = givenUp(at);
   return { kind: "giveup", n: value.n, why: "lost", outcome };
 }
 
@@ -170,7 +170,7 @@ function lostOwnerCommand(
   const at = ports.clock.now();
   const node = members.nameOf(value.owner);
   const reason = isRetired ? whyOwnerRemoved(node) : `${node} became unreachable while running it`;
-  const outcome = { kind: "lost", at, reason } as const;
+  const outcome = { kind: "lost", at, reason, cause: "node-lost" } as const;
   if (spec.onLost === "rerun") return { kind: "retry", n, outcome };
   return { kind: "giveup", n, why: spec.onLost === "skip" ? "skipped" : "lost", outcome };
 }

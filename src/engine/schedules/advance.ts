@@ -176,7 +176,8 @@ async function afterTicks(deps: AdvancerDeps, current: Current, facts: Facts): P
     ? unfinished.flatMap(({ decided }) => pinnedNode(decided.spec.tags) ?? [])
     : [];
   const reason = `the previous run had not ended on ${busy.toSorted().slice(0, 5).join(", ")}`;
-  const after = busy.length === 0 ? step.schedule : skipTicks(step.schedule, step.fired, reason);
+  const after =
+    busy.length === 0 ? step.schedule : skipTicks(step.schedule, step.fired, reason, "overlap");
   const { now } = facts;
   const last = step.fired.at(-1);
   // Ticks that have waited in the queue, such as those of a backfill, run however late it is.

@@ -7,6 +7,7 @@ import { isAlways, type Schedule } from "../../core/schedule/schedule.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import { hungAfterMs, startGraceMs, type Trouble } from "../../core/schedule/trouble.ts";
+import { olderCause } from "../../core/task/causes.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import { claimedMembers } from "../replica/claimed-members.ts";
@@ -99,7 +100,8 @@ function waitingMembers(deps: TroubleDeps, { id }: TaskRecord): readonly TaskRec
 /** The first tick that was skipped or queued since the run was created. */
 function blockedTick({ skipped, queue }: Schedule, { createdAt }: TaskRecord): number | undefined {
   const skip = skipped.find(
-    ({ to, reason }) => to > createdAt && reason.startsWith("the previous run"),
+    ({ to, reason, cause = olderCause({ state: "tick", reason }) }) =>
+      to > createdAt && cause === "overlap",
   );
   return skip?.from ?? queue.find((tick) => tick > createdAt);
 }

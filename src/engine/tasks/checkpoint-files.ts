@@ -1,6 +1,7 @@
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { checkpointFilesFeature, supports } from "../../core/features.ts";
+import { limits } from "../../core/limits.ts";
 import { checkpointFiles } from "../../core/output/checkpoint.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
@@ -63,11 +64,11 @@ async function pack(
 
 /** The errors of packing speak of uploads and outputs. */
 function inCheckpointTerms(error: unknown, bytesMax: number): unknown {
-  if (!(error instanceof BlanketError)) return error;
+  if (!(error instanceof BlanketError) || error.code !== "UPLOAD_TOO_LARGE") return error;
   const message =
     "bytesMax" in error.details
       ? `the checkpoint's files exceed ${bytesText(bytesMax)}; save fewer, or raise upload_bytes_max.`
-      : error.message.replace(/(?:the )?outputs(?= have|\.$)/, "the checkpoint's files");
+      : `the checkpoint's files have more than ${limits.treeEntriesMax} entries; pack some into an archive.`;
   return new BlanketError(error.code, message, error.details, error);
 }
 

@@ -2,7 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import type { Revisions } from "../../core/register/revision.ts";
-import { givenUpReason } from "../../core/task/lost-owner.ts";
+import { givenUp } from "../../core/task/lost-owner.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Drivers } from "../drivers/drivers.ts";
@@ -89,7 +89,7 @@ async function markForced(deps: GiveUpDeps, task: LiveTask): Promise<TaskRecord>
   const { replica, decisions, ports } = deps;
   stopLocalProcesses(deps, task);
   const { value } = task.working.decided;
-  const outcome = { kind: "lost", at: ports.clock.now(), reason: givenUpReason } as const;
+  const outcome = givenUp(ports.clock.now());
   const result =
     value.phase === "CLAIMED"
       ? await decisions.decide(task, {

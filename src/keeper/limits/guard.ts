@@ -1,5 +1,6 @@
 import type { CgroupPaths } from "../../contract/keeper/own-cgroups.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
+import type { Reason } from "../../core/task/causes.ts";
 
 /** The journaled terms of a run with limits. */
 export interface Confinement {
@@ -13,7 +14,7 @@ export interface Guard {
   /** Prepares for the command, and returns the files to which it must write 0 before it runs. */
   create(): readonly string[];
   /** Returns the reason if the run must be killed. Called periodically, and at the run's end. */
-  check(): string | undefined;
+  check(): Reason | undefined;
   counters(): Counters;
   /** Kills any remaining process and removes the cgroups. Returns false if they are still busy. */
   remove(): boolean;

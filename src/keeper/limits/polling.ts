@@ -16,7 +16,8 @@ export function createPollingGuard(
       const processes = members();
       const threads = processes.reduce((sum, process) => sum + process.threads, 0);
       if (pids !== undefined && threads > pids) {
-        return `Killed: too many processes and threads (${threads}, with pids = ${pids}).`;
+        const text = `Killed: too many processes and threads (${threads}, with pids = ${pids}).`;
+        return { cause: "pids-limit", text };
       }
       // The first figure is cheap and never too low. The second takes milliseconds.
       const isOver =

@@ -87,7 +87,11 @@ describe.each(hasCgroupV1 ? ["cgroup1", "polling"] : ["polling"])("with %s", (me
     run("limited", released("both"), { memoryBytes: 100 * MB });
     run("free", released("both"));
     const end = await finish("big", `${hold(1_000)}; exit 0`, { memoryBytes: 100 * MB });
-    expect(outcomeOf(end)).toMatchObject({ kind: "error", signal: "SIGKILL" });
+    expect(outcomeOf(end)).toMatchObject({
+      kind: "error",
+      signal: "SIGKILL",
+      cause: "out-of-memory",
+    });
     expect(end.reason).toContain(outOfMemory);
     expect(end.usage?.memoryBytesPeak).toBeGreaterThan(80 * MB);
     if (method === "cgroup1") expect(end.usage?.memoryBytesPeak).toBeLessThanOrEqual(100 * MB);

@@ -108,7 +108,9 @@ export async function checkAtRest(chaos: ChaosWorld): Promise<void> {
 }
 
 /** Ended, or waiting with a reason that is true of it. */
-function checkRest({ id, state, reason, notBefore }: TaskView): void {
+function checkRest({ id, state, reason, cause, notBefore }: TaskView): void {
+  if ((reason === null) !== (cause === null))
+    throw new Violation(`${id} has the reason ${reason} and the cause ${cause}`);
   const isHonest =
     isFinal(state) ||
     state === "PAUSED" ||

@@ -46,7 +46,7 @@ describe("outcomeOf", () => {
     ],
     [
       { cause: "unstartable", at: 1, reason: "no such file" },
-      { kind: "error", at: 1, reason: "no such file" },
+      { kind: "error", at: 1, reason: "no such file", cause: "start-failed" },
     ],
     [
       { cause: "lost", at: 1 },
@@ -54,7 +54,7 @@ describe("outcomeOf", () => {
     ],
     [
       { cause: "lapsed", at: 1, signal: "SIGKILL", reason: "cut off" },
-      { kind: "lost", at: 1, signal: "SIGKILL", reason: "cut off" },
+      { kind: "lost", at: 1, signal: "SIGKILL", reason: "cut off", cause: "node-lost" },
     ],
   ];
   for (const [end, expected] of ends) {

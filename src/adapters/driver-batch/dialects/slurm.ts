@@ -198,6 +198,7 @@ function readLine(line: string): readonly ListedJob[] {
   // A state that a later Slurm adds is not taken for an end.
   if (!ends.has(state)) return [{ id, name, phase: "running", detail: "" }];
   const detail = reason === "" ? state : `${state} (${reason})`;
+  const memory = state === "OUT_OF_MEMORY" && { isOverMemory: true };
   const flags = { isOverTime: state === "TIMEOUT", isHostLost: hostLost.has(state) };
-  return [{ id, name, phase: "ended", detail, ...flags }];
+  return [{ id, name, phase: "ended", detail, ...flags, ...memory }];
 }

@@ -1,6 +1,5 @@
 import { shortIdDigits } from "../../../core/ids.ts";
 import type { NodeWhy, Why } from "../../../core/placement/explanation.ts";
-import { saysStranded } from "../../../core/register/no-quorum.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { describePlace } from "../../../present/owners.ts";
 import { messageOf } from "../../api/request.ts";
@@ -38,7 +37,7 @@ export function WhyCard({ task }: { readonly task: TaskView }) {
           <p>{why ? summaryOf(why) : (task.reason ?? (error && messageOf(error)))}</p>
           {task.state === "HELD" && (
             <p class="muted">
-              {saysStranded(task.reason)
+              {task.cause === "voters-removed"
                 ? "To continue without the removed nodes, run blanket recover."
                 : "It continues on its own once the cause is gone. Force a decision only if the nodes will not return."}
             </p>

@@ -108,6 +108,7 @@ describe("the outcome", () => {
     });
     const killed = conclude({ exitCode: 0 }, ...v2, "exit 0", "memory.events oom_kill 1");
     expect(killed).toMatchObject({ signal: "SIGKILL", reason: expect.stringContaining("memory") });
+    expect(killed.breach).toMatch(/out-of-memory$/);
   });
 
   it("has the CPU time without memory.peak, as before Linux 5.19", () => {

@@ -48,12 +48,14 @@ test("a node without the route has no live usage", async () => {
 
 test.each([{ signal: "SIGKILL" }, { exitCode: 0 }])("lists say out of memory, not %j", (end) => {
   const reason = "Killed: out of memory (limit 100 MB).";
-  expect(taskDetail(shownTask({ state: "ERROR", reason, ...end }), 0)).toBe(reason);
+  expect(taskDetail(shownTask({ state: "ERROR", reason, cause: "out-of-memory", ...end }), 0)).toBe(
+    reason,
+  );
 });
 
 test("the attempt follows a reason without its full stop, and why names the next step", () => {
   const reason = "Killed: out of memory (limit 100 MB).";
-  const task = shownTask({ state: "ERROR", reason, attempt: 2 });
+  const task = shownTask({ state: "ERROR", signal: "SIGKILL", reason, attempt: 2 });
   expect(taskDetail(task, 0)).toContain("MB), attempt 2");
   const screen = { columns: undefined, colour: false, now: 0 };
   const why = renderWhy({ task, summary: reason, nodes: [], tagsToRun: null }, screen);
