@@ -2,23 +2,20 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
-import type { Loop, Resettable } from "../base/lifecycle.ts";
+import { createPeriodic, type Loop, type Resettable } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage, isCaughtUp, type Session } from "../base/session.ts";
 import { createTurns, type Turns } from "../base/turns.ts";
 import { type AgainInMs, createWorkQueue, type WorkQueue } from "../base/work-queue.ts";
 import type { Members } from "../membership/members.ts";
-import type { NamedIndex } from "../replica/named-index.ts";
-import type { Replica } from "../replica/replica.ts";
 import type { Advancer } from "./advance.ts";
+import { type GivenUpDeps, stopGivenUpRuns } from "./restarts.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
 
-interface SchedulerDeps {
+interface SchedulerDeps extends GivenUpDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
-  readonly replica: Replica;
-  readonly named: NamedIndex;
   readonly members: Members;
   readonly scheduleClock: ScheduleClock;
   readonly advancer: Advancer;
@@ -32,6 +29,7 @@ interface SchedulerDeps {
 export type Scheduler = Loop & Resettable;
 
 const retryMs = 250;
+const givenUpEveryMs = 5_000;
 
 interface State {
   readonly deps: SchedulerDeps;
@@ -89,9 +87,18 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
   });
   members.onChange(() => releaseHeld(state));
   deps.scheduleClock.onJumpBack(scan);
+  const givenUp = createPeriodic(ports.clock, givenUpEveryMs, () => {
+    if (isCaughtUp(deps.session)) stopGivenUpRuns(deps);
+  });
   return {
-    start: queue.start,
-    stop: queue.stop,
+    start() {
+      queue.start();
+      givenUp.start();
+    },
+    stop() {
+      queue.stop();
+      return givenUp.stop();
+    },
     reset() {
       queue.reset();
       for (const each of [state.turns, state.held, state.quorumSince, state.epochs]) each.clear();

@@ -1,3 +1,4 @@
+import { errnoOf } from "../../core/errors.ts";
 import { namedId } from "../../core/named/named.ts";
 import { alarmReceipt } from "../../core/notify/alarms.ts";
 import { receiptOf } from "../../core/notify/receipt.ts";
@@ -6,12 +7,13 @@ import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { startGraceMs, type Trouble, type Watch } from "../../core/schedule/trouble.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import { errorMessage, isCaughtUp } from "../base/session.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import { ruleOf } from "./plan-runs.ts";
-import { type GivenUpDeps, stopGivenUpRuns } from "./restarts.ts";
 import { type NamedSchedule, type TroubleDeps, troubleOf } from "./trouble.ts";
 
-interface WatchdogDeps extends TroubleDeps, GivenUpDeps {
+interface WatchdogDeps extends TroubleDeps {
+  readonly named: NamedIndex;
   readonly noticeIndex: NoticeIndex;
 }
 
@@ -52,7 +54,6 @@ export function createWatchdog(deps: WatchdogDeps): Watchdog {
 
   function round(): void {
     if (!isCaughtUp(session)) return;
-    stopGivenUpRuns(deps);
     const now = `${scheduleClock.runningSince()} ${members.others().join()}`;
     if (now !== surroundings) for (const { name } of named.all("schedule")) watched.add(name);
     surroundings = now;
@@ -60,9 +61,9 @@ export function createWatchdog(deps: WatchdogDeps): Watchdog {
       try {
         check(name);
       } catch (error) {
-        // Such as a zone or an expression that only a newer node knows.
-        watched.delete(name);
-        ports.log.debug("could not check a schedule", { name, reason: errorMessage(error) });
+        // A zone or an expression that only a newer node knows.
+        if (errnoOf(error) === "FIELD_INVALID") watched.delete(name);
+        else ports.log.warn("could not check a schedule", { name, reason: errorMessage(error) });
       }
     }
   }
