@@ -106,3 +106,24 @@ test("a forced retry makes a new plan if only the lost node had the old one", as
   const copy = await at((control) => control.retry(run.id, "test", true));
   expect((await ended(copy)).state).toBe("SUCCESS");
 });
+
+test("a forced retry fails while a node that may have the old plan is unreachable", async () => {
+  const cluster = await startGroupCluster(["rabbit", "otter"]);
+  const { workflow, apply, script, started, machines, sees, at, list, pass } = cluster;
+  script.slow = { runMs: 10_000 };
+  const steps = '[steps]\nquick = { command = "quick" }\nslow = { command = "slow" }';
+  const run = await workflow(steps);
+  await started("slow");
+  await apply("flow", `${steps}\nextra = { command = "extra" }`);
+  await pass(1_000);
+  machines.rabbit.cutPower();
+  machines.otter.files().loseBlobs();
+  machines.otter.killDaemon();
+  await cluster.start("otter");
+  await sees("otter", "rabbit", "dead");
+  await expect(at((control) => control.retry(run.id, "test", true))).rejects.toMatchObject({
+    code: "NODE_AWAY",
+    details: { node: "rabbit" },
+  });
+  expect(await list({})).toMatchObject([{ id: run.id, state: "HELD" }]);
+});

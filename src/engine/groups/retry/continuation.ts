@@ -1,3 +1,4 @@
+import { undefinedIf } from "../../../core/errors.ts";
 import { pipelinesFeature } from "../../../core/features.ts";
 import { isGang } from "../../../core/gang/gang.ts";
 import type { Progress } from "../../../core/group/progress.ts";
@@ -44,6 +45,7 @@ export async function continuing(
 
 /**
  * Makes the copy of a group that is given up keep what has succeeded. Other copies are unchanged.
+ * @throws NODE_AWAY if only an unreachable node may have the old plan
  */
 export async function withKeptWork(
   deps: ContinuationDeps,
@@ -56,7 +58,7 @@ export async function withKeptWork(
   const whole = { spec: copy, steps: [] };
   if (!spec.progress || original.imported || isGang(spec) || isMixed) return whole;
   // Without the old plan, nothing tells which steps are the same.
-  if ((await deps.plans.of(spec).catch(() => undefined)) === undefined) return whole;
+  if ((await deps.plans.of(spec).catch(undefinedIf("FILES_GONE"))) === undefined) return whole;
   const next = { spec: copy, from, round: value.n + 1 };
   const { progress, steps } = await continuing(deps, original, spec.progress, next);
   return { spec: requiring({ ...copy, progress }, pipelinesFeature), steps };
