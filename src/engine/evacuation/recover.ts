@@ -15,10 +15,12 @@ import type { KnownProgressDeps } from "../groups/retry/known-progress.ts";
 import {
   assertAllReachable,
   isDisowned,
+  notInSync,
   type TaskTakeover,
   unfinishedTasks,
 } from "../groups/task-takeover.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
+import { ownerAndVoters } from "../membership/find-former-node.ts";
 import { hasQuorum, movableRecords } from "./held-votes.ts";
 import { countTakeovers, previewRemoval, type RemovalDeps, willKeysMove } from "./removal.ts";
 
@@ -28,14 +30,15 @@ export interface RecoverDeps extends RemovalDeps, KnownProgressDeps {
 
 /**
  * Permanently removes the nodes, and takes over the tasks that are stranded without them. It waits
- * for a limited time, and is safe to repeat. @throws NODE_AWAY, FEATURE_UNSUPPORTED
+ * for a limited time, and is safe to repeat. @throws NODE_AWAY, NODE_SYNCING, FEATURE_UNSUPPORTED
  */
 export async function recover(
   deps: RecoverDeps,
-  lost: readonly NodeId[],
+  named: readonly NodeId[],
   isDryRun: boolean,
 ): Promise<Recovery> {
   const { members, ports } = deps;
+  const lost = [...new Set([...named, ...unknownVoters(deps, named)])];
   const plan = await planRecovery(deps, lost);
   if (isDryRun) return plan;
   const deadline = ports.clock.monotonic() + limits.removalWaitMsMax;
@@ -52,6 +55,23 @@ export async function recover(
     if (remaining === 0 || isOver) return { ...plan, remaining };
     await sleep(ports.clock, recountDelayMs(remaining));
   }
+}
+
+/**
+ * The unknown voters and owners of the records that have no quorum. All remaining nodes are running
+ * and none has heard of them, so they are lost too, and the operator has no name for them.
+ */
+function unknownVoters(deps: RecoverDeps, lost: readonly NodeId[]): readonly NodeId[] {
+  const { members } = deps;
+  const unknown = Array.from(deps.replica.liveTasks(), ({ working }) => working)
+    .filter((record) => record.decided.value.phase !== "CLOSED" && !record.removed)
+    .filter((record) => !hasQuorum(votersOf(record), members.isAlive))
+    .flatMap(ownerAndVoters)
+    .filter((id) => members.find(id) === undefined);
+  if (unknown.length === 0) return [];
+  assertAllReachable(members, lost);
+  if (deps.session.isSyncing || !members.isListComplete()) throw notInSync();
+  return unknown;
 }
 
 async function planRecovery(deps: RecoverDeps, lost: readonly NodeId[]): Promise<Recovery> {

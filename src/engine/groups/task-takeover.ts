@@ -74,6 +74,11 @@ export function assertAllReachable(members: Members, except: readonly NodeId[] =
   );
 }
 
+export function notInSync(): BlanketError {
+  const message = "the remaining nodes are not in sync yet; try again in a moment.";
+  return new BlanketError("NODE_SYNCING", message);
+}
+
 /** The unfinished tasks, including those that were given up. */
 export function unfinishedTasks({ replica }: Pick<PlansDeps, "replica">): readonly TaskRecord[] {
   return [...replica.liveTasks()].flatMap(({ working, published }) => {
@@ -93,10 +98,7 @@ async function takeOverBatch(deps: TaskTakeoverDeps, id: TaskId | undefined): Pr
     !members.isFirstOfAll() ||
     !members.isListComplete()
   )
-    throw new BlanketError(
-      "NODE_SYNCING",
-      "the remaining nodes are not in sync yet; try again in a moment.",
-    );
+    throw notInSync();
   const records =
     id === undefined ? unfinishedTasks(deps) : [(await replica.fetch(id)) ?? []].flat();
   const stranded = records.filter((record) => isStranded(members, record)).slice(0, batchMax);

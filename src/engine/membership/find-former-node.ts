@@ -26,7 +26,7 @@ export function findFormerNode(
   return undefined;
 }
 
-function ownerAndVoters(record: TaskRecord): readonly NodeId[] {
+export function ownerAndVoters(record: TaskRecord): readonly NodeId[] {
   const { value } = record.decided;
   return value.phase === "CLAIMED" ? [value.owner, ...votersOf(record)] : votersOf(record);
 }

@@ -5,7 +5,6 @@ import { type Cluster, keySpace, votersOf } from "../cluster.ts";
  * What is left of a record on the disks at this moment. Every excuse for damage is one of these
  * facts, and docs/protocol.md lists them under "Exceptions".
  */
-import type { Machine } from "../host/machine.ts";
 
 /** The copy that knows the most epochs, whether or not its node can read it. */
 export function recordOf({ machines }: Cluster, id: string): TaskRecord | undefined {
@@ -66,12 +65,4 @@ export function unreadableCleanups(cluster: Cluster, task: string): readonly str
 function unreadable(cluster: Cluster): readonly string[] {
   const damaged = cluster.machines.flatMap(({ disk }) => disk().damagedKeys("task"));
   return damaged.filter((id) => isUnreadable(cluster, id));
-}
-
-/**
- * Whether `recover` must settle the record. It cannot name a voter that the node never heard of.
- */
-export function isRecoverable(cluster: Cluster, machine: Machine, record?: TaskRecord): boolean {
-  const voters = record?.chain.at(-1)?.voters ?? [];
-  return cluster.history.isRecovering && voters.every((id) => machine.disk().get("member", id));
 }

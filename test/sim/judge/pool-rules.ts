@@ -8,7 +8,7 @@ import { sha256 } from "../../../src/node/sha256.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import { type Cluster, holderOf, keySpace, votersOf } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
-import { isRecoverable, isBeyondRepair } from "./copies.ts";
+import { isBeyondRepair } from "./copies.ts";
 import { runsNow } from "./start-rules.ts";
 import type { TaskBook, TaskFacts } from "./task-facts.ts";
 import type { Votes } from "./votes.ts";
@@ -129,7 +129,7 @@ function isStuck(cluster: Cluster, machine: Machine, pool: string): boolean {
   const record: TaskRecord | undefined =
     disk().get("task", poolId(pool)) ?? disk().get("task", keySpace);
   if (record === undefined || isBeyondRepair(cluster, poolId(pool))) return true;
-  if (isRecoverable(cluster, machine, record)) return false; // I33
+  if (cluster.history.isRecovering) return false; // I33
   const voters = votersOf(cluster, record);
   return voters.filter((voter) => voter !== undefined).length < quorum(voters.length);
 }

@@ -8,7 +8,6 @@ import type { Machine } from "../host/machine.ts";
 import { lacksCleanup } from "./cleanup-judge.ts";
 import {
   isBeyondRepair,
-  isRecoverable,
   isUnreadable,
   recordOf,
   unreadableCleanups,
@@ -182,7 +181,7 @@ function cannotStart(
 ): boolean {
   const record = machine.disk().get("task", id);
   if (state === "HELD") {
-    if (isRecoverable(cluster, machine, record)) return false; // I33
+    if (cluster.history.isRecovering) return false; // I33
     const voters = record === undefined ? [] : votersOf(cluster, record);
     return voters.filter((voter) => voter !== undefined).length < quorum(voters.length);
   }

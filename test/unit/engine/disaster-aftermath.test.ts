@@ -4,6 +4,7 @@
  */
 import { expect, test } from "vitest";
 
+import { shortNodeId } from "../../../src/core/membership/member.ts";
 import { range, startGroupCluster, trio } from "../../support/group-cluster.ts";
 
 /** Loses these machines while an array of 40 is running. */
@@ -126,4 +127,26 @@ test("a forced retry fails while a node that may have the old plan is unreachabl
     details: { node: "rabbit" },
   });
   expect(await list({})).toMatchObject([{ id: run.id, state: "HELD" }]);
+});
+
+test("a recovery also removes a voter that no remaining node has heard of", async () => {
+  const { at, job, ended, machines, start, sees, pass } = await startGroupCluster();
+  await pass(10_000);
+  await at((control) => control.setPoolLimit("db", 1));
+  const waiting = await job("waiting", {
+    pool: "db",
+    notBefore: machines.rabbit.clock.now() + 9_000,
+  });
+  const unknown = machines.badger.nodeId();
+  for (const name of ["otter", "badger"]) machines[name].cutPower();
+  machines.rabbit.killDaemon();
+  machines.rabbit.disk().apply([{ kind: "delete", table: "member", key: unknown }]);
+  await start("rabbit");
+  await sees("rabbit", "otter", "dead");
+  await pass(10_000);
+  const { nodes } = await at((control) => control.recover(["otter"], true));
+  expect(nodes).toEqual(["otter", expect.stringContaining(shortNodeId(unknown))]);
+  expect(await at((control) => control.recover(["otter"]))).toMatchObject({ remaining: 0 });
+  for (const task of [waiting, await job("new", { pool: "db", key: "new" })])
+    expect((await ended(task)).state).toBe("SUCCESS");
 });
