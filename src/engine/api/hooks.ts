@@ -21,6 +21,7 @@ import { assertLoaded, assertReady, type Session } from "../base/session.ts";
 import type { AppliedHook, AppliedHooks } from "../hooks/applied-hooks.ts";
 import type { DeliveryLog } from "../hooks/delivery-log.ts";
 import { callNode } from "../membership/call-node.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import { settable } from "./access/restricted.ts";
@@ -29,6 +30,7 @@ import { fetchAllRules, type InputRulesDeps } from "./input-rules.ts";
 interface HookApiDeps extends InputRulesDeps {
   readonly session: Session;
   readonly replica: Replica;
+  readonly named: NamedIndex;
   readonly pendingSubmissions: PendingSubmissions;
   readonly secrets: Secrets;
   readonly appliedHooks: AppliedHooks;
@@ -138,6 +140,7 @@ async function accept(
   const { hook } = event;
   const reading = readPayload(hook, event);
   if (reading.kind === "ignored") return { outcome: "ignored", task: null, reason: reading.reason };
+  assertResumed(deps, hook.name);
   countTask(rate, hook.name, deps.ports.clock.monotonic());
   const gaps = reading.unset.map(
     (name) => `the payload has no ${hook.variables[name]} for ${name}`,
@@ -155,6 +158,13 @@ async function accept(
     if (!isMissing || gaps.length === 0) throw error;
     throw new BlanketError(error.code, [...gaps, error.message].join("; "), error.details);
   }
+}
+
+/** The old cluster may still get the same events, or the restore may be a rehearsal. */
+function assertResumed({ named }: HookApiDeps, name: string): void {
+  if ((named.get("restore", "")?.phase ?? "resumed") === "resumed") return;
+  const message = `the hook ${name} starts no task after a restore; run \`blanket restore --resume\`, and deliver it again.`;
+  throw new BlanketError("HOOK_UNAVAILABLE", message);
 }
 
 function countTask(rate: RateLimit, name: string, now: number): void {

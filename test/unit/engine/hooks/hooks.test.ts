@@ -2,8 +2,10 @@ import { expect, test } from "vitest";
 
 import { limits } from "../../../../src/core/limits.ts";
 import { examine, readFacts } from "../../../../src/present/health/examine.ts";
+import { startGroupCluster } from "../../../support/group-cluster.ts";
 import { hookSecret, hookTable, signed } from "../../../support/hooks.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
+import { backUp, restore, resume } from "../backup/steps.ts";
 
 const plain = 'command = "true"\n';
 const declared = 'environment.required = [{ name = "COMMIT" }]\n';
@@ -157,4 +159,18 @@ test.each([
   ["needs a string", `${hookTable()}match = { "/version" = 1.10 }`],
 ])("apply refuses a table: %s", async (words, toml) => {
   await expect((await start()).apply(plain + toml)).rejects.toThrow(words);
+});
+
+test("a restored hook starts nothing until the resume", async () => {
+  const source = await startGroupCluster(["rabbit"]);
+  await source.at((api) => api.setSecret("GIT_HOOK", hookSecret, "test"));
+  await source.apply("job", build);
+  const target = await startGroupCluster(["heron"]);
+  const passphrase = "wool and cotton";
+  await restore(target, await backUp(source, { passphrase }), Infinity, undefined, passphrase);
+  const deliver = () => target.at((api) => api.deliver("push", push("a")));
+  await expect(deliver()).rejects.toMatchObject({ code: "HOOK_UNAVAILABLE" });
+  expect(await target.list({})).toEqual([]);
+  await resume(target);
+  expect(await deliver()).toMatchObject({ outcome: "started" });
 });
