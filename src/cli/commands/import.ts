@@ -8,7 +8,6 @@ import { archiveNameOf, keptArchiveOf, uploadPathOf } from "../../contract/rest/
 import { BlanketError, type ErrorCode } from "../../core/errors.ts";
 import { alwaysFeature } from "../../core/features.ts";
 import { carried } from "../../core/register/value.ts";
-import { isAlways } from "../../core/schedule/schedule.ts";
 import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
 import { startingFiles } from "../../core/task/record.ts";
 import { countText } from "../../present/count.ts";
@@ -134,7 +133,7 @@ async function importLine(
   const task = readTask(line);
   try {
     if (task.format === unfinishedFormat) {
-      if (await leaveToSchedule(client, task)) return "leftOut";
+      if (leaveToSchedule(task)) return "leftOut";
       const { task: copy, created } = await importUnfinished(client, line, task, dir);
       if (created) warnIfStarted(task, copy.id);
       return created ? "paused" : "known";
@@ -151,15 +150,11 @@ async function importLine(
 }
 
 /** An `@always` schedule starts a run of its own, so a copy of the old one would be a second. */
-async function leaveToSchedule(client: Client, { id, schedule, requires }: ExportedTask) {
+function leaveToSchedule({ id, schedule, requires }: ExportedTask): boolean {
   if (!schedule || !Array.isArray(requires) || !requires.includes(alwaysFeature)) return false;
-  const known = await client.schedule(schedule).catch((error: unknown) => {
-    if (!(error instanceof BlanketError) || error.code !== "SCHEDULE_UNKNOWN") throw error;
-  });
-  if (known === undefined || !isAlways(known)) return false;
   say(
     harmless(
-      `${shortId(id)} was left out, because the @always schedule ${schedule} starts its own run`,
+      `${shortId(id)} was left out, because only the @always schedule ${schedule} starts its runs`,
     ),
   );
   return true;

@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskId, taskIdOf, type TaskId } from "../../core/ids.ts";
 import { passedOn } from "../../core/output/checkpoint.ts";
+import { isAlwaysRun } from "../../core/schedule/always.ts";
 import { importObstacle } from "../../core/task/exported-task.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { type TaskRecord, startingFiles } from "../../core/task/record.ts";
@@ -49,6 +50,12 @@ export async function importUnfinished(
 }
 
 function assertImportable({ id, decided }: TaskRecord): void {
+  // The schedule may be imported later, so its absence proves nothing.
+  if (isAlwaysRun(decided.spec)) {
+    const schedule = decided.spec.schedule?.name;
+    const message = `the task is a run of the @always schedule ${schedule}, so a copy would run beside the next one; import or add that schedule instead.`;
+    throw new BlanketError("FEATURE_UNSUPPORTED", message, { id, schedule });
+  }
   const obstacle = importObstacle(decided.spec);
   if (obstacle === undefined) return;
   throw new BlanketError(

@@ -2,6 +2,8 @@
  * Goal: an `@always` schedule keeps exactly one run going, or one on each node.
  * Method: whole engines in virtual time.
  */
+import { Readable } from "node:stream";
+
 import { expect, test } from "vitest";
 
 import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
@@ -202,4 +204,16 @@ test.each(
 )("%s is refused", (field, value) => {
   const body = { when: "@always", task: { type: "plain" }, [field]: value };
   expect(() => parseSchedule(body)).toThrow(expect.objectContaining({ details: { field } }));
+});
+
+test("an import refuses an unfinished run, even before its schedule exists", async () => {
+  const source = await start(["rabbit"]);
+  const [line] = await source.at((control) => Array.fromAsync(control.export({ isAll: true })));
+  for (const target of [await start(["heron"]), await startGroupCluster(["heron"])]) {
+    const before = (await target.list({})).length;
+    await expect(
+      target.at((control) => control.importUnfinished(line, Readable.from([]))),
+    ).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED", details: { schedule: "job" } });
+    expect(await target.list({})).toHaveLength(before);
+  }
 });
