@@ -41,6 +41,8 @@ export interface TaskChange<Task extends TaskView> {
   readonly verb: string;
   /** The states that `all` selects if --states is not given. */
   readonly states: readonly TaskState[];
+  /** Whether `all` then also selects the tasks that wait for `restore --resume`. */
+  readonly withRestored?: boolean;
   /** Whether `all` leaves out tasks that were already retried. */
   readonly skipsRetried?: boolean;
   /** A warning that the user must confirm before anything changes. */
@@ -61,6 +63,7 @@ export async function changeTasks<Task extends TaskView>(
   {
     verb,
     states,
+    withRestored,
     skipsRetried,
     risk,
     preview,
@@ -72,7 +75,7 @@ export async function changeTasks<Task extends TaskView>(
   const filter = readAllFilter(words, flags);
   const client = connect(flags);
   const yes = flags.yes === true;
-  const all = { verb, states, skipsRetried, filter, yes: yes || risk !== undefined };
+  const all = { verb, states, withRestored, skipsRetried, filter, yes: yes || risk !== undefined };
   const batches = await resolveBatches(client, words, all);
   const ids = batches.flat();
   if (preview) for (const id of ids) await preview(client, id);

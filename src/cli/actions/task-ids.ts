@@ -2,6 +2,7 @@ import type { Client } from "../../client/client.ts";
 import { pagesOf } from "../../client/follow/task-pages.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { namesOf } from "../../core/access/owner.ts";
+import { restoredReason } from "../../core/backup/backup.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskIdPrefix } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -40,6 +41,8 @@ export interface AllOf {
   readonly use?: Use;
   /** Default states. `filter.states` overrides them. */
   readonly states?: readonly TaskState[];
+  /** Adds to the default states the tasks that wait for `restore --resume`. */
+  readonly withRestored?: boolean | undefined;
   /** Also applies to ids from stdin. */
   readonly filter: Filter;
   /** Leave out tasks that were already retried. */
@@ -204,7 +207,7 @@ async function allTasks(client: Client, all: AllOf | undefined): Promise<readonl
   const { limit, states = all.states, ...query } = all.filter;
   const found: Selected[] = [];
   let retried = 0;
-  for await (const task of newestFirst(client, { ...query, states })) {
+  for await (const task of candidates(client, all, query)) {
     if (all.skipsRetried === true && task.retriedBy) retried += 1;
     else if (found.push({ id: task.id, state: task.state, owner: task.owner }) === limit) break;
   }
@@ -218,6 +221,14 @@ async function allTasks(client: Client, all: AllOf | undefined): Promise<readonl
   }
   await confirmAll(client, all, found);
   return found.toReversed();
+}
+
+async function* candidates(client: Client, all: AllOf, query: TaskQuery) {
+  const states = all.filter.states ?? all.states;
+  if (!all.withRestored || all.filter.states)
+    return yield* newestFirst(client, { ...query, states });
+  for await (const task of newestFirst(client, { ...query, states: [...(states ?? []), "PAUSED"] }))
+    if (task.state !== "PAUSED" || task.reason === restoredReason) yield task;
 }
 
 async function confirmAll(client: Client, all: AllOf, found: readonly Selected[]): Promise<void> {

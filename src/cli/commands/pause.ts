@@ -8,7 +8,7 @@ import { explainLoneType, namesTypes, setTypesPaused } from "../pools/pause-type
 export class Pause extends Command {
   static override summary = "Prevent waiting tasks from starting.";
   static override description =
-    "Running tasks cannot be paused. A paused group starts no further members, and its running members finish. `all` selects every WAITING, SCHEDULED or BLOCKED task. Run `blanket resume` to let them start again.\n\n`pause type NAME` stops all tasks of a type from starting on any node, including those submitted later, until `resume type NAME`.";
+    "Running tasks cannot be paused. A paused group starts no further members, and its running members finish. `all` selects every WAITING, SCHEDULED or BLOCKED task, and those that wait for `restore --resume`. Run `blanket resume` to let them start again.\n\n`pause type NAME` stops all tasks of a type from starting on any node, including those submitted later, until `resume type NAME`.";
   static override examples = [
     "blanket pause 0e4f",
     "blanket pause all -t backup",
@@ -27,6 +27,7 @@ export class Pause extends Command {
     await changeTasks(args.id, flags, {
       verb: "Pause",
       states: actionStates.pause,
+      withRestored: true,
       change: (client, id) => client.pauseTask(id).catch(explainLoneType("pause", id)),
     });
   }

@@ -9,6 +9,8 @@ export interface TaskFilter {
   /** The task has one of these ids. It may be a member of a group. */
   readonly ids?: readonly TaskId[];
   readonly states?: readonly TaskState[];
+  /** Adds to `states` the restored tasks that `restore --resume` would let start. */
+  readonly withRestored?: boolean;
   readonly types?: readonly string[];
   readonly owners?: readonly string[];
   /** The task belongs to the caller. `actingAs` turns this into `owners`. */

@@ -225,6 +225,8 @@ function isRetried({ replica }: ListingDeps, row: Row, { firstRound }: TaskFilte
 function stateMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
   if (filter.states === undefined) return true;
   if (row.finishedAt > 0) return filter.states.some((state) => state === row.bucket);
+  const value = row.record?.decided.value;
+  if (filter.withRestored && value?.phase === "OPEN" && value.restored === "active") return true;
   return row.record !== undefined && filter.states.includes(deps.stateOf(row.record));
 }
 

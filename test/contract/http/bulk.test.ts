@@ -101,6 +101,7 @@ describe("POST /task/bulk", () => {
     expect(rest.control.lists.at(-1)).toEqual({
       filter: {
         states: ["SCHEDULED", "BLOCKED", "WAITING"],
+        withRestored: true,
         types: ["render", "bake"],
         maxTags: [],
         createdAfter: Date.UTC(2026, 10, 24, 10),

@@ -112,7 +112,12 @@ function readFilter(action: BulkAction, given: PartOf<typeof changeTasks, "body"
     limit,
     reverseSort,
   });
-  return { filter: { ...filter, states: filter.states ?? actionStates[action] }, page };
+  return { filter: { ...filter, ...statesFor(action, filter) }, page };
+}
+
+function statesFor(action: BulkAction, { states }: TaskFilter) {
+  if (states !== undefined) return { states };
+  return { states: actionStates[action], ...(action === "pause" && { withRestored: true }) };
 }
 
 /**

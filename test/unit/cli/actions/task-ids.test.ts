@@ -8,6 +8,7 @@ import { resolveIds } from "../../../../src/cli/actions/task-ids.ts";
 import type { Client } from "../../../../src/client/client.ts";
 import type { TaskQuery } from "../../../../src/client/task-query.ts";
 import { formatTaskCursor } from "../../../../src/contract/rest/task-cursor.ts";
+import { restoredReason } from "../../../../src/core/backup/backup.ts";
 import { shownTask } from "../../../support/shown.ts";
 import { taskIdAt } from "../../../support/stored.ts";
 
@@ -27,4 +28,20 @@ it("`all` passes no task over where others end between two pages", async () => {
   const whoami = async () => ({ name: "local", owner: "root" });
   const ids = await resolveIds({ tasks, whoami } as unknown as Client, ["all"], all);
   expect(ids).toEqual(newestFirst.map(({ id }) => id).toReversed());
+});
+
+it("`pause all` has the restored tasks, unless states are given", async () => {
+  const listed = [
+    shownTask({ id: taskIdAt(3), state: "PAUSED", reason: restoredReason }),
+    shownTask({ id: taskIdAt(2), state: "PAUSED" }),
+    shownTask({ id: taskIdAt(1), state: "WAITING" }),
+  ];
+  const client = {
+    tasks: async ({ states }: TaskQuery) => listed.filter(({ state }) => states.includes(state)),
+    whoami: async () => ({ name: "local", owner: "root" }),
+  } as unknown as Client;
+  const all = { verb: "Pause", states: ["WAITING"], withRestored: true, yes: true } as const;
+  const select = (filter) => resolveIds(client, ["all"], { ...all, filter });
+  expect(await select({})).toEqual([taskIdAt(1), taskIdAt(3)]);
+  expect(await select({ states: ["WAITING"] })).toEqual([taskIdAt(1)]);
 });

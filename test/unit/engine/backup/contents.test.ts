@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { verifyBackup } from "../../../../src/archive/backup-lines.ts";
 import { restoredReason } from "../../../../src/core/backup/backup.ts";
 import { notifyEvents } from "../../../../src/core/notify/rule.ts";
+import { actionStates } from "../../../../src/core/task/bulk-action.ts";
 import { after, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 import {
   backUp,
@@ -281,6 +282,24 @@ test("a task or group that is paused by hand before the resume stays paused", as
     await target.at((control) => control.resume(paused.id));
     expect(await target.ended(paused)).toMatchObject({ state: "SUCCESS" });
   }
+});
+
+test("the selection for a pause has the restored tasks that the resume would start", async () => {
+  const source = await startGroupCluster(["rabbit"]);
+  const fields = { tags: ["heron"] };
+  await source.job("task", fields);
+  await source.job("array", { ...fields, ...range(2) });
+  const paused = await source.job("paused", fields);
+  await source.at((control) => control.pause(paused.id));
+  const target = await restored(source);
+  const filter = { states: actionStates.pause, withRestored: true };
+  const selected = await target.list(filter);
+  expect(selected.map(({ name }) => name).toSorted()).toEqual(["array", "task"]);
+  for (const { id } of selected) await target.at((control) => control.pause(id));
+  expect(await target.at((control) => control.count(filter))).toBe(0);
+  await resume(target);
+  await target.pass(10_000);
+  expect(target.labels()).toEqual([]);
 });
 
 test("the results that were lost with a removed node are left out in one line", async () => {
