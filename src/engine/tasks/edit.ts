@@ -81,6 +81,8 @@ interface Change {
   tooLate(record: TaskRecord): BlanketError;
   /** Throws if the change does not apply to the local copy of the record. */
   draft(record: TaskRecord): Draft;
+  /** `prepare` copies files, which can take minutes. */
+  readonly hasFiles?: boolean;
   /** Checks and preparations that must succeed before the vote. */
   prepare?(draft: Draft, record: TaskRecord): Promise<void>;
 }
@@ -144,6 +146,9 @@ async function applyChange(
       "edited",
       "cancel its group, and pass the changes to `blanket retry`",
     );
+  // Other changes must not wait for the copy. In its turn, this one only confirms it.
+  if (change.hasFiles)
+    await change.prepare?.(await draftWithRefresh(deps, task, change), task.working);
   return queue.run(task, () => propose(deps, task, change));
 }
 
@@ -280,6 +285,7 @@ function editChange(
       if (isGroup(before)) assertKeepsMembers(before, edit);
       return { value, content: contentOf(editedSpec(deps, before, edit)), paused: value.paused };
     },
+    hasFiles: (edit.files ?? []).length > 0,
     prepare: (draft, record) => prepare(deps, record, draft, edit),
   };
 }

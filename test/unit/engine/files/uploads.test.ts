@@ -8,6 +8,7 @@ import { describe, expect, it, vi } from "vitest";
 
 import type { Submission } from "../../../../src/core/task/submission.ts";
 import type { Voice } from "../../../sim/network/voice.ts";
+import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const aMinuteMs = 60_000;
@@ -157,4 +158,41 @@ it("a slow copy is made once, although its request is repeated", async () => {
   const { voters } = await submitWithFile(cluster, "rabbit");
   expect(voters).toHaveLength(3);
   for (const copy of copies) expect(copy).toHaveBeenCalledOnce();
+});
+
+describe("an edit that is still copying its files", () => {
+  async function start(fields) {
+    const copy = { isStalled: true };
+    const voice: Voice = (message) => {
+      const isHold = message.kind === "question" && message.question.kind === "hold";
+      return isHold && copy.isStalled ? undefined : message;
+    };
+    const cluster = await startGroupCluster(trio, { voice });
+    const task = await cluster.job("job", { tags: ["nowhere"], ...fields });
+    await cluster.pass(1_000);
+    const [{ id }] = task.group ? await cluster.members(task) : [task];
+    const files = [await cluster.upload("data.csv", "frogs")];
+    const edit = cluster.machines.rabbit.ask((control) => control.edit(id, { files }));
+    edit.catch(() => undefined);
+    await cluster.pass(1_000);
+    const startedAt = cluster.machines.rabbit.clock.now();
+    const elapsedMs = () => cluster.machines.rabbit.clock.now() - startedAt;
+    return { ...cluster, copy, task, edit, elapsedMs };
+  }
+
+  it("does not delay a pause, and keeps it", async () => {
+    const { at, copy, task, edit, elapsedMs } = await start({});
+    expect((await at((control) => control.pause(task.id))).state).toBe("PAUSED");
+    expect(elapsedMs()).toBeLessThan(1_000);
+    copy.isStalled = false;
+    expect(await at(() => edit)).toMatchObject({ state: "PAUSED", files: [{ path: "data.csv" }] });
+  });
+
+  it("does not delay the cancellation of its task's group", async () => {
+    const { at, copy, task, edit, elapsedMs } = await start(range(2));
+    expect((await at((control) => control.cancel(task.id))).state).toBe("STOPPED");
+    expect(elapsedMs()).toBeLessThan(1_000);
+    copy.isStalled = false;
+    await expect(at(() => edit)).rejects.toMatchObject({ code: "TRANSITION_ILLEGAL" });
+  });
 });
