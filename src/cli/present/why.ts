@@ -38,7 +38,7 @@ export function renderWhy(
   const hope = place + (isStuck ? "The task will start as soon as a node can run it.\n" : "");
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
   const waysOut = waysOutOf(task, group);
-  return `${harmless(sentence)}\n${why.holders ? renderHolders(why.holders, screen) : renderRows(rows, screen) + hope}${advice}${waysOut}${moreMemory(task)}${cleanupLines(task)}${undelivered(task)}`;
+  return `${harmless(sentence)}\n${why.holders ? renderHolders(why.holders, screen) + place : renderRows(rows, screen) + hope}${advice}${waysOut}${moreMemory(task)}${cleanupLines(task)}${undelivered(task)}`;
 }
 
 /** A member that has a reason is paused with its group. */

@@ -28,7 +28,7 @@ export interface Why {
   readonly nodes: readonly NodeWhy[];
   /** The tasks that hold the permits that it waits for. Absent if there are none. */
   readonly holders?: readonly PoolTaskView[];
-  /** Present while the task, or the next member of a group, waits for a node that can run it. */
+  /** Present while the task, or the next member of a group, waits for a slot or a permit. */
   readonly queue?: QueuePlace;
   /** Present while the task's node fetches its large files. */
   readonly transfer?: Transfer;

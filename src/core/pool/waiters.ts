@@ -22,6 +22,9 @@ export interface Waiters {
   add(waiter: Waiter): void;
   remove(id: TaskId): void;
   size(): number;
+  get(id: TaskId): Waiter | undefined;
+  /** The tasks of one lane: a sorted list for each owner and needs. */
+  lists(lane: string): readonly (readonly Waiter[])[];
   /** In the order of granting: those that may get a permit, and those that hold up their lane. */
   next(pool: Pool, accepts: (needs: Needs) => boolean): readonly Waiter[];
   /** The first `count` tasks, in the order in which they will probably get a permit. */
@@ -69,6 +72,8 @@ export function createWaiters(shares: CompareShares = () => 0): Waiters {
     },
     remove,
     size: () => byId.size,
+    get: (id) => byId.get(id),
+    lists: (lane) => Array.from(queues.values(), ({ lanes }) => lanes.get(lane)?.items ?? []),
     next: (pool, accepts) =>
       [...queues.values()]
         .flatMap((queue) => (accepts(queue.needs) ? nextIn(queue, pool) : []))

@@ -7,10 +7,11 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
-import { placeAmong } from "../../core/placement/fair-share.ts";
+import { placeAmong, type QueuePlace } from "../../core/placement/fair-share.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import { whyNotHere } from "../../core/placement/why-not-here.ts";
 import { tagsToRun, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
+import { permitRule } from "../../core/pool/membership.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -21,18 +22,25 @@ import type { FairShare } from "../dispatch/fair-share.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { typeFault } from "../execution/attempt-plan.ts";
 import { whyOutlastsNode } from "../execution/wall-time.ts";
-import { clusterTypeFault, driverNeeds, workerGroups } from "../execution/worker-groups.ts";
+import {
+  clusterTypeFault,
+  driverNeeds,
+  isRunnable,
+  workerGroups,
+} from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { holdingOf } from "../files/holders.ts";
 import { whyAvoided } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { Members } from "../membership/members.ts";
+import type { PoolQueues } from "../pools/pool-queues.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 
 export interface ExplainDeps {
   readonly picker: Picker;
+  readonly poolQueues: PoolQueues;
   readonly fairShare: FairShare;
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
@@ -64,19 +72,36 @@ export async function explainTask(deps: ExplainDeps, record: TaskRecord): Promis
   };
 }
 
+function queueOf(deps: ExplainDeps, record: TaskRecord): Pick<Why, "queue"> {
+  const [member] = deps.replica.rows.membersOf(record.id).filter((row) => row.bucket === "open");
+  const next = member?.record ?? record;
+  const queue = placeForPermit(deps, next) ?? placeForSlot(deps, next);
+  return queue ? { queue } : {};
+}
+
+/** The pool passes over tasks that no node can run. */
+function placeForPermit(deps: ExplainDeps, { id, decided }: TaskRecord): QueuePlace | undefined {
+  const rule = permitRule(decided.spec);
+  const waiters = rule && deps.poolQueues.of(rule.pool);
+  const task = waiters?.get(id);
+  if (waiters === undefined || task === undefined || !isRunnable(deps, task.needs))
+    return undefined;
+  const queues = waiters.lists(task.lane).filter(([head]) => head && isRunnable(deps, head.needs));
+  return placeAmong(queues, task, deps.fairShare.shares());
+}
+
 /** Only tasks that could take one of the same nodes count. */
-function queueOf(
-  { picker, replica, members, fairShare }: ExplainDeps,
+function placeForSlot(
+  { picker, members, fairShare }: ExplainDeps,
   { id }: TaskRecord,
-): Pick<Why, "queue"> {
-  const [member] = replica.rows.membersOf(id).filter((row) => row.bucket === "open");
-  const task = picker.entryOf(member?.id ?? id);
+): QueuePlace | undefined {
+  const task = picker.entryOf(id);
   const nodes = task ? members.eligible(task.needs) : [];
-  if (task === undefined || nodes.length === 0) return {};
+  if (task === undefined || nodes.length === 0) return undefined;
   const queues = picker
     .lists()
     .filter(([{ needs } = task]) => members.eligible(needs).some((node) => nodes.includes(node)));
-  return { queue: placeAmong(queues, task, fairShare.shares()) };
+  return placeAmong(queues, task, fairShare.shares());
 }
 
 /** Asks the task's node how far it is with the task's large files. */

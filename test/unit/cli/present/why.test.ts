@@ -23,6 +23,14 @@ describe("blanket why", () => {
     );
   });
 
+  test("gives the place in the queue for a permit", () => {
+    const holders = [{ ...shownTask(), value: null }];
+    const why = { task: shownTask(), summary: "", nodes: [], tagsToRun: null, holders };
+    expect(renderWhy({ ...why, queue: { place: 1, ahead: [] } }, pipe)).toContain(
+      "first in the queue",
+    );
+  });
+
   test("says how to resume a paused task", () => {
     const task = shownTask({ state: "PAUSED" });
     expect(renderWhy({ task, summary: "", nodes: [], tagsToRun: null }, pipe)).toContain(

@@ -55,3 +55,24 @@ test("an array whose members never ran has no start time", async () => {
   expect((await ended(array)).startedAt).toBeNull();
   expect((await ended(await job("b", range(2)))).startedAt).not.toBeNull();
 });
+
+test("why gives the place among the tasks that wait for the same permits", async () => {
+  const { apply, at, job, pass, script } = await startGroupCluster(["rabbit"], { slots: 4 });
+  await apply("db", 'command = "holder"\nconcurrency = { limit = 1, per = "REGION" }');
+  script.holder = { runMs: 3_600_000 };
+  const add = (REGION, fields = {}) =>
+    job("db", { type: "db", environment: { REGION, LABEL: "holder" }, ...fields });
+  for (const region of ["north", "south"]) await add(region);
+  await pass(1_000);
+  const tasks = [
+    await add("north", { tags: ["nowhere"] }),
+    await add("north"),
+    await add("south"),
+    await add("north", range(2)),
+    await add("north", { priority: 5 }),
+  ];
+  await pass(1_000);
+  const places = [];
+  for (const { id } of tasks) places.push((await at((control) => control.why(id))).queue?.place);
+  expect(places).toEqual([undefined, 2, 1, 3, 1]);
+});
