@@ -48,6 +48,7 @@ import type { Editor } from "../tasks/edit.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
 import { explainTask, type ExplainDeps } from "./explain.ts";
 import { assertDeclared, isStrict } from "./input-rules.ts";
+import { asksForLast, newestTask, type NewestTaskDeps } from "./newest-task.ts";
 
 interface TaskApiDeps
   extends
@@ -56,6 +57,7 @@ interface TaskApiDeps
     StepViewsDeps,
     PoolViewDeps,
     AnswerDeps,
+    NewestTaskDeps,
     ExplainDeps {
   readonly cascade: Cascade;
   readonly health: Health;
@@ -152,8 +154,10 @@ async function list(
   page: TaskPage,
 ): ReturnType<TaskControl["list"]> {
   const { folds, ...selection } = await resolved(deps, filter);
-  const tasks = deps.presenter.showAll(await deps.listing.page(selection, page));
-  return tasks.map((task) => {
+  const records = asksForLast(selection, page)
+    ? await newestTask(deps, selection)
+    : await deps.listing.page(selection, page);
+  return deps.presenter.showAll(records).map((task) => {
     const foldedRuns = folds?.get(task.id);
     return foldedRuns ? Object.assign(task, { foldedRuns }) : task;
   });

@@ -148,6 +148,34 @@ it("a name that is used again does not mean the older task on any node", async (
   }
 });
 
+/** The query for `last`. */
+async function lastOn(cluster, name: string) {
+  const page = { limit: 1, offset: 0, newestFirst: true };
+  return (await cluster.ask(name, (control) => control.list({ automatic: false }, page)))[0].id;
+}
+
+it("`last` is the task that was just submitted, on any node", async () => {
+  const { cluster, names, aware } = await startNine();
+  const { id } = await cluster.submit("a", 60_000);
+  await cluster.pass(50);
+  const [reader] = names.filter((name) => !aware(id, "CLAIMED").includes(name));
+  expect([await lastOn(cluster, reader), await lastOn(cluster, "a")]).toEqual([id, id]);
+});
+
+it("`last` is not an earlier task from a node whose clock is ahead", async () => {
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: {}, badger: {} });
+  cluster.machines.otter.clock.set(60_000);
+  await cluster.pass(10_000);
+  for (const fields of [{}, { key: "weekly" }]) {
+    const early = await cluster.submit("otter", 0);
+    await cluster.pass(300);
+    expect(await lastOn(cluster, "rabbit")).toBe(early.id);
+    const { id } = await cluster.submit("rabbit", 0, fields);
+    expect(await lastOn(cluster, "rabbit")).toBe(id);
+    await cluster.pass(300);
+  }
+});
+
 it("a dependent does not wait for the batch with its dependency's end", async () => {
   const { cluster, names, aware } = await startNine();
   const { id } = await cluster.submit("a", 1_000);
