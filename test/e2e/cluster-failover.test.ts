@@ -97,6 +97,10 @@ test("commands end with the right output and exit code although their node is ki
     "--scope=admin",
     "--name=ada",
   );
+  expect(await login("")).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("no token was stored"),
+  });
   expect(await login(made.out)).toMatchObject({ code: 0, err: "" });
   expect(await login("")).toMatchObject({ code: 2, err: expect.stringContaining("has a token") });
 

@@ -58,7 +58,7 @@ export class Login extends Command {
     // This fails before the user has typed a token.
     const before = replaced(readContexts(path), name, urls);
     const { ca } = clientOptions({ url: args.url, caFile, ca: before?.ca });
-    const { token, caller } = await signIn({ urls, ca });
+    const { token, caller, isInputEmpty } = await signIn({ urls, ca });
     await changeContexts(path, (file) => {
       const old = replaced(file, name, urls);
       if (old?.token !== undefined && token === undefined) throw taken(name, "has a token");
@@ -67,6 +67,10 @@ export class Login extends Command {
     });
     const who = harmless(`${caller.owner ?? caller.name}, with scope ${caller.scope}`);
     await print(`Logged in as ${who}. The current context is ${name}.\n`);
+    if (isInputEmpty)
+      say(
+        "blanket: warning: the input was empty, so no token was stored; the nodes accept you without one.",
+      );
     warnIfOverridden();
   }
 }
@@ -92,7 +96,13 @@ function taken(name: string, why: string): BlanketError {
   );
 }
 
-async function signIn(context: StoredContext): Promise<{ token?: string; caller: CallerView }> {
+interface SignIn {
+  readonly token?: string;
+  readonly caller: CallerView;
+  readonly isInputEmpty?: boolean;
+}
+
+async function signIn(context: StoredContext): Promise<SignIn> {
   try {
     if (context.urls.every((url) => url.startsWith("ssh:")))
       return { caller: await check(context) };
@@ -100,7 +110,7 @@ async function signIn(context: StoredContext): Promise<{ token?: string; caller:
     if (!hasCode(error, "TOKEN_REQUIRED")) throw error;
   }
   const token = (await readSecret("the access token")).trim();
-  if (token === "") return { caller: await check(context) };
+  if (token === "") return { caller: await check(context), isInputEmpty: true };
   if (isToken(token)) return { token, caller: await check({ ...context, token }) };
   const message = "the input is not a token; pass the one word that `blanket token create` prints.";
   throw new BlanketError("COMMAND_INVALID", message);
