@@ -6,7 +6,7 @@ import { submitMany, untilSucceeded } from "./submit-many.ts";
 
 /** `ps` is first, because the later commands add tasks to its list. */
 const commands: readonly { readonly line: string; readonly budget?: Budget }[] = [
-  { line: "ps", budget: { atMost: 1.45 } },
+  { line: "ps", budget: { atMost: 1.75 } },
   { line: "run --wait -- true", budget: { atMost: 2.2 } },
   { line: `submit ${noopType}` },
   { line: "wait last" },

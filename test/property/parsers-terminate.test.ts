@@ -9,9 +9,9 @@ import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { parseFlags } from "../../src/cli/fast/parse-flags.ts";
 import { psFlags } from "../../src/cli/flags/flag-table.ts";
 import { readTimeFlag } from "../../src/cli/flags/read-time.ts";
+import { knownFlags, readWords } from "../../src/cli/flags/read-words.ts";
 import { readAddress } from "../../src/config/read-setting.ts";
 import { loadType } from "../../src/config/task-type/load-type.ts";
 import { parseJoinToken } from "../../src/contract/config/join-token.ts";
@@ -104,7 +104,7 @@ const parsers: Record<string, [fragments: string[], parse: (text: string) => unk
   "If-Match": [token, parseIfMatch],
   flags: [
     ["-", "t", "q", "=", " ", "--types"],
-    (text) => parseFlags(psFlags, text.slice(0, 999).split(" ")),
+    (text) => readWords(knownFlags(psFlags), text.slice(0, 999).split(" ")),
   ],
 };
 

@@ -14,7 +14,6 @@ import { countsByOwner } from "../../present/owners.ts";
 import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
-import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { confirm, readStdin, say } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
@@ -59,7 +58,7 @@ export function readAllFilter(
   if (!words.includes("all") && !words.includes("-")) {
     refuseFlags(given, filterNames, "can be used only with `all` or with - (ids from stdin)");
   }
-  return readFilter(given, readPastTime);
+  return readFilter(given);
 }
 
 /**

@@ -25,7 +25,6 @@ import {
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readOutputForm, screenFor, type OutputForm } from "../flags/output-form.ts";
 import { readStatesAmong, refuseFlags } from "../flags/read-flag.ts";
-import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { allocationsOn, renderAllocations } from "../present/allocations.ts";
 import { renderHooks } from "../present/hooks.ts";
@@ -134,7 +133,7 @@ const statesOf: Readonly<Partial<Record<Kind, readonly string[]>>> = {
 };
 
 function readListFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilter {
-  if (kind === "tasks") return readFilter(flags, readPastTime);
+  if (kind === "tasks") return readFilter(flags);
   const known = statesOf[kind];
   const tags = ["hooks", "pools", "owners"].includes(kind) ? [] : ["requiredTags", "maxTags"];
   const owners = kind === "schedules" ? ["mine", "owner"] : [];
@@ -142,9 +141,9 @@ function readListFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilt
   const refused = [...filterNames.filter((name) => !allowed.includes(name)), "archived"];
   refuseFlags(flags, refused, `cannot be used when listing ${kind}`);
   const { states, ...others } = flags;
-  if (states === undefined || known === undefined) return readFilter(others, readPastTime);
+  if (states === undefined || known === undefined) return readFilter(others);
   return {
-    ...readFilter(others, readPastTime),
+    ...readFilter(others),
     ownStates: readStatesAmong(known, "--states", states),
   };
 }

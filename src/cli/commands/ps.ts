@@ -5,7 +5,6 @@ import { connect } from "../connect/connect.ts";
 import { psFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
-import { readPastTime } from "../flags/read-time.ts";
 import { ps, readPsOptions, type PsOptions } from "../ps/ps.ts";
 import { watchPs } from "../ps/watch-ps.ts";
 import { readScreen } from "../terminal/screen.ts";
@@ -51,7 +50,7 @@ export class Ps extends Command {
   async run(): Promise<void> {
     const { flags } = await this.parse(Ps);
     endWithoutReaders();
-    const options = readPsOptions(flags, readPastTime);
+    const options = readPsOptions(flags);
     if (flags.group !== undefined)
       return listMembers(connect(flags), flags.group, options, flags.watch);
     if (flags.watch) {

@@ -13,12 +13,12 @@ import { harmless } from "../../present/harmless.ts";
 import { clientOptions } from "../connect/client-options.ts";
 import { configuredUrl } from "../connect/configured-url.ts";
 import { readConnection } from "../connect/connection.ts";
-import { callNode } from "../fast/ask-node.ts";
-import type { GetJson } from "../fast/pipeline.ts";
 import { readOutlines } from "../outline/read-outlines.ts";
 import { shortIds } from "../present/short-id.ts";
 import { readLine } from "./read-line.ts";
 import type { Asked, Candidate } from "./values.ts";
+
+type GetJson = (path: string) => Promise<unknown>;
 
 /** More candidates would not fit in a terminal. */
 const tasksMax = 200;
@@ -58,10 +58,7 @@ function contextCandidates(path: string | undefined): readonly Candidate[] {
   return [...names, localContext].map((word) => ({ word, text: "" }));
 }
 
-/** Prefers a raw socket, which takes half the time. */
 function reach(settings: Settings): GetJson {
-  const quick = settings.url.includes(",") ? undefined : callNode(settings, process.env);
-  if (quick !== undefined) return quick;
   // A prompt would garble the line that the user is typing.
   const BLANKET_SSH = `${process.env["BLANKET_SSH"] || "ssh"} -o BatchMode=yes`;
   const http = createTransport(clientOptions(settings, { ...process.env, BLANKET_SSH }));

@@ -1,6 +1,7 @@
 import type { TaskQuery } from "../../client/task-query.ts";
 import { filterFlags, type GivenFlags, type ownerFlags } from "./flag-table.ts";
 import { invalidFlag, readList, readNames, readStates, readWholeNumber } from "./read-flag.ts";
+import { readPastTime } from "./read-time.ts";
 
 export type Filter = Pick<
   TaskQuery,
@@ -20,13 +21,10 @@ export type Filter = Pick<
   | "limit"
 >;
 
-/** Returns unix milliseconds. Injected, so that the fast path of `ps` need not load the parser. */
-export type TimeReader = (flag: string, text: string) => number;
-
 export const filterNames = Object.keys(filterFlags);
 
 /** @throws COMMAND_INVALID */
-export function readFilter(given: GivenFlags<typeof filterFlags>, readTime: TimeReader): Filter {
+export function readFilter(given: GivenFlags<typeof filterFlags>): Filter {
   const { states, types, requiredTags, maxTags, limit } = given;
   return {
     states: states === undefined ? undefined : readStates("--states", states),
@@ -36,7 +34,7 @@ export function readFilter(given: GivenFlags<typeof filterFlags>, readTime: Time
     maxTags: maxTags === undefined ? undefined : readList(maxTags),
     ...readDetails(given),
     ...readOwners(given),
-    ...readTimes(given, readTime),
+    ...readTimes(given),
     limit:
       limit === undefined
         ? undefined
@@ -64,9 +62,9 @@ function readDetails(given: GivenFlags<typeof filterFlags>): Filter {
   return { name, schedule, label, search, nodes: node && readNames("--node", node) };
 }
 
-function readTimes({ since, until }: GivenFlags<typeof filterFlags>, readTime: TimeReader): Filter {
-  const from = since === undefined ? undefined : readTime("--since", since);
-  const to = until === undefined ? undefined : readTime("--until", until);
+function readTimes({ since, until }: GivenFlags<typeof filterFlags>): Filter {
+  const from = since === undefined ? undefined : readPastTime("--since", since);
+  const to = until === undefined ? undefined : readPastTime("--until", until);
   if (from !== undefined && to !== undefined && to <= from) {
     throw invalidFlag("--until", until ?? "", "use a time after --since, or no task can match");
   }

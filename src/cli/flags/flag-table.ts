@@ -1,7 +1,4 @@
-/**
- * Flags are data, so that the fast path and oclif parse from the same table. Values stay strings
- * here, and both paths interpret them with the same functions.
- */
+/** Flags are data, so that commands, help and completion share one table. Values stay strings. */
 export interface FlagRow {
   /** `switch` is a boolean, `text` takes one value, and `texts` is repeatable. */
   readonly kind: "switch" | "text" | "texts";

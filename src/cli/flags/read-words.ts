@@ -1,4 +1,4 @@
-/** Splits a command line into flags and arguments, for commands, completion and the fast path. */
+/** Splits a command line into flags and arguments, for commands and for completion. */
 import type { FlagRow, FlagTable } from "./flag-table.ts";
 
 export interface KnownFlag {

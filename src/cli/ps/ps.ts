@@ -1,12 +1,12 @@
+import type { Client } from "../../client/client.ts";
 import type { Pages, TaskList } from "../../client/follow/task-pages.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { escaped, escapedKeepingColour } from "../../present/escape.ts";
-import { readFilter, type Filter, type TimeReader } from "../flags/filter.ts";
+import { readFilter, type Filter } from "../flags/filter.ts";
 import type { GivenFlags, psFlags } from "../flags/flag-table.ts";
 import { readOutputForm, screenFor } from "../flags/output-form.ts";
 import type { Screen } from "../present/table.ts";
@@ -27,11 +27,7 @@ export interface PsOptions {
     | { readonly kind: "template"; readonly template: string };
 }
 
-/** Implemented by both the full client and the fast path. */
-export interface PsSource {
-  tasks(query: TaskQuery): Promise<readonly TaskView[]>;
-  nodes(): Promise<readonly NodeView[]>;
-}
+type PsSource = Pick<Client, "tasks" | "nodes">;
 
 /** By default, ended tasks are listed for this long. */
 const recentMs = 3_600_000;
@@ -39,7 +35,7 @@ const recentMs = 3_600_000;
 const openStates = taskStates.filter((state) => !isFinal(state));
 
 /** @throws COMMAND_INVALID */
-export function readPsOptions(given: GivenFlags<typeof psFlags>, readTime: TimeReader): PsOptions {
+export function readPsOptions(given: GivenFlags<typeof psFlags>): PsOptions {
   const { json = false, quiet = false, all = false, template, output } = given;
   if ([json, quiet, template !== undefined, output !== undefined].filter(Boolean).length > 1) {
     throw new BlanketError(
@@ -47,7 +43,7 @@ export function readPsOptions(given: GivenFlags<typeof psFlags>, readTime: TimeR
       "use only one of --json, --quiet, --output and --template.",
     );
   }
-  const filter = readFilter(given, readTime);
+  const filter = readFilter(given);
   // Types and tags only narrow the default view. Scripts that pass its ids to `rm` rely on that.
   const { states, name, schedule, label, search, nodes, since, until } = filter;
   const isSearch = [states, name, schedule, label, search, nodes, since, until].some(Boolean);

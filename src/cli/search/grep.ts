@@ -8,7 +8,6 @@ import { harmless } from "../../present/harmless.ts";
 import { filterNames, readFilter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
 import { invalidFlag, refuseFlags } from "../flags/read-flag.ts";
-import { readPastTime } from "../flags/read-time.ts";
 import { resolveRun } from "../schedule/find.ts";
 import { print, say } from "../terminal/terminal.ts";
 import { matchText, searchLogs, tasksIn, tasksMatching } from "./search-logs.ts";
@@ -67,7 +66,7 @@ async function select(
   const { step, failed } = flags;
   if (failed) refuseFlags(flags, ["states"], "cannot be used with --failed");
   const filter = {
-    ...readFilter(flags, readPastTime),
+    ...readFilter(flags),
     ...(failed && { states: taskStates.filter(hasFailed) }),
   };
   if (word === undefined || word === "all") {

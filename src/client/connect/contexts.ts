@@ -1,4 +1,4 @@
-// Reads the contexts file: docs/connecting.md. The fast path of `blanket ps` loads this.
+// Reads the contexts file: docs/connecting.md.
 
 import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";

@@ -11,11 +11,8 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { readConnection } from "../../../../src/cli/connect/connection.ts";
-import { parseFlags } from "../../../../src/cli/fast/parse-flags.ts";
 import { readFilter } from "../../../../src/cli/flags/filter.ts";
-import { psFlags } from "../../../../src/cli/flags/flag-table.ts";
 import { screenFor } from "../../../../src/cli/flags/output-form.ts";
-import { readPastTime } from "../../../../src/cli/flags/read-time.ts";
 import { readVariables, shellLine } from "../../../../src/cli/flags/task-flags.ts";
 import { readStart } from "../../../../src/cli/flags/user-fields.ts";
 import { readPsOptions } from "../../../../src/cli/ps/ps.ts";
@@ -57,16 +54,8 @@ describe("which tasks", () => {
   });
 
   test("repeated flags add up, and everyday words select states", () => {
-    const flags = parseFlags(psFlags, [
-      "-t",
-      "a",
-      "-tb,c",
-      "-s",
-      "failed",
-      "-s",
-      "timed-out,Canceled",
-    ]);
-    expect(readFilter(flags ?? {})).toMatchObject({
+    const flags = { types: ["a", "b,c"], states: ["failed", "timed-out,Canceled"] };
+    expect(readFilter(flags)).toMatchObject({
       types: ["a", "b", "c"],
       states: ["ERROR", "TIMEDOUT", "LOST", "STOPPED"],
     });
@@ -91,7 +80,7 @@ describe("which tasks", () => {
     [{ since: "" }, '--since is ""'],
     [{ since: "1h", until: "2h" }, "use a time after --since"],
   ])("%j is refused", (flags, sentence) => {
-    expect(() => readFilter(flags, readPastTime)).toThrow(sentence);
+    expect(() => readFilter(flags)).toThrow(sentence);
   });
 
   test("one form of output at a time", () => {
@@ -108,43 +97,6 @@ test("a table is made for the terminal, for whoever wants all of it, or for a pi
     columns: undefined,
     colour: false,
     isWide: false,
-  });
-});
-
-describe("the fast reader of flags", () => {
-  const read = (...argv: string[]) => parseFlags(psFlags, argv);
-
-  test("takes the plain forms", () => {
-    expect(read()).toEqual({});
-    expect(read("-qa", "-l", "5", "-sERROR", "--types=a=b", "--requiredTags", "x")).toEqual({
-      quiet: true,
-      all: true,
-      limit: "5",
-      states: ["ERROR"],
-      types: ["a=b"],
-      requiredTags: ["x"],
-    });
-    expect(read("-l=5")).toEqual({ limit: "5" });
-    expect(read("-ql5", "--json", "--json")).toEqual({ quiet: true, limit: "5", json: true });
-  });
-
-  test.each([
-    [["extra"]],
-    [["--"]],
-    [["-"]],
-    [["--no-json"]],
-    [["--help"]],
-    [["-h"]],
-    [["--json=true"]],
-    [["--limit"]],
-    [["--limit="]],
-    [["-l", "-5"]],
-    [["-types=a"]],
-    [["-t", "--"]],
-    [["-l", "1", "-l", "2"]],
-    [["--constructor", "x"]],
-  ])("leaves %j to oclif", (argv) => {
-    expect(read(...argv)).toBeUndefined();
   });
 });
 

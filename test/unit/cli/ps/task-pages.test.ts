@@ -67,5 +67,5 @@ test.each([
   { since: "1" },
   { until: "1" },
 ])("%j also finds tasks that ended more than an hour ago", (flags) => {
-  expect(readPsOptions(flags, () => 0).all).toBe(true);
+  expect(readPsOptions(flags).all).toBe(true);
 });
