@@ -2,12 +2,15 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** Files that take 10 s or more. One that started last would keep the other workers idle. */
 const slowFiles = [
-  /\/sim\/(?:simulation|events)\./,
+  /\/sim\/(?:simulation|events|stories)\./,
+  // It searches the whole heap, which is smallest in a new worker.
+  /\/retention\/memory\./,
   /\/property\/(?:engine-chaos|external-workers|register)\./,
   /\/contract\/(?:runner|network-libp2p)\./,
   /\/e2e\/(?:cluster|cli\/commands\.|keeper\/|node-(?:stop|restart)\.)/,
   /\/e2e\/(?:printed-commands|tutorial|home|cli\/(?:cluster|export-import|many|tasks))\./,
-  /\/heavy\/(?:package|cluster-rotation|kill-keeper)\./,
+  /\/heavy\/(?:package|cluster-rotation|kill-keeper|kill-daemon)\./,
+  /\/faults\/(?:install|stuck-schedules)\./,
   /\/compat\/(?:rolling-upgrade|work-in-flight|surface\/command-line)\./,
 ];
 
