@@ -1,3 +1,5 @@
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { defineConfig } from "vitest/config";
@@ -118,12 +120,25 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
   { workers: 3, suites: [{ name: "systems", timeoutMs: 120_000, ...realProcesses }] },
 ];
 
+const root = fileURLToPath(new URL("..", import.meta.url));
+const tagsFilter = process.argv.find((_, index) => process.argv[index - 1] === "--tags-filter");
+
+/** The files in which the filter selects no test. Vitest would load each, only to skip it. */
+function filteredOut(pattern: string): string[] {
+  if (tagsFilter !== "smoke" && tagsFilter !== "!smoke") return [];
+  return globSync(pattern, { cwd: root }).filter((file) => {
+    const text = readFileSync(join(root, file), "utf8");
+    return tagsFilter === "smoke" ? !text.includes("smoke") : /^ \* @module-tag smoke$/m.test(text);
+  });
+}
+
 const projects = groups.flatMap(({ workers, suites }, groupOrder) =>
-  suites.map(({ name, folder = name, timeoutMs, ...setup }) => ({
+  suites.map(({ name, folder = name, timeoutMs, exclude = [], ...setup }) => ({
     extends: true as const,
     test: {
       name,
       include: [`test/${folder}/**/*.test.ts`],
+      exclude: [...exclude, ...filteredOut(`test/${folder}/**/*.test.ts`)],
       testTimeout: timeoutMs,
       hookTimeout: timeoutMs,
       maxWorkers: workers,
@@ -135,7 +150,7 @@ const projects = groups.flatMap(({ workers, suites }, groupOrder) =>
 
 export default defineConfig({
   test: {
-    root: fileURLToPath(new URL("..", import.meta.url)),
+    root,
     projects,
     reporters: ["./test/support/summary-reporter.ts"],
     tags: [{ name: "smoke", description: "Too slow for `npm test`, but CI runs it." }],

@@ -76,6 +76,11 @@ test("no folder of the source has more than 40 files, except for the commands", 
   expect(crowded).toEqual(["src/cli/commands"]);
 });
 
+test("only test files tag tests, because the smoke run skips a file that lacks the word", () => {
+  const helpers = filesUnder("test").filter((file) => /(?<!\.test|\.config)\.ts$/.test(file));
+  expect(linesWhere(helpers, (line) => /tags: \[?"smoke"|-tag smoke/.test(line))).toEqual([]);
+});
+
 test("names are kebab-case", () => {
   const usual = /^(?:README\.md|LICENSE|Containerfile|package\.json|tsconfig\.json)$/;
   const kebab = /^\.?[a-z0-9]+(?:-[a-z0-9]+)*(?:\.[a-z0-9]+(?:-[a-z0-9]+)*)*$/;
