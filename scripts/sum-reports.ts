@@ -1,6 +1,7 @@
 /**
- * Summarizes vitest's JSON reports for `.ci/run`: lists the failures, then `N passed, N failed`.
- * A suite that ran no test counts as a failure, and so does a step that failed outside its tests.
+ * Summarizes vitest's JSON reports for `.ci/run`: lists the slowest files and the failures, then
+ * `N passed, N failed`. A suite that ran no test counts as a failure, and so does a step that
+ * failed outside its tests.
  *
  *     node scripts/sum-reports.ts DIRECTORY [FAILED-STEP…]
  */
@@ -12,6 +13,9 @@ interface Report {
     readonly name: string;
     readonly status: string;
     readonly message: string;
+    /** Unix milliseconds, without the hooks. The Python report has none. */
+    readonly startTime?: number;
+    readonly endTime?: number;
     readonly assertionResults: readonly {
       readonly status: string;
       readonly fullName: string;
@@ -35,6 +39,7 @@ const reports = [
 
 const [directory = "test-reports", ...failedSteps] = process.argv.slice(2);
 const problems: string[] = [];
+const times: { readonly what: string; readonly seconds: number }[] = [];
 let passed = 0;
 let failed = 0;
 
@@ -54,6 +59,9 @@ for (const step of failedSteps) {
   if (!reports.some((report) => report.step === step)) fail(`${step}: failed`);
 }
 
+for (const { what, seconds } of times.toSorted((a, b) => b.seconds - a.seconds).slice(0, 20)) {
+  console.log(`${seconds.toFixed(0).padStart(5)} s  ${what}`);
+}
 for (const problem of problems) console.log(`FAILED ${problem}`);
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;
@@ -75,6 +83,9 @@ function sumSuite(step: string, suite: string, report: Report): void {
   passed += ran.filter(({ status }) => status === "passed").length;
   for (const test of ran) if (test.status === "failed") fail(`${test.file}: ${test.fullName}`);
   for (const file of files) {
+    const { startTime = 0, endTime = 0 } = file;
+    const what = `${step}: ${relative(process.cwd(), file.name)}`;
+    if (endTime > startTime) times.push({ what, seconds: (endTime - startTime) / 1_000 });
     const broken = file.status === "failed" && !file.assertionResults.some(isFailed);
     if (broken) fail(`${relative(process.cwd(), file.name)}: ${file.message.split("\n")[0]}`);
   }

@@ -68,6 +68,17 @@ test("sums passed tests of all reports", async () => {
   expect(await sum()).toEqual({ code: 0, last: `${all} passed, 0 failed`, problems: [] });
 });
 
+test("lists the slowest files first", async () => {
+  const took = (suite, endTime) => ({ ...file(suite, "passed"), startTime: 1_000, endTime });
+  report("test", { unit: took("unit", 3_000), e2e: took("e2e", 61_000) });
+  report("smoke");
+  report("compat");
+  expect((await sum()).problems).toEqual([
+    "   60 s  test: test/e2e/some.test.ts",
+    "    2 s  test: test/unit/some.test.ts",
+  ]);
+});
+
 test("counts a failed test and names it", async () => {
   report("test", { e2e: file("e2e", "passed", "failed", "skipped") });
   report("smoke");
