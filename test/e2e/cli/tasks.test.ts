@@ -3,7 +3,7 @@
  * contract.
  * Method: one `blanket node` with two slots; every command is a process of its own.
  */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -94,6 +94,15 @@ describe("submit", () => {
     expect(ended.err).toMatch(/^blanket: .+\n$/);
     expect(ended.err).toContain(sentence);
   });
+});
+
+test("a schedule starts a run on request, whose files get saves", async () => {
+  await cli.output("schedule", "add", "yearly", "@yearly", "--", "echo frogs > count");
+  const run = await cli.output("schedule", "run", "yearly", "--wait", "--json");
+  const saved = join(await tempDirectory(), "saved");
+  await cli.output("get", JSON.parse(run).id, saved);
+  expect(readFileSync(join(saved, "count"), "utf8")).toBe("frogs\n");
+  await cli.output("schedule", "rm", "yearly");
 });
 
 describe("run", () => {
