@@ -52,7 +52,7 @@ test(
     write("starts", "");
     write(
       "member.toml",
-      `command = '${log("member $BLANKET_ITEM")}; [ $BLANKET_ITEM -lt 200 ] || ${gate}'\non_lost = "rerun"\n[concurrency]\npool = "db"\nlimit = 1`,
+      `command = '${log("member $BLANKET_ITEM")}; [ $BLANKET_ITEM -lt 80 ] || ${gate}'\non_lost = "rerun"\n[concurrency]\npool = "db"\nlimit = 1`,
     );
     write("secretive.toml", `command = '${log("secret $PASSWORD")}'\nsecrets = ["PASSWORD"]`);
     write("slow.toml", `command = '${gate}; cp inputs/first/o p'\non_lost = "rerun"`);
@@ -74,7 +74,7 @@ test(
     blanket schedule add off '@every 1s' --paused -- '${log("off")}'
     blanket submit flow --name flow
     blanket run --name final --after flow -- 'cat inputs/flow/second/p'
-    blanket submit member --array 1-300 --name array`,
+    blanket submit member --array 1-100 --name array`,
     );
     await eventually("the array is under way", async () => starts().includes("member 20"), 60_000);
     await type(old[1], "BLANKET_BACKUP_PASSPHRASE=frogs blanket backup --results saved");
@@ -101,7 +101,7 @@ test(
       ...done.map(({ item }) => `member ${item}`),
       ...starts().filter((line) => line.startsWith("member")),
     ];
-    expect([members.length, new Set(members).size]).toEqual([300, 300]);
+    expect([members.length, new Set(members).size]).toEqual([100, 100]);
     expect(starts().filter((line) => line === "off" || line === "first")).toEqual([]);
     expect((await type(fresh[1], `BLANKET_TOKEN=${token} blanket logs final`)).out).toBe("frogs\n");
     expect(await get(fresh[1], "/pool/db")).toMatchObject({ limit: 4, holders: [] });

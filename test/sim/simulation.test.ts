@@ -11,6 +11,7 @@ import { describe, expect, it } from "vitest";
 
 import { runSimulator, simulator } from "../support/simulator.ts";
 import { simulate } from "./simulate.ts";
+import { tellStory } from "./stories/stories.ts";
 
 const run = promisify(execFile);
 /** The capacity of a pipe on Linux. */
@@ -56,13 +57,13 @@ describe("the command", { tags: ["smoke"] }, () => {
   });
 
   it("prints the whole trace into a pipe that is read late", async () => {
-    const { lines } = await simulate(8, "safety", true);
+    const { lines } = await tellStory("copied-disk", 8, true);
     const trace = lines.join("\n");
     expect(trace.length).toBeGreaterThan(2 * pipeBytes);
 
     // The reader takes one byte and then stalls, so most of the trace has to wait in the writer.
     const reader = "{ dd bs=1 count=1 2>/dev/null; sleep 2; cat; }";
-    const script = `"$0" "$1" --mode safety --seed 8 --trace | ${reader}`;
+    const script = `"$0" "$1" --story copied-disk --seed 8 --trace | ${reader}`;
     const { stdout } = await run("sh", ["-c", script, process.execPath, simulator], {
       maxBuffer: Infinity,
     });
