@@ -64,8 +64,8 @@ test.each([
   { label: ["a"] },
   { search: "a" },
   { node: ["a"] },
-  { since: "1" },
-  { until: "1" },
+  { since: "1h" },
+  { until: "1h" },
 ])("%j also finds tasks that ended more than an hour ago", (flags) => {
   expect(readPsOptions(flags).all).toBe(true);
 });
