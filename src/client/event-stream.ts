@@ -2,8 +2,9 @@ import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { readEvents, type ServerEvent } from "./event-reader.ts";
-import { mayPass, notBlanket, unreachable } from "./failures.ts";
+import { notBlanket, unreachable } from "./failures.ts";
 import type { Http } from "./http.ts";
+import { createRetry, policies } from "./retry.ts";
 
 /** An event stream that can resume from `Last-Event-ID`. */
 export interface EventStream {
@@ -16,8 +17,8 @@ export interface EventStream {
   readonly waitsOut?: (error: unknown) => Promise<boolean>;
 }
 
-/** Reconnect delays, about 30 s in total. */
-const pausesMs = [100, 250, 500, 1_000, 2_000, 4_000, 8_000, 15_000];
+/** The extra pause after a refusal that is waited out. */
+const waitOutMs = 1_000;
 
 /** A connection that lasts this long resets the backoff, even if it delivered no events. */
 const livedMs = 15_000;
@@ -30,11 +31,25 @@ export async function* followStream(http: Http, stream: EventStream): AsyncGener
   let lastId: string | undefined;
   // Do not retry the first connection, because there is nothing to resume.
   let answer = await open(http, stream, lastId);
-  let pauses = [...pausesMs];
+  let progress = 0;
+  const retry = createRetry(policies.stream, stream);
   const seenId = (id: string): void => {
     lastId = id;
-    pauses = [...pausesMs];
+    progress += 1;
   };
+  async function reopen(): Promise<IncomingMessage> {
+    for (let failure: unknown = unreachable(http.url, undefined); ;) {
+      await retry(failure, progress);
+      try {
+        return await open(http, stream, lastId);
+      } catch (error) {
+        if (await stream.waitsOut?.(error)) {
+          progress += 1;
+          await sleep(waitOutMs, undefined, stream);
+        } else failure = error;
+      }
+    }
+  }
   for (;;) {
     const openedAt = performance.now();
     try {
@@ -44,8 +59,8 @@ export async function* followStream(http: Http, stream: EventStream): AsyncGener
     } finally {
       answer.destroy();
     }
-    if (performance.now() - openedAt >= livedMs) pauses = [...pausesMs];
-    answer = await reopen(http, stream, lastId, pauses);
+    if (performance.now() - openedAt >= livedMs) progress += 1;
+    answer = await reopen();
     stream.onResume?.();
   }
 }
@@ -63,28 +78,6 @@ export async function* readStream(http: Http, stream: EventStream): AsyncGenerat
       if (stream.signal?.aborted === true || tries === http.urls.length) throw error;
     }
   }
-}
-
-/** Consumes `pauses`, and throws the last error when none are left. */
-async function reopen(
-  http: Http,
-  stream: EventStream,
-  lastId: string | undefined,
-  pauses: number[],
-): Promise<IncomingMessage> {
-  let failure: unknown = unreachable(http.url, undefined);
-  for (let pause = pauses.shift(); pause !== undefined; pause = pauses.shift()) {
-    await sleep(pause, undefined, { signal: stream.signal });
-    try {
-      return await open(http, stream, lastId);
-    } catch (error) {
-      if (await stream.waitsOut?.(error))
-        pauses.splice(0, Infinity, ...pausesMs.filter((ms) => ms >= 1_000));
-      else if (!mayPass(error)) throw error;
-      failure = error;
-    }
-  }
-  throw failure;
 }
 
 async function open(

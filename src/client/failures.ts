@@ -167,11 +167,6 @@ export function mayPass(error: unknown): boolean {
   return error.code === "NODE_UNREACHABLE" && !isLasting;
 }
 
-/** Like `mayPass`, but also true if the node answers and cannot reach another that it needs. */
-export function isOutage(error: BlanketError): boolean {
-  return mayPass(error) || errorKinds[error.code] === "unavailable";
-}
-
 /** Returns the delay for a short rate limit. Retrying is safe, because the node did nothing. */
 export function shortWaitMs({ code, details }: BlanketError): number | undefined {
   const seconds = details["retryAfterSeconds"];

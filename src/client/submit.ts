@@ -1,5 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
 import type { UserFieldsBody } from "../contract/rest/user-fields.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { ArrayLimits } from "../core/group/array.ts";
@@ -9,6 +7,7 @@ import { timeoutFor, type Upload } from "./blobs.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
+import { policies, withRetries } from "./retry.ts";
 import { withGroupFields } from "./task-query.ts";
 
 /** The request body of a submission (`SubmitBody` in the contract). */
@@ -56,9 +55,6 @@ export interface SubmittedTask {
   readonly warnings: readonly string[];
 }
 
-/** Retry delays for a submission with an idempotency key. */
-const pausesMs = [200, 1_000, 3_000];
-
 const ownKey = /^auto-[\da-f-]{36}$/;
 
 /** With several addresses, gives the task a key, so that it can be sent to a second node. */
@@ -100,7 +96,7 @@ export async function sendKeyed(
   // A `--from` line may set the key to null.
   const isKeyed = tasks.every(({ key }) => typeof key === "string");
   if (isKeyed && http.urls.length > 1) return sendToAny(http, request, tasks[0]?.key);
-  if (isKeyed) return withRetries(() => http.text(request), request.signal);
+  if (isKeyed) return withRetries(policies.submission, () => http.text(request), request);
   // The node may have accepted the task before the failure, so a retry needs a key.
   return http.text(request).catch((error: unknown) => {
     throw perhapsTaken(error);
@@ -108,29 +104,15 @@ export async function sendKeyed(
 }
 
 async function sendToAny(http: Http, request: HttpRequest, key = "") {
+  const connect = () => http.connect(() => Promise.resolve(), request.signal);
+  const send = () => http.text({ ...request, isRepeatable: true });
   // If no node answers here, then none has the task.
-  await withRetries(() => http.connect(() => Promise.resolve(), request.signal), request.signal);
-  return withRetries(() => http.text({ ...request, isRepeatable: true }), request.signal).catch(
-    (error: unknown) => {
-      if (!(error instanceof BlanketError) || !ownKey.test(key) || !mayPass(error)) throw error;
-      const message = `${error.message} A node may have accepted the task, so check \`blanket show ${key}\` first.`;
-      throw new BlanketError(error.code, message, { ...error.details, key }, error);
-    },
-  );
-}
-
-/** Repeats an idempotent request after transient failures. */
-export async function withRetries<T>(send: () => Promise<T>, signal?: AbortSignal): Promise<T> {
-  const pauses = [...pausesMs];
-  for (;;) {
-    try {
-      return await send();
-    } catch (error) {
-      const pause = pauses.shift();
-      if (pause === undefined || !mayPass(error)) throw error;
-      await sleep(pause, undefined, { signal });
-    }
-  }
+  await withRetries(policies.submission, connect, request);
+  return withRetries(policies.submission, send, request).catch((error: unknown) => {
+    if (!(error instanceof BlanketError) || !ownKey.test(key) || !mayPass(error)) throw error;
+    const message = `${error.message} A node may have accepted the task, so check \`blanket show ${key}\` first.`;
+    throw new BlanketError(error.code, message, { ...error.details, key }, error);
+  });
 }
 
 function requestFor(task: NewTask, files: readonly UploadFile[]): HttpRequest {

@@ -1,15 +1,11 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
 import type { Client } from "../../client/client.ts";
+import { until } from "../../client/retry.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { workerChanges, type WorkerView } from "../../core/worker.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
-
-/** Poll interval while draining a worker. */
-const pauseMs = 1_000;
 
 const sentences = {
   pause: "is paused",
@@ -46,11 +42,12 @@ async function drain(client: Client, id: string): Promise<WorkerView> {
     if (takesNone) return client.worker(id);
     throw error;
   });
-  if (worker.task !== null) say(`${worker.id} is still running ${shortId(worker.task)}`);
-  while (worker.task !== null) {
-    await sleep(pauseMs);
+  if (worker.task === null) return worker;
+  say(`${worker.id} is still running ${shortId(worker.task)}`);
+  await until(async () => {
     worker = await lookAgain(client, worker);
-  }
+    return worker.task === null;
+  });
   return worker;
 }
 

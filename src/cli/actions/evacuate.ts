@@ -1,7 +1,6 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
 import type { Client } from "../../client/client.ts";
 import { hasCode } from "../../client/failures.ts";
+import { until } from "../../client/retry.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { recountDelayMs, type EvacuationProgress } from "../../core/membership/removal.ts";
@@ -22,26 +21,26 @@ export async function evacuate(
   const nodes = await client.evacuateNodes(names).catch(explainOldNode(client, "evacuate"));
   const progress = createProgress();
   let printed = { text: "", at: 0 };
-  try {
-    for (;;) {
-      const all = await Promise.all(nodes.map((node) => progressOf(client, node)));
-      if (all.every((each) => each?.isSafe)) return nodes;
-      const text = nodes
-        .map(({ name }, index) => {
-          const each = all[index];
-          return each === undefined ? `${name}: not responding` : progressText(name, each);
-        })
-        .join("; ");
-      progress.tell(text);
-      if (!progress.isShown && text !== printed.text && Date.now() - printed.at >= lineEveryMs) {
-        say(text);
-        printed = { text, at: Date.now() };
-      }
-      await sleep(recountDelayMs(Math.max(...all.map((each) => each?.votes ?? 0))));
+  let votes = 0;
+  async function isSafe(): Promise<boolean> {
+    const all = await Promise.all(nodes.map((node) => progressOf(client, node)));
+    if (all.every((each) => each?.isSafe)) return true;
+    votes = Math.max(...all.map((each) => each?.votes ?? 0));
+    const text = nodes
+      .map(({ name }, index) => {
+        const each = all[index];
+        return each === undefined ? `${name}: not responding` : progressText(name, each);
+      })
+      .join("; ");
+    progress.tell(text);
+    if (!progress.isShown && text !== printed.text && Date.now() - printed.at >= lineEveryMs) {
+      say(text);
+      printed = { text, at: Date.now() };
     }
-  } finally {
-    progress.end();
+    return false;
   }
+  await until(isSafe, { pauseMs: () => recountDelayMs(votes) }).finally(progress.end);
+  return nodes;
 }
 
 /** Undefined if the node may only be too busy to respond. */

@@ -1,6 +1,5 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
 import type { Client } from "../../client/client.ts";
+import { until } from "../../client/retry.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
@@ -17,7 +16,7 @@ import type { Settings } from "../install/request.ts";
 const withoutVariable = <T extends { environment: string }>({ environment: _name, ...flag }: T) =>
   flag;
 
-const countedTriesMax = 20;
+const countedMsMax = 5_000;
 
 const addFlags = {
   name: withoutVariable(nodeFlags.name),
@@ -79,12 +78,12 @@ export class Add extends Command {
 
 /** The node that we call lets a new one vote only when it has heard that it is in sync. */
 async function untilCounted(client: Client, name: string | undefined): Promise<void> {
-  for (let left = countedTriesMax; left > 0; left -= 1) {
+  async function isCounted() {
     const nodes = await client.nodes().catch(() => []);
     const node = nodes.find((each) => each.name === name && each.state === "alive");
-    if (node && !node.syncing && (node.clockOffsetMs !== null || node.evidence === "self")) return;
-    await sleep(250);
+    return node && !node.syncing && (node.clockOffsetMs !== null || node.evidence === "self");
   }
+  await until(isCounted, { timeoutMs: countedMsMax });
 }
 
 /** The host checks the values, as it would those of its config file. */

@@ -1,6 +1,5 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
 import type { Client } from "../../client/client.ts";
+import { until } from "../../client/retry.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import { scheduleLossTexts } from "../../present/schedule.ts";
@@ -15,8 +14,6 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { holdingsNote, pinnedText } from "../present/removal.ts";
 import { print, say } from "../terminal/terminal.ts";
 
-/** Poll interval while waiting for a node's tasks. */
-const pauseMs = 1_000;
 /** Counting reads every ended task, and a plain drain must stay quick. */
 const countMsMax = 3_000;
 
@@ -84,13 +81,12 @@ async function reportLeftBehind(client: Client, { id, name }: NodeView): Promise
 
 async function untilIdle(client: Client, name: string): Promise<void> {
   let told: number | undefined;
-  for (;;) {
+  await until(async () => {
     const running = await countRunning(client, name);
-    if (running === 0) return;
-    if (running !== told) say(`${name} is still running ${taskCount(running)}`);
+    if (running > 0 && running !== told) say(`${name} is still running ${taskCount(running)}`);
     told = running;
-    await sleep(pauseMs);
-  }
+    return running === 0;
+  });
 }
 
 /**

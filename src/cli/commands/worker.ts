@@ -1,9 +1,6 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
 import type { Client } from "../../client/client.ts";
-import { mayPass } from "../../client/failures.ts";
+import { createRetry, policies } from "../../client/retry.ts";
 import type { NewWorkers } from "../../client/workers.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { WorkerView } from "../../core/worker.ts";
 import { changeWorkers } from "../actions/change-workers.ts";
@@ -46,9 +43,6 @@ const workerFlags = {
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
-
-/** Retry delays for adding the workers again after their node becomes unreachable. */
-const pausesMs = [500, 1_000, 2_000, 4_000, 8_000, 15_000];
 
 export class Worker extends Command {
   static override summary = "Add, pause, resume or drain workers.";
@@ -125,27 +119,21 @@ async function attachRemoteWorkers(
   tell: (workers: readonly WorkerView[]) => Promise<void>,
 ): Promise<void> {
   const signal = interruption();
-  let pauses: number[] = [];
-  while (!signal.aborted) {
+  const onOutage = (error: unknown) =>
+    say(`blanket: ${messageOf(error)} Trying to add the workers again.`);
+  const retry = createRetry(policies.workers, { signal, onOutage });
+  for (let attachments = 0; !signal.aborted;) {
     try {
       const { workers, lost } = await client.attachWorkers(wanted, signal);
-      pauses = [...pausesMs];
+      attachments += 1;
       await Promise.all([tell(workers), lost]);
     } catch (error) {
-      if (signal.aborted) return;
-      const pause = mayPass(error) || isAway(error) ? pauses.shift() : undefined;
-      if (pause === undefined) throw error;
-      if (pause === pausesMs[0])
-        say(`blanket: ${messageOf(error)} Trying to add the workers again.`);
-      await sleep(pause, undefined, { signal }).catch(() => undefined);
+      if (attachments === 0 && !signal.aborted) throw error;
+      await retry(error, attachments).catch((last: unknown) => {
+        if (!signal.aborted) throw last;
+      });
     }
   }
-}
-
-/** True if the request was forwarded and the workers' node is unreachable. */
-function isAway(error: unknown): boolean {
-  if (!(error instanceof BlanketError)) return false;
-  return error.code === "NODE_AWAY" || error.code === "PEER_UNREACHABLE";
 }
 
 function messageOf(error: unknown): string {

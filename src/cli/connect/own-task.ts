@@ -1,6 +1,5 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
 import { type Client, createClient } from "../../client/client.ts";
+import { policies, withRetries } from "../../client/retry.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { say } from "../terminal/terminal.ts";
 import { configuredUrl } from "./configured-url.ts";
@@ -33,34 +32,10 @@ export function ownTask(command: string, flags: Parameters<typeof readConnection
   };
 }
 
-const restartMinutesMax = 5;
-const pauseMs = 500;
-
-/**
- * Repeats an idempotent request while the task's node restarts. The task outlives its node, and
- * would fail if it depends on the command's exit code.
- */
+/** Repeats an idempotent request while the task's node restarts. */
 export async function acrossRestart(send: () => Promise<unknown>): Promise<void> {
-  const giveUpAtMs = performance.now() + restartMinutesMax * 60_000;
-  for (let isWaiting = false; ; isWaiting = true) {
-    try {
-      await send();
-      return;
-    } catch (error) {
-      if (!isRestarting(error, isWaiting) || performance.now() >= giveUpAtMs) throw error;
-      if (!isWaiting) {
-        say(`The task's node is not available; waiting for up to ${restartMinutesMax} minutes.`);
-      }
-      await sleep(pauseMs);
-    }
-  }
-}
-
-function isRestarting(error: unknown, wasDown: boolean): boolean {
-  if (!(error instanceof BlanketError)) return false;
-  // A node that has just started needs a moment to reach the task's voters.
-  if (error.code === "TASK_UNDECIDED") return wasDown;
-  if (error.code === "NODE_STOPPING" || error.code === "STORE_UNAVAILABLE") return true;
-  const isDown = ["ECONNREFUSED", "ECONNRESET", "EPIPE"].includes(String(error.details["reason"]));
-  return error.code === "NODE_UNREACHABLE" && isDown;
+  const minutes = policies.ownNode.patienceMs / 60_000;
+  const onOutage = () =>
+    say(`The task's node is not available; waiting for up to ${minutes} minutes.`);
+  await withRetries(policies.ownNode, send, { onOutage });
 }

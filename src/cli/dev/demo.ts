@@ -1,9 +1,8 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
 import { createClient } from "../../client/client.ts";
+import { policies, withRetries } from "../../client/retry.ts";
 import type { NewTask } from "../../client/submit.ts";
-import { BlanketError, errorKinds } from "../../core/errors.ts";
 import { readTypes } from "../apply/read-types.ts";
 
 /** The path is the same from `src/` and from `dist/`. */
@@ -62,6 +61,7 @@ const schedulesRunAtOnce = ["nightly-backup", "sync-inventory"];
 /** Applies the sample types, with their schedules, and submits the sample tasks. */
 export async function startDemo(url: string): Promise<void> {
   const client = createClient({ url });
+  const patiently = (send: () => Promise<unknown>) => withRetries(policies.newCluster, send);
   try {
     for (const { name, toml } of await readTypes([demoTypes])) {
       await patiently(() => client.applyTaskType(name, { toml, uploads: [] }, { dryRun: false }));
@@ -71,21 +71,5 @@ export async function startDemo(url: string): Promise<void> {
     for (const name of schedulesRunAtOnce) await patiently(() => client.runSchedule(name));
   } finally {
     client.close();
-  }
-}
-
-const retry = { attemptsMax: 30, delayMs: 500 };
-
-/** A new cluster refuses changes for a moment while it chooses its voters. */
-async function patiently(request: () => Promise<unknown>): Promise<unknown> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await request();
-    } catch (error) {
-      const isBrief = error instanceof BlanketError && errorKinds[error.code] === "unavailable";
-      if (!isBrief || attempt === retry.attemptsMax) throw error;
-    }
-    // Unreferenced, so that it does not delay the exit after Ctrl-C.
-    await sleep(retry.delayMs, undefined, { ref: false });
   }
 }

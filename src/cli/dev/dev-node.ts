@@ -1,9 +1,9 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
-import { setTimeout as sleep } from "node:timers/promises";
 
 import { createClient } from "../../client/client.ts";
+import { until } from "../../client/retry.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 /** A `blanket node` child process of `blanket dev`. */
@@ -19,9 +19,6 @@ export interface DevNode {
 
 /** Environment variables for `blanket node`. */
 type Settings = Readonly<Record<`BLANKET_${string}`, string> & { readonly BLANKET_NAME: string }>;
-
-/** Poll interval during startup. */
-const pauseMs = 50;
 
 /**
  * Starts a node on a loopback port and prefixes its output with its name. Its banner and its JSON
@@ -53,18 +50,14 @@ export function startDevNode(port: number, settings: Settings, isVerbose: boolea
 /** Resolves when the node responds. @throws NODE_UNREACHABLE if it exits first */
 export async function untilReady({ name, url, ended }: DevNode): Promise<void> {
   const client = createClient({ url });
-  const hasEnded = ended.then(() => true);
-  for (;;) {
-    const answers = client.nodes().then(
-      () => true,
-      () => false,
-    );
-    if (await answers) return client.close();
-    if (await Promise.race([hasEnded, sleep(pauseMs, false)])) break;
-  }
-  throw new BlanketError("NODE_UNREACHABLE", `${name} failed to start; see its output above.`, {
-    url,
-  });
+  let hasEnded = false;
+  void ended.then(() => (hasEnded = true));
+  await until(() => {
+    if (!hasEnded) return client.nodes().catch(() => false);
+    throw new BlanketError("NODE_UNREACHABLE", `${name} failed to start; see its output above.`, {
+      url,
+    });
+  }).finally(client.close);
 }
 
 /** The user's BLANKET_ variables configure their real node, not these. */

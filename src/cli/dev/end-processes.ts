@@ -1,22 +1,18 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 
+import { until } from "../../client/retry.ts";
 import { orUndefined } from "../../core/errors.ts";
-
-/** Poll interval while killed processes exit. */
-const pauseMs = 20;
 
 /**
  * Kills the keepers and tasks left by nodes whose data is under `directory`. Resolves when they
  * have all exited.
  */
 export async function endProcesses(directory: string): Promise<void> {
-  for (;;) {
+  await until(() => {
     const left = readdirSync("/proc").filter((name) => belongsTo(directory, name));
-    if (left.length === 0) return;
     for (const pid of left) kill(Number(pid));
-    await sleep(pauseMs);
-  }
+    return left.length === 0;
+  });
 }
 
 /**

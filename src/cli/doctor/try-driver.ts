@@ -1,8 +1,7 @@
 // `blanket doctor --driver NAME`. @see docs/batch-systems.md#check-a-site
 
-import { setTimeout as sleep } from "node:timers/promises";
-
 import type { Client } from "../../client/client.ts";
+import { until } from "../../client/retry.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { isBatchDriver } from "../../core/driver/choice.ts";
 import type { Finding } from "../../core/health/finding.ts";
@@ -22,7 +21,6 @@ type module >/dev/null 2>&1 && echo module=yes
 echo "host=$(uname -n)"
 sleep 600 & wait`;
 
-const pollMs = 500;
 /** NFS may hide a write for a minute, and a status call comes every 30 s by default. */
 const stepMsMax = 150_000;
 
@@ -38,7 +36,7 @@ type Step = (trial: Trial) => Promise<string>;
 const steps: Readonly<Record<string, Step>> = {
   async start(trial) {
     let told = "";
-    const task = await until(trial, "", Infinity, async (each) => {
+    const task = await untilSeen(trial, "", Infinity, async (each) => {
       const { state, job, startedAt } = each;
       const reason = statedReason(each);
       const why = state === "WAITING" ? await trial.client.why(trial.id) : undefined;
@@ -53,7 +51,7 @@ const steps: Readonly<Record<string, Step>> = {
   async "shared directory"(trial) {
     const problem =
       "the node cannot read what the job writes; results/ must be on a shared file system";
-    const host = await until(trial, problem, stepMsMax, () => reported(trial, "host"));
+    const host = await untilSeen(trial, problem, stepMsMax, () => reported(trial, "host"));
     return `the node reads what the job writes on ${host}`;
   },
   async locks(trial) {
@@ -69,7 +67,7 @@ const steps: Readonly<Record<string, Step>> = {
   },
   async status(trial) {
     const problem = "the status command does not list the running job; the node's log may say why";
-    await until(
+    await untilSeen(
       trial,
       problem,
       stepMsMax,
@@ -80,7 +78,7 @@ const steps: Readonly<Record<string, Step>> = {
   async cancel(trial) {
     await trial.client.cancelTask(trial.id);
     const problem = "the command did not get TERM when its task was cancelled";
-    await until(trial, problem, stepMsMax, async ({ state }) =>
+    await untilSeen(trial, problem, stepMsMax, async ({ state }) =>
       state === "STOPPED" ? reported(trial, "cancel") : undefined,
     );
     return "the command got TERM, and has ended";
@@ -114,21 +112,22 @@ export async function tryDriver(
   return findings;
 }
 
-async function until<T>(
+async function untilSeen<T>(
   { client, id, signal }: Trial,
   problem: string,
-  withinMs: number,
+  timeoutMs: number,
   look: (task: TaskView) => Promise<T | undefined>,
 ): Promise<T> {
-  for (const since = performance.now(); ; await sleep(pollMs, undefined, { signal })) {
+  async function check(): Promise<T | undefined> {
     const task = await client.task(id);
     const found = await look(task);
-    if (found !== undefined) return found;
-    if (task.state === "STOPPED" || performance.now() - since > withinMs)
-      throw new Error(problem || "cancelled");
-    if (isFinal(task.state))
-      throw new Error(`the task ended as ${task.state}: ${failureText(task)}`);
+    if (found !== undefined || !isFinal(task.state)) return found;
+    if (task.state === "STOPPED") throw new Error(problem || "cancelled");
+    throw new Error(`the task ended as ${task.state}: ${failureText(task)}`);
   }
+  const found = await until(check, { timeoutMs, signal });
+  if (found === undefined) throw new Error(problem);
+  return found;
 }
 
 async function reported({ client, id }: Trial, key: string): Promise<string | undefined> {

@@ -1,7 +1,8 @@
 // `run -i` and `run --here`, and how `attach` ends.
 
 import type { Client } from "../../client/client.ts";
-import { type NewTask, withRetries } from "../../client/submit.ts";
+import { policies, withRetries } from "../../client/retry.ts";
+import type { NewTask } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { reportEnd } from "../actions/wait-for-task.ts";
@@ -73,7 +74,7 @@ async function cancel(client: Client, id: string): Promise<void> {
   const again = (error: unknown) => {
     const reason = error instanceof BlanketError && error.details["reason"];
     if (reason !== "ECONNRESET" && reason !== "EPIPE") throw error;
-    return withRetries(send);
+    return withRetries(policies.submission, send);
   };
   await send()
     .catch(again)

@@ -1,27 +1,13 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
-import { mayPass } from "../failures.ts";
+import { policies, withRetries } from "../retry.ts";
 
 // A group takes a request for each member, so these helpers pace and repeat requests.
 
 /** Concurrent requests: enough to hide latency, but too few to fill the node's queues. */
 const atOnce = 8;
 
-/** Long enough for a node's restart. */
-const patienceMs = 30_000;
-const pauseMs = 500;
-
-/** Repeats an idempotent request while the node is away or limits the request rate. */
-export async function patiently<T>(request: () => Promise<T>, signal?: AbortSignal): Promise<T> {
-  const deadline = Date.now() + patienceMs;
-  for (;;) {
-    try {
-      return await request();
-    } catch (error) {
-      if (!mayPass(error) || Date.now() > deadline) throw error;
-      await sleep(pauseMs, undefined, { signal });
-    }
-  }
+/** Repeats an idempotent request while the node restarts. */
+export function patiently<T>(request: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  return withRetries(policies.request, request, { signal });
 }
 
 /** Acts on a few items at a time. After a failure, it waits for those and starts no more. */

@@ -6,7 +6,7 @@ import { bytesOfAll } from "../../core/output/large-files.ts";
 import type { Observer } from "../api/observer.ts";
 import type { CopyPlan, NewBlob, BlobRequests } from "../blobs.ts";
 import { hasCode } from "../failures.ts";
-import { createPatience } from "../files/patience.ts";
+import { createTransferRetry } from "../retry.ts";
 
 /** The link stays busy while the node syncs one of them. */
 const sendsAtOnce = 3;
@@ -48,9 +48,9 @@ export async function sendLargeBlobs(
 }
 
 async function awaitCopy(client: BlobRequests, plan: CopyPlan, observer: Observer): Promise<void> {
-  const patience = createPatience("the upload", observer);
+  const retry = createTransferRetry("the upload", observer);
   for (let failures = 0, position = 0; failures < failedCopiesMax;) {
-    const copy = await client.copyBlobs(plan).catch((error: unknown) => patience(error, position));
+    const copy = await client.copyBlobs(plan).catch((error: unknown) => retry(error, position));
     if (copy === undefined) continue;
     const { state, node, copiedBytes, totalBytes } = copy;
     if (state === "done" || node === null) return;
@@ -71,7 +71,7 @@ export async function sendBlob(
   onPosition: (position: number) => void = () => undefined,
 ): Promise<void> {
   const { sha256 } = blob;
-  const patience = createPatience("the upload", observer);
+  const retry = createTransferRetry("the upload", observer);
   async function* read(start = 0): AsyncGenerator<Uint8Array> {
     let position = start;
     for await (const chunk of blob.read(start)) {
@@ -93,7 +93,7 @@ export async function sendBlob(
     } catch (error) {
       // The node drops a beginning that turns out to be damaged.
       if (start > 0 && mayRestart && hasCode(error, "UPLOAD_INVALID")) mayRestart = false;
-      else await patience(error, start);
+      else await retry(error, start);
     }
   }
 }

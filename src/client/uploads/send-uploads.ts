@@ -10,7 +10,7 @@ import type { CopyPlan, NewBlob, Upload, BlobRequests } from "../blobs.ts";
 import { hasCode } from "../failures.ts";
 import type { Http } from "../http.ts";
 import type { UploadFile } from "../multipart.ts";
-import { withRetries } from "../submit.ts";
+import { policies, withRetries } from "../retry.ts";
 import { cached } from "./file-cache.ts";
 import type { SentFile } from "./local-file.ts";
 import { sendLargeBlobs } from "./send-blobs.ts";
@@ -63,7 +63,7 @@ export async function sendUploads<T>(
 ): Promise<T> {
   const sources = await readSources(given, options);
   const repeat: Repeat = (request) =>
-    options.key === undefined ? request() : withRetries(request, options.signal);
+    options.key === undefined ? request() : withRetries(policies.submission, request, options);
   const node = await repeat(() => client.missingBlobs([])).catch((error: unknown) => {
     if (!hasCode(error, "ROUTE_UNKNOWN")) throw error;
   });

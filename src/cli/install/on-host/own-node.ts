@@ -2,10 +2,10 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 
 import { defaultUrl } from "../../../client/base-url.ts";
 import { type Client, createClient } from "../../../client/client.ts";
+import { until } from "../../../client/retry.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import { configuredUrl } from "../../connect/configured-url.ts";
 import { failure } from "../request.ts";
@@ -15,7 +15,6 @@ import type { Supervisor } from "./supervisor.ts";
 
 type Peers = readonly NodeView[] | "any";
 
-const pollMs = 250;
 /** A first sync can take long. */
 const readyMsMax = 180_000;
 
@@ -50,13 +49,15 @@ export async function untilReady(
   peers: Peers,
   whyExited?: () => Promise<string | undefined>,
 ): Promise<void> {
-  for (const since = performance.now(); ; await sleep(pollMs)) {
+  let problem: string | undefined;
+  async function isReady(): Promise<boolean> {
     const cause = await whyExited?.();
     if (cause !== undefined) throw failure(`the node did not start: ${cause}`);
-    const problem = await whyNotReady(site, peers).catch(({ message }: Error) => message);
-    if (problem === undefined) return;
-    if (performance.now() - since > readyMsMax) throw failure(`the node is not ready: ${problem}`);
+    problem = await whyNotReady(site, peers).catch(({ message }: Error) => message);
+    return problem === undefined;
   }
+  if (await until(isReady, { timeoutMs: readyMsMax })) return;
+  throw failure(`the node is not ready: ${problem}`);
 }
 
 async function whyNotReady(site: Installation, wanted: Peers): Promise<string | undefined> {

@@ -2,8 +2,8 @@
 
 import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 
+import { until } from "../../../client/retry.ts";
 import { orUndefined } from "../../../core/errors.ts";
 import { failure } from "../request.ts";
 import type { Installation } from "./installation.ts";
@@ -14,7 +14,6 @@ export interface Daemon {
   readonly program: string;
 }
 
-const pollMs = 100;
 /** A drained node may take 20 s to hand over. */
 const stopMsMax = 60_000;
 /** An idle keeper exits a few seconds after its daemon. */
@@ -35,16 +34,17 @@ export async function stopDaemon(daemon: Daemon | undefined): Promise<void> {
   if (daemon === undefined) return;
   const { pid } = daemon;
   orUndefined(() => process.kill(pid, "SIGTERM"));
-  if (await until(() => commandOf(String(pid)) === "", stopMsMax)) return;
+  if (await until(() => commandOf(String(pid)) === "", { timeoutMs: stopMsMax })) return;
   throw failure(`its node, process ${pid}, does not stop; end it, and try again.`);
 }
 
 /** Resolves to false if a keeper is still running tasks. */
-export function keepersEnded({ prefix, config }: Installation): Promise<boolean> {
+export async function keepersEnded({ prefix, config }: Installation): Promise<boolean> {
   const isKeeper = (pid: string): boolean =>
     programOf(pid).startsWith(`${prefix}/`) &&
     commandOf(pid).split("\0").includes(config.dataDirectory);
-  return until(() => !readdirSync("/proc").some(isKeeper), keeperMsMax);
+  const haveEnded = () => !readdirSync("/proc").some(isKeeper);
+  return (await until(haveEnded, { timeoutMs: keeperMsMax })) ?? false;
 }
 
 /** Empty once the process has exited. */
@@ -54,13 +54,4 @@ function commandOf(pid: string): string {
 
 function programOf(pid: string): string {
   return orUndefined(() => readlinkSync(`/proc/${pid}/exe`)) ?? "";
-}
-
-async function until(isTrue: () => boolean, withinMs: number): Promise<boolean> {
-  const since = performance.now();
-  while (!isTrue()) {
-    if (performance.now() - since > withinMs) return false;
-    await sleep(pollMs);
-  }
-  return true;
 }
