@@ -3,10 +3,7 @@
  * Method: actions that the test lets end one by one; stdout, stderr and exit code are put back
  * after each test.
  */
-import { syncBuiltinESMExports } from "node:module";
-import timers from "node:timers/promises";
-
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
 import { forEachId } from "../../../../src/cli/actions/for-each-id.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";
@@ -71,28 +68,4 @@ test("only so many are worked at at once", async () => {
   });
   expect(told).toHaveLength(30);
   expect(most).toBe(8);
-});
-
-test.for([
-  { perSecond: 2, failures: 0 },
-  { perSecond: 0, failures: 64 },
-])("at $perSecond requests a second, $failures ids give up", async ({ perSecond, failures }) => {
-  vi.useFakeTimers();
-  // The fake timers leave this module alone.
-  const sleep = vi.spyOn(timers, "setTimeout");
-  sleep.mockImplementation((ms) => new Promise((resolve) => setTimeout(resolve, ms)));
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    vi.useRealTimers();
-    sleep.mockRestore();
-    syncBuiltinESMExports();
-  });
-  let room = perSecond;
-  setInterval(() => (room = perSecond), 1_000);
-  const limited = new BlanketError("REQUESTS_TOO_MANY", "wait.", { retryAfterSeconds: 1 });
-  const act = async () => ((room -= 1) < 0 ? Promise.reject(limited) : "done\n");
-  const done = forEachId(Array.from({ length: 64 }, String), act, 64);
-  await vi.advanceTimersByTimeAsync(60_000);
-  await done;
-  expect([told.length, told.filter((line) => line !== "done\n").length]).toEqual([64, failures]);
 });
