@@ -46,8 +46,10 @@ export function isOutage(error: unknown): boolean {
 /** A node that answers, and then breaks off at the same byte each time, cannot read that far. */
 const breaksMax = 5;
 
+/** An error of another kind comes from the body of a response. */
+const isCutShort = (error: unknown): boolean => !(error instanceof BlanketError);
+
 function mayContinue(error: unknown, earlier: readonly unknown[]): boolean {
-  const isCutShort = (each: unknown): boolean => !(each instanceof BlanketError);
   if (isCutShort(error)) return earlier.filter(isCutShort).length < breaksMax;
   // A full or failing disk would only be sent the same bytes again.
   if (hasCode(error, "STORE_UNAVAILABLE")) return false;

@@ -121,6 +121,8 @@ export const limits = {
   listWaitMsMax: 1_000,
   /** Concurrent waits (`?wait`) per node. */
   waitsMax: 4_096,
+  /** Reads can poll instead, so they leave the other waits to submissions. */
+  readWaitsMax: 2_048,
   /** A configuration file, or a file that it names. The path may be a device that never ends. */
   configFileBytesMax: 1024 * 1024,
   /** Nesting in a TOML file. Valid files need four levels, and documents are walked recursively. */

@@ -50,6 +50,7 @@ import { openTls, type Tls, type TlsFiles } from "./tls.ts";
 import { answerUnknownRoutes, collectPaths } from "./unknown-route.ts";
 import { acceptUploads } from "./upload.ts";
 import { validateQueries, withoutDefaultCompilers } from "./validation.ts";
+import { createWaits } from "./wait.ts";
 import { isBrowserAtRoot, serveWeb, type WebDirectories } from "./web/serve-web.ts";
 
 export interface HttpOptions extends BindOptions, CallerOptions {
@@ -216,11 +217,12 @@ async function serveResources(
   routeDeps: RouteDeps<HttpDeps["control"]>,
   sendLongList: ReturnType<typeof boundUnreadResponses>,
 ): Promise<void> {
-  serveSubmit(app, routeDeps);
+  const waits = createWaits(routeDeps);
+  serveSubmit(app, routeDeps, waits);
   await serveBlobs(app, routeDeps);
   serveExportImport(app, routeDeps);
   await serveBackup(app, routeDeps);
-  serveTasks(app, routeDeps, sendLongList);
+  serveTasks(app, routeDeps, sendLongList, waits);
   await serveEdits(app, routeDeps);
   serveBulk(app, routeDeps);
   serveOutput(app, routeDeps);

@@ -119,9 +119,7 @@ async function attachRemoteWorkers(
   tell: (workers: readonly WorkerView[]) => Promise<void>,
 ): Promise<void> {
   const signal = interruption();
-  const onOutage = (error: unknown) =>
-    say(`blanket: ${messageOf(error)} Trying to add the workers again.`);
-  const retry = createRetry(policies.workers, { signal, onOutage });
+  const retry = createRetry(policies.workers, { signal, onOutage: sayOutage });
   for (let attachments = 0; !signal.aborted;) {
     try {
       const { workers, lost } = await client.attachWorkers(wanted, signal);
@@ -136,6 +134,6 @@ async function attachRemoteWorkers(
   }
 }
 
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+function sayOutage(error: unknown): void {
+  say(`blanket: ${(error as Error).message} Trying to add the workers again.`);
 }

@@ -58,10 +58,11 @@ const tasks: readonly NewTask[] = [
 /** These would otherwise have no run to show for a while. */
 const schedulesRunAtOnce = ["nightly-backup", "sync-inventory"];
 
+const patiently = (send: () => Promise<unknown>) => withRetries(policies.newCluster, send);
+
 /** Applies the sample types, with their schedules, and submits the sample tasks. */
 export async function startDemo(url: string): Promise<void> {
   const client = createClient({ url });
-  const patiently = (send: () => Promise<unknown>) => withRetries(policies.newCluster, send);
   try {
     for (const { name, toml } of await readTypes([demoTypes])) {
       await patiently(() => client.applyTaskType(name, { toml, uploads: [] }, { dryRun: false }));

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
 import type { Route } from "../rest/route.ts";
-import { IdParams, plainBody } from "./shared.ts";
+import { IdParams, plainBody, waitQuery } from "./shared.ts";
 import { Task } from "./task.ts";
 
 const attempt = Type.Integer({
@@ -40,14 +40,7 @@ export const claimTask = {
       examples: ["rabbit-external-1"],
     }),
   }),
-  query: Type.Object(
-    {
-      wait: Type.Optional(
-        Type.String({ description: "How long to wait for a task.", examples: ["30s"] }),
-      ),
-    },
-    { additionalProperties: false },
-  ),
+  query: waitQuery("How long to wait for a task."),
   answers: { 200: AssignmentAnswer, 204: Type.Null() },
   errors: ["WORKER_UNKNOWN", "ID_AMBIGUOUS", "TRANSITION_ILLEGAL"],
 } as const satisfies Route;

@@ -21,6 +21,12 @@ export const exampleKey = "nightly-2026-11-24";
 /** The task id that {@link exampleKey} produces on any node; a test checks this. */
 export const exampleId = "8f991486-f27f-8238-aced-17024d634ec4";
 
+export const waitQuery = (description: string) =>
+  Type.Object(
+    { wait: Type.Optional(Type.String({ description, examples: ["30s"] })) },
+    { additionalProperties: false },
+  );
+
 export const IdParams = Type.Object({
   id: Type.String({
     description:

@@ -5,7 +5,7 @@ import type { Route } from "../rest/route.ts";
 import { submitProperties } from "../rest/user-fields.ts";
 import { Uploads } from "./blobs.ts";
 import { groupSubmitProperties } from "./group.ts";
-import { ErrorAnswer, exampleKey, taskFaults } from "./shared.ts";
+import { ErrorAnswer, exampleKey, taskFaults, waitQuery } from "./shared.ts";
 import { Task } from "./task.ts";
 
 const Scalar = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null()]);
@@ -45,19 +45,6 @@ export const SubmitBody = Type.Object(
   },
 );
 
-const SubmitQuery = Type.Object(
-  {
-    wait: Type.Optional(
-      Type.String({
-        description:
-          "Wait up to this long for the task to end, then return 504. Seconds or a duration such as 30s.",
-        examples: ["30s"],
-      }),
-    ),
-  },
-  { additionalProperties: false },
-);
-
 const SubmittedTask = Type.Interface(
   [Task],
   {
@@ -92,7 +79,9 @@ export const submitTask = {
   scope: "submit",
   isForRestricted: true,
   summary: "Submit a task or an array of tasks.",
-  query: SubmitQuery,
+  query: waitQuery(
+    "Wait up to this long for the task to end, then return 504. Seconds or a duration such as 30s.",
+  ),
   body: Type.Union([SubmitBody, Type.Array(SubmitBody, { maxItems: limits.submissionsMax })], {
     description:
       "An overloaded node returns 429 REQUESTS_TOO_MANY with details.reason OVERLOADED. It has then created nothing, so the request is safe to repeat.",

@@ -14,6 +14,7 @@ import {
   Rfc3339,
   TimeText,
   ownerFilters,
+  waitQuery,
 } from "./shared.ts";
 import { Task } from "./task.ts";
 
@@ -171,7 +172,9 @@ export const findTask = {
   isForTasks: true,
   summary: "Get a task.",
   params: IdParams,
+  query: waitQuery("Wait up to this long for the task to end, then return it in any state."),
   answers: { 200: Task },
+  errors: ["STREAMS_TOO_MANY"],
   answerHeaders: revisionTag,
 } as const satisfies Route;
 

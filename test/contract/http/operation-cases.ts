@@ -29,6 +29,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     right: ["/task/SUCCESS", 200],
     wrong: ["/task/no-id", "TASK_UNKNOWN"],
     boundary: [`/task/${whole}`, "TASK_UNKNOWN"],
+    other: ["/task/SUCCESS?wait=30s", 200],
   },
   "DELETE /task/{id}": {
     right: ["/task/RUNNING", 200],

@@ -133,6 +133,7 @@ describe("routes", () => {
         ]);
       }
     }
+    expect((await render("GET", `/task/${other.id}?wait=1h`)).status).toBe(404);
     expect((await admin("GET", `/task/${other.id}`)).body.state).toBe("WAITING");
   });
 

@@ -4,7 +4,6 @@ import { emptyBody } from "../../../contract/rest/json-text.ts";
 import { parseSubmission } from "../../../contract/rest/submission.ts";
 import { submitTask } from "../../../contract/routes/submit.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import type { TaskId } from "../../../core/ids.ts";
 import { limits } from "../../../core/limits.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { Submission } from "../../../core/task/submission.ts";
@@ -20,19 +19,16 @@ import { submitterOf } from "../callers.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RequestOf, type RouteDeps } from "../serve.ts";
 import { readUpload } from "../upload.ts";
-import { parseWait } from "../wait.ts";
+import { parseWait, type Waits } from "../wait.ts";
 import { allUploads } from "./blobs.ts";
 import { submitList, submittedStatus } from "./submit-list.ts";
 
-type Deps = RouteDeps<
-  SubmitControl & Pick<TaskControl, "wait" | "find"> & Pick<StatusControl, "peerCount">
->;
+type Deps = RouteDeps<SubmitControl & Pick<TaskControl, "find"> & Pick<StatusControl, "peerCount">>;
 
 const example = '{"type": "bash_task"}';
 
-export function serveSubmit(app: FastifyInstance, deps: Deps): void {
+export function serveSubmit(app: FastifyInstance, deps: Deps, waits: Waits): void {
   const { control } = deps;
-  const wait = createWait(deps);
   const backlog = createBacklog(deps.clock, () => control.peerCount());
   const pace = createPacer(deps.clock);
   deps.metrics.gauge("submissions_backlog", backlog.tasks);
@@ -62,9 +58,11 @@ export function serveSubmit(app: FastifyInstance, deps: Deps): void {
     reply.header("location", `/task/${task.id}`).code(status);
     audit(deps.log, request, reply);
     // Do not wait on an undecided key: it may turn out to belong to another task.
-    const isWaited = waitMs > 0 && status !== 202;
-    const answered = isWaited ? await wait(task, waitMs, reply) : task;
-    return { ...answered, warnings };
+    if (waitMs === 0 || status === 202 || isFinal(task.state)) return { ...task, warnings };
+    if (waits.open() >= limits.waitsMax) throw tooManyWaits(task);
+    const latest = await waits.wait(task, waitMs, reply);
+    if (isFinal(latest.state)) return { ...latest, warnings };
+    throw deps.stopping.aborted ? nodeStops(task) : timeIsUp(task, waitMs);
   });
 }
 
@@ -82,28 +80,6 @@ async function readSubmission(
   }
   const { data, files } = await readUpload(request, deps);
   return { ...parseSubmission(data, key), files: await allUploads(control, data, files) };
-}
-
-/** Delays a response until the task ends, the timeout passes or the client disconnects. */
-function createWait({ control, clock, holds, stopping }: Deps) {
-  let waits = 0;
-
-  return async (task: TaskView, waitMs: number, reply: FastifyReply): Promise<TaskView> => {
-    if (isFinal(task.state)) return task;
-    if (waits >= limits.waitsMax) throw tooManyWaits(task);
-    const hold = holds.hold(reply);
-    const cancelTimer = clock.after(waitMs, hold.abort);
-    waits += 1;
-    try {
-      const ended = await control.wait(task.id as TaskId, hold.signal);
-      if (isFinal(ended.state)) return ended;
-    } finally {
-      waits -= 1;
-      cancelTimer();
-      hold.release();
-    }
-    throw stopping.aborted ? nodeStops(task) : timeIsUp(task, waitMs);
-  };
 }
 
 function tooManyWaits({ id }: TaskView): BlanketError {

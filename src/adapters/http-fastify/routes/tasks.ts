@@ -24,23 +24,25 @@ import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { submitterOf } from "../callers.ts";
+import { refuseStopping } from "../hooks.ts";
 import { revisionsOf } from "../incoming/preconditions.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import type { SendLongList } from "../memory/unread-responses.ts";
 import { checkNote } from "../note.ts";
 import { serve, type RouteDeps } from "../serve.ts";
+import { parseWait, type Waits } from "../wait.ts";
 import { withRevision } from "./edit.ts";
 
 /** Task routes other than submission, editing and output. */
 export function serveTasks(
   app: FastifyInstance,
-  { control }: RouteDeps<TaskControl>,
+  deps: RouteDeps<TaskControl>,
   sendLongList: SendLongList,
+  waits: Waits,
 ): void {
+  const { control } = deps;
   serveList(app, control, sendLongList);
-  serve(app, findTask, async ({ params }, reply) =>
-    withRevision(reply, await control.find(params.id)),
-  );
+  serveFind(app, deps, waits);
   serve(app, removeTask, async (request) => {
     const { params, query } = request;
     const { id } = await control.remove(params.id, query.force ?? false, revisionsOf(request));
@@ -88,6 +90,21 @@ export function serveTasks(
   serve(app, saveCheckpoint, ({ params, body: { checkpoint, files, attempt } }) => {
     checkCheckpoint(checkpoint, files);
     return control.checkpoint(params.id, checkpoint, attempt, files);
+  });
+}
+
+function serveFind(app: FastifyInstance, deps: RouteDeps<TaskControl>, waits: Waits): void {
+  serve(app, findTask, async ({ params, query }, reply) => {
+    const waitMs = parseWait(query.wait);
+    const task = await deps.control.find(params.id);
+    if (waitMs === 0 || isFinal(task.state)) return withRevision(reply, task);
+    if (waits.open() >= limits.readWaitsMax) {
+      const message = `${waits.open()} requests are already waiting on this node; poll without wait.`;
+      throw new BlanketError("STREAMS_TOO_MANY", message, { id: task.id });
+    }
+    const latest = await waits.wait(task, waitMs, reply);
+    if (!isFinal(latest.state)) refuseStopping(deps.stopping);
+    return withRevision(reply, latest);
   });
 }
 
