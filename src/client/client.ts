@@ -23,7 +23,7 @@ import { perhapsTaken } from "./failures.ts";
 import type { DownloadOptions, Downloaded } from "./files/download.ts";
 import { resultRequests, type ResultRequests } from "./files/results.ts";
 import type { Output, FollowOptions } from "./follow/follow.ts";
-import { type WaitOptions, pollTask } from "./follow/wait.ts";
+import { createLongPoll, pollTask, type WaitOptions, type WaitSource } from "./follow/wait.ts";
 import type { Http } from "./http.ts";
 import {
   followLog,
@@ -92,7 +92,8 @@ export interface Client
     Omit<ScheduleRequests, keyof UploadRequests>,
     UploadRequests,
     HookRequests,
-    TypeRequests {
+    TypeRequests,
+    WaitSource {
   /** The address in use, which is one of `urls`. */
   readonly url: string;
   readonly urls: readonly string[];
@@ -116,7 +117,6 @@ export interface Client
   countTasks(query: TaskQuery): Promise<number>;
   /** Lists the tasks in this node's archive, newest last. */
   archivedTasks(query: ArchiveQuery): Promise<readonly TaskView[]>;
-  task(id: string): Promise<TaskView>;
   /** Explains, for each node, why the task is not running. */
   why(id: string): Promise<Why>;
   /** The steps of a workflow run, each after those that it needs. Empty for any other task. */
@@ -191,6 +191,7 @@ export function createClient(options: ClientOptions = {}): Client {
   const http = createTransport(options);
   const api = apiOf(http);
   const { run, close } = createLongCalls(http);
+  const longPoll = createLongPoll(api, options.timeoutMs);
   return {
     get url() {
       return http.url;
@@ -223,20 +224,21 @@ export function createClient(options: ClientOptions = {}): Client {
     ...scheduleRequests(http),
     ...typeRequests(http),
     ...uploadRequests(run),
-    ...longRequests(run),
+    ...longRequests(run, { longPoll }),
+    longPoll,
     close,
   };
 }
 
 /** The larger parts are loaded on first use, because every command creates a client. */
-function longRequests(run: LongCall) {
+function longRequests(run: LongCall, waits: Pick<WaitSource, "longPoll">) {
   return {
     wait: (id, given = {}) =>
-      run(given, (http, options) => pollTask(taskRequests(http), id, options)),
+      run(given, (http, options) => pollTask({ ...taskRequests(http), ...waits }, id, options)),
     follow: (id, onOutput, given = {}) =>
       run(given, async (http, options) => {
         const { followOutput } = await import("./follow/follow.ts");
-        return followOutput(sourceOf(http), id, onOutput, options);
+        return followOutput({ ...sourceOf(http), ...waits }, id, onOutput, options);
       }),
     download: (id, directory, given = {}) =>
       run(given, async (http, options) => {

@@ -1,6 +1,7 @@
 import json
 import random
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
 from pathlib import Path
 
@@ -8,6 +9,7 @@ import pytest
 
 from blanket_client import BlanketError, Client, TaskFailed
 from blanket_client._packs import split_log
+from support import eventually
 
 
 def test_words_stay_text_and_options_take_python_values(client):
@@ -17,6 +19,17 @@ def test_words_stay_text_and_options_take_python_values(client):
     second = client.run("echo $N", env={"N": 5}, after=[first], timeout=timedelta(minutes=2))
     assert (second.wait().logs(), second.fields["timeout"]) == ("5\n", 120)
     assert client.task("a/b ?").logs() == "$HOME 'é' {} {{.A}}"
+
+
+def test_wait_uses_a_long_poll_and_survives_its_loss(client, relay):
+    task = client.run("true", tags=["absent"])
+    with ThreadPoolExecutor() as pool:
+        waiting = pool.submit(Client(relay.url).task(task.id).wait, 60, check=False)
+        eventually(lambda: relay.sent.count(b"?wait=15000ms") == 1)
+        relay.cut()
+        eventually(lambda: relay.sent.count(b"?wait=15000ms") == 2)
+        task.cancel()
+        assert waiting.result().state == "STOPPED"
 
 
 def test_wait_raises_unless_the_task_succeeds(client, caplog):

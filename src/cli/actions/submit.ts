@@ -156,7 +156,7 @@ async function wait(client: Client, submitted: SubmittedTask, tell: Tell): Promi
   const ended = await whileWaiting(task.id, async (progress) => {
     if (tell.json !== true) await print(`${firstLine(submitted, tell)}\n`);
     if (isFinal(task.state)) return task;
-    return waitForTask(client, task.id, () => false, { seenAt: Date.now(), progress });
+    return waitForTask(client, task.id, undefined, { seenAt: Date.now(), progress });
   });
   if (tell.json === true) await print(asJson(ended));
   else if (tell.quiet !== true && ended.state === "SUCCESS" && ended !== task) {

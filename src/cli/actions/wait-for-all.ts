@@ -36,10 +36,11 @@ export async function waitForAll(
   const atOnce = Math.min(ids.length, atOnceMax);
   const states: TaskState[] = [];
   const groups: TaskView[] = [];
+  const isThere = wanted && (({ state }: TaskView) => state === wanted);
   await forEachId(
     ids,
     async (id) => {
-      const task = await waitForTask(client, id, ({ state }) => state === wanted, {
+      const task = await waitForTask(client, id, isThere, {
         timeoutMs: deadline - Date.now(),
         pauseMsMin: atOnce * pauseMsEach,
         // The progress line can show only one task.

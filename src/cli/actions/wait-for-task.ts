@@ -22,7 +22,7 @@ import { createTaskProgress, watchTaskProgress } from "./task-progress.ts";
 export async function waitForTask(
   client: Client,
   id: string,
-  isThere: (task: TaskView) => boolean,
+  isThere: ((task: TaskView) => boolean) | undefined,
   { progress, ...waiting }: Waiting & { readonly progress?: Progress | undefined } = {},
 ): Promise<TaskView> {
   const tellApprovals = createApprovalNotifier(client, () => progress?.end());
@@ -30,13 +30,15 @@ export async function waitForTask(
   let seen = waiting.seenAt === undefined ? undefined : id;
   async function until(task: TaskView): Promise<boolean> {
     seen = task.id;
-    if (isThere(task)) return true;
+    if (isThere?.(task)) return true;
     await tellApprovals(task);
     await tellProgress?.(task);
     return false;
   }
+  // A step of a group may ask for approval at any time.
+  const needsPolling = ({ group }: TaskView) => Boolean(isThere ?? group ?? progress?.isShown);
   try {
-    return await pollTask(client, id, { ...waiting, until });
+    return await pollTask(client, id, { ...waiting, until, needsPolling });
   } catch (error) {
     throw seen === undefined ? error : goesOn(error, seen, "wait");
   } finally {

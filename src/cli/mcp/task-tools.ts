@@ -1,9 +1,6 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
-import { pollMs } from "../../client/follow/members.ts";
 import { cursorAfter } from "../../client/follow/task-pages.ts";
+import { undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { isFinal } from "../../core/task/state.ts";
 import { readStates } from "../flags/read-flag.ts";
 import { explainWait } from "../groups/explain.ts";
 import { renderWhy } from "../present/why.ts";
@@ -63,12 +60,9 @@ export const show: Tool<{ id: string; wait?: number }> = {
     "id",
   ),
   async run({ client, signal }, { id, wait = 0 }) {
-    const deadline = performance.now() + wait * 1_000;
-    let task = await client.task(id);
-    while (!isFinal(task.state) && performance.now() < deadline) {
-      await sleep(pollMs, undefined, { signal });
-      task = await client.task(task.id);
-    }
+    const waiting = { timeoutMs: wait * 1_000, signal };
+    const ended = wait > 0 && (await client.wait(id, waiting).catch(undefinedIf("WAIT_TIMEOUT")));
+    const task = ended || (await client.task(id));
     // The fields that can be long come last, where a cut takes them first.
     const { defaultEnv, attempts, files, ...rest } = task;
     return compact({ ...summaryOf(task), ...rest, defaultEnv, attempts, files });

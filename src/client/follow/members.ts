@@ -9,9 +9,9 @@ import type { OutputItem } from "../log.ts";
 import type { TaskQuery } from "../task-query.ts";
 import { patiently } from "./requests.ts";
 import { cursorAfter, pagesOf } from "./task-pages.ts";
+import { pollTask, type WaitSource } from "./wait.ts";
 
-export interface MemberSource {
-  task(id: string): Promise<TaskView>;
+export interface MemberSource extends WaitSource {
   tasks(query: TaskQuery): Promise<readonly TaskView[]>;
   countTasks(query: TaskQuery): Promise<number>;
   steps(id: string): Promise<readonly StepView[]>;
@@ -56,17 +56,9 @@ export async function* leavesOf(
   }
 }
 
-/** Polls a task until it has ended. */
-export async function untilEnded(
-  source: MemberSource,
-  id: string,
-  signal: AbortSignal,
-): Promise<TaskView> {
-  for (;;) {
-    const task = await patiently(() => source.task(id), signal);
-    if (isFinal(task.state)) return task;
-    await sleep(pollMs, undefined, { signal });
-  }
+/** For a task that the node has just shown, so that an outage is tolerated from the start. */
+export function untilEnded(source: WaitSource, id: string, signal: AbortSignal): Promise<TaskView> {
+  return pollTask(source, id, { signal, seenAt: Date.now() });
 }
 
 export function placeOf({ step, index }: TaskView): readonly string[] {

@@ -1,18 +1,48 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
 import { BlanketError } from "../../core/errors.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { mayPass } from "../failures.ts";
-import type { MemberSource } from "./members.ts";
+import type { Api } from "../api/call.ts";
+import { hasCode } from "../failures.ts";
+import { policies, until } from "../retry.ts";
+import { withGroupFields } from "../task-query.ts";
 
 /** The poll interval starts short and backs off, because most awaited tasks are short. */
 const firstPauseMs = 4;
 export const lastPauseMs = 1_000;
 
-/** How long the node may be unreachable during a wait. Long enough for a restart. */
-const absenceMsMax = 30_000;
+/** As long as the silence in an event stream, which proxies must already allow. */
+const longPollMsMax = 15_000;
+/** Each takes a connection. Over ssh a client has six, and its other requests need some. */
+const longPollsMax = 4;
+
+export interface WaitSource {
+  task(id: string): Promise<TaskView>;
+  /** Gets the task when it has ended, or after at most `waitMs`. Undefined if it cannot wait. */
+  longPoll?(id: string, waitMs: number, signal?: AbortSignal): Promise<TaskView | undefined>;
+}
+
+/** One for each client, whose idle timeout is `timeoutMs`. */
+export function createLongPoll(api: Api, timeoutMs = 0): Required<WaitSource>["longPoll"] {
+  const waitMsMax = Math.min(longPollMsMax, timeoutMs / 2 || Infinity);
+  let open = 0;
+  let isOldNode = false;
+  return async (id, waitMs, signal) => {
+    if (isOldNode || open >= longPollsMax || waitMs <= 0) return undefined;
+    const wait = `${Math.ceil(Math.min(waitMs, waitMsMax))}ms`;
+    open += 1;
+    try {
+      return withGroupFields(await api("GET /task/:id", { id, wait }, undefined, { signal }));
+    } catch (error) {
+      if (!hasCode(error, "QUERY_INVALID", "STREAMS_TOO_MANY")) throw error;
+      // Nodes up to 0.3.0 refuse the parameter.
+      isOldNode ||= error.code === "QUERY_INVALID";
+      return undefined;
+    } finally {
+      open -= 1;
+    }
+  };
+}
 
 export interface WaitOptions {
   readonly timeoutMs?: number | undefined;
@@ -26,36 +56,55 @@ export interface Waiting extends WaitOptions {
   readonly seenAt?: number;
   /** Minimum poll interval, to limit the request rate when waiting for many tasks. */
   readonly pauseMsMin?: number;
+  /** False if only the end of this task matters. By default, true if there is an `until`. */
+  readonly needsPolling?: (task: TaskView) => boolean;
 }
 
 /**
- * Polls a task until it ends. Tolerates a short outage if the node has responded before. Otherwise
+ * Waits until a task ends. Tolerates a short outage if the node has responded before. Otherwise
  * an unreachable node fails immediately.
  * @throws WAIT_TIMEOUT after `timeoutMs`
  */
 export async function pollTask(
-  client: Pick<MemberSource, "task">,
+  client: WaitSource,
   id: string,
-  { timeoutMs = Infinity, seenAt: seenBefore = -Infinity, pauseMsMin = 0, until, signal }: Waiting,
+  waiting: Waiting,
 ): Promise<TaskView> {
-  const from = Date.now();
-  let seenAt = seenBefore;
+  const { timeoutMs = Infinity, pauseMsMin = 0, signal } = waiting;
+  const { needsPolling = () => waiting.until !== undefined } = waiting;
+  const { isTransient, patienceMs } = policies.request;
+  const deadline = Date.now() + timeoutMs;
+  let seenAt = waiting.seenAt ?? -Infinity;
   // A name may become ambiguous during the wait, so it is used only until the id is known.
   let known = id;
-  function tolerate(error: unknown): undefined {
-    if (!mayPass(error) || Date.now() - seenAt >= absenceMsMax) throw error;
+  let isLongPoll = false;
+  let nextAt = 0;
+  let intervalMs = firstPauseMs;
+  function tolerate(error: BlanketError): undefined {
+    if (!isTransient(error)) throw error;
+    // Unless it hangs, the node was there until the long poll broke off.
+    if (isLongPoll && error.details["reason"] !== "TIMEOUT") seenAt = Date.now();
+    if (Date.now() - seenAt >= patienceMs) throw error;
   }
-  for (let pause = firstPauseMs; ; pause = Math.min(pause * 1.5, lastPauseMs)) {
-    const task = await client.task(known).catch(tolerate);
-    if (task !== undefined) {
-      known = task.id;
-      seenAt = Date.now();
-      if (isFinal(task.state) || (await until?.(task))) return task;
-    }
-    const left = from + timeoutMs - Date.now();
-    if (left <= 0) throw waitTimeout(known);
-    await sleep(Math.min(Math.max(pause, pauseMsMin), left), undefined, { signal });
+  async function ask(): Promise<TaskView> {
+    const held = isLongPoll && (await client.longPoll?.(known, deadline - Date.now(), signal));
+    return held || client.task(known);
   }
+  async function check(): Promise<TaskView | undefined> {
+    // The interval counts from the request, so only a long poll that returns early needs a pause.
+    nextAt = Date.now() + Math.max(intervalMs, pauseMsMin);
+    intervalMs = Math.min(intervalMs * 1.5, lastPauseMs);
+    const task = await ask().catch(tolerate);
+    isLongPoll = task !== undefined && !needsPolling(task);
+    if (task === undefined) return undefined;
+    known = task.id;
+    seenAt = Date.now();
+    return isFinal(task.state) || (await waiting.until?.(task)) ? task : undefined;
+  }
+  const pauseMs = () => Math.max(nextAt - Date.now(), 0);
+  const task = await until(check, { timeoutMs, signal, pauseMs });
+  if (task === undefined) throw waitTimeout(known);
+  return task;
 }
 
 function waitTimeout(id: string): BlanketError {

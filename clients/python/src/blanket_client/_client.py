@@ -32,6 +32,8 @@ from ._uploads import Files, LocalPath, Upload, sources_of, uploads_of
 
 Stream = Literal["both", "stdout", "stderr"]
 
+# Half of the timeout of a request.
+LONG_POLL_SECONDS = 15
 FINAL_STATES = {"SUCCESS", "ERROR", "TIMEDOUT", "STOPPED", "EXPIRED", "SKIPPED", "LOST"}
 # That many fit into the 8 KiB that proxies allow for a request line.
 IDS_PER_REQUEST = 200
@@ -261,13 +263,27 @@ class Task:
         """Waits for the end. Raises TaskFailed unless the task succeeded or `check` is false."""
         start = time.monotonic()
         limit = math.inf if timeout is None else timeout
+        is_old_node = False
         while not self.refresh().ended:
             waited = time.monotonic() - start
             if waited >= limit:
                 raise TimeoutError(f"task {self.id} is still {self.state} after {timeout} s")
-            time.sleep(min(0.02 + waited / 10, 1, limit - waited))
+            try:
+                if not is_old_node and self._long_poll(limit - waited).ended:
+                    break
+            except BlanketError as error:
+                # Nodes up to 0.3.0 refuse the parameter. `refresh` deals with any other error.
+                is_old_node = error.code == "QUERY_INVALID"
+            # The time of a long poll counts towards the pause.
+            pause = min(0.02 + waited / 10, 1, limit - waited)
+            time.sleep(max(start + waited + pause - time.monotonic(), 0))
         if check and self.state != "SUCCESS":
             raise self.failure()
+        return self
+
+    def _long_poll(self, seconds: float) -> Task:
+        path = f"/task/{self.id}?wait={math.ceil(min(seconds, LONG_POLL_SECONDS) * 1000)}ms"
+        self.fields = self._cluster.through(lambda node: ask(node, "GET", path), is_repeatable=False)
         return self
 
     def failure(self) -> TaskFailed:

@@ -5,7 +5,6 @@ import { once } from "node:events";
 import { existsSync, lstatSync, readFileSync, readlinkSync } from "node:fs";
 import { createServer } from "node:net";
 import { basename, dirname, join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 
 import {
   formatClusterFile,
@@ -15,9 +14,8 @@ import {
 } from "../../../contract/config/cluster.ts";
 import { parseJoinToken } from "../../../contract/config/join-token.ts";
 import { isLoopback, peerAddressOf } from "../../../contract/config/peer-address.ts";
-import { errnoOf, orUndefined } from "../../../core/errors.ts";
+import { errnoOf, orUndefined, undefinedIf } from "../../../core/errors.ts";
 import type { Hash } from "../../../core/ids.ts";
-import { isFinal } from "../../../core/task/state.ts";
 import { failureText } from "../../present/task-detail.ts";
 import { renderUnit, stateDirectory } from "../../service/unit-file.ts";
 import { unreachable } from "../reach.ts";
@@ -230,14 +228,12 @@ async function test(site: Installation): Promise<string> {
     tags: [`node:${name}`],
     notify: { to: [] },
   };
-  let { task } = await client.submit(fields);
-  for (const since = performance.now(); !isFinal(task.state); await sleep(100)) {
-    if (performance.now() - since > testMsMax) {
-      const { summary } = await client.why(task.id);
-      await client.cancelTask(task.id);
-      throw failure(`${name} is in the cluster, but its test task did not end: ${summary}`);
-    }
-    task = await client.task(task.id);
+  const { id } = (await client.submit(fields)).task;
+  const task = await client.wait(id, { timeoutMs: testMsMax }).catch(undefinedIf("WAIT_TIMEOUT"));
+  if (task === undefined) {
+    const { summary } = await client.why(id);
+    await client.cancelTask(id);
+    throw failure(`${name} is in the cluster, but its test task did not end: ${summary}`);
   }
   if (task.state === "SUCCESS") return "and has run a test task";
   throw failure(`${name} is in the cluster, but its test task failed: ${failureText(task)}`);
