@@ -7,7 +7,7 @@ import { type Body, endpoint, precondition } from "./api/endpoint.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
 import { perhapsTaken } from "./failures.ts";
 import type { Http } from "./http.ts";
-import { createMultipart, type UploadFile } from "./multipart.ts";
+import { bodyWith, type UploadFile } from "./multipart.ts";
 import type { WithScalars } from "./submit.ts";
 import { tooOld, withGroupFields } from "./task-query.ts";
 
@@ -39,8 +39,7 @@ export function editTask(
   );
   const match = precondition(revision);
   const patch = { method: "PATCH", path, headers: match, ...timeoutFor(changes) } as const;
-  if (files.length === 0) return http.json({ ...patch, body: { kind: "text", text } });
-  const upload = createMultipart(text, files);
+  const upload = bodyWith(text, files);
   return http.json({ ...patch, ...upload, headers: { ...match, ...upload.headers } });
 }
 
@@ -72,8 +71,7 @@ export async function retryWith(
   const text = JSON.stringify(
     changes as WithScalars<RetryChanges> satisfies Body<"POST /task/:id/retry">,
   );
-  const body =
-    files.length === 0 ? { body: { kind: "text", text } as const } : createMultipart(text, files);
+  const body = bodyWith(text, files);
   const request = { ...endpoint("POST /task/:id/retry", { id }), ...body, ...noTimeout };
 
   async function onOldNode(error: unknown): Promise<Retried> {

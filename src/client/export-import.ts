@@ -3,7 +3,7 @@ import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import { endpoint, type Params } from "./api/endpoint.ts";
 import type { Http } from "./http.ts";
-import { createMultipart, type UploadFile } from "./multipart.ts";
+import { bodyWith, type UploadFile } from "./multipart.ts";
 import { explainOldNode, type TaskQuery, withGroupFields } from "./task-query.ts";
 
 export interface ExportOptions {
@@ -64,10 +64,7 @@ async function postLine(
   line: string,
   files: readonly UploadFile[],
 ): Promise<ImportedTask> {
-  const body =
-    files.length === 0
-      ? { body: { kind: "text", text: line } as const }
-      : createMultipart(line, files);
+  const body = bodyWith(line, files);
   const request = { ...endpoint("POST /task/import", query), ...noTimeout, ...body };
   const { status, text } = await http.text(request);
   return { task: withGroupFields(JSON.parse(text) as TaskView), created: status === 201 };

@@ -1,8 +1,10 @@
-import { createReadStream, statSync } from "node:fs";
+import type { Stats } from "node:fs";
+import { basename } from "node:path";
 import { Readable } from "node:stream";
 
 import { BlanketError } from "../core/errors.ts";
 import type { HttpBody } from "./http.ts";
+import { cannotUpload, readUnchanged, statOf } from "./uploads/local-file.ts";
 
 /** A file to upload, and where it goes in the task's directory. */
 export interface UploadFile {
@@ -30,24 +32,24 @@ export function createMultipart(data: string, files: readonly UploadFile[]): Mul
   const parts = files.map((file) => ({
     file,
     head: Buffer.from(
-      `--${boundary}\r\ncontent-disposition: form-data; name="${partName(file)}"; filename="${quoted(baseName(file.path))}"\r\ncontent-type: application/octet-stream\r\n\r\n`,
+      `--${boundary}\r\ncontent-disposition: form-data; name="${partName(file)}"; filename="${quoted(basename(file.path))}"\r\ncontent-type: application/octet-stream\r\n\r\n`,
     ),
-    sizeBytes: sizeOf(file.path),
+    stats: statFile(file.path),
   }));
   const first = Buffer.from(
     `--${boundary}\r\ncontent-disposition: form-data; name="data"\r\n\r\n${data}\r\n`,
   );
   const last = Buffer.from(`--${boundary}--\r\n`);
   const length = parts.reduce(
-    (sum, { head, sizeBytes }) => sum + head.length + sizeBytes + 2,
+    (sum, { head, stats }) => sum + head.length + stats.size + 2,
     first.length + last.length,
   );
 
   async function* chunks(): AsyncGenerator<Uint8Array> {
     yield first;
-    for (const { file, head, sizeBytes } of parts) {
+    for (const { file, head, stats } of parts) {
       yield head;
-      yield* contentOf(file.path, sizeBytes);
+      yield* readUnchanged(file.path, stats);
       yield Buffer.from("\r\n");
     }
     yield last;
@@ -61,6 +63,11 @@ export function createMultipart(data: string, files: readonly UploadFile[]): Mul
     },
     body: { kind: "stream", open: () => Readable.from(chunks(), { objectMode: false }) },
   };
+}
+
+/** The body of a request: `text` alone, unless there are files. */
+export function bodyWith(text: string, files: readonly UploadFile[]): Partial<Multipart> {
+  return files.length === 0 ? { body: { kind: "text", text } } : createMultipart(text, files);
 }
 
 /** @throws UPLOAD_INVALID for a line break, which a header cannot carry */
@@ -80,42 +87,8 @@ function quoted(name: string): string {
   return name.replaceAll(/[\\"]/g, "\\$&").replaceAll(/[\r\n]/g, " ");
 }
 
-function baseName(path: string): string {
-  return path.slice(path.lastIndexOf("/") + 1);
-}
-
-function sizeOf(path: string): number {
-  try {
-    const stats = statSync(path);
-    if (stats.isFile()) return stats.size;
-  } catch (cause) {
-    throw unreadable(
-      path,
-      "code" in (cause as Error) ? String((cause as NodeJS.ErrnoException).code) : "error",
-      cause,
-    );
-  }
-  throw unreadable(path, "it is not a regular file");
-}
-
-/** @throws UPLOAD_INVALID if the file's size changes, because Content-Length is already sent */
-async function* contentOf(path: string, sizeBytes: number): AsyncGenerator<Uint8Array> {
-  let sent = 0;
-  const stream: AsyncIterable<Uint8Array> = createReadStream(path);
-  for await (const chunk of stream) {
-    sent += chunk.length;
-    if (sent > sizeBytes) break;
-    yield chunk;
-  }
-  if (sent !== sizeBytes) throw unreadable(path, "it changed during the upload");
-}
-
-function unreadable(path: string, why: string, cause?: unknown): BlanketError {
-  const reason = why === "ENOENT" ? "no such file" : why;
-  return new BlanketError(
-    "UPLOAD_INVALID",
-    `cannot upload ${path} (${reason}); pass a readable file.`,
-    { path },
-    cause,
-  );
+function statFile(path: string): Stats {
+  const stats = statOf(path);
+  if (!stats.isFile()) throw cannotUpload(path, "it is not a regular file");
+  return stats;
 }

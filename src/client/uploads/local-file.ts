@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync, readSync, type Stats } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync, statSync, type Stats } from "node:fs";
 
 import type { ArchiveEntry } from "../../archive/entry.ts";
 import { freeBuffers } from "../../archive/free-buffers.ts";
@@ -57,6 +57,14 @@ export async function* readUnchanged(
     throw error instanceof BlanketError ? error : cannotUpload(path, whyUnreadable(error));
   } finally {
     if (file !== undefined) closeSync(file);
+  }
+}
+
+export function statOf(path: string): Stats {
+  try {
+    return statSync(path);
+  } catch (error) {
+    throw cannotUpload(path, whyUnreadable(error));
   }
 }
 

@@ -17,7 +17,7 @@ import {
   readUnchanged,
   seenOf,
   type TreeEntry,
-  whyUnreadable,
+  statOf,
 } from "./local-file.ts";
 import { splitTree } from "./split-tree.ts";
 
@@ -77,14 +77,6 @@ export async function readSources(
     trees.push({ ...source, entries: closedBits === 0 ? entries : [root, ...entries] });
   }
   return { files, trees };
-}
-
-function statOf(path: string): Stats {
-  try {
-    return statSync(path);
-  } catch (error) {
-    throw cannotUpload(path, whyUnreadable(error));
-  }
 }
 
 /** Without a task's log, the directory holds only the user's own files, which may be inputs. */
