@@ -2,6 +2,7 @@ import { BlanketError } from "../core/errors.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import { endpoint, type Params } from "./api/endpoint.ts";
+import { hasCode } from "./failures.ts";
 import type { Http } from "./http.ts";
 import { bodyWith, type UploadFile } from "./multipart.ts";
 import { explainOldNode, type TaskQuery, withGroupFields } from "./task-query.ts";
@@ -72,11 +73,7 @@ async function postLine(
 
 /** Version 0.1.0 rejects the parameter `all` as unknown. */
 function explainMissingAll(error: unknown): never {
-  const isOld =
-    error instanceof BlanketError &&
-    error.code === "QUERY_INVALID" &&
-    error.details["field"] === "all";
-  if (!isOld) throw error;
+  if (!hasCode(error, "QUERY_INVALID") || error.details["field"] !== "all") throw error;
   const sentence = "this node is too old to export or import unfinished tasks; upgrade it first.";
   throw new BlanketError("FEATURE_UNSUPPORTED", sentence, {}, error);
 }

@@ -1,5 +1,5 @@
 import type { LogChoice } from "../contract/rest/log-position.ts";
-import { BlanketError } from "../core/errors.ts";
+import { BlanketError, undefinedIf } from "../core/errors.ts";
 import type { LogOrder } from "../core/log/order.ts";
 import type { LogStream } from "../core/task/results.ts";
 import { isFinal, type TaskState } from "../core/task/state.ts";
@@ -7,7 +7,7 @@ import { apiOf } from "./api/call.ts";
 import { endpoint, type Params } from "./api/endpoint.ts";
 import type { ServerEvent } from "./event-reader.ts";
 import { followStream, readStream } from "./event-stream.ts";
-import { mayPass } from "./failures.ts";
+import { mayPass, hasCode } from "./failures.ts";
 import type { Http } from "./http.ts";
 
 export type LogItem =
@@ -54,8 +54,7 @@ export function watchingTailOnly(http: Http, onTailOnly: LogOptions["onTailOnly"
 function waitsForNode(http: Http, id: string, { onAway, signal }: LogOptions) {
   let [isSaid, hasEnded] = [false, false];
   return async (error: unknown): Promise<boolean> => {
-    const isAway = error instanceof BlanketError && error.code === "NODE_AWAY";
-    if (!isAway || hasEnded || http.urls.length === 1) return false;
+    if (!hasCode(error, "NODE_AWAY") || hasEnded || http.urls.length === 1) return false;
     if (!isSaid) onAway?.();
     isSaid = true;
     try {
@@ -185,12 +184,8 @@ function outputItem({ name, data }: ServerEvent): OutputItem | undefined {
 
 /** Returns how stdout and stderr interleave, or [] if the node is too old to report it. */
 export async function logOrder(http: Http, id: string, attempt?: number): Promise<LogOrder> {
-  try {
-    return await apiOf(http)("GET /task/:id/log/order", { id, attempt });
-  } catch (error) {
-    if (error instanceof BlanketError && error.code === "ROUTE_UNKNOWN") return [];
-    throw error;
-  }
+  const order = apiOf(http)("GET /task/:id/log/order", { id, attempt });
+  return (await order.catch(undefinedIf("ROUTE_UNKNOWN"))) ?? [];
 }
 
 function logEndpoint(route: "log" | "log/bytes", id: string, options: LogOptions, follow: boolean) {

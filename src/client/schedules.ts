@@ -9,6 +9,7 @@ import type {
 } from "../core/schedule/view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf } from "./api/call.ts";
+import { hasCode } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { withGroupFields, ifTooOld, type TaskQuery } from "./task-query.ts";
 
@@ -92,8 +93,7 @@ export function scheduleRequests(http: Http): ScheduleRequests {
     ...http,
     json: <T>(request: HttpRequest) =>
       http.json<T>(request).catch((error: unknown) => {
-        const isUnknown = error instanceof BlanketError && error.code === "ROUTE_UNKNOWN";
-        if (!isUnknown || !routedPath.test(request.path)) throw error;
+        if (!hasCode(error, "ROUTE_UNKNOWN") || !routedPath.test(request.path)) throw error;
         const message = "the node is too old for schedules; upgrade every node of the cluster.";
         throw new BlanketError("FEATURE_UNSUPPORTED", message, { features: ["schedule"] }, error);
       }),

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { until } from "../../client/retry.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { workerChanges, type WorkerView } from "../../core/worker.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
@@ -37,11 +37,9 @@ export async function changeWorkers(
 }
 
 async function drain(client: Client, id: string): Promise<WorkerView> {
-  let worker = await client.changeWorker(id, "pause").catch((error: unknown) => {
-    const takesNone = error instanceof BlanketError && error.code === "TRANSITION_ILLEGAL";
-    if (takesNone) return client.worker(id);
-    throw error;
-  });
+  // A worker that takes no tasks cannot be paused.
+  const paused = await client.changeWorker(id, "pause").catch(undefinedIf("TRANSITION_ILLEGAL"));
+  let worker = paused ?? (await client.worker(id));
   if (worker.task === null) return worker;
   say(`${worker.id} is still running ${shortId(worker.task)}`);
   await until(async () => {

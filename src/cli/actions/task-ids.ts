@@ -3,7 +3,7 @@ import { pagesOf } from "../../client/follow/task-pages.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { namesOf } from "../../core/access/owner.ts";
 import { restoredReason } from "../../core/backup/backup.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { isTaskIdPrefix } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { startedLast } from "../../core/task/bulk-action.ts";
@@ -163,12 +163,8 @@ async function wordsOf(client: Client, line: string): Promise<readonly string[]>
   const words = line.match(/\S+/g) ?? [];
   if (words.length < 2 || words.every(looksLikeId) || line.length > limits.keyBytesMax)
     return words;
-  try {
-    return [(await client.task(line)).id];
-  } catch (error) {
-    if (error instanceof BlanketError && error.code === "TASK_UNKNOWN") return words;
-    throw error;
-  }
+  const task = await client.task(line).catch(undefinedIf("TASK_UNKNOWN"));
+  return task ? [task.id] : words;
 }
 
 /** Lets the node apply the filter, so that it means exactly the same as in a listing. */

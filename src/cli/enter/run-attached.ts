@@ -3,7 +3,7 @@
 import type { Client } from "../../client/client.ts";
 import { policies, withRetries } from "../../client/retry.ts";
 import type { NewTask } from "../../client/submit.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { reportEnd } from "../actions/wait-for-task.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -76,11 +76,7 @@ async function cancel(client: Client, id: string): Promise<void> {
     if (reason !== "ECONNRESET" && reason !== "EPIPE") throw error;
     return withRetries(policies.submission, send);
   };
-  await send()
-    .catch(again)
-    .catch((error: unknown) => {
-      if (!(error instanceof BlanketError) || error.code !== "TRANSITION_ILLEGAL") throw error;
-    });
+  await send().catch(again).catch(undefinedIf("TRANSITION_ILLEGAL"));
 }
 
 export function sayDetached({ id }: TaskView): void {

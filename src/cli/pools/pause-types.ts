@@ -1,3 +1,4 @@
+import { hasCode } from "../../client/failures.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TypePauseView } from "../../core/pool/view.ts";
 import type { changeFlags } from "../actions/change-tasks.ts";
@@ -18,8 +19,7 @@ export function namesTypes(words: readonly string[]): boolean {
 /** Handles the failure of `pause ID` or `resume ID`, in case the word was a lone `type`. */
 export function explainLoneType(verb: string, id: string): (error: unknown) => never {
   return (error) => {
-    const isUnknown = error instanceof BlanketError && error.code === "TASK_UNKNOWN";
-    if (id !== "type" || !isUnknown) throw error;
+    if (id !== "type" || !hasCode(error, "TASK_UNKNOWN")) throw error;
     const message = `\`blanket ${verb} type\` needs the name of a task type; see \`blanket ls types\`.`;
     throw new BlanketError("COMMAND_INVALID", message);
   };

@@ -1,11 +1,12 @@
 // Searching the logs of many tasks, for `logs --grep` and for agents.
 
 import type { Client } from "../../client/client.ts";
+import { hasCode } from "../../client/failures.ts";
 import type { SearchOptions } from "../../client/files/search-log.ts";
 import { isAboutMember, type Leaf, leavesOf, placeOf } from "../../client/follow/members.ts";
 import { itemsOf, selectOutput } from "../../client/follow/pack-items.ts";
 import { bytesText } from "../../core/bytes.ts";
-import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { logStreams } from "../../core/log/live.ts";
 import { type LogFinding, type LogGap, type LogMatch, searchLog } from "../../core/log/search.ts";
@@ -142,8 +143,7 @@ async function* searchTask(
       yield found.kind === "match" ? { ...found, task } : problem("all of ", gapText(found));
     }
   } catch (error) {
-    const hasBrokenOff = error instanceof BlanketError && error.code === "DOWNLOAD_FAILED";
-    if (!hasBrokenOff && !isAboutMember(error)) throw error;
+    if (!hasCode(error, "DOWNLOAD_FAILED") && !isAboutMember(error)) throw error;
     yield problem("", (error as Error).message);
   }
 }

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { hasFailed, isFinal, taskStates, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -130,11 +130,6 @@ async function selectedTask(
 ): Promise<readonly TaskView[]> {
   if (!isChosen || !selected || selected.startsWith("more ")) return [];
   if (listed.some(({ id }) => id === selected)) return [];
-  try {
-    return [await source.task(selected)];
-  } catch (error) {
-    const code = error instanceof BlanketError ? error.code : undefined;
-    if (code === "TASK_UNKNOWN" || code === "TASK_GONE") return [];
-    throw error;
-  }
+  const task = await source.task(selected).catch(undefinedIf("TASK_UNKNOWN", "TASK_GONE"));
+  return task ? [task] : [];
 }

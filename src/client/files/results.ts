@@ -3,6 +3,7 @@ import { encodedName } from "../../core/file-name.ts";
 import type { LogFinding } from "../../core/log/search.ts";
 import type { ArchivePart } from "../../core/task/results.ts";
 import { type Answer, endpoint } from "../api/endpoint.ts";
+import { hasCode } from "../failures.ts";
 import type { Http } from "../http.ts";
 import { findInLog, type SearchOptions } from "./search-log.ts";
 
@@ -71,8 +72,7 @@ export function resultRequests(http: Http): ResultRequests {
       const request = endpoint("GET /task/:id/archive.tar.gz", { id, attempt, ...part });
       const timeout = offset > 0 && { timeoutMs: 60_000 + Math.ceil(offset / packedBytesPerMs) };
       const bytes = await http.open({ ...request, ...timeout }).catch((error: unknown) => {
-        const isRefused = error instanceof BlanketError && error.code === "QUERY_INVALID";
-        if (!isRefused || Object.keys(part).length === 0) throw error;
+        if (!hasCode(error, "QUERY_INVALID") || Object.keys(part).length === 0) throw error;
         const message =
           "the node is too old to send a part of a task's files; upgrade it, or download all of them.";
         throw new BlanketError("FEATURE_UNSUPPORTED", message, {}, error);
