@@ -302,7 +302,7 @@ function readText(url: string, answer: IncomingMessage): Promise<string> {
   });
 }
 
-function parseJson(url: string, text: string): unknown {
+export function parseJson(url: string, text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {

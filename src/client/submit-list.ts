@@ -2,7 +2,7 @@ import type { BlanketError } from "../core/errors.ts";
 import { referencesOf } from "../core/input/task-list.ts";
 import { noTimeout, requestOf } from "./api/call.ts";
 import { answeredError, notBlanket } from "./failures.ts";
-import type { Http } from "./http.ts";
+import { type Http, parseJson } from "./http.ts";
 import {
   explainOldFields,
   sendKeyed,
@@ -34,7 +34,9 @@ export async function submitTasks(
   const timeout = tasks.some((task) => referencesOf(task).length > 0) ? noTimeout : {};
   const request = requestOf("POST /task/", {}, tasks as readonly WithScalars<NewTask>[], timeout);
   const { text } = await sendKeyed(http, request, tasks);
-  return readAnswers(http.url, text).map((answer) => {
+  const answers = parseJson(http.url, text);
+  if (!Array.isArray(answers)) throw notBlanket(http.url);
+  return answers.map((answer: Answered) => {
     const { status, task } = answer;
     return task === undefined
       ? {
@@ -43,14 +45,4 @@ export async function submitTasks(
         }
       : { kind: "submitted", ...submittedTask(status, task) };
   });
-}
-
-function readAnswers(url: string, text: string): readonly Answered[] {
-  try {
-    const answers: unknown = JSON.parse(text);
-    if (Array.isArray(answers)) return answers as readonly Answered[];
-  } catch (error) {
-    throw notBlanket(url, error);
-  }
-  throw notBlanket(url);
 }

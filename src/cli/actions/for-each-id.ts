@@ -7,10 +7,6 @@ const atOnceDefault = 8;
 /** Changes to tasks share synced writes. With fewer, a cancel loses its race with short tasks. */
 export const taskChangesAtOnce = 64;
 
-type Outcome =
-  | { readonly kind: "done"; readonly text: string }
-  | { readonly kind: "failed"; readonly error: unknown };
-
 /**
  * Runs `act` for each id and prints the results in order. A failure is reported and does not stop
  * the others. The first failure sets the exit code.
@@ -21,12 +17,12 @@ export async function forEachId(
   atOnce = atOnceDefault,
 ): Promise<void> {
   const waiting = ids.entries();
-  const outcomes = ids.map(() => Promise.withResolvers<Outcome>());
+  const outcomes = ids.map(() => Promise.withResolvers<string | { readonly error: unknown }>());
 
   async function work(): Promise<void> {
     for (const [index, id] of waiting) {
       // Store failures as values, so that they are reported in order.
-      outcomes[index]?.resolve(await outcomeOf(() => act(id)));
+      outcomes[index]?.resolve(await act(id).catch((error: unknown) => ({ error })));
     }
   }
 
@@ -34,8 +30,8 @@ export async function forEachId(
   let firstFailure: number | undefined;
   for (const { promise } of outcomes) {
     const outcome = await promise;
-    if (outcome.kind === "done") {
-      await print(outcome.text);
+    if (typeof outcome === "string") {
+      await print(outcome);
       continue;
     }
     const code = reportFailure(outcome.error);
@@ -43,12 +39,4 @@ export async function forEachId(
   }
   await Promise.all(workers);
   if (firstFailure !== undefined) process.exitCode ||= firstFailure;
-}
-
-async function outcomeOf(act: () => Promise<string>): Promise<Outcome> {
-  try {
-    return { kind: "done", text: await act() };
-  } catch (error) {
-    return { kind: "failed", error };
-  }
 }

@@ -1,6 +1,5 @@
 import type { AppliedType, RemovedType } from "../../core/task-type/applied.ts";
 import { harmless } from "../../present/harmless.ts";
-import { say } from "../terminal/terminal.ts";
 
 /** One line for the type and one for each of its schedules. A dry run adds the diff. */
 export function changeLines(change: AppliedType | RemovedType, isDryRun = false): string {
@@ -21,8 +20,4 @@ export function changeLines(change: AppliedType | RemovedType, isDryRun = false)
 
 function diffOf({ result, diff }: AppliedType): readonly string[] {
   return result === "changed" && diff.length === 0 ? ["~ only comments or formatting"] : diff;
-}
-
-export function sayWarnings({ warnings }: AppliedType | RemovedType): void {
-  for (const warning of warnings) say(`blanket: warning: ${harmless(warning)}.`);
 }

@@ -8,7 +8,7 @@ import {
 } from "../../core/task-type/applied.ts";
 import { asJson } from "../actions/submit.ts";
 import type { LocalType } from "../apply/read-types.ts";
-import { changeLines, sayWarnings } from "../apply/report.ts";
+import { changeLines } from "../apply/report.ts";
 import { sendMissing } from "../apply/requests.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
@@ -16,7 +16,7 @@ import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, sayWarnings } from "../terminal/terminal.ts";
 import { typeWarnings } from "../validate/step-warnings.ts";
 
 const applyFlags = {
@@ -71,7 +71,7 @@ export class Apply extends Command {
         const change = (isDryRun ? planned[index] : undefined) ?? (await step(false));
         changes.push(change);
         if (!flags.json) await print(`${changeLines(change, isDryRun)}\n`);
-        sayWarnings(change);
+        sayWarnings(change.warnings);
       }
     } finally {
       if (flags.json) await print(asJson(changes));

@@ -1,10 +1,9 @@
-import { harmless } from "../../present/harmless.ts";
 import { Command } from "../command.ts";
 import type { FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { listInputs } from "../groups/inputs.ts";
-import { print, say } from "../terminal/terminal.ts";
+import { print, sayWarnings } from "../terminal/terminal.ts";
 
 const inputsFlags = {
   null: { kind: "switch", char: "0", summary: "End each path with a NUL byte, for xargs -0." },
@@ -40,7 +39,7 @@ export class Inputs extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Inputs);
     const { paths, warnings } = await listInputs({ ...args, ...flags }, process.env, process.cwd());
-    for (const warning of warnings) say(`blanket: warning: ${harmless(warning)}.`);
+    sayWarnings(warnings);
     await print(process.stdout.isTTY ? paths.toString() : paths);
   }
 }

@@ -5,7 +5,7 @@ import { forEachId, taskChangesAtOnce } from "../actions/for-each-id.ts";
 import { confirmRemoval, removeNode } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
 import { idsArgument, readAllFilter, resolveBatches, resolveIds } from "../actions/task-ids.ts";
-import { changeLines, sayWarnings } from "../apply/report.ts";
+import { changeLines } from "../apply/report.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
@@ -15,7 +15,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { removedSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
-import { confirm } from "../terminal/terminal.ts";
+import { confirm, sayWarnings } from "../terminal/terminal.ts";
 
 const rmFlags = {
   force: { kind: "switch", summary: "Also remove HELD tasks that cannot be cancelled." },
@@ -127,7 +127,7 @@ async function typeRemoval(client: Client, names: readonly string[]): Promise<Re
     batches: [[...new Set(names)]],
     async remove(name) {
       const removed = await client.removeTaskType(name).catch(explainOldNode(client, "type"));
-      sayWarnings(removed);
+      sayWarnings(removed.warnings);
       return { id: name, line: changeLines(removed) };
     },
   };

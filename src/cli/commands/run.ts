@@ -11,6 +11,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { shellLine, newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import type { EachFile } from "../groups/each-file.ts";
 import { groupFlags, readGroupFields, type GroupFlags } from "../groups/flags.ts";
+import { sayWarnings } from "../terminal/terminal.ts";
 
 const runFlags = {
   tags: {
@@ -97,7 +98,6 @@ export class Run extends Command {
     const typed = args.command.join(" ");
     if (typed.includes("inputs/")) {
       const { dependencyGlobs } = await import("../validate/step-data.ts");
-      const { sayWarnings } = await import("../groups/habits.ts");
       const after = [fields.after, fields.afterAny, fields.afterFailure].flatMap(
         (one) => one ?? [],
       );
@@ -131,7 +131,7 @@ async function fillIn(
   file: EachFile | undefined,
 ): Promise<{ readonly words: readonly string[]; readonly line: string }> {
   const { markColumns } = await import("../groups/column-placeholder.ts");
-  const { columnWarnings, sayWarnings } = await import("../groups/habits.ts");
+  const { columnWarnings } = await import("../groups/habits.ts");
   const { shellLineWithItem, typedLine } = await import("../groups/item-placeholder.ts");
   const columns = file?.table?.columns ?? Object.keys(fields.array?.matrix ?? {});
   const { words, warnings } = markColumns(command, columns);

@@ -1,13 +1,14 @@
 // The files of an import, and what identifies each of them.
 
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 
 import { orUndefined } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { harmless } from "../../present/harmless.ts";
+import { isLocalFile } from "../present/missing-files.ts";
 import { say } from "../terminal/terminal.ts";
 import type { ImportOptions } from "./crontab-schedules.ts";
 
@@ -23,19 +24,15 @@ export function filesOf(paths: readonly string[]): readonly string[] {
 /** Debian's cron skips names with a dot, such as `backup.dpkg-old`. */
 function cronFile(directory: string, name: string): readonly string[] {
   const path = join(directory, name);
-  if (/^[\w-]+$/.test(name) && isFile(path)) return [path];
+  if (/^[\w-]+$/.test(name) && isLocalFile(path)) return [path];
   if (!name.startsWith(".")) say(harmless(`skipping ${path}, as cron does`));
   return [];
-}
-
-function isFile(path: string): boolean {
-  return orUndefined(() => statSync(path).isFile()) === true;
 }
 
 export function identify(file: string, given?: string): Pick<ImportOptions, "origin" | "source"> {
   if (given !== undefined) return { origin: given, source: given };
   if (file === "-") return { origin: "stdin" };
-  const isPipe = !isFile(file) || /^\/dev\/(?:stdin$|fd\/)/.test(file);
+  const isPipe = !isLocalFile(file) || /^\/dev\/(?:stdin$|fd\/)/.test(file);
   const whole = `${hostname()}:${resolve(file)}`;
   const fits = Buffer.byteLength(whole) <= limits.labelBytesMax && !/\p{Cc}/u.test(whole);
   const source = fits ? whole : createHash("sha256").update(whole).digest("hex");

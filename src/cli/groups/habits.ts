@@ -1,8 +1,7 @@
 import type { NewTask } from "../../client/submit.ts";
 import type { Columns } from "../../core/group/item-table.ts";
-import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
-import { say } from "../terminal/terminal.ts";
+import { sayWarnings } from "../terminal/terminal.ts";
 import { columnFormsIn } from "./column-placeholder.ts";
 import { readEachFormat, type GroupFlags } from "./flags.ts";
 import { placeholder } from "./item-placeholder.ts";
@@ -14,10 +13,6 @@ type Fields = Pick<NewTask, "array" | "environment" | "outputs">;
 /** `command` is given by `run`. @throws COMMAND_INVALID */
 export function checkHabits(fields: Fields, flags: GroupFlags, command?: readonly string[]): void {
   sayWarnings(habitWarnings(fields, flags, command));
-}
-
-export function sayWarnings(warnings: readonly string[]): void {
-  for (const warning of warnings) say(`blanket: warning: ${harmless(warning)}.`);
 }
 
 /** Uses of a column that have no effect: in a flag, or as a variable in another case. */

@@ -2,6 +2,7 @@ import { once } from "node:events";
 
 import { BlanketError } from "../../core/errors.ts";
 import { escaped, escapedKeepingColour } from "../../present/escape.ts";
+import { harmless } from "../../present/harmless.ts";
 import { shellCode } from "./exit-code.ts";
 import { reportFailure } from "./report-failure.ts";
 
@@ -133,4 +134,8 @@ function abortOnSignals(listen: "on" | "once", note: (signal: string) => void): 
   // SIGHUP can arrive twice: from the terminal, and again from the shell.
   process.on("SIGHUP", abort);
   return controller.signal;
+}
+
+export function sayWarnings(warnings: readonly string[]): void {
+  for (const warning of warnings) say(`blanket: warning: ${harmless(warning)}.`);
 }
