@@ -2,11 +2,11 @@ import type { Client } from "../../client/client.ts";
 import { pagesOf } from "../../client/follow/task-pages.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { namesOf } from "../../core/access/owner.ts";
-import { restoredReason } from "../../core/backup/backup.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { isTaskIdPrefix } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { startedLast } from "../../core/task/bulk-action.ts";
+import { causeOf } from "../../core/task/causes.ts";
 import { isNodeSubmitter } from "../../core/task/kind.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -223,7 +223,7 @@ async function* candidates(client: Client, all: AllOf, query: TaskQuery) {
   if (!all.withRestored || all.filter.states)
     return yield* newestFirst(client, { ...query, states });
   for await (const task of newestFirst(client, { ...query, states: [...(states ?? []), "PAUSED"] }))
-    if (task.state !== "PAUSED" || task.reason === restoredReason) yield task;
+    if (task.state !== "PAUSED" || causeOf(task) === "restored") yield task;
 }
 
 async function confirmAll(client: Client, all: AllOf, found: readonly Selected[]): Promise<void> {

@@ -8,7 +8,6 @@ import { resolveIds } from "../../../../src/cli/actions/task-ids.ts";
 import type { Client } from "../../../../src/client/client.ts";
 import type { TaskQuery } from "../../../../src/client/task-query.ts";
 import { formatTaskCursor } from "../../../../src/contract/rest/task-cursor.ts";
-import { restoredReason } from "../../../../src/core/backup/backup.ts";
 import { shownTask } from "../../../support/shown.ts";
 import { taskIdAt } from "../../../support/stored.ts";
 
@@ -32,7 +31,7 @@ it("`all` passes no task over where others end between two pages", async () => {
 
 it("`pause all` has the restored tasks, unless states are given", async () => {
   const listed = [
-    shownTask({ id: taskIdAt(3), state: "PAUSED", reason: restoredReason }),
+    shownTask({ id: taskIdAt(3), state: "PAUSED", cause: "restored" }),
     shownTask({ id: taskIdAt(2), state: "PAUSED" }),
     shownTask({ id: taskIdAt(1), state: "WAITING" }),
   ];
