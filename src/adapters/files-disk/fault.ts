@@ -1,4 +1,4 @@
-import { BlanketError, errnoOf } from "../../core/errors.ts";
+import { BlanketError, errnoOf, undefinedIf } from "../../core/errors.ts";
 
 const advice: Readonly<Record<string, string>> = {
   ENOSPC: "the disk is full; free some space (running tasks continue)",
@@ -34,6 +34,19 @@ const absences: ReadonlySet<string> = new Set([
   "EACCES",
   "ENAMETOOLONG",
 ]);
+
+/** For a file of the node's own: undefined only if it does not exist. */
+export function ifExists<T>(path: string, read: Promise<T>): Promise<T | undefined> {
+  return guarded(path, () => read.catch(undefinedIf("ENOENT", "ENOTDIR")));
+}
+
+/** For a path that a task controls: undefined unless the disk has failed. */
+export function ifAccessible<T>(path: string, read: Promise<T>): Promise<T | undefined> {
+  return read.catch((error: unknown) => {
+    if (!isAbsence(error)) throw diskFault(error, path);
+    return undefined;
+  });
+}
 
 /** Runs a file system operation, and wraps its error. */
 export async function guarded<T>(path: string, act: () => Promise<T>): Promise<T> {

@@ -13,7 +13,7 @@ import { finishedAt } from "../../core/task/leaves-at.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Files } from "../../ports/files.ts";
 import { boundBytes } from "./bound-bytes.ts";
-import { diskFault, isAbsence } from "./fault.ts";
+import { diskFault, ifAccessible } from "./fault.ts";
 
 /** Tasks that have left the cluster and are kept on this node. */
 export type KeptTasks = Pick<Files, "keep" | "kept" | "boundKept">;
@@ -97,12 +97,7 @@ async function* tasksIn(list: string): AsyncGenerator<ExportedTask> {
 
 /** 0 if the file does not exist. */
 async function changedMs(path: string): Promise<number> {
-  try {
-    return (await lstat(path)).mtimeMs;
-  } catch (error) {
-    if (isAbsence(error)) return 0;
-    throw error;
-  }
+  return (await ifAccessible(path, lstat(path)))?.mtimeMs ?? 0;
 }
 
 function newToken(): string {

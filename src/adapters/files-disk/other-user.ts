@@ -5,6 +5,7 @@ import { basename, dirname, join } from "node:path";
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { errnoOf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { ifAccessible } from "./fault.ts";
 
 /**
  * Operations of a root node on directories that belong to `task_user`. Any task can replace any
@@ -60,7 +61,7 @@ export async function withPinned<T>(
 
 /** Whether this process is root and the path belongs to another user. */
 export async function isForeign(path: string): Promise<boolean> {
-  return isRoot() && ((await lstat(path).catch(() => undefined))?.uid ?? 0) !== 0;
+  return isRoot() && ((await ifAccessible(path, lstat(path)))?.uid ?? 0) !== 0;
 }
 
 /** Like `rm -rf`. Node's `rm` would follow a directory that becomes a link meanwhile. */

@@ -10,7 +10,7 @@ import { selectOutputs, type SelectedEntry } from "../../core/output/select.ts";
 import type { PackedOutputs } from "../../ports/files.ts";
 import { namesIn } from "./archive-entries.ts";
 import type { Blobs } from "./blobs/blobs.ts";
-import { diskFault } from "./fault.ts";
+import { diskFault, ifAccessible } from "./fault.ts";
 import { exists } from "./live-files.ts";
 import { openResult } from "./open-result.ts";
 import { atEntry, linkTarget, lstatBelow } from "./owner-access.ts";
@@ -57,7 +57,7 @@ async function entryAt(
   if (target === undefined) throw refused(path, "is a link that leaves the task's directory");
   const destination = posix.join(posix.dirname(path), target);
   if (packed.has(destination)) return { kind: "link", path, target };
-  const behind = await lstatBelow(root, join(root, destination)).catch(() => undefined);
+  const behind = await ifAccessible(root, lstatBelow(root, join(root, destination)));
   const why = "is a link that does not lead to a file in the task's directory";
   return fileAt(root, path, behind?.isFile() === true ? behind.mode : 0, why);
 }

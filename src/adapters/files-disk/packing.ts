@@ -9,7 +9,7 @@ import type { Clock } from "../../ports/clock.ts";
 import type { Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { archiveEntries, type Selection } from "./archive-entries.ts";
-import { diskFault, guarded, isAbsence } from "./fault.ts";
+import { diskFault, guarded, ifAccessible, ifExists } from "./fault.ts";
 import { readInputs } from "./inputs/input-list.ts";
 import type { Donors } from "./inputs/share-inputs.ts";
 import { exists, hasLiveLog, inputListPath, omissionsPath } from "./live-files.ts";
@@ -34,7 +34,8 @@ export function createPacking(
       await sharing.get(path);
       const { packArchive } = await import("../../archive/pack.ts");
       const omitted = createOmissionList();
-      const notCopied = parseOmissions(await readFile(omissionsPath(path), "utf8").catch(() => ""));
+      const note = omissionsPath(path);
+      const notCopied = parseOmissions((await ifExists(note, readFile(note, "utf8"))) ?? "");
       if (notCopied !== undefined) omitted.addAll(notCopied);
       const walk = { root: path, omit: omitted.add, select: await selectionOf(path, part) };
       const entries = withLiveEntries(path, archiveEntries(walk));
@@ -128,10 +129,5 @@ function logged(log: Log, task: string, omissions: Omissions | undefined): Omiss
 const pathsLoggedMax = 20;
 
 async function isDirectory(path: string): Promise<boolean> {
-  try {
-    return (await lstat(path)).isDirectory();
-  } catch (error) {
-    if (isAbsence(error)) return false;
-    throw diskFault(error, path);
-  }
+  return (await ifAccessible(path, lstat(path)))?.isDirectory() === true;
 }

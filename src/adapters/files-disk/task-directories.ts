@@ -17,7 +17,7 @@ import { isTaskId, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { livePath, ownerOfLiveFile } from "../../core/log/live.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
-import { diskFault } from "./fault.ts";
+import { diskFault, ifExists } from "./fault.ts";
 import { exists, liveFilesOf, removeLiveFiles, renameLiveFiles } from "./live-files.ts";
 import { logPlaces } from "./logs.ts";
 import { removeOrMove, removeTree } from "./remove-tree.ts";
@@ -191,10 +191,7 @@ function earlierAttemptsIn(results: string, id: TaskId): readonly number[] {
 }
 
 async function taskIdsIn(results: string): Promise<readonly TaskId[]> {
-  const names = await readdir(results).catch((error: unknown): string[] => {
-    if (errnoOf(error) === "ENOENT") return [];
-    throw diskFault(error, results);
-  });
+  const names = (await ifExists(results, readdir(results))) ?? [];
   // A running task may have removed its directory.
   const owners = new Set(names.map((name) => (ownerOfLiveFile(name) ?? name).replace(/@\d+$/, "")));
   return [...owners].filter((name) => isTaskId(name));

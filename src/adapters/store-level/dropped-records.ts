@@ -1,5 +1,8 @@
 import { appendFile, readFile, rename, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+
+import { undefinedIf } from "../../core/errors.ts";
+import { openFailure } from "./failure.ts";
 
 /** LevelDB's own; it begins a new one with each opening. */
 const levelLog = "LOG";
@@ -56,6 +59,10 @@ export function hasStoppedWrites(dropped: readonly string[]): boolean {
 }
 
 async function linesOf(path: string): Promise<readonly string[]> {
-  const text = await readFile(path, "utf8").catch(() => "");
-  return text.split("\n").filter((line) => line !== "");
+  try {
+    const text = await readFile(path, "utf8").catch(undefinedIf("ENOENT", "ENOTDIR"));
+    return text?.split("\n").filter((line) => line !== "") ?? [];
+  } catch (error) {
+    throw openFailure(dirname(path), error);
+  }
 }

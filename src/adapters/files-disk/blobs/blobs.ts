@@ -8,7 +8,7 @@ import type { Slice } from "../../../core/task/file-reference.ts";
 import type { Clock } from "../../../ports/clock.ts";
 import type { BlobFiles } from "../../../ports/files.ts";
 import type { Log } from "../../../ports/log.ts";
-import { diskFault, guarded } from "../fault.ts";
+import { guarded, ifExists } from "../fault.ts";
 import { roomAt } from "../room.ts";
 import { createArrivals } from "./arrivals.ts";
 import { createChecks } from "./checks.ts";
@@ -61,7 +61,7 @@ export function createBlobs({ log, clock }: BlobsDeps, directory: string): Blobs
   return {
     pathOf,
     storeBlob: arrivals.receive,
-    hasBlob: async (sha256) => (await stat(pathOf(sha256)).catch(() => undefined)) !== undefined,
+    hasBlob: async (name) => (await ifExists(pathOf(name), stat(pathOf(name)))) !== undefined,
     async checkBlob(sha256) {
       // Whoever reads the blob next reports why it cannot be read.
       const isIntact = await checks
@@ -147,10 +147,5 @@ async function moveIn(from: string, to: string, onMoved: () => void): Promise<vo
 }
 
 async function namesIn(path: string): Promise<readonly string[]> {
-  try {
-    return await readdir(path);
-  } catch (error) {
-    if (errnoOf(error) === "ENOENT" || errnoOf(error) === "ENOTDIR") return [];
-    throw diskFault(error, path);
-  }
+  return (await ifExists(path, readdir(path))) ?? [];
 }

@@ -6,7 +6,9 @@ import { lstat, lutimes, open, readdir, rename, writeFile } from "node:fs/promis
 import { join } from "node:path";
 
 import { bytesOf, nameOf } from "../../../archive/name-bytes.ts";
+import { errnoOf } from "../../../core/errors.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
+import { diskFault, ifExists } from "../fault.ts";
 import { inputListPath } from "../live-files.ts";
 
 export interface Input {
@@ -72,7 +74,8 @@ export async function saveInputs(
 }
 
 export async function readInputs(directory: string): Promise<InputList | undefined> {
-  const handle = await open(inputListPath(directory)).catch(() => undefined);
+  const listPath = inputListPath(directory);
+  const handle = await ifExists(listPath, open(listPath));
   if (handle === undefined) return undefined;
   try {
     const text = await handle.readFile("utf8");
@@ -89,8 +92,10 @@ export async function readInputs(directory: string): Promise<InputList | undefin
         return isUntouched && input?.stamp === stampOf(found) ? input : undefined;
       },
     };
-  } catch {
-    return undefined;
+  } catch (error) {
+    // A crash can leave a part of the list. Only a system error has a code.
+    if (errnoOf(error, "") === "") return undefined;
+    throw diskFault(error, listPath);
   } finally {
     await handle.close();
   }

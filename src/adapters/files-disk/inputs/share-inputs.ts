@@ -5,6 +5,7 @@ import { constants, type Stats } from "node:fs";
 import { chown, copyFile, link, lstat, rename, rm, utimes } from "node:fs/promises";
 import { join } from "node:path";
 
+import { ifAccessible } from "../fault.ts";
 import { inputListPath } from "../live-files.ts";
 import { isRoot, systemError } from "../other-user.ts";
 import { atEntry, lstatBelow } from "../owner-access.ts";
@@ -26,7 +27,7 @@ export async function shareInputs(directory: string, donors: Donors): Promise<vo
   const unchanged = new Map<string, Input>();
   const donorOf = donorReader(directory, donors);
   for (const path of list.inputs.keys()) {
-    const found = await lstatBelow(directory, join(directory, path)).catch(() => undefined);
+    const found = await ifAccessible(directory, lstatBelow(directory, join(directory, path)));
     const input = found && list.unchanged(path, found);
     if (found === undefined || input === undefined) continue;
     const donor = found.isFile() && found.nlink === 1 ? await donorOf(input.upload) : undefined;
@@ -46,7 +47,7 @@ export async function unshareInputs(directory: string): Promise<void> {
   if (list === undefined || list.stage === "entered") return;
   const unchanged = new Map<string, Input>();
   for (const path of list.inputs.keys()) {
-    const found = await lstatBelow(directory, join(directory, path)).catch(() => undefined);
+    const found = await ifAccessible(directory, lstatBelow(directory, join(directory, path)));
     const input = found && list.unchanged(path, found);
     if (found === undefined || input === undefined) continue;
     const isShared = list.stage === "shared" && found.isFile() && found.nlink > 1;

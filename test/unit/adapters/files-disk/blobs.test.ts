@@ -1,6 +1,6 @@
 /** Blobs on a real disk: broken transfers continue, and damage and lack of space are noticed. */
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, readdirSync, symlinkSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 
@@ -136,4 +136,15 @@ it("refuses a blob that cannot fit before it reads any of it", async () => {
     details: { sizeBytes: tooMany, freeBytes: expect.any(Number) },
   });
   expect(files.heldBytes(sha256)).toBe(0);
+});
+
+it("does not take a blob that cannot be read for an absent one", async () => {
+  const { files, path } = await open();
+  expect(await files.hasBlob(sha256)).toBe(false);
+  mkdirSync(dirname(path), { recursive: true });
+  symlinkSync(path, path);
+  await expect(files.hasBlob(sha256)).rejects.toMatchObject({
+    code: "STORE_UNAVAILABLE",
+    details: { errno: "ELOOP" },
+  });
 });
