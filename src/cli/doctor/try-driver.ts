@@ -5,6 +5,7 @@ import { until } from "../../client/retry.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { isBatchDriver } from "../../core/driver/choice.ts";
 import type { Finding } from "../../core/health/finding.ts";
+import { causeOf } from "../../core/task/causes.ts";
 import { isFinal, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -37,11 +38,10 @@ const steps: Readonly<Record<string, Step>> = {
   async start(trial) {
     let told = "";
     const task = await untilSeen(trial, "", Infinity, async (each) => {
-      const { state, job, startedAt } = each;
+      const { job, startedAt } = each;
       const reason = statedReason(each);
-      const why = state === "WAITING" ? await trial.client.why(trial.id) : undefined;
-      if (why?.nodes.every((node) => /driver|tag|type/.test(node.reason)))
-        throw new Error(why.summary);
+      const cause = causeOf(each);
+      if (cause === "no-node" || cause === "type-unavailable") throw new Error(reason ?? cause);
       if (job?.state === "stalled") throw new Error(job.status);
       if (reason && reason !== told) say(harmless(`waiting: ${(told = reason)}`));
       return startedAt === null ? undefined : each;

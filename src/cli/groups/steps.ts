@@ -1,4 +1,4 @@
-import type { StepView } from "../../core/group/view.ts";
+import { runCancelled, type StepView } from "../../core/group/view.ts";
 import { hasFailed, statedReason, type TaskState } from "../../core/task/state.ts";
 import { ranFor } from "../../present/times.ts";
 import { colourOf } from "../present/colour.ts";
@@ -81,7 +81,7 @@ function answerText({ approval }: StepView): string {
 function conditionText({ if: condition, state, reason }: StepView): string {
   if (condition !== "always") return condition === "failure" ? "runs on failure" : "";
   if (state !== "SKIPPED") return "always runs";
-  return reason === "the run was cancelled" ? "only `cancel --teardown` runs it" : "";
+  return reason === runCancelled ? "only `cancel --teardown` runs it" : "";
 }
 
 /** A step or a task in a graph. `needs` has the names of other nodes. */

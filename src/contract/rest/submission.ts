@@ -88,7 +88,7 @@ function shapeError(given: unknown): BlanketError {
     "field",
   );
   if (field === undefined) return new BlanketError("BODY_MALFORMED", sentence);
-  if (field === "type" && sentence.includes("missing")) {
+  if (field === "type" && (given as { readonly type?: unknown }).type === undefined) {
     return invalid(
       field,
       'the field type is missing; name a task type, such as {"type": "bash_task"}.',

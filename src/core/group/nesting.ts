@@ -19,7 +19,7 @@ export function nestingProblem(path: readonly string[]): string | undefined {
 }
 
 export function isNestingProblem(text: string): boolean {
-  return text.startsWith("workflows ") && text.endsWith(advice);
+  return text.endsWith(advice);
 }
 
 /**

@@ -33,6 +33,9 @@ export interface DependencyView {
   readonly ended: boolean;
 }
 
+/** The reason of a step that was skipped because of a cancel. */
+export const runCancelled = "the run was cancelled";
+
 /** One step of a workflow run. */
 export interface StepView {
   readonly name: string;

@@ -24,3 +24,8 @@ export type AnnouncedEnforcement = { readonly [Key in keyof Enforcement]: string
 /** The node setting `enforcement`. `auto` uses cgroups if it can, and polling otherwise. */
 export const enforcementModes = ["auto", "polling", "off"] as const;
 export type EnforcementMode = (typeof enforcementModes)[number];
+
+/** `Enforcement.reason` if the setting, and not the machine, rules out cgroups. */
+export function bySetting(mode: EnforcementMode): string {
+  return `enforcement is set to "${mode}"`;
+}

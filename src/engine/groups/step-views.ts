@@ -5,7 +5,7 @@ import { stepVariables } from "../../core/group/member-records.ts";
 import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { type Approval, type Progress, stepCodes } from "../../core/group/progress.ts";
 import { describeCondition } from "../../core/group/step-controls.ts";
-import type { GroupCounts, StepView } from "../../core/group/view.ts";
+import { runCancelled, type GroupCounts, type StepView } from "../../core/group/view.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { maskDerived } from "../../core/task-type/mask.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -168,8 +168,7 @@ function whyUnneeded(
 }
 
 function whyStopped({ cancelledIn, progress }: TaskSpec): string | undefined {
-  if (cancelledIn === progress?.round || progress?.teardown === "cancelled")
-    return "the run was cancelled";
+  if (cancelledIn === progress?.round || progress?.teardown === "cancelled") return runCancelled;
   return progress?.teardown && "the run exceeded its run_timeout";
 }
 

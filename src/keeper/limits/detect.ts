@@ -8,10 +8,11 @@ import {
   leafName,
   parseOwnCgroups,
 } from "../../contract/keeper/own-cgroups.ts";
-import type {
-  Enforcement,
-  EnforcementMode,
-  LimitMethod,
+import {
+  bySetting,
+  type Enforcement,
+  type EnforcementMode,
+  type LimitMethod,
 } from "../../core/resources/enforcement.ts";
 import { codeOf } from "../error-code.ts";
 import { readProc } from "../process/processes.ts";
@@ -28,7 +29,7 @@ const limiting = ["memory", "cpu", "pids"] as const;
 
 /** In v2 this also enables the controllers, if the daemon has moved into a leaf. */
 export function detectMeans(mode: EnforcementMode): Means {
-  const reason = `enforcement is set to "${mode}"`;
+  const reason = bySetting(mode);
   if (mode === "off") {
     return { enforcement: { memory: "none", cpus: "none", pids: "none", reason }, parents: {} };
   }

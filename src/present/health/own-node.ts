@@ -1,7 +1,11 @@
 import type { Finding } from "../../core/health/finding.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { pluginProblem, type PluginStatus } from "../../core/plugin/plugin.ts";
-import type { AnnouncedEnforcement } from "../../core/resources/enforcement.ts";
+import {
+  type AnnouncedEnforcement,
+  bySetting,
+  enforcementModes,
+} from "../../core/resources/enforcement.ts";
 import { counted, countText } from "../count.ts";
 import { enforcementText } from "../node-limits.ts";
 import { findingOn } from "./finding.ts";
@@ -107,7 +111,7 @@ function limitRule({ status }: OwnFacts, finding: Build): readonly Finding[] {
   if (enforcement === undefined) return [];
   const text = enforcementText(enforcement);
   if (enforcement.reason === undefined) return [finding("ok", "limits", text)];
-  const advice = enforcement.reason.startsWith("enforcement is set")
+  const advice = enforcementModes.map(bySetting).includes(enforcement.reason)
     ? 'set it to "auto" to use cgroups'
     : "to get cgroups, use blanket service install (cgroup v2) or run the node as root (v1)";
   return [finding("note", "limits", `${text}; ${advice}`)];

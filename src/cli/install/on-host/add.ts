@@ -14,7 +14,7 @@ import {
 } from "../../../contract/config/cluster.ts";
 import { parseJoinToken } from "../../../contract/config/join-token.ts";
 import { isLoopback, peerAddressOf } from "../../../contract/config/peer-address.ts";
-import { errnoOf, orUndefined, undefinedIf } from "../../../core/errors.ts";
+import { BlanketError, errnoOf, orUndefined, undefinedIf } from "../../../core/errors.ts";
 import type { Hash } from "../../../core/ids.ts";
 import { failureText } from "../../present/task-detail.ts";
 import { renderUnit, stateDirectory } from "../../service/unit-file.ts";
@@ -192,8 +192,8 @@ async function restart(
     if (!wasRunning) await keepersEnded(site);
   });
   // A node that the cluster has removed exits once, and then starts with a new identity.
-  await startNode(site, supervisor, "any").catch((error: Error) => {
-    if (!error.message.includes("new identity")) throw error;
+  await startNode(site, supervisor, "any").catch((error: unknown) => {
+    if (!(error instanceof BlanketError && error.details["hasExited"])) throw error;
     return startNode(site, supervisor, "any");
   });
 }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { defaultUrl } from "../../../client/base-url.ts";
 import { type Client, createClient } from "../../../client/client.ts";
 import { until } from "../../../client/retry.ts";
+import { BlanketError } from "../../../core/errors.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import { configuredUrl } from "../../connect/configured-url.ts";
 import { failure } from "../request.ts";
@@ -52,7 +53,10 @@ export async function untilReady(
   let problem: string | undefined;
   async function isReady(): Promise<boolean> {
     const cause = await whyExited?.();
-    if (cause !== undefined) throw failure(`the node did not start: ${cause}`);
+    if (cause !== undefined) {
+      const message = `the node did not start: ${cause}`;
+      throw new BlanketError("INSTALL_FAILED", message, { hasExited: true });
+    }
     problem = await whyNotReady(site, peers).catch(({ message }: Error) => message);
     return problem === undefined;
   }

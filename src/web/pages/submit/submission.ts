@@ -123,7 +123,7 @@ export function problemsOf(error: unknown, submission: Submission): Problems {
   if (code.startsWith("TYPE_") || code === "SECRET_MISSING") return { type: message };
   const field =
     code === "TASK_UNKNOWN" || code === "ID_AMBIGUOUS"
-      ? dependencyIn(message, submission)
+      ? dependencyOn(details["id"], submission)
       : details["field"];
   if (typeof field !== "string") return {};
   const name = optionAt(
@@ -134,10 +134,8 @@ export function problemsOf(error: unknown, submission: Submission): Problems {
   return { [name === "uploads" ? "files" : name]: message };
 }
 
-function dependencyIn(message: string, { options: given }: Submission): string | undefined {
+function dependencyOn(id: unknown, { options: given }: Submission): string | undefined {
   const fields = given.filter(({ name }) => name.startsWith("after"));
-  const named = fields.find(({ value }) =>
-    (value as string[]).some((task) => message.includes(task)),
-  );
+  const named = fields.find(({ value }) => (value as unknown[]).includes(id));
   return (named ?? fields[0])?.name;
 }
