@@ -27,8 +27,8 @@ it.each([
 });
 
 /**
- * One each for votes, leases, edits, keys, the journal, membership, schedules, groups, pools and
- * gangs.
+ * One each for votes, leases, edits, keys, the journal, membership, schedules, groups, pools,
+ * gangs, transfers and batches.
  */
 const flaws = [
   "vote-unsynced",
@@ -41,6 +41,8 @@ const flaws = [
   "members-undelivered",
   "permit-lapses",
   "barrier-skipped",
+  "resumed-at-wrong-byte",
+  "older-node-batched",
 ];
 
 it.concurrent.for(flaws)("finds the planted flaw %s", async (flaw, context) => {

@@ -5,7 +5,22 @@ import type { Mode } from "./simulate.ts";
  * and the long runs in test/proof/ fail if one of these counts is zero.
  */
 const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
-  safety: ["command starts"],
+  safety: [
+    "command starts",
+    "crontab job starts",
+    "machine lacks batches",
+    "machine lacks transfers",
+    "machine lacks repeated-hold",
+    "message that needs batches",
+    "message that needs transfers",
+    "large upload",
+    "copied ahead",
+    "piece forwarded",
+    "transfer resumed",
+    "delivery started",
+    "delivery duplicate",
+    "delivery held",
+  ],
 
   liveness: ["came to rest"],
 

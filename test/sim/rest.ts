@@ -1,5 +1,7 @@
+import { repeatedHoldFeature } from "../../src/core/features.ts";
 import { isFinal, taskStates } from "../../src/core/task/state.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
+import { transferMsMax } from "../../src/engine/files/replicate-blobs.ts";
 import { calm } from "./faults/calm.ts";
 import type { Machine } from "./host/machine.ts";
 import { Finding } from "./judge/finding.ts";
@@ -26,7 +28,7 @@ export async function comeToRest(
 ): Promise<void> {
   const { timeline, judge, trace } = world;
   calm(world);
-  let end = timeline.now() + restMs;
+  let end = timeline.now() + restMs + unrepeatedHoldMs(world);
   let wasTicking = schedules !== undefined;
   let fault: string | undefined;
   do {
@@ -46,6 +48,12 @@ export async function comeToRest(
   } while (fault !== undefined && !isOver() && timeline.now() < end);
   if (fault === undefined) trace.count("", "came to rest");
   else judge.find(new Finding("liveness", `after ${restMs / 1_000} s without faults, ${fault}`));
+}
+
+/** A node without `repeated-hold` is asked only once, so a lost request costs a minute. */
+function unrepeatedHoldMs({ machines }: World): number {
+  const canAllRepeat = machines.every(({ features }) => features().includes(repeatedHoldFeature));
+  return canAllRepeat ? 0 : transferMsMax([]);
 }
 
 type Lists = ReadonlyMap<Machine, readonly TaskView[]>;

@@ -47,6 +47,9 @@ const pooled = {
 
 export const pooledTypes = Object.keys(pooled) as readonly SimType[];
 
+/** Only the seeds with a hook have it. users/hooks.ts also applies it, with the hook. */
+const hooked = documents.plain;
+
 /** Types with a driver, which only the tests of drivers use. */
 const driven = {
   boxed: { command: "true", container: { image: "alpine", network: "none" }, cleanup },
@@ -69,6 +72,7 @@ export type SimType =
   | keyof typeof pooled
   | keyof typeof driven
   | keyof typeof withCleanup
+  | "hooked"
   | Workflow;
 
 /** The types that are not workflows. */
@@ -82,11 +86,14 @@ const entries: ReadonlyMap<string, TypeEntry> = new Map(
     ...workflowNames,
     ...cleanupTypes,
     "tidy-late" as const,
+    "hooked" as const,
   ].map((name) => [name, read(name)]),
 );
 
 function read(name: SimType): TypeEntry {
-  const document = { ...documents, ...pooled, ...driven, ...workflows, ...withCleanup }[name];
+  const document = { ...documents, ...pooled, ...driven, ...workflows, ...withCleanup, hooked }[
+    name
+  ];
   const reading = parseTaskType(name, document);
   if (reading.kind === "problems") throw new Error(JSON.stringify(reading.problems));
   const configFile = `/types/${name}.toml`;

@@ -1,13 +1,18 @@
+import { batchesFeature, repeatedHoldFeature, transfersFeature } from "../../src/core/features.ts";
 import type { NodeId } from "../../src/core/ids.ts";
+import type { PeerMessage } from "../../src/core/peer/message.ts";
+import { createCrontabDriver } from "../../src/engine/drivers/crontab-driver.ts";
 import type { StoreOperation } from "../../src/ports/store.ts";
 import { createChance, type Chance } from "../support/chance.ts";
 import { createTimeline } from "../support/timeline.ts";
 import { keySpace, type Cluster, type History } from "./cluster.ts";
 import { createDisturbances } from "./faults/disturbances.ts";
 import { createMachine, type Machine, type MachineWatch } from "./host/machine.ts";
+import { createTransfers, type TransferWatch } from "./host/sim-transfers.ts";
 import { throughBytes } from "./host/through-bytes.ts";
 import { Finding } from "./judge/finding.ts";
 import { createJudge, type Judge } from "./judge/judge.ts";
+import { featureOf, messageFault, transferFault } from "./judge/transfer-rules.ts";
 import { createSimNetwork, type SimNetwork } from "./network/sim-network.ts";
 import { createVoices, plainVoices } from "./network/voice.ts";
 import { createWeather, type Weather } from "./network/weather.ts";
@@ -26,6 +31,12 @@ export interface World extends Cluster {
   readonly hasSizes: boolean;
   /** Whether users edit running tasks. */
   readonly hasAmendments: boolean;
+  /** Whether a few kilobytes count as large, and users upload such files. */
+  readonly hasLargeUploads: boolean;
+  /** Whether a sender delivers events to a hook. */
+  readonly hasHook: boolean;
+  /** Whether some tasks have the driver `crontab`. */
+  readonly hasCronJobs: boolean;
   /** Faults are over, and nobody asks for anything new. */
   isCalm: boolean;
 }
@@ -60,7 +71,6 @@ export function createWorld(
   const weather = createWeather(chance);
   // Drawn apart, so that all other seeds live as they did before.
   const voices = plan === undefined ? createVoices(createChance(-seed), trace) : plainVoices;
-  const network = createSimNetwork({ timeline, chance, weather, trace, voices });
   const machines: Machine[] = [];
   const history: History = {
     hasLostRuns: false,
@@ -71,11 +81,16 @@ export function createWorld(
     disturbances: createDisturbances(timeline),
   };
   const judge = createJudge({ timeline, machines, history });
+  const sent = messageWatchOf(judge, trace, machines);
+  const network = createSimNetwork({ timeline, chance, weather, trace, voices, sent });
   const ground = { timeline, chance, weather, network, trace };
   const size = plan?.machines ?? chance.pick([1, 2, 3, 3, 3, 4, 5, 5, 7, 9]);
   const areClocksWild = plan === undefined && chance.holds(0.3);
   // Every tenth seed brings each record to its stored form and back, which takes its time.
   const asStored = chance.holds(0.1) ? throughBytes : (operation: StoreOperation) => operation;
+
+  const additions = additionsOf(seed, plan);
+  const types = [...simTypes, ...moreTypes, ...additions.types];
 
   const isFounder = createFounding(machines);
   const names = Array.from({ length: size }, (_, index) => `n${index + 1}`);
@@ -89,16 +104,21 @@ export function createWorld(
       { ...ground, watch: watchOf(judge, trace, () => machine) },
       {
         name,
-        types: [...simTypes, ...moreTypes].filter(() => plan !== undefined || chance.holds(0.9)),
+        types: types.filter(() => plan !== undefined || chance.holds(0.9)),
         tags: plan === undefined ? rareTags(chance) : [name],
         slots: plan?.slots ?? 1 + chance.below(3),
         aheadMs: (chance.float() * 2 - 1) * (areClocksWild ? anHourMs : 100),
         clockRate: 0.98 + chance.float() * 0.04,
         seeds: (self) => (isFounder(self) ? [] : seedsOf(self).map(network.addressOf)),
         asStored,
+        drivers: (_clock, runner) => [createCrontabDriver(runner, "user")],
+        transfers: additions.hasLargeUploads
+          ? createTransfers(chance, transferWatchOf(judge, trace, name))
+          : undefined,
         channels: plan?.hasChannel ? { ops } : {},
       },
     );
+    installLacking(machine, additions.optionalFeatures, chance, trace);
     machines.push(machine);
   }
   return {
@@ -112,7 +132,56 @@ export function createWorld(
     history,
     hasSizes: seed % 3 === 2,
     hasAmendments: seed % 4 === 2,
+    hasLargeUploads: additions.hasLargeUploads,
+    hasHook: additions.types.includes("hooked"),
+    hasCronJobs: seed % 5 === 4,
     isCalm: false,
+  };
+}
+
+/** These only change how nodes talk to each other, so no task requires them. */
+const peerFeatures = [batchesFeature, transfersFeature, repeatedHoldFeature];
+
+/** The moduli of all shares have no common factor, so that their combinations occur. */
+function additionsOf(seed: number, plan: Plan | undefined) {
+  const isRandom = plan === undefined;
+  return {
+    hasLargeUploads: isRandom && seed % 5 < 2,
+    types: isRandom && seed % 5 === 3 ? ["hooked" as const] : [],
+    optionalFeatures: isRandom && seed % 7 < 2 ? peerFeatures : [],
+  };
+}
+
+function installLacking(
+  machine: Machine,
+  optional: readonly string[],
+  chance: Chance,
+  trace: Trace,
+) {
+  const lacked = optional.filter(() => chance.holds(0.3));
+  for (const feature of lacked) trace.count(machine.name, `machine lacks ${feature}`);
+  machine.install(machine.features().filter((feature) => !lacked.includes(feature)));
+}
+
+function messageWatchOf(judge: Judge, trace: Trace, machines: readonly Machine[]) {
+  return (to: string, message: PeerMessage): void => {
+    const feature = featureOf(message);
+    const receiver = feature && machines.find(({ name }) => name === to);
+    if (!receiver) return;
+    trace.count(to, `message that needs ${feature}`);
+    judge.hold(`${to} is sent a message`, () => messageFault(receiver, message));
+  };
+}
+
+function transferWatchOf(judge: Judge, trace: Trace, name: string): TransferWatch {
+  return {
+    received(expected, blob, isDamaged) {
+      const { sha256, offset } = expected;
+      if (isDamaged) return trace.count(name, "transfer damaged", () => sha256);
+      trace.count(name, offset > 0 ? "transfer resumed" : "transfer in one go", () => sha256);
+      judge.hold(`${name} receives ${sha256}`, () => transferFault(expected, blob));
+    },
+    forwarded: (sha256) => trace.count(name, "piece forwarded", () => sha256),
   };
 }
 
@@ -148,6 +217,7 @@ function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWat
   return {
     started(request) {
       count("command starts", () => `${request.id}/${request.attempt}`);
+      if (request.sparesDescendants) count("crontab job starts", () => request.id);
       if ("OUTPUT" in request.environment)
         machine().files().write(request.id, output.path, output.content);
       judge.started(machine(), request);

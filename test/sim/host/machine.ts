@@ -35,6 +35,7 @@ import { createSimPacks, type ItemRun } from "./sim-packs.ts";
 import { createSimProcess, type SimProcess } from "./sim-process.ts";
 import { connectRunner } from "./sim-runner.ts";
 import { openSimStore, type SimStore } from "./sim-store.ts";
+import { largeBytes, type Transfers } from "./sim-transfers.ts";
 
 /** A machine with its disk, its keeper, and a daemon when one runs. */
 export interface Machine {
@@ -129,6 +130,7 @@ export interface MachineOptions {
   readonly courier?: Courier;
   /** Opens the configured drivers, at each start of the daemon. */
   readonly drivers?: ((clock: Clock, runner: Runner) => readonly Driver[]) | undefined;
+  readonly transfers?: Transfers | undefined;
   readonly borrowing?: Pick<EngineOptions, "temporary" | "allocations" | "name">;
   /** How wrong its wall clock is, and how fast its steady one. */
   readonly aheadMs: number;
@@ -207,7 +209,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
         clock.of(process),
         options,
       ),
-      files: onDisk(files, disk, process),
+      files: onDisk(options.transfers?.(files, disk, process) ?? files, disk, process),
       types: createSimTypes(options.types),
       log,
       metrics,
@@ -227,6 +229,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       channels,
       capacity,
       fairShare: options.fairShare,
+      ...(options.transfers && { largeBytes }),
       ...options.borrowing,
     });
     const life: Daemon = { process, store, engine, servesFrom: undefined, endReason: undefined };

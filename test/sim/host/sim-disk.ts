@@ -37,6 +37,8 @@ export interface SimDisk {
   directoryMs(): number;
   /** The cluster secrets in `cluster.json`. */
   keyring: Keyring;
+  /** The unfinished files of large transfers, by hash. */
+  readonly incoming: Map<string, Uint8Array>;
   /** Absent while all is well. */
   fault: DiskFault | undefined;
   /** Multiplies the time of each sync. */
@@ -64,6 +66,7 @@ export function createSimDisk(
   return {
     fault: undefined,
     slowness: 1,
+    incoming: new Map(),
     keyring: foundingKeyring,
     get: (name, key) => table(name).get(key),
     rows(name, { from = "", to, limit = Number.POSITIVE_INFINITY } = {}) {

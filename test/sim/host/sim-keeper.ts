@@ -100,7 +100,7 @@ export function createSimKeeper(deps: SimKeeperDeps): SimKeeper {
     },
   });
   const queue = createStartQueue<RunRequest>(
-    () => commands.running().length,
+    () => commands.running().filter(({ request }) => !request.sparesDescendants).length,
     ({ maxRunning: _maxRunning, ...request }) => keeper.start(request),
   );
 

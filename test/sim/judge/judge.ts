@@ -1,4 +1,5 @@
 import { BlanketError } from "../../../src/core/errors.ts";
+import type { DeliveryResult } from "../../../src/core/hook/hook.ts";
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
 import type { RunEnd } from "../../../src/core/journal.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
@@ -16,6 +17,7 @@ import { denialFault } from "./denial.ts";
 import { editFault, saysUnchanged } from "./edit-rule.ts";
 import { Finding } from "./finding.ts";
 import { createGroupJudge } from "./group-judge.ts";
+import { createHookRule } from "./hook-rule.ts";
 import { createPoolJudge } from "./pool-rules.ts";
 import { createScheduleBook } from "./schedule-rules.ts";
 import { runsNow, startFault } from "./start-rules.ts";
@@ -32,6 +34,8 @@ export interface Judge {
   decidedRuns(): readonly TaskId[];
   finding(): Finding | undefined;
   find(finding: Finding): void;
+  /** Keeps what the check says is wrong with the subject. */
+  hold(subject: string, check: () => string | undefined): void;
   /** A command was started, or has ended; `end` is absent where the power went. */
   started(machine: Machine, request: RunRequest): void;
   ended(machine: Machine, request: RunRequest, end: RunEnd | undefined): void;
@@ -44,6 +48,8 @@ export interface Judge {
   retried(order: string): void;
   /** 201, or 200 where its key had made the task before, for the submission with this mark. */
   accepted(asked: Asked, task: TaskView, order: string): void;
+  /** The response to a delivery of the event with this mark. */
+  delivered(asked: Asked, order: string, result: DeliveryResult): void;
   /** 200 for an edit that leaves this mark in the task's environment. */
   edited(machine: Machine, task: TaskView, mark: string): void;
   /** 200 for an edit that adds this label, and changes nothing that decides what runs. */
@@ -71,6 +77,7 @@ export function createJudge(cluster: Cluster): Judge {
   const pools = createPoolJudge(cluster, tasks, votes);
   const cleanups = createCleanupJudge(tasks, votes);
   const amendments = createAmendJudge(votes);
+  const hookFault = createHookRule(votes.isForgotten);
   /** Ids of started tasks by submission, and how many there may be. */
   const startedFor = new Map<string, Set<string>>();
   const grantedFor = new Map<string, number>();
@@ -105,6 +112,7 @@ export function createJudge(cluster: Cluster): Judge {
     decidedRuns: () =>
       [...schedules.runs].flatMap((ids) => (ids.some(votes.isForgotten) ? [] : [ids[0]])),
     finding: () => found,
+    hold,
     find(finding) {
       found ??= finding;
     },
@@ -172,17 +180,15 @@ export function createJudge(cluster: Cluster): Judge {
     },
     retried: (order) => void grantedFor.set(order, (grantedFor.get(order) ?? 0) + 1),
     accepted(asked, task, order) {
-      const { machine } = asked;
-      const facts = tasks.of(task.id);
-      facts.voters ??= machine.disk().get("task", facts.id)?.chain.at(-1)?.voters;
-      const hadMet = (other: Machine): boolean =>
-        (metAt.get(`${machine.nodeId()} ${other.nodeId()}`) ?? 0) <= asked.askedAt;
-      hold(`${machine.name} accepts ${task.id}`, () =>
-        task.defaultEnv["ORDER"] === order
-          ? acceptanceFault(cluster, machine, facts.id, hadMet)
-          : "it is not what was submitted",
+      hold(`${asked.machine.name} accepts ${task.id}`, () =>
+        task.defaultEnv["ORDER"] === order ? undefined : "it is not what was submitted",
       );
+      acknowledged(asked, task.id);
       told(asked, task);
+    },
+    delivered(asked, order, result) {
+      hold(`${asked.machine.name} takes ${order}`, () => hookFault(order, result));
+      if (result.outcome !== "held" && result.task !== null) acknowledged(asked, result.task);
     },
     edited(machine, { id, revision, attempt }, mark) {
       const facts = tasks.of(id);
@@ -218,6 +224,16 @@ export function createJudge(cluster: Cluster): Judge {
       hold(`${machine.name} does not know ${id}`, () => denialFault(machine, facts));
     },
   };
+
+  function acknowledged({ machine, askedAt }: Asked, id: string): void {
+    const facts = tasks.of(id);
+    facts.voters ??= machine.disk().get("task", id)?.chain.at(-1)?.voters;
+    const hadMet = (other: Machine): boolean =>
+      (metAt.get(`${machine.nodeId()} ${other.nodeId()}`) ?? 0) <= askedAt;
+    hold(`${machine.name} accepts ${id}`, () =>
+      acceptanceFault(cluster, machine, facts.id, hadMet),
+    );
+  }
 
   function holdEdits({ name }: Machine, facts: TaskFacts): void {
     const { id } = facts;

@@ -1,3 +1,4 @@
+import { crontabDriverName } from "../../../src/core/driver/names.ts";
 import type { TaskState } from "../../../src/core/task/state.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import { hasCome, type Cluster } from "../cluster.ts";
@@ -80,12 +81,24 @@ const rules: readonly Rule[] = [
     return missing && `its node does not support the feature ${missing} (I14)`;
   },
 
+  function hasItsDriver({ machine, request }) {
+    const spec = machine.disk().get("task", request.id)?.decided.spec;
+    const isJob = request.sparesDescendants === true;
+    if (spec === undefined || isJob === (spec.driver === crontabDriverName)) return undefined;
+    return `it has the driver ${spec.driver ?? "local"}, and another one starts it`;
+  },
+
   function fits({ machine }) {
     return capacityFault(machine.keeper().requests());
   },
 
   function hasSlot({ machine }) {
-    const isOver = machine.keeper().requests().length > machine.slots;
+    // The driver `crontab` marks its jobs so, and they take no slot.
+    const inSlots = machine
+      .keeper()
+      .requests()
+      .filter((each) => !each.sparesDescendants);
+    const isOver = inSlots.length > machine.slots;
     return isOver ? "its node runs more commands than it has slots (I31)" : undefined;
   },
 

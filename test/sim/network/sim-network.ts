@@ -33,6 +33,8 @@ export interface SimNetworkDeps {
   readonly weather: Weather;
   readonly trace: Trace;
   readonly voices?: Voices;
+  /** Hears of each message for a connected machine. */
+  readonly sent?: (machine: string, message: PeerMessage) => void;
   /** Whether a frame can hold that; unless given nothing is measured, which takes its time. */
   readonly fits?: (message: PeerMessage) => boolean;
 }
@@ -44,6 +46,7 @@ interface State {
   readonly stations: Map<string, Station>;
   readonly addresses: Map<string, string>;
   readonly fits: (message: PeerMessage) => boolean;
+  readonly sent: SimNetworkDeps["sent"];
 }
 
 /** Between dials, doubled each time. */
@@ -54,6 +57,7 @@ const lingerMs = 50;
 export function createSimNetwork({
   voices = plainVoices,
   fits = () => true,
+  sent,
   ...given
 }: SimNetworkDeps): SimNetwork {
   const stations = new Map<string, Station>();
@@ -72,7 +76,7 @@ export function createSimNetwork({
   const streams = createStreams(deps, (station, peer) => {
     for (const seek of station.seeks) if (seek.peer === peer) reach(state, station, seek);
   });
-  const state: State = { deps, streams, stations, addresses, fits };
+  const state: State = { deps, streams, stations, addresses, fits, sent };
   let moves = 0;
 
   function addressOf(machine: string): string {
@@ -168,6 +172,7 @@ function portOf(state: State, station: Station, address: () => string): Network 
     send(to, message) {
       if (!state.fits(message)) return false;
       const end = station.ends.get(to);
+      if (end !== undefined) state.sent?.(end.peer.machine, message);
       const heard = end && station.voice(message);
       return heard === undefined ? end !== undefined : (end?.lane.send(heard) ?? false);
     },

@@ -15,6 +15,7 @@ import { scheduleBugs } from "./schedule-bugs.ts";
 import { shareBugs } from "./share-bugs.ts";
 import { shownBugs } from "./shown-bugs.ts";
 import { taskBugs } from "./task-bugs.ts";
+import { transferBugs } from "./transfer-bugs.ts";
 
 /** All flaws that the simulation must find; see docs/simulation.md#planted-flaws. */
 export const bugs: Bugs = {
@@ -33,6 +34,7 @@ export const bugs: Bugs = {
   ...gangBugs,
   ...shareBugs,
   ...loadBugs,
+  ...transferBugs,
 };
 
 export const bugNames = Object.keys(bugs);

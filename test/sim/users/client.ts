@@ -22,6 +22,8 @@ const refusals: ReadonlySet<string> = new Set([
   "TASK_UNDECIDED",
   "FEATURE_UNSUPPORTED",
   "SCHEDULE_UNKNOWN",
+  "HOOK_UNKNOWN",
+  "HOOK_UNAVAILABLE",
   // An edit whose time goes with another one that the user had not seen.
   "FIELD_INVALID",
 ]);

@@ -1,3 +1,4 @@
+import { crontabDriverName } from "../../../src/core/driver/names.ts";
 import type { Submission } from "../../../src/core/task/submission.ts";
 import type { Chance } from "../../support/chance.ts";
 import { beginning } from "../host/host-clock.ts";
@@ -5,7 +6,7 @@ import { environmentOf } from "../host/program.ts";
 import { gpuShare } from "../judge/capacity-rule.ts";
 import { typeOf, type SimType } from "../types.ts";
 import type { World } from "../world.ts";
-import { fileOf } from "./uploads.ts";
+import { anyFile } from "./uploads.ts";
 
 /** Makes what users submit; `order` is in the environment and tells them apart. */
 export interface Submissions {
@@ -36,13 +37,14 @@ export function createSubmissions(
       if (before.length > 0 && chance.holds(0.1)) return chance.pick(before)[1];
       orders += 1;
       const plain = { ...submissionOf(world, scope, `order-${orders}`, types), ...sizeOf(world) };
-      const submission = vary
+      const varied = vary
         ? vary(
             chance,
             plain,
             known.map(({ id }) => id),
           )
         : plain;
+      const submission = { ...varied, ...driverOf(world, varied) };
       if (submission.key !== undefined) keyed.push([scope, submission]);
       if (keyed.length > keyedMax) keyed.shift();
       return submission;
@@ -63,7 +65,7 @@ function submissionOf(
   return {
     type,
     tags: chance.holds(0.05) ? ["rare"] : [],
-    files: chance.holds(0.2) ? [fileOf(order)] : [],
+    files: chance.holds(0.2) ? [anyFile(world, order)] : [],
     environment: { TYPE: type, ORDER: order, ...programFor(chance, type) },
     ...(chance.holds(0.15) ? { key: `${scope}, ${chance.below(20)}` } : {}),
     ...(chance.holds(0.2) ? { priority: chance.below(3) } : {}),
@@ -83,6 +85,12 @@ function sizeOf({ hasSizes, chance }: World): Pick<Submission, "resources"> {
         chance.pick([{ gpus: 1 }, gpuShare(400), gpuShare(700), { gpus: 2 }])),
     },
   };
+}
+
+/** The driver `crontab` reserves no resources, and runs no gangs. */
+function driverOf({ hasCronJobs, chance }: World, { resources, gang }: Submission) {
+  const isJob = hasCronJobs && (resources ?? gang) === undefined && chance.holds(0.3);
+  return isJob ? { driver: crontabDriverName } : {};
 }
 
 /** Most commands are short; one in fifty hangs until somebody ends it. */

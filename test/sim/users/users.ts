@@ -2,10 +2,12 @@ import type { TaskId } from "../../../src/core/ids.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
 import type { Machine } from "../host/machine.ts";
+import { uploadsFault } from "../judge/transfer-rules.ts";
 import { simTypes } from "../types.ts";
 import type { World } from "../world.ts";
 import { amendRunning } from "./amendments.ts";
 import { createClient, type Client } from "./client.ts";
+import { createHookSender } from "./hooks.ts";
 import { createOperator, type Operator } from "./operator.ts";
 import { createSubmissions, type Submissions, type Variation } from "./submissions.ts";
 import { submitWhole } from "./uploads.ts";
@@ -65,10 +67,12 @@ export function createUsers(world: World, vary?: Variation, types = simTypes): U
     known: [],
     edits: 0,
   };
+  const sendEvent = createHookSender(world, client, (task) => state.known.push(task));
   return {
     client,
     operator,
     act() {
+      if (world.hasHook && world.chance.holds(0.2)) return sendEvent();
       if (world.hasAmendments && world.chance.holds(0.3)) amendRunning(world, client);
       let left = world.chance.below(weights);
       for (const [weight, act] of actions) {
@@ -90,13 +94,17 @@ function submit({ world, client, submissions, known }: State): void {
     client.ask(
       node,
       ["submit", `${submission.type}, ${order}`],
-      (control) => submitWhole(control, submission),
-      ({ task }, question) => {
+      (control) => submitWhole(world, node, control, submission),
+      ({ task, created }, question) => {
         // 202: its key can't be decided now, and nothing is promised.
         if (task.state === "HELD") return;
         trace.count(node.name, "task accepted", () => task.id);
         known.push({ id: task.id, order });
         judge.accepted(question, task, order);
+        const hashes = created ? submission.files.map(({ sha256 }) => sha256) : [];
+        judge.hold(`${node.name} accepts ${task.id}`, () =>
+          uploadsFault(world, node, task.id, hashes),
+        );
       },
     );
   }
