@@ -2,6 +2,7 @@ import { createScene } from "../scene.ts";
 import { witness, type Life } from "../simulate.ts";
 import { amendStories } from "./amend-stories.ts";
 import { backlogStories } from "./backlog-stories.ts";
+import { backupStories } from "./backup-stories.ts";
 import { changeStories } from "./change-stories.ts";
 import { clockStories } from "./clock-stories.ts";
 import { diskStories } from "./disk-stories.ts";
@@ -39,6 +40,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...amendStories,
   ...shareStories,
   ...loadStories,
+  ...backupStories,
 };
 
 /** Leads the cluster of a seed through a story; chance decides how long everything takes. */
