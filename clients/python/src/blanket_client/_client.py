@@ -283,7 +283,9 @@ class Task:
 
     def _long_poll(self, seconds: float) -> Task:
         path = f"/task/{self.id}?wait={math.ceil(min(seconds, LONG_POLL_SECONDS) * 1000)}ms"
-        self.fields = self._cluster.through(lambda node: ask(node, "GET", path), is_repeatable=False)
+        self.fields = self._cluster.through(
+            lambda node: ask(node, "GET", path), is_repeatable=False
+        )
         return self
 
     def failure(self) -> TaskFailed:
