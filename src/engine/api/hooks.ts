@@ -24,6 +24,7 @@ import { callNode } from "../membership/call-node.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
 import { settable } from "./access/restricted.ts";
 import { fetchAllRules, type InputRulesDeps } from "./input-rules.ts";
 
@@ -32,6 +33,7 @@ interface HookApiDeps extends InputRulesDeps {
   readonly replica: Replica;
   readonly named: NamedIndex;
   readonly pendingSubmissions: PendingSubmissions;
+  readonly keyedSubmitter: KeyedSubmitter;
   readonly secrets: Secrets;
   readonly appliedHooks: AppliedHooks;
   readonly deliveryLog: DeliveryLog;
@@ -117,8 +119,11 @@ async function findEarlier(
   const { ports, replica, members } = deps;
   if (key === undefined) return undefined;
   const id = taskIdOf(ports.hash, { kind: "key", namespace: "", key });
-  await replica.live(id)?.committed;
-  const record = replica.isOver(id, members.time()) ? undefined : await replica.fetch(id);
+  // A delivery in progress has a record before enough nodes have stored it.
+  const record = await deps.keyedSubmitter.withKeyLock(id, async () => {
+    await replica.live(id)?.committed;
+    return replica.isOver(id, members.time()) ? undefined : replica.fetch(id);
+  });
   // A user's task with this key is a conflict, which the submission reports.
   if (record?.decided.spec.owner !== hookSubmitter(hook.name)) return undefined;
   const first = record.decided.spec.files.find(({ path }) => path === payloadPath);

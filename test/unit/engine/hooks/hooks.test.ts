@@ -49,6 +49,20 @@ test("an event has one task: on two nodes, after a change of the type, and after
   expect(starts()).toBe(1);
 });
 
+test("a duplicate is confirmed only when a second node has the task", async () => {
+  const { cluster, deliver } = await start("otter");
+  const { rabbit, otter } = cluster.machines;
+  const stored = ({ disk }) => disk().rows("task").length;
+  const before = stored(rabbit);
+  cluster.weather.slow("rabbit", "otter", 400);
+  const first = rabbit.ask((api) => api.deliver("push", push("a")));
+  await cluster.until("the only voter has the task", async () => stored(rabbit) > before);
+  const { outcome, task } = await deliver(push("a"));
+  expect(outcome).toBe("duplicate");
+  expect(otter.disk().get("task", task)).toBeDefined();
+  expect(await first).toMatchObject({ outcome: "started", task });
+});
+
 test("without a quorum a delivery is held, and the list names the missing nodes", async () => {
   const { cluster, deliver, listed, starts } = await start("otter", "badger");
   await deliver(signed({ deleted: true }), "otter");
