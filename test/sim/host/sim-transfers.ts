@@ -28,8 +28,8 @@ interface State {
   readonly files: Files;
   readonly disk: SimDisk;
   readonly process: SimProcess;
-  /** How many transfers of each blob are in progress. */
-  readonly senders: Map<string, number>;
+  /** By hash. An arrival lasts for as long as any sender feeds it. */
+  readonly arrivals: Map<string, { senders: number }>;
 }
 
 /**
@@ -38,7 +38,7 @@ interface State {
  */
 export function createTransfers(chance: Chance, watch: TransferWatch): Transfers {
   return (files, disk, process) => {
-    const state: State = { chance, watch, files, disk, process, senders: new Map() };
+    const state: State = { chance, watch, files, disk, process, arrivals: new Map() };
     // An unfinished file is not synced, so a crash can damage its end.
     for (const [sha256, bytes] of disk.incoming)
       if (chance.holds(0.3)) disk.incoming.set(sha256, Uint8Array.from(bytes).fill(garbage, -1));
@@ -47,17 +47,13 @@ export function createTransfers(chance: Chance, watch: TransferWatch): Transfers
       storeBlob: (chunks, bytesMax, expected) =>
         expected ? receive(state, chunks, bytesMax, expected) : files.storeBlob(chunks, bytesMax),
       heldBytes: (sha256) => files.heldBytes(sha256) || (disk.incoming.get(sha256)?.length ?? 0),
-      isArriving: (sha256) => isArriving(state, sha256),
+      isArriving: (sha256) => state.arrivals.has(sha256),
       readBlob: (sha256, slice) =>
-        isArriving(state, sha256) || files.heldBytes(sha256) >= largeBytes
+        state.arrivals.has(sha256) || files.heldBytes(sha256) >= largeBytes
           ? readPieces(state, sha256, slice)
           : files.readBlob(sha256, slice),
     };
   };
-}
-
-function isArriving({ senders }: State, sha256: string): boolean {
-  return (senders.get(sha256) ?? 0) > 0;
 }
 
 async function receive(
@@ -66,13 +62,15 @@ async function receive(
   bytesMax: number,
   expected: ExpectedBlob,
 ): Promise<StoredBlob> {
-  const { files, disk, senders, watch } = state;
+  const { files, disk, arrivals, watch } = state;
   const { sha256, offset } = expected;
-  if (offset === 0 && !isArriving(state, sha256)) disk.incoming.delete(sha256);
+  if (offset === 0 && !arrivals.has(sha256)) disk.incoming.delete(sha256);
   let bytes = disk.incoming.get(sha256)?.subarray(0, offset) ?? new Uint8Array();
   if (bytes.length < offset)
     throw new BlanketError("UPLOAD_INVALID", "the upload has not got that far.");
-  senders.set(sha256, (senders.get(sha256) ?? 0) + 1);
+  const arrival = arrivals.get(sha256) ?? { senders: 0 };
+  arrivals.set(sha256, arrival);
+  arrival.senders += 1;
   try {
     for await (const chunk of chunks) {
       if (disk.fault !== undefined) {
@@ -87,7 +85,8 @@ async function receive(
     watch.received(expected, blob, bytes.includes(garbage));
     return blob;
   } finally {
-    senders.set(sha256, (senders.get(sha256) ?? 0) - 1);
+    arrival.senders -= 1;
+    if (arrival.senders === 0) arrivals.delete(sha256);
   }
 }
 
@@ -101,12 +100,13 @@ async function* readPieces(
   [start, end]: readonly [number, number] = [0, Infinity],
 ): AsyncGenerator<Uint8Array> {
   const { chance, files, disk, process, watch } = state;
+  const arrival = state.arrivals.get(sha256);
   let stored: Uint8Array | undefined;
   for (let position = start; position < Math.min(end, stored?.length ?? Infinity);) {
     await process.answer(50 + chance.float() * 450, () => undefined);
     if (stored === undefined && (await files.hasBlob(sha256)))
       stored = Buffer.concat(await Array.fromAsync(files.readBlob(sha256)));
-    if (stored === undefined && !isArriving(state, sha256))
+    if (stored === undefined && !arrival?.senders)
       throw new BlanketError("UPLOAD_INVALID", "the upload broke off.");
     const available = stored ?? disk.incoming.get(sha256) ?? new Uint8Array();
     const piece = available.subarray(position, Math.min(end, position + pieceBytes));
