@@ -202,6 +202,8 @@ export const limits = {
   largestResultsMax: 3,
   /** Access tokens per cluster, including revoked ones. Every node keeps all of them in memory. */
   accessTokensMax: 10_000,
+  /** Owners whose last turn fair share remembers. The others count as having waited longest. */
+  ownerTurnsMax: 1_000,
   /** Task types that one token can be restricted to, so that it fits in a frame. */
   tokenTypesMax: 100,
   /** Recent uploads by restricted tokens that a node remembers, about 300 bytes each. */

@@ -1,3 +1,4 @@
+import { limits } from "../../core/limits.ts";
 import { bottleneckOf, compareShares, type Shares } from "../../core/placement/fair-share.ts";
 import type { CompareShares } from "../../core/placement/ready-queue.ts";
 import { addCount } from "../../core/stats/histogram.ts";
@@ -40,7 +41,12 @@ export function createFairShare(deps: FairShareDeps): FairShare {
   const recount = () => (counted = undefined);
   function tookTurn(owner: string, bottleneck: string | undefined): void {
     turns += 1;
-    for (const { lastTurn } of talliesFor(all, bottleneck)) lastTurn.set(owner, turns);
+    for (const { lastTurn } of talliesFor(all, bottleneck)) {
+      lastTurn.delete(owner);
+      lastTurn.set(owner, turns);
+      const [oldest] = lastTurn.size > limits.ownerTurnsMax ? lastTurn.keys() : [];
+      if (oldest !== undefined) lastTurn.delete(oldest);
+    }
     recount();
   }
   replica.onReplaced((record, before) => {

@@ -1,7 +1,9 @@
 /** Goal: one owner's backlog does not hold up another's tasks. Method: clusters in virtual time. */
 import { expect, it, vi } from "vitest";
 
+import { limits } from "../../../../src/core/limits.ts";
 import { readResources } from "../../../../src/core/resources/parse-resources.ts";
+import { createFairShare } from "../../../../src/engine/dispatch/fair-share.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
 const [one, two] = [{ owner: "one" }, { owner: "two" }];
@@ -176,4 +178,18 @@ it("lists a pool's waiting tasks in turns", async () => {
   await pass(300);
   const { waiters } = await at((control) => control.pool("alone"));
   expect(waiters.map(({ name }) => name).join("")).toBe("babaa");
+});
+
+it("remembers the turns of only the most recent owners", () => {
+  const replica = { onReplaced() {}, rows: { bucket: () => [] } };
+  const fairShare = createFairShare({ options: {}, replica, workers: { groups: () => [] } });
+  for (let number = 0; number < 5_000; number += 1) {
+    fairShare.tookTurn(`token-${number}`, "gpus");
+    if (number % 100 === 0) fairShare.tookTurn("regular", "gpus");
+  }
+  const shares = fairShare.shares();
+  for (const { lastTurn } of [shares, shares.within.get("gpus")]) {
+    expect(lastTurn.size).toBe(limits.ownerTurnsMax);
+    expect(["regular", "token-4999"].filter((owner) => !lastTurn.has(owner))).toEqual([]);
+  }
 });
