@@ -162,7 +162,11 @@ async function removeAll(
   const records = toDelete.flatMap(({ record }) => record ?? []);
   for (const { id } of records) await removeFiles(deps, id);
   const tombstones = new Map(records.map((record) => [record.origin, deps.gone.add(record)]));
-  await ports.store.write([...records.flatMap(deletions), ...tombstones.values()]);
+  // A vote that overtakes the first write of a record stores a draft beside it.
+  const drafts = toDelete
+    .filter(({ id }) => votes.drafts.has(id))
+    .map(({ id }): StoreOperation => ({ kind: "delete", table: "draft", key: id }));
+  await ports.store.write([...records.flatMap(deletions), ...drafts, ...tombstones.values()]);
   for (const { id } of toDelete) {
     replica.forget(id);
     replica.drop(id);

@@ -92,3 +92,16 @@ it("votes on tasks that have ended are on disk alone", async () => {
     expect(metrics().gaugeValue("tasks_voted_on")).toBeLessThanOrEqual(before);
   }
 });
+
+it("deletes a draft that was stored after its task had arrived", async () => {
+  const { machines, ...cluster } = await startVirtualCluster({ rabbit: {} });
+  const { id } = await cluster.submit("rabbit", 10, { key: "weekly" });
+  await cluster.reaches("rabbit", id, "SUCCESS");
+  const disk = machines.rabbit.disk();
+  machines.rabbit.killDaemon();
+  disk.apply([{ kind: "put", table: "draft", key: id, value: disk.get("task", id) }]);
+  await cluster.start("rabbit");
+  machines.rabbit.clock.set(daysMs);
+  await cluster.pass(2 * roundMs);
+  expect([disk.get("task", id), disk.get("draft", id)]).toEqual([undefined, undefined]);
+});
