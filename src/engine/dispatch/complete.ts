@@ -237,14 +237,18 @@ async function decideEnd(
 ): Promise<ChangeResult | undefined> {
   const { ports, session } = deps;
   const journal = { kind: "delete", table: "journal", key: attemptKey(task.id, attempt) } as const;
-  const change = {
-    command,
-    amend: (record: TaskRecord) => withEnded(record, command),
-    more: [journal],
-  };
+  let isStoredHere = false;
+  function amend(record: TaskRecord): TaskRecord {
+    isStoredHere = true;
+    return withEnded(record, command);
+  }
+  const change = { command, amend, more: [journal] };
   const { boot } = session;
   for (let waits = 0; ; waits += 1) {
     const result = await decideAfterClaim(deps, task, change);
+    // If a peer delivered the closed record during the ballot, `more` was not written.
+    if (result.kind === "decided" && result.applied && !isStoredHere)
+      await ports.store.write([journal]);
     if (result.kind === "decided" || result.kind === "collected") return result;
     ports.log.debug("the voters could not decide an outcome; retrying", { task: task.id, attempt });
     const isRefused = result.kind === "refused";

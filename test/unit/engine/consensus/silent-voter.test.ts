@@ -26,3 +26,24 @@ it("the third voter is asked in place of one that is silent", async () => {
     expect.objectContaining({ name: "otter", state: "alive" }),
   );
 });
+
+it("an outcome that its node first hears of from a peer leaves no journal entry", async () => {
+  let isSilent = false;
+  const voice = (message) =>
+    isSilent && message.answer?.kind === "register" ? undefined : message;
+  const cluster = await startVirtualCluster({
+    rabbit: { tags: ["here"] },
+    otter: { voice },
+    badger: { voice },
+  });
+  const { id } = await cluster.submit("rabbit", 1_000, { tags: ["here"] });
+  await cluster.reaches("otter", id, "RUNNING");
+  isSilent = true;
+  await cluster.pass(1_100);
+  await expect(cluster.ask("otter", (control) => control.cancel(id))).rejects.toMatchObject({
+    code: "TRANSITION_ILLEGAL",
+  });
+  await cluster.reaches("rabbit", id, "SUCCESS");
+  await cluster.pass(30_000);
+  expect(cluster.machines.rabbit.disk().rows("journal")).toEqual([]);
+});
