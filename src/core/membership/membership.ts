@@ -125,7 +125,7 @@ function sendHello(state: Membership, to: NodeId): MembershipStep {
 
 /** A refused connection proves that the boot that held the stream is dead, but not a later one. */
 function loseStream(state: Membership, peer: NodeId, isRefused: boolean, now: number): Membership {
-  const lost = withContact(state, peer, { isConnected: false, missed: 0 });
+  const lost = withContact(state, peer, { isConnected: false, missed: 0, confirmed: new Map() });
   const known = state.known.get(peer);
   if (!isAlive(known)) return lost;
   const isOver = isRefused && known?.member.boot === state.contacts.get(peer)?.life?.boot;
