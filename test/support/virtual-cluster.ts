@@ -8,7 +8,7 @@ import type { TaskState } from "../../src/core/task/state.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { Control } from "../../src/ports/control/control.ts";
-import type { Network } from "../../src/ports/network.ts";
+import type { Network, NetworkListener } from "../../src/ports/network.ts";
 import { createMachine, type Machine, type MachineOptions } from "../sim/host/machine.ts";
 import { environmentOf } from "../sim/host/program.ts";
 import { createSimProcess } from "../sim/host/sim-process.ts";
@@ -36,6 +36,8 @@ export interface VirtualMember extends Pick<
   readonly joins?: readonly string[];
   /** What others hear of its messages, where that is not what it says. */
   readonly voice?: Voice;
+  /** Receives the network listener of each of its daemons. */
+  readonly onListen?: (listener: NetworkListener) => void;
 }
 
 /** Whole engines that reach each other, in virtual time: hours pass at once. */
@@ -80,6 +82,15 @@ export async function startVirtualCluster<Name extends string>(
     encodeFrame(message).length <= limits.frameBytesMax;
   const voices = (name: string) => members[name as Name]?.voice ?? plainVoices(name);
   const network = createSimNetwork({ timeline, chance, weather, trace, fits, voices });
+  const { attach } = network;
+  network.attach = (process, id, name) => {
+    const port = attach(process, id, name);
+    const listen: Network["listen"] = (listener, bulk) => {
+      members[name as Name]?.onListen?.(listener);
+      port.listen(listener, bulk);
+    };
+    return { ...port, listen };
+  };
   const startedOn: Name[] = [];
   const watch = {
     ended() {},

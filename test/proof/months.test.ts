@@ -1,0 +1,31 @@
+/**
+ * Goal: what a node stores and holds in memory levels off, apart from what docs/limits.md lists.
+ * Method: `npm run sim:months`, in a process of its own because it lowers limits and plants leaks.
+ */
+import { expect, it } from "vitest";
+
+import { runMonths } from "../support/simulator.ts";
+
+const month = ["--shifts", "6", "--shift-days", "5"];
+
+it("levels off in a month with a shift every five days", { tags: "smoke" }, async () => {
+  const { code, output } = await runMonths(...month);
+  expect(code, output).toBe(0);
+});
+
+it("levels off in half a year of daily shifts", async () => {
+  const { code, output } = await runMonths("--shifts", "181");
+  expect(code, output).toBe(0);
+});
+
+it("grows only as documented if names are deleted and voters are replaced", async () => {
+  const { code, output } = await runMonths("--shifts", "19", "--shift-days", "3", "--tombstones");
+  expect(code, output).toBe(0);
+});
+
+it("finds a planted leak in the store and one in memory", async () => {
+  const { code, output } = await runMonths(...month, "--leak");
+  expect(code, output).toBe(1);
+  expect(output).toContain("GROWS: register keys");
+  expect(output).toMatch(/GROWS: \w+\.sources /);
+});

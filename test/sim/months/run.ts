@@ -1,0 +1,67 @@
+import type { TableName } from "../../../src/core/stored-tables.ts";
+import { countEntries, type Sizes } from "./census.ts";
+import { dayMs, startSite, work } from "./workload.ts";
+
+export interface Plan {
+  /** From the start of one shift to the start of the next. */
+  readonly shiftDays: number;
+  readonly leavesTombstones: boolean;
+}
+
+/** For schedules to tick, and for leases to expire. */
+const idleMs = 10_000;
+/** Enough for the nodes to reconnect, catch up on schedules and delete what has expired. */
+const wakeMs = 15_000;
+
+/**
+ * An idle day costs over two minutes of CPU time, so all machines are suspended between shifts.
+ * Their wall and monotonic clocks go on, and no daemon loses its memory.
+ */
+export async function startShifts({ shiftDays, leavesTombstones }: Plan) {
+  const site = await startSite(leavesTombstones);
+  const machines = Object.values(site.machines);
+  const { rabbit } = site.machines;
+  const startedAt = rabbit.clock.now();
+  let shift = 0;
+
+  return {
+    async run(shifts: number): Promise<void> {
+      for (const last = shift + shifts; shift < last;) {
+        shift += 1;
+        await work(site, shift);
+        await site.pass(idleMs);
+        for (const machine of machines) machine.suspend();
+        await site.pass(startedAt + shift * shiftDays * dayMs - rabbit.clock.now());
+        for (const machine of machines) machine.resume();
+        await site.pass(wakeMs);
+      }
+    },
+    async measure(): Promise<Sizes> {
+      if (rabbit.daemons() !== 1) throw new Error("the measured node has restarted");
+      return new Map([...(await countStored(rabbit)), ...countEntries([...site.roots])]);
+    },
+    days: () => shift * shiftDays,
+    commands: () => machines.reduce((sum, { name }) => sum + site.starts(name), 0),
+  };
+}
+
+/** A value can grow as well as the number of keys, so its fields are counted too. */
+async function countStored(machine): Promise<Sizes> {
+  const sizes: Sizes = new Map([
+    ["task directories", (await machine.files().ids()).length],
+    ["uploads", machine.files().blobs().length],
+  ]);
+  const tables: TableName[] = [];
+  machine.disk().backUp()({ fill: (all) => tables.push(...all.map(([name]) => name)) });
+  for (const table of tables) {
+    const rows = machine.disk().rows(table);
+    sizes.set(`${table} keys`, rows.length);
+    sizes.set(`${table} fields`, countFields(rows.map(([, value]) => value)));
+  }
+  return sizes;
+}
+
+function countFields(value: unknown): number {
+  if (typeof value !== "object" || value === null) return 0;
+  return Object.values(value).reduce((sum, field) => sum + 1 + countFields(field), 0);
+}
