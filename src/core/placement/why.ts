@@ -49,7 +49,7 @@ export function whyWaiting(
   return driver === undefined ? whyUnable(needs, groups) : whyNoDriver(needs, driver, groups);
 }
 
-/** The code for `whyWaiting`. If nothing blocks the task, the nodes must be leaving it to others. */
+/** The code for `whyWaiting`. If nothing blocks the task, the nodes leave it to others. */
 export function waitingCause(
   needs: Needs,
   typeFault: TypeFault,

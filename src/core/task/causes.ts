@@ -61,7 +61,7 @@ export interface Reason {
 }
 
 /** The fields that a task's view, an outcome and a skipped tick have in common. */
-export interface Explained {
+interface Explained {
   readonly state: string;
   readonly reason?: string | null | undefined;
   /** Absent in what 0.3.0 or earlier wrote. A later release may have other values. */

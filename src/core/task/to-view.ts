@@ -10,8 +10,9 @@ import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
 import { maskVariables } from "../task-type/run-variables.ts";
-import { causeOf, type Reason, type TaskCause } from "./causes.ts";
+import { causeOf, type Reason } from "./causes.ts";
 import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "./holder.ts";
+import { finalOutcome } from "./late-outcome.ts";
 import type { Started, TaskRecord } from "./record.ts";
 import { impliedReason, isFinal, outcomeState, type TaskState } from "./state.ts";
 import type { AttemptView, CopyView, TaskView } from "./task-view.ts";
@@ -58,7 +59,7 @@ export interface ViewFacts {
 export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
   const { value, spec } = record.decided;
   const started = record.started[value.n];
-  const outcome = lastOutcome(value, record);
+  const outcome = value.phase === "CLOSED" ? finalOutcome(record) : record.ended[value.n];
   const shown = shownVariables(record, started, context);
   return {
     id: record.id,
@@ -261,12 +262,6 @@ function seconds(unixMs: number): number {
   return Math.floor(unixMs / 1_000);
 }
 
-/** The outcome of the current attempt. A late outcome overrides `lost` or `skipped`. */
-function lastOutcome(value: Value, record: TaskRecord): Outcome | undefined {
-  if (value.phase !== "CLOSED") return record.ended[value.n];
-  return record.late[value.n] ?? value.outcome;
-}
-
 function nodeOf(value: Value, started: Started | undefined, context: ViewFacts): string | null {
   if (started !== undefined) return context.nodeName(started.node);
   const owner = value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined;
@@ -285,8 +280,12 @@ function attemptsOf(
     const isSuperseded = !isNewest || record.decided.value.phase === "OPEN";
     const outcome =
       record.ended[attempt] ?? (isNewest && isFinal(context.state) ? last : undefined);
+    // Only its owner reports an attempt's end, so an attempt that was rerun elsewhere has none.
+    const isLost = isSuperseded && outcome === undefined;
     const stated = outcome?.reason && shown.text(outcome.reason);
-    const reason = stated || attemptReason(record, outcome, isSuperseded, context.state);
+    const state = outcome ? outcomeState(outcome.kind) : context.state;
+    const reason = stated || (isLost ? whyLost(record) : attemptReason(outcome, state));
+    const cause = causeOf({ ...outcome, job: record.job ?? null, state });
     return {
       attempt,
       node: context.nodeName(started.node),
@@ -296,31 +295,16 @@ function attemptsOf(
       finishedAt: timeText(outcome?.at),
       ...endFields(outcome),
       reason,
-      cause: reason === null ? null : attemptCause(record, outcome, isSuperseded, context.state),
+      cause: isLost ? "node-lost" : reason === null ? null : cause,
     };
   });
 }
 
-function attemptCause(
-  { job }: TaskRecord,
-  outcome: Outcome | undefined,
-  isSuperseded: boolean,
-  state: TaskState,
-): TaskCause | null {
-  if (outcome === undefined) return isSuperseded ? "node-lost" : causeOf({ state });
-  return causeOf({ ...outcome, job: job ?? null, state: outcomeState(outcome.kind) });
+function attemptReason(outcome: Outcome | undefined, state: TaskState): string | null {
+  return outcome?.kind === "timedout" ? "timed out" : impliedReason(state, endFields(outcome));
 }
 
-/** Only its owner reports an attempt's end, so an attempt that was rerun elsewhere has none. */
-function attemptReason(
-  { decided: { spec } }: TaskRecord,
-  outcome: Outcome | undefined,
-  isSuperseded: boolean,
-  state: TaskState,
-): string | null {
-  if (outcome?.kind === "timedout") return "timed out";
-  if (outcome !== undefined) return impliedReason(outcomeState(outcome.kind), endFields(outcome));
-  if (!isSuperseded) return impliedReason(state, endFields(outcome));
+function whyLost({ decided: { spec } }: TaskRecord): string {
   const hasEngine = spec.driver === "docker" || spec.driver === "container";
   return `lost with its node${hasEngine ? ", or not started because Docker was down" : ""}`;
 }

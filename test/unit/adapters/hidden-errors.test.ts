@@ -1,4 +1,4 @@
-/** Goal: a note that cannot be read is an error, because its absence would mean that all is well. */
+/** Goal: an unreadable note is an error, because its absence would mean that all is well. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 
