@@ -33,7 +33,8 @@ const cacheLimits = new Map([
   ["createDigestTrie.state.buckets", 4_096],
   ["createMemberStates.ids", 20_000],
   ["createPlans.cached", 64],
-  ["createShareParts.models", 256],
+  // A node has 2 of these.
+  ["createShareParts.models", 2 * 256],
   ["createTaskIndex.state.columns.#shared", 1_000],
   ["createTypeVersions.known", 256],
 ]);
