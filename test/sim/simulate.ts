@@ -11,7 +11,7 @@ import { createScheduleUsers, type ScheduleUsers } from "./users/schedules.ts";
 import type { Variation } from "./users/submissions.ts";
 import { createUsers, type Users } from "./users/users.ts";
 import { workflowNames } from "./workflows.ts";
-import { createWorld, type World } from "./world.ts";
+import { additionsOf, createWorld, type World } from "./world.ts";
 
 /**
  * - `safety`: faults until the end, which comes sooner
@@ -91,7 +91,8 @@ const installed: Partial<Record<Mode, readonly SimType[]>> = {
 /** Lives through one seed. */
 export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Life> {
   const plainTypes = typesOf[mode];
-  const world = createWorld(seed, isTraced, undefined, installed[mode] ?? plainTypes);
+  const moreTypes = installed[mode] ?? plainTypes;
+  const world = createWorld(seed, isTraced, undefined, moreTypes, additionsOf(seed));
   const users = createUsers(world, variations[mode], plainTypes);
   const isOver = (): boolean => world.judge.finding() !== undefined;
   return witness(world, async () => {

@@ -64,6 +64,7 @@ export function createWorld(
   isTraced: boolean,
   plan?: Plan,
   moreTypes: readonly SimType[] = [],
+  additions = additionsOf(undefined),
 ): World {
   const chance = createChance(seed);
   const timeline = createTimeline();
@@ -89,7 +90,6 @@ export function createWorld(
   // Every tenth seed brings each record to its stored form and back, which takes its time.
   const asStored = chance.holds(0.1) ? throughBytes : (operation: StoreOperation) => operation;
 
-  const additions = additionsOf(seed, plan);
   const types = [...simTypes, ...moreTypes, ...additions.types];
 
   const isFounder = createFounding(machines);
@@ -115,7 +115,7 @@ export function createWorld(
         transfers: additions.hasLargeUploads
           ? createTransfers(chance, transferWatchOf(judge, trace, name))
           : undefined,
-        channels: plan?.hasChannel ? { ops } : {},
+        channels: channelsOf(plan),
       },
     );
     installLacking(machine, additions.optionalFeatures, chance, trace);
@@ -142,9 +142,9 @@ export function createWorld(
 /** These only change how nodes talk to each other, so no task requires them. */
 const peerFeatures = [batchesFeature, transfersFeature, repeatedHoldFeature];
 
-/** The moduli of all shares have no common factor, so that their combinations occur. */
-function additionsOf(seed: number, plan: Plan | undefined) {
-  const isRandom = plan === undefined;
+/** Only the random modes have these, because some scenes rely on the world of their seed. */
+export function additionsOf(seed: number | undefined) {
+  const isRandom = seed !== undefined;
   return {
     hasLargeUploads: isRandom && seed % 5 < 2,
     types: isRandom && seed % 5 === 3 ? ["hooked" as const] : [],
@@ -183,6 +183,10 @@ function transferWatchOf(judge: Judge, trace: Trace, name: string): TransferWatc
     },
     forwarded: (sha256) => trace.count(name, "piece forwarded", () => sha256),
   };
+}
+
+function channelsOf(plan: Plan | undefined) {
+  return plan?.hasChannel ? { ops } : {};
 }
 
 function rareTags(chance: Chance): readonly string[] {
