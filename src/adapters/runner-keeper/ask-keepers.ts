@@ -1,7 +1,7 @@
 import type { RunName } from "../../contract/keeper/line-fields.ts";
 import type { RunFacts } from "../../core/journal.ts";
+import { attemptKey } from "../../core/journal.ts";
 import type { RunnerListener } from "../../ports/runner.ts";
-import { keyOf } from "./held-runs.ts";
 import { acknowledge, inquire } from "./requests.ts";
 import type { RunnerState } from "./runner-state.ts";
 
@@ -25,7 +25,7 @@ export function createJointInquiries(target: () => RunnerListener): JointInquiri
   const pending = new Map<string, Pending>();
 
   function pass(name: RunName, event: () => void): void {
-    const waiting = pending.get(keyOf(name.id, name.attempt));
+    const waiting = pending.get(attemptKey(name.id, name.attempt));
     if (waiting === undefined) event();
     else waiting.events.push(event);
   }
@@ -34,7 +34,7 @@ export function createJointInquiries(target: () => RunnerListener): JointInquiri
     ask(keepers, name) {
       const [only, second] = keepers;
       if (only !== undefined && second === undefined) return inquire(only, name);
-      const key = keyOf(name.id, name.attempt);
+      const key = attemptKey(name.id, name.attempt);
       const waiting = pending.get(key) ?? { inquiries: 0, events: [] };
       pending.set(key, waiting);
       waiting.inquiries += 1;

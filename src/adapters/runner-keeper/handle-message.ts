@@ -1,5 +1,5 @@
 import type { KeeperNotice } from "../../contract/keeper/protocol.ts";
-import { keyOf } from "./held-runs.ts";
+import { attemptKey } from "../../core/journal.ts";
 import type { RunnerState } from "./runner-state.ts";
 import type { SaidLine } from "./session.ts";
 
@@ -38,7 +38,7 @@ export function handleMessage(state: RunnerState, line: SaidLine | KeeperNotice)
 function noteEnd({ unsettled }: RunnerState, line: Exclude<SaidLine, { kind: "replaced" }>): void {
   const { id, attempt } = line;
   const runs = line.kind === "started" || (line.kind === "facts" && line.facts.kind === "running");
-  if (!runs) unsettled.set(keyOf(id, attempt), { id, attempt });
+  if (!runs) unsettled.set(attemptKey(id, attempt), { id, attempt });
 }
 
 /** Do not reconnect: two daemons would keep taking the keeper from each other. */

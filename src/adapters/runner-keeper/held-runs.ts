@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { RunFacts } from "../../core/journal.ts";
+import { attemptKey } from "../../core/journal.ts";
 import type { RunnerListener, RunRequest } from "../../ports/runner.ts";
 import type { SaidLine } from "./session.ts";
 
@@ -39,7 +40,7 @@ export function createHeldRuns(listener: () => RunnerListener): HeldRuns {
   }
 
   function drop(run: HeldRun): void {
-    runs.delete(keyOf(run.id, run.attempt));
+    runs.delete(attemptKey(run.id, run.attempt));
   }
 
   /**
@@ -60,13 +61,13 @@ export function createHeldRuns(listener: () => RunnerListener): HeldRuns {
   }
 
   return {
-    hold: (run) => void runs.set(keyOf(run.id, run.attempt), run),
-    find: (id, attempt) => runs.get(keyOf(id, attempt)),
+    hold: (run) => void runs.set(attemptKey(run.id, run.attempt), run),
+    find: (id, attempt) => runs.get(attemptKey(id, attempt)),
     all: () => [...runs.values()],
     drop,
     count: () => runs.size,
     take(line) {
-      const run = runs.get(keyOf(line.id, line.attempt));
+      const run = runs.get(attemptKey(line.id, line.attempt));
       if (run === undefined) return;
       switch (line.kind) {
         case "started":
@@ -82,8 +83,4 @@ export function createHeldRuns(listener: () => RunnerListener): HeldRuns {
       }
     },
   };
-}
-
-export function keyOf(id: TaskId, attempt: number): string {
-  return `${id}/${attempt}`;
 }

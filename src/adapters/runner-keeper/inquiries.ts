@@ -1,7 +1,7 @@
 import type { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { RunFacts } from "../../core/journal.ts";
-import { keyOf } from "./held-runs.ts";
+import { attemptKey } from "../../core/journal.ts";
 
 /** Questions about attempts that have not been answered yet. */
 export interface Inquiries {
@@ -24,14 +24,14 @@ export function createInquiries(): Inquiries {
   const questions = new Map<string, RpcRequest>();
   return {
     ask(id, attempt) {
-      const key = keyOf(id, attempt);
+      const key = attemptKey(id, attempt);
       const question = questions.get(key) ?? { id, attempt, answer: Promise.withResolvers() };
       questions.set(key, question);
       return question.answer.promise;
     },
     answer(id, attempt, facts) {
-      const question = questions.get(keyOf(id, attempt));
-      questions.delete(keyOf(id, attempt));
+      const question = questions.get(attemptKey(id, attempt));
+      questions.delete(attemptKey(id, attempt));
       question?.answer.resolve(facts);
       return question !== undefined;
     },

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { countOf, fieldsOf, LineFault, runNameOf } from "../../contract/keeper/line-fields.ts";
+import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
-import { keyOf } from "./held-runs.ts";
 
 /** The keeper's usual directory. Further keepers use `keeper.2`, `keeper.3` and so on. */
 export const usualName = "keeper";
@@ -45,8 +45,8 @@ export function readAttempts(directory: string, now: number): ReadonlyMap<string
       const { id, attempt } = runNameOf(fields);
       const ageMs = fields["at"] === undefined ? 0 : now - countOf(fields, "at");
       const isForgotten = state === "acknowledged" && ageMs >= limits.keeperForgottenMs;
-      if (isForgotten) attempts.delete(keyOf(id, attempt));
-      else attempts.set(keyOf(id, attempt), state);
+      if (isForgotten) attempts.delete(attemptKey(id, attempt));
+      else attempts.set(attemptKey(id, attempt), state);
     } catch (error) {
       // The keeper skips a damaged line too.
       if (!(error instanceof LineFault)) throw error;

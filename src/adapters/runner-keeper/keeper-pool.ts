@@ -2,11 +2,11 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 
 import type { RunName } from "../../contract/keeper/line-fields.ts";
+import { attemptKey } from "../../core/journal.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { RunnerListener } from "../../ports/runner.ts";
 import { attach, connectIfRunning, disconnect, ensure, sayRecovered } from "./connect.ts";
-import { keyOf } from "./held-runs.ts";
 import {
   type AttemptState,
   furtherNames,
@@ -117,7 +117,7 @@ export function currentKeeper(pool: KeeperPool): RunnerState {
 
 /** The keeper that has the attempt, if one is known to. */
 export function keeperOf(pool: KeeperPool, { id, attempt }: RunName): RunnerState | undefined {
-  const key = keyOf(id, attempt);
+  const key = attemptKey(id, attempt);
   const holder = pool.keepers.find(
     ({ held, unsettled }) => held.find(id, attempt) !== undefined || unsettled.has(key),
   );

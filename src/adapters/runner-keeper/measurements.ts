@@ -1,7 +1,7 @@
 import type { RunName } from "../../contract/keeper/line-fields.ts";
+import { attemptKey } from "../../core/journal.ts";
 import type { LiveUsage } from "../../core/resources/usage.ts";
 import type { Clock } from "../../ports/clock.ts";
-import { keyOf } from "./held-runs.ts";
 
 /** Requests for live usage that a keeper has not answered yet. */
 export interface Measurements {
@@ -22,15 +22,15 @@ export function createMeasurements(clock: Clock): Measurements {
   const open = new Map<string, Request>();
 
   function answer({ id, attempt }: RunName, usage: LiveUsage | undefined): void {
-    const request = open.get(keyOf(id, attempt));
-    open.delete(keyOf(id, attempt));
+    const request = open.get(attemptKey(id, attempt));
+    open.delete(attemptKey(id, attempt));
     request?.cancelTimeout();
     request?.result.resolve(usage);
   }
 
   return {
     ask(name, send) {
-      const key = keyOf(name.id, name.attempt);
+      const key = attemptKey(name.id, name.attempt);
       let request = open.get(key);
       if (request === undefined) {
         const cancelTimeout = clock.after(answerWithinMs, () => answer(name, undefined));

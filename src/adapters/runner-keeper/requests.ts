@@ -3,11 +3,12 @@ import { uptime } from "node:os";
 import type { RunName } from "../../contract/keeper/line-fields.ts";
 import { extendedLease } from "../../contract/keeper/protocol.ts";
 import type { RunEnd, RunFacts } from "../../core/journal.ts";
+import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { LiveUsage } from "../../core/resources/usage.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import { ensure, sayStart } from "./connect.ts";
-import { type HeldRun, keyOf } from "./held-runs.ts";
+import { type HeldRun } from "./held-runs.ts";
 import type { RunnerState } from "./runner-state.ts";
 
 /** Sends the request to the keeper, or queues it until one is connected. */
@@ -115,7 +116,7 @@ function end({ clock, listener }: RunnerState, { id, attempt }: RunName, how: Ru
 export function acknowledge(state: RunnerState, { id, attempt }: RunName): void {
   const { link, acknowledged, held, unsettled } = state;
   const run = held.find(id, attempt);
-  unsettled.delete(keyOf(id, attempt));
+  unsettled.delete(attemptKey(id, attempt));
   if (run !== undefined) held.drop(run);
   if (link?.hello() !== undefined) link.say({ kind: "acknowledge", id, attempt });
   else if (acknowledged.length < limits.keeperRunsMax) acknowledged.push({ id, attempt });

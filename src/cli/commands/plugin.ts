@@ -1,7 +1,6 @@
 import { string } from "@oclif/core/args";
 
 import { parseDuration } from "../../core/duration.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { pluginDefaults, pluginKinds } from "../../core/plugin/plugin.ts";
 import type { Candidate, CheckResult } from "../../plugins/conformance/conformance.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -9,6 +8,7 @@ import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { usage } from "../flags/read-flag.ts";
 import { print } from "../terminal/terminal.ts";
 
 const pluginFlags = {
@@ -98,8 +98,4 @@ function readOption(text: string): readonly [string, unknown] {
   } catch {
     return [key, value];
   }
-}
-
-function usage(message: string): BlanketError {
-  return new BlanketError("COMMAND_INVALID", message);
 }

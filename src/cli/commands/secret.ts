@@ -1,5 +1,4 @@
 import type { Client } from "../../client/client.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { secretNameFault, type SecretView } from "../../core/named/secret.ts";
 import { age } from "../../present/times.ts";
 import { forEachId } from "../actions/for-each-id.ts";
@@ -8,6 +7,7 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { renderTable } from "../present/table.ts";
 import { readSecret } from "../terminal/read-secret.ts";
@@ -86,8 +86,4 @@ async function remove(client: Client, names: readonly string[], isJson: boolean)
     if (types !== "") say(`Tasks of ${types} cannot start until ${name} is set again.`);
     return isJson ? asJson(removed) : `${name} was removed\n`;
   });
-}
-
-function usage(message: string): BlanketError {
-  return new BlanketError("COMMAND_INVALID", message);
 }

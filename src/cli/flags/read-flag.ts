@@ -1,5 +1,6 @@
 import { splitCommas } from "../../contract/schema/text-checks.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { adviseOnState, statesNamed } from "../../core/input/state-words.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import { invalidFlag, refuseFlags } from "../../present/invalid-flag.ts";
@@ -61,4 +62,9 @@ export function readStatesAmong<State extends string>(
     const advice = close === undefined ? `use one of ${states.join(", ")}` : undefined;
     throw invalidFlag(flag, word, advice ?? `did you mean ${close ?? ""}?`);
   });
+}
+
+/** The error for a command line that cannot be used. */
+export function usage(message: string): BlanketError {
+  return new BlanketError("COMMAND_INVALID", message);
 }

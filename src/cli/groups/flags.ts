@@ -1,11 +1,10 @@
 import type { NewArray, NewTask } from "../../client/submit.ts";
-import { BlanketError } from "../../core/errors.ts";
 import type { ItemFormat } from "../../core/group/array.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { limits } from "../../core/limits.ts";
 import { isPackSize, packSizes } from "../../core/pack/pack.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
-import { invalidFlag, readList, readWholeNumber, refuseFlags } from "../flags/read-flag.ts";
+import { invalidFlag, readList, readWholeNumber, refuseFlags, usage } from "../flags/read-flag.ts";
 
 export const gangFlag = {
   gang: {
@@ -212,8 +211,4 @@ function readPack({ pack: text }: GroupFlags): NewArray {
 
 function readLimit(flag: string, text: string): number {
   return readWholeNumber(flag, text, 1, limits.arrayItemsMax);
-}
-
-function usage(message: string): BlanketError {
-  return new BlanketError("COMMAND_INVALID", message);
 }

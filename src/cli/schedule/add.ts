@@ -7,6 +7,7 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { usage } from "../flags/read-flag.ts";
 import { newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { readGang } from "../groups/flags.ts";
@@ -15,7 +16,6 @@ import {
   explainTaskFlag,
   readWhen,
   splitCommand,
-  usage,
   whenSummary,
   withoutOneTimeFlags,
 } from "./arguments.ts";

@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { usage } from "../flags/read-flag.ts";
 import { shellLine } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 
@@ -95,8 +96,4 @@ export function commandTask(
     throw usage("-e cannot set DEFAULT_COMMAND, because the command is stored in it.");
   }
   return { type: "bash_task", environment: { ...given.environment, DEFAULT_COMMAND: command } };
-}
-
-export function usage(message: string): BlanketError {
-  return new BlanketError("COMMAND_INVALID", message);
 }

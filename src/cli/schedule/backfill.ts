@@ -6,9 +6,10 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { usage } from "../flags/read-flag.ts";
 import { readTimeFlag } from "../flags/read-time.ts";
 import { print, say } from "../terminal/terminal.ts";
-import { scheduleArgument, usage } from "./arguments.ts";
+import { scheduleArgument } from "./arguments.ts";
 import { timeIn } from "./describe.ts";
 import { offsetIn } from "./ticks.ts";
 

@@ -11,7 +11,7 @@ import { editFlags as taskEditFlags, readChanges } from "../commands/edit.ts";
 import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { invalidFlag } from "../flags/read-flag.ts";
+import { invalidFlag, usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { readGang } from "../groups/flags.ts";
 import { say } from "../terminal/terminal.ts";
@@ -21,7 +21,6 @@ import {
   readWhen,
   scheduleArgument,
   splitCommand,
-  usage,
   whenSummary,
   withoutOneTimeFlags,
 } from "./arguments.ts";

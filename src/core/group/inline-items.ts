@@ -1,6 +1,6 @@
-import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
 import type { Axis, InlineItems, Range } from "./array.ts";
+import { invalidArray } from "./item-text.ts";
 import type { Item, Items } from "./items.ts";
 import type { Plan, PlanStep } from "./plan.ts";
 
@@ -16,7 +16,7 @@ export function parseRanges(text: string): readonly Range[] {
   for (const [place, [from]] of sorted.entries()) {
     const before = sorted[place - 1];
     if (before !== undefined && from <= before[1]) {
-      throw invalid(`the ranges overlap at ${from}; list each number once.`);
+      throw invalidArray(`the ranges overlap at ${from}; list each number once.`);
     }
   }
   return sorted;
@@ -26,16 +26,12 @@ function parseRange(part: string): Range {
   const [, first, last = first, stride = "1"] = rangePattern.exec(part) ?? [];
   const shown = JSON.stringify(part.slice(0, limits.valueCharactersMax));
   if (first === undefined) {
-    throw invalid(`${shown} is not a range; write one such as 1-1000, 0-100:5 or 1,3,7-9.`);
+    throw invalidArray(`${shown} is not a range; write one such as 1-1000, 0-100:5 or 1,3,7-9.`);
   }
   const [from, to, step] = [Number(first), Number(last), Number(stride)];
-  if (to < from) throw invalid(`the range ${shown} runs backwards; write ${to}-${from}.`);
-  if (step === 0) throw invalid(`the range ${shown} has a step of 0; use 1 or more.`);
+  if (to < from) throw invalidArray(`the range ${shown} runs backwards; write ${to}-${from}.`);
+  if (step === 0) throw invalidArray(`the range ${shown} has a step of 0; use 1 or more.`);
   return [from, to - ((to - from) % step), step];
-}
-
-function invalid(message: string): BlanketError {
-  return new BlanketError("FIELD_INVALID", message, { field: "array" });
 }
 
 /** @throws FIELD_INVALID if there are more items than an array may have */
@@ -68,7 +64,7 @@ export function numbered(count: number, at: Items["at"], size = `${count}`): Ite
 
 function assertCount(count: number, size: string): void {
   if (count <= limits.arrayItemsMax) return;
-  throw invalid(
+  throw invalidArray(
     `the array would have ${size} members, but the limit is ${limits.arrayItemsMax}; split it, or give each member more work.`,
   );
 }

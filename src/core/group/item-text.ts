@@ -13,19 +13,20 @@ export interface ItemText {
 /** @throws FIELD_INVALID */
 export function decodeItemText(bytes: Uint8Array, fileName: string): ItemText {
   if (bytes.length > limits.itemsBytesMax) {
-    throw invalid(`${fileName} is larger than ${limits.itemsBytesMax} bytes: split it.`);
+    throw invalidArray(`${fileName} is larger than ${limits.itemsBytesMax} bytes: split it.`);
   }
   const { text, problem } = decodeList(bytes);
   if (problem !== undefined) {
-    throw invalid(`line ${problem.line} of ${fileName} ${problem.message}`);
+    throw invalidArray(`line ${problem.line} of ${fileName} ${problem.message}`);
   }
   return {
     text,
-    errorAt: (offset, message) => invalid(`line ${lineAt(text, offset)} of ${fileName} ${message}`),
+    errorAt: (offset, message) =>
+      invalidArray(`line ${lineAt(text, offset)} of ${fileName} ${message}`),
   };
 }
 
-function invalid(message: string): BlanketError {
+export function invalidArray(message: string): BlanketError {
   return new BlanketError("FIELD_INVALID", message, { field: "array" });
 }
 

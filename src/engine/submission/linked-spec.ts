@@ -8,6 +8,7 @@ import {
 } from "../../core/group/dependency.ts";
 import { inlineItems } from "../../core/group/inline-items.ts";
 import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
+import { invalidArray } from "../../core/group/item-text.ts";
 import type { Items } from "../../core/group/items.ts";
 import {
   isGroup,
@@ -138,7 +139,9 @@ function checkedGroup({ files, array, inherits }: Submission, checked: TaskSpec)
     (file) => isGroupFile(file) && file.path !== itemsUploadOf(array),
   )?.path;
   if (reserved !== undefined) {
-    throw invalid(`a group uses the path ${reserved} itself; upload the file under another name.`);
+    throw invalidArray(
+      `a group uses the path ${reserved} itself; upload the file under another name.`,
+    );
   }
   const [bytes, bytesMax] = [specSizeBytes(spec), limits.groupSpecBytesMax];
   if (bytes <= bytesMax) return spec;
@@ -203,9 +206,9 @@ async function readSource(
   const { path } = request;
   const upload = uploads.find((file) => file.path === path && !file.unpack);
   if (upload === undefined)
-    throw invalid(`the items are in ${path}, but no such file was uploaded.`);
+    throw invalidArray(`the items are in ${path}, but no such file was uploaded.`);
   if (upload.sizeBytes > limits.itemsBytesMax) {
-    throw invalid(`${path} is larger than ${limits.itemsBytesMax / 2 ** 20} MiB; split it.`);
+    throw invalidArray(`${path} is larger than ${limits.itemsBytesMax / 2 ** 20} MiB; split it.`);
   }
   const bytes = await readWhole(deps.ports.files.readBlob(upload.sha256), upload.sizeBytes);
   if (request.kind === "uploads") return listUploads(deps, bytes, upload);
@@ -236,7 +239,7 @@ async function listUploads(
     const path = checkUploadPath(given.replace(/^(\.\/)+/, ""));
     const sizeBytes = sizes.get(sha256);
     if (sizeBytes === undefined)
-      throw invalid(
+      throw invalidArray(
         `the content of ${JSON.stringify(given)} has not been uploaded; upload it first.`,
       );
     return { path, sha256, sizeBytes, ...mode };
@@ -279,11 +282,9 @@ function arrayFields(
   const names = [...new Set(members.eligible(needs).map(members.nameOf))].toSorted();
   if (names.length === 0) {
     const why = whyWaiting(needs, clusterTypeFault(deps, spec.type), workerGroups(deps, needs));
-    throw invalid(`no node can run ${spec.type}${why && `: ${why}`}; see \`blanket ls nodes\`.`);
+    throw invalidArray(
+      `no node can run ${spec.type}${why && `: ${why}`}; see \`blanket ls nodes\`.`,
+    );
   }
   return { files, array: { ...bounds, items: { kind: "nodes", names }, total: names.length } };
-}
-
-function invalid(message: string): BlanketError {
-  return new BlanketError("FIELD_INVALID", message, { field: "array" });
 }
