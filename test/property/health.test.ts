@@ -10,6 +10,7 @@ import { readSlots } from "../../src/config/read-setting.ts";
 import { type BreakerInput, closedBreaker, stepBreaker } from "../../src/core/health/breaker.ts";
 import { startSlotController, stepSlotController } from "../../src/core/health/slot-controller.ts";
 import type { NodeId } from "../../src/core/ids.ts";
+import { limits } from "../../src/core/limits.ts";
 import { createChance } from "../support/chance.ts";
 
 const runs = {
@@ -71,4 +72,14 @@ it("rarely fences a node for a type that fails 30 % of the time on every node", 
     breaker = next;
   }
   expect(fences).toBeLessThanOrEqual(5);
+});
+
+it("remembers the results of no more nodes than a cluster can have", () => {
+  let breaker = closedBreaker;
+  for (let number = 0; number < 600; number += 1) {
+    for (const node of ["permanent", `temporary-${number}`] as NodeId[])
+      breaker = stepBreaker(breaker, { kind: "failed-elsewhere", node }, 0);
+  }
+  expect(breaker.peers.size).toBe(limits.membersMax);
+  expect(breaker.peers.get("permanent" as NodeId).failures).toBe(600);
 });

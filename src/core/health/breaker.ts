@@ -100,8 +100,10 @@ function step(breaker: Breaker, input: BreakerInput, now: number): Breaker {
   }
 }
 
+/** Drops the node with the oldest result, because temporary nodes come and go without end. */
 function withRun(breaker: Breaker, node: NodeId, run: PeerRun): Breaker {
-  return { ...breaker, peers: new Map(breaker.peers).set(node, run) };
+  const others = [...breaker.peers].filter(([peer]) => peer !== node);
+  return { ...breaker, peers: new Map(others.slice(1 - limits.membersMax)).set(node, run) };
 }
 
 function failedHere(before: Breaker, marks: readonly string[], now: number): Breaker {
