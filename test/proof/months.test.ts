@@ -6,9 +6,9 @@ import { expect, it } from "vitest";
 
 import { runMonths } from "../support/simulator.ts";
 
-const month = ["--shifts", "6", "--shift-days", "5"];
+const month = ["--shifts", "4", "--shift-days", "8"];
 
-it("levels off in a month with a shift every five days", { tags: "smoke" }, async () => {
+it("levels off in a month with a shift every eight days", { tags: "smoke" }, async () => {
   const { code, output } = await runMonths(...month);
   expect(code, output).toBe(0);
 });

@@ -8,7 +8,9 @@ interface Allowance {
 
 /** Each shift removes a temporary node and restarts a node. docs/limits.md has these rates. */
 const always: readonly Allowance[] = [
-  { names: /^member keys$|\.(known|contacts|members|departing)(\.base|\.top)?$/, perShiftMax: 1 },
+  { names: /^member keys$|\.(known|contacts|members|departing)$/, perShiftMax: 1 },
+  // A layered map moves its entries from the top to the base 32 at a time.
+  { names: /\.(known|contacts)\.(base|top)$/, perShiftMax: 2 },
   { names: /^member fields$|\.(known|contacts|members)(\.base|\.top)?\[\]$/, perShiftMax: 60 },
   {
     names: /\.(connections|senders|differingSince|lastEqualAt|syncedEvent|syncedRoots)(\[\])?$/,

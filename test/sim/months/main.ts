@@ -19,7 +19,7 @@ const { values: flags } = parseArgs({
 const shiftDays = Number(flags["shift-days"]);
 /** Keyed tasks and statistics are kept for a week. */
 const settleShifts = Math.ceil(9 / shiftDays);
-const shiftsApart = Math.max(2, Math.floor((Number(flags.shifts) - settleShifts) / 4));
+const shiftsApart = Math.max(1, Math.floor((Number(flags.shifts) - settleShifts) / 4));
 /** A size can rise a few times by chance, so a suspect gets more samples in which to stop. */
 const samplesMax = 8;
 
@@ -27,6 +27,7 @@ const samplesMax = 8;
 Object.assign(limits, {
   deliveriesKeptMax: 4,
   eventsMax: 100,
+  membersMax: 4,
   opsRemembered: 4,
   ownerTurnsMax: 4,
   recentRecordsMax: 20,
