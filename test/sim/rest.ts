@@ -1,12 +1,15 @@
 import { repeatedHoldFeature } from "../../src/core/features.ts";
+import { limits } from "../../src/core/limits.ts";
 import { isFinal, taskStates } from "../../src/core/task/state.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import { transferMsMax } from "../../src/engine/files/replicate-blobs.ts";
 import { calm } from "./faults/calm.ts";
 import type { Machine } from "./host/machine.ts";
+import { isBeyondRepair } from "./judge/copies.ts";
 import { Finding } from "./judge/finding.ts";
 import { restFault, unfinishedTask, type Rest } from "./judge/rest-rules.ts";
 import { passTime } from "./turns.ts";
+import type { RpcRequest } from "./users/client.ts";
 import { rejoinLockedOut } from "./users/rotation.ts";
 import type { ScheduleUsers } from "./users/schedules.ts";
 import type { Users } from "./users/users.ts";
@@ -44,7 +47,7 @@ export async function comeToRest(
     fault = unrotated ?? ticking ?? unrest(world, open, unfinishedTask);
     if (fault !== undefined) continue;
     const all = await listed(world, users, isOver, "all");
-    fault = unrest(world, all, restFault) ?? openQuestion(users, all);
+    fault = unrest(world, all, restFault) ?? openQuestion(world, users, all);
   } while (fault !== undefined && !isOver() && timeline.now() < end);
   if (fault === undefined) trace.count("", "came to rest");
   else judge.find(new Finding("liveness", `after ${restMs / 1_000} s without faults, ${fault}`));
@@ -96,8 +99,23 @@ function unrest(
   return faultOf({ cluster: world, tasks: judge.tasks, decidedRuns: judge.decidedRuns(), lists });
 }
 
+/**
+ * `recover` waits for its whole time limit if damage keeps a record from being settled (I33). The
+ * operator repeats it, so one is then always in progress.
+ */
+function awaitsDamage(world: World, { verb, askedAt }: RpcRequest): boolean {
+  if (verb !== "recover" || world.timeline.now() - askedAt > 2 * limits.removalWaitMsMax)
+    return false;
+  const ids = world.machines.flatMap(({ disk }) =>
+    disk()
+      .rows("task")
+      .map(([id]) => id),
+  );
+  return ids.some((id) => isBeyondRepair(world, id));
+}
+
 /** Only who waits for the end of a task that has none yet may wait on. */
-function openQuestion({ client }: Users, lists: Lists): string | undefined {
+function openQuestion(world: World, { client }: Users, lists: Lists): string | undefined {
   const ended = new Set(
     [...lists.values()]
       .flatMap((tasks) => tasks.filter((task) => isFinal(task.state)))
@@ -105,6 +123,7 @@ function openQuestion({ client }: Users, lists: Lists): string | undefined {
   );
   const question = client
     .unanswered()
+    .filter((each) => !awaitsDamage(world, each))
     .find(({ verb, about }) => verb !== "wait" || ended.has(about));
   return (
     question && `${question.machine.name} has not answered: ${question.verb} ${question.about}`
