@@ -38,11 +38,14 @@ export async function recover(
   isDryRun: boolean,
 ): Promise<Recovery> {
   const { members, ports } = deps;
-  const lost = [...new Set([...named, ...unknownVoters(deps, named)])];
-  const plan = await planRecovery(deps, lost);
+  const unknown = unknownVoters(deps, named);
+  const plan = await planRecovery(deps, [...named, ...unknown]);
   if (isDryRun) return plan;
   const deadline = ports.clock.monotonic() + limits.removalWaitMsMax;
-  for (const id of lost) await deps.membership.retire(id);
+  for (const id of named) await deps.membership.retire(id);
+  // A joining node may wait to sync with one of the named nodes, until that is removed.
+  if (unknown.length > 0 && deps.session.isSyncing) throw notInSync();
+  for (const id of unknown) await deps.membership.retire(id);
   for (;;) {
     if (unfinishedTasks(deps).some((task) => isStranded(members, task))) {
       // The other nodes may not have heard of the removal yet.
@@ -67,11 +70,11 @@ function unknownVoters(deps: RecoverDeps, lost: readonly NodeId[]): readonly Nod
     .filter((record) => record.decided.value.phase !== "CLOSED" && !record.removed)
     .filter((record) => !hasQuorum(votersOf(record), members.isAlive))
     .flatMap(ownerAndVoters)
-    .filter((id) => members.find(id) === undefined);
+    .filter((id) => members.find(id) === undefined && !lost.includes(id));
   if (unknown.length === 0) return [];
   assertAllReachable(members, lost);
-  if (deps.session.isSyncing || !members.isListComplete()) throw notInSync();
-  return unknown;
+  if (!members.isListComplete()) throw notInSync();
+  return [...new Set(unknown)];
 }
 
 async function planRecovery(deps: RecoverDeps, lost: readonly NodeId[]): Promise<Recovery> {

@@ -150,3 +150,25 @@ test("a recovery also removes a voter that no remaining node has heard of", asyn
   for (const task of [waiting, await job("new", { pool: "db", key: "new" })])
     expect((await ended(task)).state).toBe("SUCCESS");
 });
+
+test("an unknown voter does not keep a node that is still joining from recovering", async () => {
+  const { at, job, ended, machines, start, pass } = await startGroupCluster();
+  await pass(10_000);
+  const waiting = await job("waiting", { notBefore: machines.rabbit.clock.now() + 9_000 });
+  await pass(1_000);
+  for (const name of ["rabbit", "badger"]) machines[name].cutPower();
+  machines.otter.killDaemon();
+  machines.otter.disk().apply([
+    { kind: "delete", table: "member", key: machines.badger.nodeId() },
+    { kind: "delete", table: "meta", key: "synced" },
+  ]);
+  await start("otter");
+  await pass(15_000);
+  // It waits to sync with rabbit until that node is removed.
+  const recover = (isDryRun) => at((control) => control.recover(["rabbit"], isDryRun));
+  expect((await recover(true)).nodes).toHaveLength(2);
+  await expect(recover(false)).rejects.toMatchObject({ code: "NODE_SYNCING" });
+  await pass(2_000);
+  expect(await recover(false)).toMatchObject({ remaining: 0 });
+  expect((await ended(waiting)).state).toBe("SUCCESS");
+});
