@@ -75,7 +75,7 @@ export interface Contact {
   readonly rttMs?: number;
   /** The round trip without outliers, on which probe timeouts are based. */
   readonly usualRttMs?: number;
-  /** Its hello on this stream announced `compactProbesFeature`. */
+  /** Its hello on this stream announced `compactProbesFeature`, or it has sent a digest. */
   readonly isCompact?: boolean;
   /** The digest of its member list, from its last probe. */
   readonly digest?: number;

@@ -49,3 +49,10 @@ it("pongs describe each member in turn, but only while the digests differ", () =
   expect(described(ada, digest)).toEqual([]);
   expect(described(ada, digest + 1).toSorted()).toEqual(["ada", "ben", "cyd"]);
 });
+
+it("a peer that sends a digest gets one back, even if its hello was lost", () => {
+  const ada = meeting("ada");
+  ada.give({ kind: "connected", peer: modern("ben").id });
+  ada.hear("ben", { kind: "ping", number: 1, rumours: [], digest: 1 });
+  expect(ada.sent("pong")).toMatchObject([{ message: { digest: ada.state().digest } }]);
+});
