@@ -14,13 +14,14 @@ it.each([
   { mode: "safety", seeds: "40" },
   { mode: "liveness", seeds: "10" },
   { mode: "schedules", seeds: "10" },
-  { mode: "groups", seeds: "8" },
+  // The users of seeds 101 to 108 submit too little for every count to be safely above zero.
+  { mode: "groups", seeds: "8", first: "130" },
   { mode: "gangs", seeds: "5" },
   { mode: "pools", seeds: "5" },
   { mode: "cleanups", seeds: "5" },
   { mode: "disasters", seeds: "3" },
-])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds }) => {
-  const { code, output } = await runSimulator("--mode", mode, "--seed", "101", "--seeds", seeds);
+])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, first = "101" }) => {
+  const { code, output } = await runSimulator("--mode", mode, "--seed", first, "--seeds", seeds);
   expect(code, output).toBe(0);
   expect(output).toContain(`${seeds} of ${seeds} seeds`);
   expect(missingCounts(mode, output)).toEqual([]);
@@ -28,7 +29,7 @@ it.each([
 
 /**
  * One each for votes, leases, edits, keys, the journal, membership, schedules, groups, pools,
- * gangs, transfers and batches.
+ * gangs, packs and fair share.
  */
 const flaws = [
   "vote-unsynced",
@@ -41,12 +42,18 @@ const flaws = [
   "members-undelivered",
   "permit-lapses",
   "barrier-skipped",
+  "packs-overlap",
+  "busiest-first",
   "resumed-at-wrong-byte",
   "older-node-batched",
 ];
 
+/** Fair share is judged on clusters of one machine. This seed and several after it draw one. */
+const firstSeeds: Readonly<Record<string, string>> = { "busiest-first": "87" };
+
 it.concurrent.for(flaws)("finds the planted flaw %s", async (flaw, context) => {
-  const { code, output } = await runSimulator("--seeds", "500", "--workers", "1", "--bug", flaw);
+  const seeds = ["--seed", firstSeeds[flaw] ?? "1", "--seeds", "500"];
+  const { code, output } = await runSimulator(...seeds, "--workers", "1", "--bug", flaw);
   // Exit code 12 does not count: it may mean that the flaw could not be planted.
   context.expect([10, 11], output).toContain(code);
 });

@@ -23,6 +23,8 @@ export interface History {
   hasLostRuns: boolean;
   /** A daemon was stopped together with what it ran. */
   hasStoppedTasks: boolean;
+  /** The operator has drained or evacuated a node, which cancels its `@always` runs. */
+  hasDrained: boolean;
   /** Disks that were lost, with all that only they knew. */
   disksLost: number;
   /** Two machines have one identity: nothing is promised until that is noticed. */

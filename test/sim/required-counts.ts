@@ -22,19 +22,25 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
     "delivery held",
   ],
 
-  liveness: ["came to rest"],
+  liveness: ["came to rest", "task of another owner starts"],
 
-  schedules: ["schedule: backfill"],
+  schedules: ["schedule: backfill", "@always run starts"],
 
-  groups: ["group reopened"],
+  groups: [
+    "group reopened",
+    "pack starts",
+    "step approved",
+    "step rejected",
+    "group retried with a change",
+  ],
 
   gangs: [],
 
-  pools: [],
+  pools: ["task of another owner starts"],
 
   cleanups: [],
 
-  disasters: [],
+  disasters: ["recover"],
 };
 
 /** The required counts that are missing from the simulator's output. */

@@ -16,6 +16,7 @@ interface StepDocument {
   readonly max_parallel?: number;
   readonly max_failures?: number;
   readonly outputs?: readonly string[];
+  readonly approve?: string;
 }
 
 const outputs = [output.path];
@@ -64,6 +65,17 @@ export const workflows = {
       report: { command: "true", needs: ["call", "part"], if: "always" },
     },
   },
+  gated: {
+    steps: {
+      build: { type: "again" },
+      deploy: { command: "true", needs: ["build"], approve: "Deploy?" },
+      spread: { command: "true", each: ["a", "b"], approve: "Spread?" },
+      notify: { command: "true", needs: ["deploy", "spread"], if: "always" },
+    },
+  },
+  staged: {
+    steps: { site: { type: "gated" }, announce: { command: "true", needs: ["site"] } },
+  },
   solo: {
     max_runs: 1,
     steps: { stop: { command: "true" }, start: { command: "true", needs: ["stop"] } },
@@ -74,10 +86,15 @@ export type Workflow = keyof typeof workflows;
 
 export const workflowNames = Object.keys(workflows) as readonly Workflow[];
 
+/** Users submit these only in the seeds in which they answer questions. */
+export const gatedWorkflows: readonly Workflow[] = ["gated", "staged"];
+
 /**
  * Those that users submit at random. Only a story has `solo`, so that its pool is never damaged.
  */
-export const commonWorkflows = workflowNames.filter((name) => name !== "solo");
+export const commonWorkflows = workflowNames.filter(
+  (name) => name !== "solo" && !gatedWorkflows.includes(name),
+);
 
 /** What the judge must know about a step. */
 export interface SimStep {
@@ -90,6 +107,7 @@ export interface SimStep {
   readonly total: number;
   readonly maxParallel: number;
   readonly maxFailures: number;
+  readonly needsApproval?: boolean;
 }
 
 export function stepsOf(type: string): readonly SimStep[] {
@@ -109,6 +127,7 @@ export function stepsOf(type: string): readonly SimStep[] {
       total: totalOf(step),
       maxParallel: step.max_parallel ?? Infinity,
       maxFailures: step.max_failures ?? Infinity,
+      needsApproval: step.approve !== undefined,
     };
   });
 }

@@ -1,6 +1,8 @@
 import { batchesFeature, repeatedHoldFeature, transfersFeature } from "../../src/core/features.ts";
 import type { NodeId } from "../../src/core/ids.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
+import { isAlwaysRun } from "../../src/core/schedule/always.ts";
+import type { TaskRecord } from "../../src/core/task/record.ts";
 import { createCrontabDriver } from "../../src/engine/drivers/crontab-driver.ts";
 import type { StoreOperation } from "../../src/ports/store.ts";
 import { createChance, type Chance } from "../support/chance.ts";
@@ -37,6 +39,14 @@ export interface World extends Cluster {
   readonly hasHook: boolean;
   /** Whether some tasks have the driver `crontab`. */
   readonly hasCronJobs: boolean;
+  /** Whether tasks belong to three owners. */
+  readonly hasOwners: boolean;
+  /** Whether users pack arrays. */
+  readonly hasPacks: boolean;
+  /** Whether workflows wait for approvals, and users retry groups with changes. */
+  readonly hasApprovals: boolean;
+  /** Whether users add an `@always` schedule. */
+  readonly hasAlways: boolean;
   /** Faults are over, and nobody asks for anything new. */
   isCalm: boolean;
 }
@@ -76,6 +86,7 @@ export function createWorld(
   const history: History = {
     hasLostRuns: false,
     hasStoppedTasks: false,
+    hasDrained: false,
     disksLost: 0,
     hasTwins: false,
     isRecovering: false,
@@ -135,6 +146,10 @@ export function createWorld(
     hasLargeUploads: additions.hasLargeUploads,
     hasHook: additions.types.includes("hooked"),
     hasCronJobs: seed % 5 === 4,
+    hasOwners: seed % 5 < 3,
+    hasPacks: seed % 7 < 5,
+    hasApprovals: seed % 11 < 7,
+    hasAlways: seed % 7 < 5,
     isCalm: false,
   };
 }
@@ -212,6 +227,17 @@ function createFounding(machines: readonly Machine[]): (self: NodeId) => boolean
   };
 }
 
+/** The kinds of tasks whose starts are counted separately. */
+function kindsOf(record: TaskRecord | undefined): readonly string[] {
+  if (record === undefined) return [];
+  const { spec } = record.decided;
+  return [
+    ...(spec.member?.pack ? ["pack"] : []),
+    ...(spec.owner === "bob" || spec.owner === "cy" ? ["task of another owner"] : []),
+    ...(isAlwaysRun(spec) ? ["@always run"] : []),
+  ];
+}
+
 /** Tells the judge, and the trace, what happens to a machine that is there by then. */
 function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWatch {
   function count(what: string, more: () => string): void {
@@ -222,9 +248,13 @@ function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWat
     started(request) {
       count("command starts", () => `${request.id}/${request.attempt}`);
       if (request.sparesDescendants) count("crontab job starts", () => request.id);
+      for (const kind of kindsOf(machine().disk().get("task", request.id)))
+        count(`${kind} starts`, () => request.id);
       if ("OUTPUT" in request.environment)
         machine().files().write(request.id, output.path, output.content);
       judge.started(machine(), request);
+      if (judge.tasks.of(request.id).runs.at(-1).isAfterQuorum)
+        count("start after a lost quorum", () => request.id);
     },
     ended(request, end) {
       count("command ends", () => {

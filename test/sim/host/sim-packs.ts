@@ -3,12 +3,14 @@ import { hash } from "node:crypto";
 import type { TaskId } from "../../../src/core/ids.ts";
 import { type Manifest, reportName } from "../../../src/core/pack/report.ts";
 import { readWhole } from "../../../src/engine/files/blob-text.ts";
+import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { MemoryFiles } from "../../doubles/memory-files.ts";
 import type { Witness } from "./commands.ts";
 
 /** An item that really started. */
 export interface ItemRun {
   readonly pack: TaskId;
+  readonly attempt: number;
   readonly index: number;
   readonly isSuccess: boolean;
 }
@@ -31,7 +33,8 @@ export function createSimPacks(
     manifests.set(id, JSON.parse(new TextDecoder().decode(bytes)));
   }
 
-  function report(pack: TaskId, { items, failuresMax }: Manifest, exitCode?: number): void {
+  function report({ id: pack, attempt }: RunRequest, manifest: Manifest, exitCode?: number): void {
+    const { items, failuresMax, outputs } = manifest;
     const note = (line: unknown) => files().append(pack, reportName, `${JSON.stringify(line)}\n`);
     const luck = hash("sha256", pack, "buffer");
     const unlucky = items[luck.readUInt16LE() % items.length];
@@ -40,7 +43,8 @@ export function createSimPacks(
     for (const item of items) {
       const isSuccess =
         exitCode === 0 || (item !== unlucky && luck.readUInt8(item.offset % 32) > 99);
-      runs.push({ pack, index: item.index, isSuccess });
+      runs.push({ pack, attempt, index: item.index, isSuccess });
+      for (const path of outputs) files().write(pack, `${item.index}/${path}`, "done\n");
       note(item.offset);
       failures += Number(!isSuccess);
       if (exitCode === undefined && (item === unlucky || failures === failuresMax)) return;
@@ -57,7 +61,7 @@ export function createSimPacks(
     },
     ended(request, end) {
       const manifest = manifests.get(request.id);
-      if (manifest !== undefined) report(request.id, manifest, end?.exitCode);
+      if (manifest !== undefined) report(request, manifest, end?.exitCode);
       witness.ended(request, end);
     },
   };

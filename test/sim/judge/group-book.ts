@@ -1,5 +1,6 @@
 import type { GangTry } from "../../../src/core/gang/try.ts";
 import { isGroup } from "../../../src/core/group/plan.ts";
+import type { Progress } from "../../../src/core/group/progress.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { isFinal, ownState, type TaskState } from "../../../src/core/task/state.ts";
 
@@ -18,6 +19,10 @@ export interface Stored {
   readonly readyAttempts: Set<number>;
   /** The texts of its checkpoints. */
   readonly checkpoints: Set<string>;
+  /** Of a group: some state of each round. It says which earlier members count in that round. */
+  readonly rounds: Map<number, Progress>;
+  /** The marks that answers and retries with changes have left in it. */
+  readonly marks: Set<string>;
   /** Whether every copy that shows its end has a checkpoint. Unset until it has ended. */
   alwaysEndedSaved?: boolean;
 }
@@ -46,12 +51,15 @@ export function createGroupBook(): GroupBook {
         tries: new Map(),
         readyAttempts: new Set(),
         checkpoints: new Set(),
+        rounds: new Map(),
+        marks: new Set(),
       };
       if (known === undefined) group?.members.push(task);
       tasks.set(record.id, task);
       const isNewer = record.decided.value.seq > task.record.decided.value.seq;
       if (isNewer) task.record = record;
       adoptEarlier(task, tasks);
+      noteRound(task, record);
       const gang = task.record.decided.spec.progress?.gang;
       if (gang !== undefined) task.tries.set(gang.number, gang);
       if (record.ready !== undefined) task.readyAttempts.add(record.ready.attempt);
@@ -64,6 +72,25 @@ export function createGroupBook(): GroupBook {
       return { task, isNew: known === undefined, isNewer };
     },
   };
+}
+
+function noteRound({ rounds, marks }: Stored, { decided: { spec } }: TaskRecord): void {
+  if (!isGroup(spec)) return;
+  if ("CHANGE" in spec.environment) marks.add(spec.environment["CHANGE"]);
+  if (spec.progress === undefined) return;
+  rounds.set(roundOf(spec.progress), spec.progress);
+  for (const { answer } of Object.values(spec.progress.approvals ?? {}))
+    if (answer !== undefined) marks.add(answer.by);
+}
+
+/** The round that this state belongs to, even if it has yet to begin. */
+export function roundOf({ round, plannedRound }: Progress): number {
+  return plannedRound ?? round;
+}
+
+/** The submission that the task comes from. Members and copies share it. */
+export function orderOf(task: Stored): string | undefined {
+  return specOf(task).environment["ORDER"];
 }
 
 function adoptEarlier({ record, members }: Stored, tasks: ReadonlyMap<string, Stored>): void {

@@ -3,8 +3,16 @@ import type { TaskRecord } from "../../../src/core/task/record.ts";
 import type { TaskState } from "../../../src/core/task/state.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { Machine } from "../host/machine.ts";
+import { createApprovalBook, type SentAnswer } from "./approval-rules.ts";
 import { gangStartFault } from "./gang-rules.ts";
-import { createGroupBook, lineOf, specOf, type Stored, wasReopened } from "./group-book.ts";
+import {
+  createGroupBook,
+  lineOf,
+  orderOf,
+  specOf,
+  type Stored,
+  wasReopened,
+} from "./group-book.ts";
 import {
   countsFault,
   earlyStartFault,
@@ -12,6 +20,7 @@ import {
   isExplained,
   mayBeCutShort,
   newMemberFault,
+  outdatedFault,
   parallelFault,
   runsFault,
 } from "./group-rules.ts";
@@ -32,10 +41,19 @@ export interface GroupJudge {
   explains(id: TaskId, state: TaskState): boolean;
   wasReopened(id: TaskId): boolean;
   isMember(id: TaskId): boolean;
+  /** A user sends an answer with this mark as its `by`. */
+  answerSent(mark: string, answer: SentAnswer): void;
+  /** A user asks a retry of this submission to repeat a step, or `everyStep`. */
+  rerunAsked(order: string, step: string): void;
+  /** Whether some disk has had the group with this mark of an answer or a change. */
+  hasMark(id: string, mark: string): boolean;
 }
 
 export function createGroupJudge(tasks: TaskBook, votes: Votes): GroupJudge {
   const book = createGroupBook();
+  const approvals = createApprovalBook();
+  const reruns = new Map<string, ReadonlySet<string>>();
+  const rerunsOf = (order: string): ReadonlySet<string> => reruns.get(order) ?? new Set();
   const isForgotten = ({ record }: Stored): boolean => votes.isForgotten(record.id);
   /** Nothing is guaranteed once a group or one of its members has lost a quorum of its disks. */
   const isVoid = (task: Stored): boolean =>
@@ -43,23 +61,37 @@ export function createGroupJudge(tasks: TaskBook, votes: Votes): GroupJudge {
   const wasPaused = ({ record }: Stored): boolean =>
     votes.believable(record.id).some((value) => value.phase === "OPEN" && value.paused);
   const isRemovalAsked = (id: TaskId): boolean => tasks.of(id).isRemovalAsked;
+  const launchFault = (group: Stored, member: Stored): string | undefined =>
+    newMemberFault(group, member, rerunsOf(orderOf(group))) ?? approvals.unapprovedFault(member);
+
+  function changeFault(task: Stored, isNew: boolean): string | undefined {
+    const isAsked = lineOf(task).some((each) => tasks.of(each.record.id).isStopAsked);
+    return (
+      (isNew && task.group ? launchFault(task.group, task) : undefined) ??
+      (isAsked || mayBeCutShort(task) ? undefined : haltFault(task)) ??
+      (specOf(task).workflow?.maxRuns === undefined ? undefined : runsFault(book, task)) ??
+      countsFault(task) ??
+      outdatedFault(task) ??
+      itemsFault(tasks, task)
+    );
+  }
 
   return {
+    answerSent: approvals.sent,
+    rerunAsked: (order, step) => void reruns.set(order, new Set([...rerunsOf(order), step])),
+    hasMark: (id, mark) => book.get(id)?.marks.has(mark) === true,
     stored(record) {
       const { task, isNew, isNewer } = book.store(record);
-      if (!(isNew || isNewer) || isVoid(task)) return undefined;
-      const isAsked = lineOf(task).some((each) => tasks.of(each.record.id).isStopAsked);
+      const answerFault = approvals.stored(record);
       const fault =
-        (isNew && task.group ? newMemberFault(task.group, task) : undefined) ??
-        (isAsked || mayBeCutShort(task) ? undefined : haltFault(task)) ??
-        (specOf(task).workflow?.maxRuns === undefined ? undefined : runsFault(book, task)) ??
-        countsFault(task) ??
-        itemsFault(tasks, task);
+        (isForgotten(task) ? undefined : answerFault) ??
+        ((isNew || isNewer) && !isVoid(task) ? changeFault(task, isNew) : undefined);
       return fault && `${record.id}: ${fault}`;
     },
     started(machine, request) {
       const task = book.get(request.id);
-      if (task === undefined || isVoid(task)) return undefined;
+      if (task === undefined) return undefined;
+      if (isVoid(task)) return approvals.neverApprovedFault(task);
       const running = descendantsOf(lineOf(task).at(-1) ?? task).filter(
         ({ record }) => runsNow(tasks.of(record.id)).length > 0,
       );

@@ -1,10 +1,20 @@
 import { isGang } from "../../../src/core/gang/gang.ts";
 import { isGroup } from "../../../src/core/group/plan.ts";
 import { type Progress, stepCodes } from "../../../src/core/group/progress.ts";
+import { firstRoundOf } from "../../../src/core/group/rounds.ts";
 import { hasFailed, type TaskState } from "../../../src/core/task/state.ts";
 import { stepsOf, type SimStep } from "../workflows.ts";
 import { gangEndFault, newGangMemberFault, tryOf } from "./gang-rules.ts";
-import { type GroupBook, lineOf, membersOf, placeOf, specOf, type Stored } from "./group-book.ts";
+import {
+  type GroupBook,
+  lineOf,
+  membersOf,
+  placeOf,
+  roundOf,
+  specOf,
+  type Stored,
+} from "./group-book.ts";
+import { failuresOf } from "./pack-rules.ts";
 import { isGivenUp } from "./start-rules.ts";
 
 /** The steps of a group as its submitter meant them, not as the engine planned them. */
@@ -35,7 +45,15 @@ function countIndexes(members: readonly Stored[]): number {
 }
 
 function isComplete(group: Stored, step: string, round: number, isDone: (of: Stored) => boolean) {
-  return countIndexes(membersOf(group, step, round).filter(isDone)) >= stepIn(group, step).total;
+  const members = membersOf(group, step, round).filter((each) => counts(group, each, round));
+  return countIndexes(members.filter(isDone)) >= stepIn(group, step).total;
+}
+
+/** False if a retry up to `round` has decided to repeat the member, however it had ended. */
+function counts(group: Stored, member: Stored, round: number): boolean {
+  const { step, index, round: own } = placeOf(member);
+  const number = stepsIn(group).findIndex(({ name }) => name === step);
+  return own >= firstRoundOf(group.rounds.get(round), number, index);
 }
 
 /** Why a command of this task must not start yet (I22). */
@@ -103,8 +121,18 @@ function needFault(group: Stored, member: Stored): string | undefined {
   return isUnneeded ? `${step} runs only after a failure, and there was none` : undefined;
 }
 
-/** Why a member that has just reached its first disk must not exist (I22, I23). */
-export function newMemberFault(group: Stored, member: Stored): string | undefined {
+/** Stands for all steps among those that a retry was asked to repeat. */
+export const everyStep = "*";
+
+/**
+ * Why a member that has just reached its first disk must not exist (I22, I23). `reruns` has the
+ * steps that users have asked to repeat.
+ */
+export function newMemberFault(
+  group: Stored,
+  member: Stored,
+  reruns: ReadonlySet<string>,
+): string | undefined {
   const { step, index, round } = placeOf(member);
   if (round > group.record.decided.value.n) return `its group has no round ${round}`;
   if (isGang(specOf(group))) return newGangMemberFault(group, member);
@@ -115,10 +143,15 @@ export function newMemberFault(group: Stored, member: Stored): string | undefine
       return `${id} is below its step ${step}, and was created first (I22)`;
     if (other === member || place.step !== step || place.index !== index) continue;
     if (place.round === round) return `${id} has the same step, index and round (I23)`;
+    if (isRerunAsked(group, step, reruns) && !counts(group, other, round)) continue;
     if (hasOnlySucceeded(other) && hadFinalInputs(group, step, place.round))
       return `it repeats ${id}, which succeeded (I23)`;
   }
   return undefined;
+}
+
+function isRerunAsked(group: Stored, step: string, reruns: ReadonlySet<string>): boolean {
+  return [everyStep, step, ...stepsAbove(group, step, false)].some((name) => reruns.has(name));
 }
 
 /** Whether all steps before this one had succeeded by `round`, so that no retry runs them again. */
@@ -166,6 +199,17 @@ export function countsFault(group: Stored): string | undefined {
   return undefined;
 }
 
+/** A retry with another variable keeps no member. */
+export function outdatedFault(group: Stored): string | undefined {
+  const { value, spec } = group.record.decided;
+  if (value.outcome?.kind !== "success" || !isGroup(spec) || isGang(spec)) return undefined;
+  const changeOf = (task: Stored) => specOf(task).environment["CHANGE"];
+  const kept = group.members.find(
+    (each) => counts(group, each, value.n) && changeOf(each) !== changeOf(group),
+  );
+  return kept && `it keeps ${kept.record.id}, which ran with other variables (I23)`;
+}
+
 function countsOf({ steps, tallies, problems }: Progress, step: number) {
   return (
     tallies[step] ?? {
@@ -180,12 +224,15 @@ function stepCountsFault(group: Stored, progress: Progress, number: number, name
   // `itemsFault` checks these counts.
   if (specOf(group).array?.pack) return undefined;
   const { succeeded, cancelled, failed } = countsOf(progress, number);
-  const since = progress.since?.[number] ?? 0;
-  const members = membersOf(group, name).filter((each) => placeOf(each).round >= since);
+  // A rejected step counts as cancelled, and the rules of approvals keep it from having members.
+  const isRejected = progress.approvals?.[number]?.answer?.isApproved === false;
+  const members = membersOf(group, name).filter((each) => counts(group, each, roundOf(progress)));
   const latest = members.filter((each) => placeOf(each).round === progress.round);
   return (
     countFault("succeeded", succeeded, members, (end) => end === "SUCCESS") ??
-    countFault("cancelled", cancelled, latest, (end) => end === "STOPPED") ??
+    (isRejected
+      ? undefined
+      : countFault("cancelled", cancelled, latest, (end) => end === "STOPPED")) ??
     countFault("failed", failed, latest, (end) => end !== "SUCCESS" && end !== "STOPPED")
   );
 }
@@ -214,10 +261,8 @@ function isOverLimit(member: Stored): boolean {
   const { group } = member;
   if (group === undefined || isGang(specOf(group))) return false;
   const { step } = placeOf(member);
-  const failures = membersOf(group, step).filter(({ ends }) =>
-    [...ends].some((end) => end !== "SUCCESS" && end !== "STOPPED"),
-  );
-  return failures.length >= stepIn(group, step).maxFailures;
+  const failures = membersOf(group, step).reduce((sum, each) => sum + failuresOf(each), 0);
+  return failures >= stepIn(group, step).maxFailures;
 }
 
 /** Whether a cancellation was decided after the task had been claimed or had started. */

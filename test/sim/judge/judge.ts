@@ -2,6 +2,8 @@ import { BlanketError } from "../../../src/core/errors.ts";
 import type { DeliveryResult } from "../../../src/core/hook/hook.ts";
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
 import type { RunEnd } from "../../../src/core/journal.ts";
+import { isAlwaysRun } from "../../../src/core/schedule/always.ts";
+import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
@@ -16,13 +18,15 @@ import { hasKeyOrName, isUnreadable } from "./copies.ts";
 import { denialFault } from "./denial.ts";
 import { editFault, saysUnchanged } from "./edit-rule.ts";
 import { Finding } from "./finding.ts";
-import { createGroupJudge } from "./group-judge.ts";
+import { createGroupJudge, type GroupJudge } from "./group-judge.ts";
 import { createHookRule } from "./hook-rule.ts";
 import { createPoolJudge } from "./pool-rules.ts";
 import { createScheduleBook } from "./schedule-rules.ts";
-import { runsNow, startFault } from "./start-rules.ts";
+import { createShareRule } from "./share-rule.ts";
+import { repeatFault, runsNow, startFault } from "./start-rules.ts";
 import { createTaskBook, type TaskBook, type TaskFacts } from "./task-facts.ts";
 import { createVotes } from "./votes.ts";
+import { createWitnesses } from "./witnesses.ts";
 
 /**
  * Hears of all that really happens, of all that is on disk and of all that is told, and holds one
@@ -30,8 +34,11 @@ import { createVotes } from "./votes.ts";
  */
 export interface Judge {
   readonly tasks: TaskBook;
+  readonly groups: Pick<GroupJudge, "answerSent" | "rerunAsked">;
   /** The runs that schedules have decided, unless a quorum of their voters lost their disks. */
   decidedRuns(): readonly TaskId[];
+  /** Also if the task has been taken over since. */
+  hasLostQuorum(id: TaskId): boolean;
   finding(): Finding | undefined;
   find(finding: Finding): void;
   /** Keeps what the check says is wrong with the subject. */
@@ -54,6 +61,8 @@ export interface Judge {
   edited(machine: Machine, task: TaskView, mark: string): void;
   /** 200 for an edit that adds this label, and changes nothing that decides what runs. */
   amended(machine: Machine, task: TaskView, label: string): void;
+  /** 200 for an answer, or for a retry with a change, that leaves this mark in the group. */
+  marked(machine: Machine, task: TaskView, mark: string): void;
   /** The edit with this mark was refused. */
   editRefused(machine: Machine, id: string, mark: string, error: unknown): void;
   /** 200 for a pause, and nobody has resumed it since that was asked for. */
@@ -72,7 +81,12 @@ interface Asked {
 export function createJudge(cluster: Cluster): Judge {
   const tasks = createTaskBook();
   const votes = createVotes();
-  const schedules = createScheduleBook(cluster, votes.isForgotten, votes.isClosed);
+  // Votes are not followed once a quorum is lost, so the end of such a run may be unknown.
+  const isOver = (id: TaskId): boolean =>
+    votes.isClosed(id) || votes.isForgotten(id) || tasks.of(id).isForceAsked;
+  const schedules = createScheduleBook(cluster, votes.isForgotten, isOver);
+  const witnesses = createWitnesses(cluster);
+  const shareFault = createShareRule(cluster);
   const groups = createGroupJudge(tasks, votes);
   const pools = createPoolJudge(cluster, tasks, votes);
   const cleanups = createCleanupJudge(tasks, votes);
@@ -109,8 +123,10 @@ export function createJudge(cluster: Cluster): Judge {
 
   return {
     tasks,
+    groups,
     decidedRuns: () =>
       [...schedules.runs].flatMap((ids) => (ids.some(votes.isForgotten) ? [] : [ids[0]])),
+    hasLostQuorum: votes.isForgotten,
     finding: () => found,
     hold,
     find(finding) {
@@ -119,19 +135,28 @@ export function createJudge(cluster: Cluster): Judge {
     started(machine, request) {
       const { id, attempt } = request;
       const facts = tasks.of(id);
+      const isAfterQuorum = votes.isForgotten(id);
       hold(`${machine.name} starts attempt ${attempt} of ${id}`, () => {
-        if (votes.isForgotten(facts.id)) return undefined;
-        votes.started(claimantOf(machine, id), id, attempt);
         const twins = twinsOf(machine, request);
+        if (isAfterQuorum) {
+          const known = { ...facts, runs: witnesses.rememberedRuns(facts, machine) };
+          return (
+            repeatFault({ facts: known, request, machine, cluster, twins }) ??
+            groups.started(machine, request)
+          );
+        }
+        votes.started(claimantOf(machine, id), id, attempt);
         return (
           startFault({ facts, request, machine, cluster, twins }) ??
           groups.started(machine, request) ??
           pools.started(machine, request) ??
-          cleanups.started(id)
+          cleanups.started(id) ??
+          shareFault(machine, id)
         );
       });
       const mark = request.environment["EDIT"];
-      facts.runs.push({ machine, attempt, mark, end: undefined });
+      const node = claimantOf(machine, id);
+      facts.runs.push({ machine, node, attempt, isAfterQuorum, mark, end: undefined });
       holdEdits(machine, facts);
     },
     ended(machine, { id, attempt }, end) {
@@ -147,8 +172,9 @@ export function createJudge(cluster: Cluster): Judge {
         if (pair && !metAt.has(pair)) metAt.set(pair, cluster.timeline.now());
       }
       for (const each of operations) {
-        if (each.table === "task" && each.kind !== "delete" && each.value.removed)
-          tasks.of(each.key).removedOn.add(machine.disk());
+        if (each.table !== "task" || each.kind === "delete") continue;
+        if (each.value.removed) tasks.of(each.key).removedOn.add(machine.disk());
+        if (!votes.isForgotten(each.value.id)) witnesses.stored(machine, each.value);
       }
       hold(`${machine.name} writes`, () => {
         votes.synced(machine.nodeId(), machine.disk(), operations);
@@ -202,6 +228,11 @@ export function createJudge(cluster: Cluster): Judge {
         () => record && amendments.acknowledged(record, revision, label),
       );
     },
+    marked(machine, { id }, mark) {
+      hold(`${machine.name} has accepted ${mark} for ${id}`, () =>
+        groups.hasMark(id, mark) ? undefined : "no disk has it (I9)",
+      );
+    },
     editRefused(machine, id, mark, error) {
       if (!saysUnchanged(error)) return;
       const facts = tasks.of(id);
@@ -247,12 +278,18 @@ export function createJudge(cluster: Cluster): Judge {
     return isOwn ? value.owner : machine.nodeId();
   }
 
+  /** An `@always` run is stopped by a drain, and by its own node if it was given up. */
+  function mayBeStopped({ late }: TaskRecord): boolean {
+    return cluster.history.hasDrained || Object.keys(late).length > 0;
+  }
+
   function told({ machine, askedAt }: Asked, task: TaskView): void {
     const facts = tasks.of(task.id);
     const { id } = facts;
     if (votes.isForgotten(id) || (task.state === "ERROR" && schedules.isFailed(id))) return;
     const record = machine.disk().get("task", id);
     if (record?.decided.spec.schedule) facts.isStopAsked ||= schedules.mayBeReplaced(id);
+    if (record && isAlwaysRun(record.decided.spec)) facts.isStopAsked ||= mayBeStopped(record);
     groups.inherit(facts);
     const isClosed = votes.isClosed(id);
     const decided = votes.believable(id);

@@ -1,31 +1,99 @@
-import { placeOf, type Stored } from "./group-book.ts";
+import {
+  countCodes,
+  decodeCodes,
+  failureCodes,
+  itemCodes,
+  type PackEnd,
+} from "../../../src/core/pack/pack.ts";
+import type { ItemRun } from "../host/sim-packs.ts";
+import { placeOf, specOf, type Stored } from "./group-book.ts";
+import { isGivenUp } from "./start-rules.ts";
 import type { TaskBook } from "./task-facts.ts";
+
+/** An item that started in a pack of the array. */
+interface SeenItem extends ItemRun {
+  readonly round: number;
+  /** Its attempt gave the pack its end, so the group must know how it ended. */
+  readonly isReported: boolean;
+}
 
 /** Compares a packed array that has just ended with the items that really ran (I39). */
 export function itemsFault(tasks: TaskBook, group: Stored): string | undefined {
   const { value, spec } = group.record.decided;
-  const tally = spec.progress?.tallies[0];
+  const { progress } = spec;
+  const tally = progress?.tallies[0];
   if (!spec.array?.pack || value.phase !== "CLOSED" || tally === undefined) return undefined;
-  const successes = new Set<number>();
-  const rounds = new Map<number, number>();
-  for (const pack of group.members) {
-    const [{ id }, { round }] = [pack.record, placeOf(pack)];
-    const runs = tasks.of(id).runs.flatMap(({ machine }) => machine.itemRuns);
-    for (const { index, isSuccess } of runs.filter((run) => run.pack === id)) {
-      if (successes.has(index)) return `its item ${index} ran again after a success (I39)`;
-      if (rounds.get(index) === round) return `its item ${index} ran twice in one round (I39)`;
-      rounds.set(index, round);
-      if (isSuccess) successes.add(index);
+  // A retry with other variables starts afresh.
+  const packs = group.members.filter((pack) => placeOf(pack).round >= (progress.since?.[0] ?? 0));
+  const items = packs.flatMap((pack) => itemsOf(tasks, pack));
+  const repeated = repeatFault(items);
+  if (repeated !== undefined) return `${repeated} (I39)`;
+
+  // A group that was given up has not counted all of its packs.
+  if (progress.active.length > 0) return undefined;
+  const successes = items.filter(({ isSuccess }) => isSuccess);
+  const min = countIndexes(successes.filter(({ isReported }) => isReported));
+  const max = countIndexes(successes);
+  if (tally.succeeded < min || tally.succeeded > max)
+    return `it counts ${tally.succeeded} items as succeeded, not ${min} (I39)`;
+
+  // A pack that was lost or stopped also counts the items that it did not reach.
+  const latest = packs.filter((pack) => placeOf(pack).round === value.n);
+  if (!latest.every(hasRunToItsEnd)) return undefined;
+  const failed = countIndexes(
+    items.filter(
+      ({ round, isReported, isSuccess }) => round === value.n && isReported && !isSuccess,
+    ),
+  );
+  return progress.round === value.n && tally.failed !== failed
+    ? `it counts ${tally.failed} items as failed, not ${failed} (I39)`
+    : undefined;
+}
+
+function itemsOf(tasks: TaskBook, pack: Stored): readonly SeenItem[] {
+  const { id, decided } = pack.record;
+  const { round } = placeOf(pack);
+  const hasReport = reportOf(pack) !== undefined;
+  const machines = new Set(tasks.of(id).runs.map(({ machine }) => machine));
+  return [...machines]
+    .flatMap(({ itemRuns }) => itemRuns.filter((run) => run.pack === id))
+    .map((run) => ({ ...run, round, isReported: hasReport && run.attempt === decided.value.n }));
+}
+
+/** A further attempt of one pack repeats its items. The rules of starts say whether it may. */
+function repeatFault(items: readonly SeenItem[]): string | undefined {
+  for (const [index, runs] of Map.groupBy(items, (item) => item.index)) {
+    for (const run of runs) {
+      const others = runs.filter(({ pack }) => pack !== run.pack);
+      if (others.some(({ round }) => round === run.round))
+        return `its item ${index} ran twice in one round`;
+      if (run.isSuccess && run.isReported && others.some(({ round }) => round > run.round))
+        return `its item ${index} ran again after a success`;
     }
   }
-  if (tally.succeeded !== successes.size)
-    return `it counts ${tally.succeeded} items as succeeded, not ${successes.size} (I39)`;
-  const failures = [...rounds].filter(
-    ([index, round]) => round === value.n && !successes.has(index),
-  );
-  // A pack that was lost or stopped also counts the items that it did not reach.
-  const isExact = group.members.every(({ ends }) => !ends.has("LOST") && !ends.has("STOPPED"));
-  return isExact && tally.failed !== failures.length
-    ? `it counts ${tally.failed} items as failed, not ${failures.length} (I39)`
-    : undefined;
+  return undefined;
+}
+
+/** The codes that the group has counted. Undefined if the pack has none, or was given up. */
+function reportOf({ record, ends }: Stored): PackEnd | undefined {
+  return [...ends].some(isGivenUp) ? undefined : record.decided.value.outcome?.pack;
+}
+
+function hasRunToItsEnd(pack: Stored): boolean {
+  return reportOf(pack) !== undefined && !pack.ends.has("STOPPED");
+}
+
+function countIndexes(items: readonly SeenItem[]): number {
+  return new Set(items.map(({ index }) => index)).size;
+}
+
+/** How many failures the member may have added to its array. A pack adds one for each item. */
+export function failuresOf(member: Stored): number {
+  const ends = [...member.ends];
+  const hasFailed = ends.some((end) => end !== "SUCCESS" && end !== "STOPPED");
+  const pack = specOf(member).member?.pack;
+  if (pack === undefined) return Number(hasFailed);
+  const reported = reportOf(member);
+  if (reported !== undefined) return countCodes(decodeCodes(reported.items), ...failureCodes);
+  return hasFailed ? countCodes(decodeCodes(pack.items), itemCodes.due) : 0;
 }

@@ -38,11 +38,14 @@ interface Change {
   readonly after: Schedule;
 }
 
-/** `isForgotten`: a quorum of the record's voters lost their disks, so no guarantee applies. */
+/**
+ * `isForgotten`: a quorum of the record's voters lost their disks, so no guarantee applies.
+ * `isOver`: the run was closed or given up.
+ */
 export function createScheduleBook(
   cluster: Cluster,
   isForgotten: (id: TaskId) => boolean,
-  isClosed: (id: TaskId) => boolean,
+  isOver: (id: TaskId) => boolean,
 ): ScheduleBook {
   const revisions = new Map<string, TaskRecord>();
   const runs = new Map<TaskId, TaskId>();
@@ -61,6 +64,7 @@ export function createScheduleBook(
       runs.set(id, record.id);
       if (outbox?.failure !== undefined) failed.add(id);
       decidedIn.set(id, Math.min(rev, decidedIn.get(id) ?? rev));
+      if (isAlways(schedule.definition)) continue;
       // A schedule that is deleted and created again is another schedule.
       const tick = `${record.id} ${createdAt} ${nominalOf(schedule, run.scheduledAt)} ${run.node}`;
       const first = runOfTick.get(tick) ?? id;
@@ -73,18 +77,19 @@ export function createScheduleBook(
   }
 
   /** The node of each `@always` run, by schedule. */
-  const keptRuns = new Map<TaskId, Map<TaskId, string | undefined>>();
+  const keptRuns = new Map<string, Map<TaskId, string | undefined>>();
 
-  function secondRun({ id, decided }: TaskRecord, { definition, outbox }: Schedule) {
+  function secondRun({ id, decided }: TaskRecord, { definition, outbox, createdAt }: Schedule) {
     if (!isAlways(definition) || outbox === undefined || outbox.failure !== undefined)
       return undefined;
-    const known = keptRuns.get(id) ?? new Map<TaskId, string | undefined>();
-    keptRuns.set(id, known);
+    const key = `${id} ${createdAt}`;
+    const known = keptRuns.get(key) ?? new Map<TaskId, string | undefined>();
+    keptRuns.set(key, known);
     for (const run of outbox.runs) {
       const next = runId(sha256, outbox, run);
       for (const [other, node] of known) {
         const isEarlier = other !== next && decidedIn.get(other)! < decided.value.rev;
-        if (!known.has(next) && isEarlier && node === run.node && !isClosed(other))
+        if (!known.has(next) && isEarlier && node === run.node && !isOver(other))
           return `the run ${next} was decided before ${other} had ended (I36)`;
       }
       known.set(next, run.node);

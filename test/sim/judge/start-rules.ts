@@ -20,6 +20,15 @@ export interface Start {
 
 /** Why a command must not start now, as the end of a sentence; undefined where it may. */
 export function startFault(start: Start): string | undefined {
+  return firstFault([...lastingRules, ...quorumRules], start);
+}
+
+/** The same for a task without a quorum. `facts` has only the runs that a node remembers. */
+export function repeatFault(start: Start): string | undefined {
+  return firstFault(lastingRules, start);
+}
+
+function firstFault(rules: readonly Rule[], start: Start): string | undefined {
   for (const rule of rules) {
     const fault = rule(start);
     if (fault !== undefined) return fault;
@@ -30,7 +39,7 @@ export function startFault(start: Start): string | undefined {
 type Rule = (start: Start) => string | undefined;
 
 /** Those of docs/protocol.md, as far as they show in what is started. */
-const rules: readonly Rule[] = [
+const lastingRules: readonly Rule[] = [
   function startsOnce({ facts, request }) {
     const isKnown = facts.runs.some(({ attempt }) => attempt === request.attempt);
     return isKnown ? "this attempt was started before (I4)" : undefined;
@@ -55,24 +64,6 @@ const rules: readonly Rule[] = [
     if (onLost === "rerun") return undefined;
     const isGranted = runs.length < retry.attempts && runs.every(hasFailed);
     return isGranted ? undefined : "it must not run again (I3)";
-  },
-
-  function isOpen({ facts }) {
-    const end = [...facts.ends.values()].find(({ state }) => !isGivenUp(state));
-    return end && `it was said to be ${end.state}`;
-  },
-
-  function isWanted({ facts }) {
-    if (facts.isNever) return "it was answered that it never starts (I13)";
-    if (facts.isRemoved) return "it was removed";
-    return facts.isPaused ? "it is paused" : undefined;
-  },
-
-  function isDue({ machine, request, cluster }) {
-    const record = machine.disk().get("task", request.id);
-    const { notBefore } = record?.decided.spec ?? {};
-    if (record === undefined || notBefore === undefined) return undefined;
-    return hasCome(cluster, record, notBefore) ? undefined : "its time has not come (F11)";
   },
 
   function isSupported({ machine, request }) {
@@ -104,6 +95,27 @@ const rules: readonly Rule[] = [
 
   function hasNoTwin({ twins }) {
     return twins > 0 ? "its submission was started under another id (F25)" : undefined;
+  },
+];
+
+/** A lost quorum may take along the decision to end, pause or delay a task. */
+const quorumRules: readonly Rule[] = [
+  function isOpen({ facts }) {
+    const end = [...facts.ends.values()].find(({ state }) => !isGivenUp(state));
+    return end && `it was said to be ${end.state}`;
+  },
+
+  function isWanted({ facts }) {
+    if (facts.isNever) return "it was answered that it never starts (I13)";
+    if (facts.isRemoved) return "it was removed";
+    return facts.isPaused ? "it is paused" : undefined;
+  },
+
+  function isDue({ machine, request, cluster }) {
+    const record = machine.disk().get("task", request.id);
+    const { notBefore } = record?.decided.spec ?? {};
+    if (record === undefined || notBefore === undefined) return undefined;
+    return hasCome(cluster, record, notBefore) ? undefined : "its time has not come (F11)";
   },
 ];
 

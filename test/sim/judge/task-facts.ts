@@ -7,7 +7,11 @@ import type { SimDisk } from "../host/sim-disk.ts";
 /** A command that was really started. */
 export interface SeenRun {
   readonly machine: Machine;
+  /** The identity that the machine had then. */
+  readonly node: NodeId;
   readonly attempt: number;
+  /** Whether the task had lost its quorum before. */
+  readonly isAfterQuorum: boolean;
   /** Of the last edit that its content has; absent where it was not edited. */
   readonly mark: string | undefined;
   /** Absent while it runs; `cut` where the power went. */

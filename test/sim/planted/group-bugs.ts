@@ -55,6 +55,17 @@ export const groupBugs: Bugs = {
       { file: "src/core/pack/tally.ts", text: "pack ? decodeCodes(pack.items) : ", fault: "" },
     ],
   },
+  "packs-overlap": {
+    what: "a pack begins at the last item of the pack before it (I39)",
+    mode: "groups",
+    changes: [
+      {
+        file: "src/engine/groups/packs/start-hook.ts",
+        text: "items.indexAt(position + offset)",
+        fault: "items.indexAt(Math.max(0, position - 1) + offset)",
+      },
+    ],
+  },
   "members-stranded": {
     what: "a recovery takes over groups, but not their members (F66)",
     mode: "disasters",

@@ -13,6 +13,16 @@ export const shareBugs: Bugs = {
       },
     ],
   },
+  "busiest-first": {
+    what: "a free slot goes to the owner who has had the latest one (F71, F72)",
+    changes: [
+      {
+        file: "src/engine/dispatch/fair-share.ts",
+        text: "compareShares(current, a, b)",
+        fault: "compareShares(current, b, a)",
+      },
+    ],
+  },
   "ties-by-age": {
     story: "shared-slot",
     what: "age decides between owners that run equally many tasks (F72)",

@@ -61,8 +61,8 @@ export function createClient(world: World): Client {
     const code = error instanceof BlanketError ? error.code : undefined;
     judge.refused(machine, about, error);
     if (code !== undefined && refusals.has(code)) return;
-    // A task's uploads are only on a majority of its voters.
-    if (code === "FILES_GONE" && lacksQuorum(world, about)) return;
+    // A task's uploads are only on a majority of its voters. A takeover does not restore them.
+    if (code === "FILES_GONE" && (lacksQuorum(world, about) || judge.hasLostQuorum(about))) return;
     judge.find(new Finding("crash", `${machine.name} answers ${String(error)}`, error));
   }
 

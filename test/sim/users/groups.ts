@@ -1,18 +1,22 @@
 import type { ArrayRequest } from "../../../src/core/group/array.ts";
 import type { DependencyRequest } from "../../../src/core/group/dependency.ts";
+import type { RetryOptions } from "../../../src/core/group/view.ts";
 import type { TaskFilter } from "../../../src/core/task/filter.ts";
 import type { Submission } from "../../../src/core/task/submission.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { Chance } from "../../support/chance.ts";
 import { varyingEnvironment } from "../host/program.ts";
-import { commonWorkflows, output } from "../workflows.ts";
+import { everyStep } from "../judge/group-rules.ts";
+import { pooledTypes } from "../types.ts";
+import { commonWorkflows, gatedWorkflows, output, stepsOf } from "../workflows.ts";
 import type { World } from "../world.ts";
 import type { Client } from "./client.ts";
 
 /**
  * Turns an ordinary submission into an array, a workflow run or a dependent, or several of these.
  */
-export function linked(chance: Chance, plain: Submission, known: readonly string[]): Submission {
+export function linked(world: World, plain: Submission, known: readonly string[]): Submission {
+  const { chance } = world;
   const draw = chance.float();
   const task = {
     ...plain,
@@ -25,15 +29,19 @@ export function linked(chance: Chance, plain: Submission, known: readonly string
     ...varyingEnvironment(chance.pick([50, 500, 4_000]), chance.pick([0, 0.1, 0.4])),
   };
   if (draw < 0.65) {
-    const array = anyArray(chance, chance.holds(0.01) ? 70 : chance.pick([0, 1, 3, 5, 8]));
+    const isPacked = world.hasPacks && !pooledTypes.includes(plain.type) && chance.holds(1 / 3);
+    const array = isPacked
+      ? packedArray(chance)
+      : anyArray(chance, chance.holds(0.01) ? 70 : chance.pick([0, 1, 3, 5, 8]));
     return { ...task, environment, array, ...(chance.holds(0.3) && { outputs: [output.path] }) };
   }
-  const type = chance.pick(commonWorkflows);
+  const isGated = world.hasApprovals && chance.holds(0.4);
+  const type = chance.pick(isGated ? gatedWorkflows : commonWorkflows);
   return { ...task, environment, type, ...(chance.holds(0.15) && { array: anyArray(chance, 2) }) };
 }
 
 /** Turns most ordinary submissions into gangs. */
-export function ganged(chance: Chance, plain: Submission): Submission {
+export function ganged({ chance }: World, plain: Submission): Submission {
   if (chance.holds(0.3)) return plain;
   const environment = {
     ORDER: plain.environment["ORDER"] ?? "",
@@ -50,6 +58,12 @@ function anyArray(chance: Chance, total: number): ArrayRequest {
   };
 }
 
+/** About as many packs as other arrays have members. */
+function packedArray(chance: Chance): ArrayRequest {
+  const pack = chance.pick([2, 7, "auto"] as const);
+  return { ...anyArray(chance, chance.pick(pack === 2 ? [1, 5, 8] : [5, 14, 30])), pack };
+}
+
 function anyDependencies(chance: Chance, known: readonly string[]): readonly DependencyRequest[] {
   const ids = Array.from({ length: 1 + chance.below(3) }, () => chance.pick(known.slice(-6)));
   return [...new Set(ids)].map((task) => ({
@@ -61,6 +75,12 @@ function anyDependencies(chance: Chance, known: readonly string[]): readonly Dep
 /** A user looks at a list, and retries a group that did not succeed or stops a member or run. */
 export function tendGroups(world: World, client: Client): void {
   const { chance, judge, machines, trace } = world;
+  if (world.hasApprovals && chance.holds(0.3)) {
+    pickFrom(world, client, { states: ["SUCCESS", "ERROR", "STOPPED"] }, (task) => {
+      if (task.group !== null) retryWithChange(world, client, task);
+    });
+    return;
+  }
   if (chance.holds(0.8)) {
     pickFrom(world, client, { states: ["ERROR", "STOPPED"] }, ({ id, group, defaultEnv }) => {
       if (group === null) return;
@@ -88,6 +108,35 @@ export function tendGroups(world: World, client: Client): void {
       (task, question) => judge.told(question, task),
     );
   });
+}
+
+/** A new variable repeats everything, `from` a step and those below it, and a priority nothing. */
+function retryWithChange(world: World, client: Client, { id, type, defaultEnv }: TaskView): void {
+  const { chance, judge, machines, trace } = world;
+  const order = defaultEnv["ORDER"] ?? "";
+  const isWorkflow = [...commonWorkflows, ...gatedWorkflows].includes(type);
+  const kind = chance.pick(["variable", "priority", isWorkflow ? "from" : "variable"] as const);
+  const mark = `change-${chance.below(1e12)}`;
+  let options: RetryOptions = { edit: { priority: chance.below(3) } };
+  if (kind === "variable") {
+    options = { edit: { environment: { CHANGE: mark } } };
+    judge.groups.rerunAsked(order, everyStep);
+  } else if (kind === "from") {
+    const { name } = chance.pick(stepsOf(type));
+    options = { from: [name] };
+    judge.groups.rerunAsked(order, name);
+  }
+  judge.retried(order);
+  client.ask(
+    chance.pick(machines),
+    [`retry with ${kind}`, id],
+    (control) => control.retry(id, "user", false, undefined, options),
+    (task, question) => {
+      trace.count(question.machine.name, "group retried with a change", () => `${id}, ${mark}`);
+      if (kind === "variable") judge.marked(question.machine, task, mark);
+      judge.told(question, task);
+    },
+  );
 }
 
 function pickFrom(

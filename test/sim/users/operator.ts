@@ -35,6 +35,7 @@ export function createOperator(world: World, client: Client): Operator {
       const verb = isCordoned(machine)
         ? "uncordon"
         : chance.pick(["cordon", "drain", "evacuate"] as const);
+      world.history.hasDrained ||= verb === "drain" || verb === "evacuate";
       order(verb, machine.nodeId());
     },
     removeLost() {

@@ -28,11 +28,12 @@ const expressions = {
   steady: ["@every 2s", "@every 5s"],
   cron: ["*/4 * * * * *", "*/2 * * * * *", "@every 3s"],
   zoned: ["*/3 * * * * *", "*/6 * * * * *"],
+  kept: ["@always"],
 } as const;
 
 type Name = keyof typeof expressions;
 
-const names = Object.keys(expressions) as readonly Name[];
+const allNames = Object.keys(expressions) as readonly Name[];
 
 /** A schedule whose runs succeed after `runMs`. `mark` identifies the definition in its runs. */
 export function definitionOf(
@@ -51,6 +52,7 @@ interface Conduct {
 
 export function createScheduleUsers(world: World, client: Client): ScheduleUsers {
   const { chance, machines, trace } = world;
+  const names = allNames.filter((name) => name !== "kept" || world.hasAlways);
   const caughtUp = new Set<Name>();
   let requests = 0;
   let calmAt: number | undefined;
@@ -114,6 +116,14 @@ function nowOf({ timeline }: World): number {
 
 function anyDefinition(world: World, name: Name, mark: string): ScheduleDefinition {
   const { chance } = world;
+  if (name === "kept") {
+    return definitionOf(mark, {
+      when: "@always",
+      type: chance.pick(["plain", "again", "forget"]),
+      runMs: Math.round(100 * 500 ** chance.float()),
+      ...(chance.holds(0.2) && { nodes: "all" }),
+    });
+  }
   const isZoned = name === "zoned";
   return definitionOf(mark, {
     when: chance.pick(expressions[name]),

@@ -15,7 +15,7 @@ export interface Submissions {
 }
 
 /** Turns an ordinary submission into another kind. `known` has the ids of earlier tasks. */
-export type Variation = (chance: Chance, plain: Submission, known: readonly string[]) => Submission;
+export type Variation = (world: World, plain: Submission, known: readonly string[]) => Submission;
 
 /** Of these, clients that are not sure of their answer submit some again. */
 const keyedMax = 20;
@@ -36,10 +36,14 @@ export function createSubmissions(
       const before = keyed.filter(([its]) => its === scope);
       if (before.length > 0 && chance.holds(0.1)) return chance.pick(before)[1];
       orders += 1;
-      const plain = { ...submissionOf(world, scope, `order-${orders}`, types), ...sizeOf(world) };
+      const plain = {
+        ...submissionOf(world, scope, `order-${orders}`, types),
+        ...sizeOf(world),
+        ...ownerOf(world),
+      };
       const varied = vary
         ? vary(
-            chance,
+            world,
             plain,
             known.map(({ id }) => id),
           )
@@ -72,6 +76,12 @@ function submissionOf(
     ...(chance.holds(0.1) ? { notBefore: now + chance.below(20_000) } : {}),
     ...(chance.holds(0.1) ? { expires: now + 5_000 + chance.below(20_000) } : {}),
   };
+}
+
+/** One owner submits most tasks, so that the others often wait behind a backlog. */
+function ownerOf({ hasOwners, chance }: World): Pick<Submission, "owner"> {
+  if (!hasOwners) return {};
+  return { owner: chance.holds(0.85) ? "ann" : chance.pick(["bob", "cy"]) };
 }
 
 /** Every size fits an idle machine, and many pairs do not. */
