@@ -55,9 +55,14 @@ export function createGroupJudge(tasks: TaskBook, votes: Votes): GroupJudge {
   const reruns = new Map<string, ReadonlySet<string>>();
   const rerunsOf = (order: string): ReadonlySet<string> => reruns.get(order) ?? new Set();
   const isForgotten = ({ record }: Stored): boolean => votes.isForgotten(record.id);
-  /** Nothing is guaranteed once a group or one of its members has lost a quorum of its disks. */
+  /** The original may go on beyond a partition, and the copy knows only a part of its members. */
+  const isForcedCopy = (task: Stored): boolean =>
+    specOf(task).progress?.earlier?.some((id) => tasks.of(id).isForceAsked) === true;
+  /** Nor is anything guaranteed once a group or one of its members has lost a quorum. */
   const isVoid = (task: Stored): boolean =>
-    lineOf(task).some((each) => isForgotten(each) || each.members.some(isForgotten));
+    lineOf(task).some(
+      (each) => isForgotten(each) || isForcedCopy(each) || each.members.some(isForgotten),
+    );
   const wasPaused = ({ record }: Stored): boolean =>
     votes.believable(record.id).some((value) => value.phase === "OPEN" && value.paused);
   const isRemovalAsked = (id: TaskId): boolean => tasks.of(id).isRemovalAsked;
