@@ -294,7 +294,8 @@ test("the selection for a pause has the restored tasks that the resume would sta
   const target = await restored(source);
   const filter = { states: actionStates.pause, withRestored: true };
   const selected = await target.list(filter);
-  expect(selected.map(({ name }) => name).toSorted()).toEqual(["array", "task"]);
+  expect(new Set(selected.map(({ name }) => name))).toEqual(new Set(["array", "task"]));
+  expect(selected).toHaveLength(2);
   for (const { id } of selected) await target.at((control) => control.pause(id));
   expect(await target.at((control) => control.count(filter))).toBe(0);
   await resume(target);
