@@ -115,7 +115,7 @@ function sendHello(state: Membership, to: NodeId): MembershipStep {
     withContact(state, to, {
       isConnected: true,
       isListed,
-      isCompact: false,
+      isCompact: undefined,
       missed: 0,
       confirmed: new Map(),
     }),

@@ -75,8 +75,8 @@ export interface Contact {
   readonly rttMs?: number;
   /** The round trip without outliers, on which probe timeouts are based. */
   readonly usualRttMs?: number;
-  /** Its hello on this stream announced `compactProbesFeature`, or it has sent a digest. */
-  readonly isCompact?: boolean;
+  /** Its hello on this stream announced `compactProbesFeature`. Without one, a digest shows it. */
+  readonly isCompact?: boolean | undefined;
   /** The digest of its member list, from its last probe. */
   readonly digest?: number;
   /** The piggybacked entries that the peer has acknowledged on this stream, by member. */

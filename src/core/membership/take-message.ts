@@ -21,7 +21,8 @@ export function takeMessage(
   now: number,
 ): MembershipStep {
   // A peer that sends a digest waits for this node's, even if its hello was lost.
-  const digest = "digest" in message && { digest: message.digest, isCompact: true };
+  const isCompact = state.contacts.get(from)?.isCompact ?? true;
+  const digest = "digest" in message && { digest: message.digest, isCompact };
   const heard = withContact(state, from, { lastHeardAt: now, vitals, missed: 0, ...digest });
   const [next, reports] = reportHeard(heard, from);
   const [handled, responses] = handleMessage(next, from, message, now);
