@@ -1,10 +1,12 @@
 import { fork } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
+import { orUndefined } from "../../../src/core/errors.ts";
 import type { Order } from "./order.ts";
 import type { LifeReport } from "./worker.ts";
 
-/** One seed takes less than a second; one that takes this long never ends. */
+/** A seed takes seconds. One that takes this long, apart from waiting for a core, never ends. */
 const patienceMs = 120_000;
 
 const worker = fileURLToPath(new URL("worker.ts", import.meta.url));
@@ -41,22 +43,32 @@ function runWorker(
     child.kill("SIGKILL");
   }
 
-  const watchdog = setTimeout(() => lose("it does not end"), patienceMs);
+  const ownMs = (): number => performance.now() - queuedMs(child.pid);
+  let heardAt = ownMs();
+  const watchdog = setInterval(() => {
+    if (ownMs() - heardAt > patienceMs) lose("it does not end");
+  }, 5_000);
   const end = (): void => void child.kill("SIGKILL");
   signal.addEventListener("abort", end);
   child.on("message", (life) => {
     if (signal.aborted) return;
-    watchdog.refresh();
+    heardAt = ownMs();
     seed += order.workers;
     heard(life as LifeReport);
   });
   return new Promise((resolve) => {
     // Not "exit", which can fire before the last report has been read.
     child.on("close", (code) => {
-      clearTimeout(watchdog);
+      clearInterval(watchdog);
       signal.removeEventListener("abort", end);
       if (code !== null && code > 0) lose(`its process ended with ${code}`);
       resolve();
     });
   });
+}
+
+/** How long a process has waited for a core. 0 if it has ended, or the kernel does not say. */
+function queuedMs(pid: number | undefined): number {
+  const text = orUndefined(() => readFileSync(`/proc/${pid}/schedstat`, "utf8"));
+  return Number(text?.split(" ")[1] ?? 0) / 1e6;
 }
