@@ -21,7 +21,9 @@ it.each([
   { mode: "cleanups", seeds: "5" },
   { mode: "disasters", seeds: "3" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, first = "101" }) => {
-  const { code, output } = await runSimulator("--mode", mode, "--seed", first, "--seeds", seeds);
+  // Each worker takes about as long to load and warm up as five seeds.
+  const flags = ["--seed", first, "--seeds", seeds, "--workers", "1"];
+  const { code, output } = await runSimulator("--mode", mode, ...flags);
   expect(code, output).toBe(0);
   expect(output).toContain(`${seeds} of ${seeds} seeds`);
   expect(missingCounts(mode, output)).toEqual([]);
