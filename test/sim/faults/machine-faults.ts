@@ -157,8 +157,9 @@ function loseDisk({ history, judge }: World, machine: Machine): void {
   history.hasLostRuns = true;
   history.disksLost += 1;
   machine.cutPower();
-  judge.voterLost(machine.nodeId());
+  const voter = machine.nodeId();
   machine.loseDisk();
+  judge.voterLost(voter);
 }
 
 /** At least half of the machines lose their disks at once, but never all. */

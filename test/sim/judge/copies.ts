@@ -62,7 +62,7 @@ export function unreadableCleanups(cluster: Cluster, task: string): readonly str
   );
 }
 
-function unreadable(cluster: Cluster): readonly string[] {
+export function unreadable(cluster: Cluster): readonly string[] {
   const damaged = cluster.machines.flatMap(({ disk }) => disk().damagedKeys("task"));
   return damaged.filter((id) => isUnreadable(cluster, id));
 }

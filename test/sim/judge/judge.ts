@@ -14,7 +14,7 @@ import { acceptanceFault } from "./acceptance.ts";
 import { createAmendJudge } from "./amend-rules.ts";
 import { answerFault, saysNever } from "./answer-rules.ts";
 import { createCleanupJudge } from "./cleanup-judge.ts";
-import { hasKeyOrName, isUnreadable } from "./copies.ts";
+import { hasKeyOrName, isUnreadable, unreadable } from "./copies.ts";
 import { denialFault } from "./denial.ts";
 import { editFault, saysUnchanged } from "./edit-rule.ts";
 import { Finding } from "./finding.ts";
@@ -190,10 +190,14 @@ export function createJudge(cluster: Cluster): Judge {
           .find((fault) => fault !== undefined);
       });
     },
-    voterLost: votes.voterLost,
+    voterLost(node) {
+      votes.voterLost(node);
+      // Its disk may have had the last copy that was not damaged.
+      for (const id of unreadable(cluster)) if (hasKeyOrName(cluster, id)) votes.forget(id);
+    },
     damaged(node, table, id) {
       if (table === "register") votes.voteDamaged(node, id);
-      // A takeover of the key space cannot learn of its key or name, which is then free again.
+      // New voters of the key space cannot learn of its key or name, which is then free again.
       else if (isUnreadable(cluster, id) && hasKeyOrName(cluster, id)) votes.forget(id);
     },
     resumed(machine) {
