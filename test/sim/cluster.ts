@@ -14,6 +14,8 @@ export const keySpace = keySpaceId(sha256);
 export interface Cluster {
   readonly timeline: Timeline;
   readonly machines: readonly Machine[];
+  /** Where a machine listens now. */
+  readonly addressOf: (machine: string) => string;
   readonly history: History;
 }
 
@@ -37,6 +39,15 @@ export interface History {
 /** Whether a machine has ever heard of another one as it is now. */
 export function hasMet(machine: Machine, other: Machine): boolean {
   return machine !== other && machine.disk().get("member", other.nodeId()) !== undefined;
+}
+
+/** Whether they have met, and not both got another address since that the other never heard of. */
+export function canFind({ addressOf }: Cluster, one: Machine, other: Machine): boolean {
+  const knowsWay = (from: Machine, to: Machine): boolean => {
+    const known = from.disk().get("member", to.nodeId());
+    return known?.member.addresses.includes(addressOf(to.name)) === true;
+  };
+  return hasMet(one, other) && (knowsWay(one, other) || knowsWay(other, one));
 }
 
 /** The machine that has this identity, with all that it ever stored under it. */

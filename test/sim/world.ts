@@ -92,7 +92,8 @@ export function createWorld(
     isRecovering: false,
     disturbances: createDisturbances(timeline),
   };
-  const judge = createJudge({ timeline, machines, history });
+  const addressOf = (machine: string): string => network.addressOf(machine);
+  const judge = createJudge({ timeline, machines, addressOf, history });
   const sent = messageWatchOf(judge, trace, machines);
   const network = createSimNetwork({ timeline, chance, weather, trace, voices, sent });
   const ground = { timeline, chance, weather, network, trace };
@@ -138,6 +139,7 @@ export function createWorld(
     trace,
     weather,
     network,
+    addressOf,
     machines,
     judge,
     history,

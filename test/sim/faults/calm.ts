@@ -1,5 +1,5 @@
 import type { TaskId } from "../../../src/core/ids.ts";
-import { hasMet, keySpace } from "../cluster.ts";
+import { canFind, keySpace } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import type { World } from "../world.ts";
 
@@ -42,15 +42,6 @@ export function calm(world: World): void {
     timeline.after(supervisedMs, supervise);
   }
   supervise();
-}
-
-/** Whether they have met, and not both got another address since that the other never heard of. */
-function canFind({ network }: World, one: Machine, other: Machine): boolean {
-  const knowsWay = (from: Machine, to: Machine): boolean => {
-    const known = from.disk().get("member", to.nodeId());
-    return known?.member.addresses.includes(network.addressOf(to.name)) === true;
-  };
-  return hasMet(one, other) && (knowsWay(one, other) || knowsWay(other, one));
 }
 
 /** Whether a cancel is decided: ending that command is up to its daemon. */

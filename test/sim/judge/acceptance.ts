@@ -1,6 +1,6 @@
 import type { TaskId } from "../../../src/core/ids.ts";
 import { ballotZero, compareBallots, quorum } from "../../../src/core/register/value.ts";
-import { hasMet, votersOf, type Cluster } from "../cluster.ts";
+import { canFind, votersOf, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 
 /**
@@ -40,7 +40,7 @@ function counts(machine: Machine, id: TaskId): boolean {
 const steadyMs = 10_000;
 
 /**
- * Whether the node and another one that it has met have been well for a while: that one is asked to
+ * Whether the node and another one that it can find have been well for a while: that one is asked to
  * help.
  */
 function hasCompany(
@@ -55,5 +55,7 @@ function hasCompany(
   // A machine that has missed a rotation is locked out.
   const secretOf = ({ disk }: Machine): string => disk().keyring.active.secret;
   const peers = steady.filter((one) => secretOf(one) === secretOf(machine));
-  return steady.includes(machine) && peers.some((one) => hasMet(machine, one) && hadMet(one));
+  return (
+    steady.includes(machine) && peers.some((one) => canFind(cluster, machine, one) && hadMet(one))
+  );
 }
