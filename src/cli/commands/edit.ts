@@ -1,7 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { TaskChanges } from "../../client/edit.ts";
 import { withoutSlashes } from "../../client/uploads/upload-word.ts";
-import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { changesIn, editableText } from "../actions/edit-text.ts";
 import { asJson } from "../actions/submit.ts";
@@ -12,7 +11,7 @@ import { connect } from "../connect/connect.ts";
 import { readEnvFiles } from "../flags/env-file.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { readList } from "../flags/read-flag.ts";
+import { readList, usage } from "../flags/read-flag.ts";
 import { envFileFlag, gitignoreFlag, readVariables } from "../flags/task-flags.ts";
 import { userFieldFlags, readUserFields, stdinFile } from "../flags/user-fields.ts";
 import { taskSentence } from "../present/sentence.ts";
@@ -132,8 +131,7 @@ const open: ReadonlySet<TaskView["state"]> = new Set(["SCHEDULED", "BLOCKED", "W
  */
 async function editByHand(client: Client, id: string): Promise<TaskView> {
   if (!process.stdin.isTTY || !process.stdout.isTTY) {
-    throw new BlanketError(
-      "COMMAND_INVALID",
+    throw usage(
       `cannot open an editor without a terminal; pass the changes as flags, such as \`blanket edit ${id} --priority 5\`.`,
     );
   }
@@ -144,6 +142,6 @@ async function editByHand(client: Client, id: string): Promise<TaskView> {
     const changes = changesIn(text, task);
     if (changes !== undefined)
       return client.editTask(task.id, changes, { revision: task.revision });
-    throw new BlanketError("COMMAND_INVALID", `no changes were made to ${shortId(task.id)}.`);
+    throw usage(`no changes were made to ${shortId(task.id)}.`);
   });
 }

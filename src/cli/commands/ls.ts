@@ -1,7 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { TaskList } from "../../client/follow/task-pages.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { describeUnanswered } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
 import { nodeStates } from "../../core/membership/node-view.ts";
@@ -24,7 +23,7 @@ import {
 } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readOutputForm, screenFor, type OutputForm } from "../flags/output-form.ts";
-import { readStatesAmong, refuseFlags } from "../flags/read-flag.ts";
+import { readStatesAmong, refuseFlags, usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { allocationsOn, renderAllocations } from "../present/allocations.ts";
 import { renderHooks } from "../present/hooks.ts";
@@ -285,5 +284,5 @@ function readKind(text: string): Kind {
     close === undefined
       ? "use tasks, types, schedules, hooks, pools, workers, nodes, allocations or owners."
       : `did you mean ${close}?`;
-  throw new BlanketError("COMMAND_INVALID", `\`blanket ls\` cannot list ${text}; ${advice}`);
+  throw usage(`\`blanket ls\` cannot list ${text}; ${advice}`);
 }

@@ -1,10 +1,9 @@
 import type { Client } from "../../client/client.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { psFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { invalidFlag } from "../flags/read-flag.ts";
+import { invalidFlag, usage } from "../flags/read-flag.ts";
 import { ps, readPsOptions, type PsOptions } from "../ps/ps.ts";
 import { watchPs } from "../ps/watch-ps.ts";
 import { readScreen } from "../terminal/screen.ts";
@@ -81,8 +80,5 @@ async function listMembers(
 
 function refuseWithoutTerminal(): void {
   if (process.stdout.isTTY && process.env["TERM"] !== "dumb") return;
-  throw new BlanketError(
-    "COMMAND_INVALID",
-    "--watch requires a terminal that can redraw; in scripts, use `blanket events`.",
-  );
+  throw usage("--watch requires a terminal that can redraw; in scripts, use `blanket events`.");
 }

@@ -2,7 +2,6 @@ import type { Client } from "../../client/client.ts";
 import type { RetryChanges } from "../../client/edit.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import { withFiles } from "../../client/uploads/with-uploads.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
 import { followToEnd } from "../actions/submit.ts";
@@ -12,7 +11,7 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { refuseFlags } from "../flags/read-flag.ts";
+import { refuseFlags, usage } from "../flags/read-flag.ts";
 import { argumentsBeforeEnd, type Word } from "../flags/read-words.ts";
 import { planLines, type Retried, resumeLine, retrySentence } from "../groups/retry-plan.ts";
 import { shortId } from "../present/short-id.ts";
@@ -69,8 +68,7 @@ export class Retry extends Command {
   /** Otherwise the old command would run again, and the new one would be looked up as an id. */
   protected override interpret(words: readonly Word[]): readonly Word[] {
     if (argumentsBeforeEnd(words).length === 0 || words.at(-1)?.kind === "end") return words;
-    throw new BlanketError(
-      "COMMAND_INVALID",
+    throw usage(
       "`blanket retry` takes no command after --; to change that of `run`, pass -e DEFAULT_COMMAND='COMMAND'.",
     );
   }

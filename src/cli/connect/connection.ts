@@ -1,8 +1,7 @@
 import type { Environment } from "../../client/connect/contexts.ts";
 import { resolveSettings, type Settings } from "../../client/connect/settings.ts";
-import { BlanketError } from "../../core/errors.ts";
 import type { connectionFlags, GivenFlags } from "../flags/flag-table.ts";
-import { readWholeNumber } from "../flags/read-flag.ts";
+import { readWholeNumber, usage } from "../flags/read-flag.ts";
 
 /** @throws COMMAND_INVALID, CONFIG_INVALID */
 export function readConnection(
@@ -11,7 +10,7 @@ export function readConnection(
   configured?: (variables: Environment) => string | undefined,
 ): Settings {
   if (url !== undefined && port !== undefined) {
-    throw new BlanketError("COMMAND_INVALID", "--url and --port cannot be used together.");
+    throw usage("--url and --port cannot be used together.");
   }
   const given = { url: urlOf(url, port), token, caFile: ca, context };
   return resolveSettings(given, environment, configured);

@@ -1,5 +1,4 @@
 import { adviseOnDuration, formatDuration, parseDuration } from "../../core/duration.ts";
-import { BlanketError } from "../../core/errors.ts";
 import {
   graceMsDefault,
   idleTimeoutMsDefault,
@@ -8,7 +7,7 @@ import {
   wallTimeMsMin,
 } from "../../core/membership/temporary.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
-import { refuseFlags } from "./read-flag.ts";
+import { refuseFlags, usage } from "./read-flag.ts";
 
 export const temporaryFlags = {
   temporary: {
@@ -60,5 +59,5 @@ function readDuration(flag: string, text: string | undefined, minMs: number): nu
   if (ms !== undefined && ms >= minMs) return ms;
   const advice =
     ms === undefined ? adviseOnDuration(text) : `use at least ${formatDuration(minMs)}`;
-  throw new BlanketError("COMMAND_INVALID", `--${flag} cannot be ${text}; ${advice}.`);
+  throw usage(`--${flag} cannot be ${text}; ${advice}.`);
 }

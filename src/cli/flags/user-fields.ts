@@ -1,12 +1,11 @@
 import { resolve } from "node:path";
 
 import type { UserFieldsBody } from "../../contract/rest/user-fields.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { OnLost } from "../../core/task/user-fields.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
-import { invalidFlag, readList, readWholeNumber, refuseFlags } from "./read-flag.ts";
+import { invalidFlag, readList, readWholeNumber, refuseFlags, usage } from "./read-flag.ts";
 import { readDurationFlag, resolveTimeFlag } from "./read-time.ts";
 import { readResourceFlags, resourceFlags } from "./resource-flags.ts";
 
@@ -222,7 +221,7 @@ export function readStart(
   now: number,
 ): string | undefined {
   if (delay !== undefined && at !== undefined) {
-    throw new BlanketError("COMMAND_INVALID", "--in and --at cannot be used together.");
+    throw usage("--in and --at cannot be used together.");
   }
   if (delay !== undefined) return rfc3339(now + readDurationFlag("--in", delay));
   if (at === undefined) return undefined;
