@@ -1,6 +1,6 @@
 import type { FastifyReply } from "fastify";
 
-import { durationAdvice, parseDuration } from "../../core/duration.ts";
+import { parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -18,7 +18,7 @@ export function parseWait(given: string | undefined): number {
   const shown = JSON.stringify(given.slice(0, 80));
   throw new BlanketError(
     "QUERY_INVALID",
-    `wait is ${shown}, which is not a valid duration of at most one day; ${durationAdvice}.`,
+    `wait is ${shown}, which is not a valid duration of at most one day; use seconds, or a string such as "90s" or "10m".`,
     { field: "wait" },
   );
 }
