@@ -77,6 +77,6 @@ function total(count: number, states: readonly TaskState[]): string {
 function refuseOtherEnd(task: TaskView, wanted: TaskState): void {
   // The task may have started and ended between two polls.
   if (task.state === wanted || (wanted === "RUNNING" && task.startedAt !== null)) return;
-  const sentences = [taskSentence(task, Date.now()), failureHint(task) ?? []].flat();
-  throw new BlanketError("TASK_FAILED", `${sentences.join(". ")}.`, { id: task.id });
+  const sentences = [taskSentence(task, Date.now()).replace(/\.$/, ""), failureHint(task) ?? []];
+  throw new BlanketError("TASK_FAILED", `${sentences.flat().join(". ")}.`, { id: task.id });
 }

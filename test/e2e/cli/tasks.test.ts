@@ -203,6 +203,12 @@ describe("wait", () => {
     const good = await cli.submitted("echo_task");
     expect(await cli.output("wait", good, "last")).toContain(`${short(good)} succeeded on rabbit`);
   });
+
+  test("ends a reason that is a sentence with one full stop", async () => {
+    const id = await cli.output("run", "-q", "--cwd", "/nowhere/at/all", "--", "true");
+    const { code, err } = await cli.blanket("wait", id.trim(), "--for", "RUNNING");
+    expect([code, err]).toEqual([1, expect.stringMatching(/ does not exist .*[^.]\.\n$/)]);
+  });
 });
 
 describe("the next step", () => {
