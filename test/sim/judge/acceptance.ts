@@ -40,8 +40,8 @@ function counts(machine: Machine, id: TaskId): boolean {
 const steadyMs = 10_000;
 
 /**
- * Whether the node and another one that it can find have been well for a while: that one is asked to
- * help.
+ * Whether the node and another one that it can find have been well for a while: that one is asked
+ * to help.
  */
 function hasCompany(
   cluster: Cluster,
