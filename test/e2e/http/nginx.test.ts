@@ -13,7 +13,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
-import { createCli } from "../../support/cli.ts";
+import { createCli, short } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePort, startTestNode, type TestNode } from "../../support/node.ts";
 import { bashTask } from "../../support/tasks.ts";
@@ -117,12 +117,13 @@ test("wait, logs -f and events continue across a restart of the node", async () 
     bashTask(`echo before; until [ -e ${gate} ]; do sleep 0.1; done; echo after`),
   );
   const [wait, logs, events] = [
-    start("wait", id),
+    // The short id tells its first request from those of `logs`.
+    start("wait", short(id)),
     start("logs", "-f", id),
     start("events", "--json"),
   ];
   await eventually("the first line is followed", () => logs.out() === "before\n", 30_000);
-  await eventually("wait polls", () => accessLog().split(`/task/${id} HTTP/1.1" 200`).length > 4);
+  await eventually("wait has seen it", () => accessLog().includes(`${short(id)} HTTP/1.1" 200`));
   await eventually("events arrive", async () => {
     await node.submit(bashTask("true", { tags: ["nobody"] }));
     return events.out() !== "";
@@ -130,7 +131,7 @@ test("wait, logs -f and events continue across a restart of the node", async () 
 
   await node.kill("SIGKILL");
   await eventually("all three got a 502", () =>
-    [`/task/${id} `, `/task/${id}/log`, "/events"].every((path) =>
+    [`/task/${id}\\?wait=`, `/task/${id}/log`, "/events"].every((path) =>
       new RegExp(`${path}[^"]*" 502`).test(accessLog()),
     ),
   );
