@@ -62,11 +62,15 @@ describe("Slurm at a site", { concurrent: true }, () => {
     const id = await own.submit("true", { timeout: "2h" });
     const first = await own.until(id, ({ job }) => job?.state === "stalled");
     expect(first.job.status).toContain("lower the timeout");
-    // Slurm says PartitionConfig until its scheduler has seen the job.
+    // Slurm first says PartitionConfig, and Blanket learns of a change at its next status call.
+    const advice = /PartitionTimeLimit.*asked for 2h.*lower the timeout/;
     await own.until(id, ({ job }) => job.status.includes("PartitionTimeLimit"));
-    const advice = expect.stringMatching(/PartitionTimeLimit.*asked for 2h.*lower the timeout/);
-    expect(await cli.output("why", id)).toEqual(advice);
-    expect(await cli.blanket("doctor")).toMatchObject({ code: 1, out: advice });
+    await eventually("why and doctor give the advice", async () => {
+      expect(await cli.output("why", id)).toMatch(advice);
+      const doctor = await cli.blanket("doctor");
+      expect(doctor).toMatchObject({ code: 1, out: expect.stringMatching(advice) });
+      return true;
+    });
     await cli.output("cancel", id);
   });
 
