@@ -167,6 +167,15 @@ export function mayPass(error: unknown): boolean {
   return error.code === "NODE_UNREACHABLE" && !isLasting;
 }
 
+export function isUnavailable(error: unknown): boolean {
+  return error instanceof BlanketError && errorKinds[error.code] === "unavailable";
+}
+
+/** Like `mayPass`, but also true if the node answers and cannot reach another that it needs. */
+export function isOutage(error: unknown): boolean {
+  return mayPass(error) || isUnavailable(error);
+}
+
 /** Returns the delay for a short rate limit. Retrying is safe, because the node did nothing. */
 export function shortWaitMs({ code, details }: BlanketError): number | undefined {
   const seconds = details["retryAfterSeconds"];

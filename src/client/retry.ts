@@ -2,9 +2,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { BlanketError, errorKinds } from "../core/errors.ts";
-import type { Observer } from "./api/observer.ts";
-import { hasCode, mayPass } from "./failures.ts";
+import { BlanketError } from "../core/errors.ts";
+import { hasCode, isOutage, isUnavailable, mayPass } from "./failures.ts";
 
 interface Policy {
   /** `earlier` has the errors since the last progress. */
@@ -33,15 +32,6 @@ export const policies = {
   /** A new cluster refuses changes for a moment while it chooses its voters. */
   newCluster: { isTransient: isUnavailable, pausesMs: [500], patienceMs: 15_000 },
 } satisfies Record<string, Policy>;
-
-function isUnavailable(error: unknown): boolean {
-  return error instanceof BlanketError && errorKinds[error.code] === "unavailable";
-}
-
-/** Like `mayPass`, but also true if the node answers and cannot reach another that it needs. */
-export function isOutage(error: unknown): boolean {
-  return mayPass(error) || isUnavailable(error);
-}
 
 /** A node that answers, and then breaks off at the same byte each time, cannot read that far. */
 const breaksMax = 5;
@@ -87,17 +77,6 @@ export function createRetry(policy: Policy, { signal, onOutage }: RetryOptions =
     await sleep(pausesMs[errors.length] ?? pausesMs.at(-1), undefined, { signal });
     errors.push(error);
   };
-}
-
-/** `what` names the transfer in a notice, which is given only once. */
-export function createTransferRetry(what: string, { signal, onNotice }: Observer) {
-  let isSaid = false;
-  function onOutage(): void {
-    if (!isSaid)
-      onNotice?.({ kind: "outage", message: `${what} broke off; trying to continue it.` });
-    isSaid = true;
-  }
-  return createRetry(policies.transfer, { signal, onOutage });
 }
 
 /** `send` must be safe to repeat after the errors that the policy calls transient. */

@@ -7,7 +7,7 @@ import { timeoutFor, type Upload } from "./blobs.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
-import { policies, withRetries } from "./retry.ts";
+import { policies, withRetries as withPolicy } from "./retry.ts";
 import { withGroupFields } from "./task-query.ts";
 
 /** The request body of a submission (`SubmitBody` in the contract). */
@@ -96,7 +96,7 @@ export async function sendKeyed(
   // A `--from` line may set the key to null.
   const isKeyed = tasks.every(({ key }) => typeof key === "string");
   if (isKeyed && http.urls.length > 1) return sendToAny(http, request, tasks[0]?.key);
-  if (isKeyed) return withRetries(policies.submission, () => http.text(request), request);
+  if (isKeyed) return withRetries(() => http.text(request), request.signal);
   // The node may have accepted the task before the failure, so a retry needs a key.
   return http.text(request).catch((error: unknown) => {
     throw perhapsTaken(error);
@@ -107,12 +107,17 @@ async function sendToAny(http: Http, request: HttpRequest, key = "") {
   const connect = () => http.connect(() => Promise.resolve(), request.signal);
   const send = () => http.text({ ...request, isRepeatable: true });
   // If no node answers here, then none has the task.
-  await withRetries(policies.submission, connect, request);
-  return withRetries(policies.submission, send, request).catch((error: unknown) => {
+  await withRetries(connect, request.signal);
+  return withRetries(send, request.signal).catch((error: unknown) => {
     if (!(error instanceof BlanketError) || !ownKey.test(key) || !mayPass(error)) throw error;
     const message = `${error.message} A node may have accepted the task, so check \`blanket show ${key}\` first.`;
     throw new BlanketError(error.code, message, { ...error.details, key }, error);
   });
+}
+
+/** @public Programs may import this by its path. `send` must be safe to repeat. */
+export function withRetries<T>(send: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  return withPolicy(policies.submission, send, { signal });
 }
 
 function requestFor(task: NewTask, files: readonly UploadFile[]): HttpRequest {

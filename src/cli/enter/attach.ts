@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Client } from "../../client/client.ts";
-import { isOutage } from "../../client/retry.ts";
+import { isOutage } from "../../client/failures.ts";
 import { BlanketError, errorKinds } from "../../core/errors.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
 import { isFinal } from "../../core/task/state.ts";

@@ -7,7 +7,7 @@ import { limits } from "../../core/limits.ts";
 import type { ArchivePart } from "../../core/task/results.ts";
 import type { Observer } from "../api/observer.ts";
 import { hasCode } from "../failures.ts";
-import { createTransferRetry } from "../retry.ts";
+import { createPatience } from "./patience.ts";
 import type { ResultRequests, FetchedArchive } from "./results.ts";
 
 type Bytes = AsyncIterable<Uint8Array>;
@@ -37,7 +37,7 @@ export async function* resuming(
   rest: (offset: number) => Promise<Bytes>,
   observer: Observer,
 ): AsyncGenerator<Uint8Array> {
-  const retry = createTransferRetry("the download", observer);
+  const retry = createPatience("the download", observer);
   let offset = 0;
   for (let bytes: Bytes | undefined = first; ; bytes = undefined) {
     try {

@@ -6,7 +6,7 @@ import { bytesOfAll } from "../../core/output/large-files.ts";
 import type { Observer } from "../api/observer.ts";
 import type { CopyPlan, NewBlob, BlobRequests } from "../blobs.ts";
 import { hasCode } from "../failures.ts";
-import { createTransferRetry } from "../retry.ts";
+import { createPatience } from "../files/patience.ts";
 
 /** The link stays busy while the node syncs one of them. */
 const sendsAtOnce = 3;
@@ -48,7 +48,7 @@ export async function sendLargeBlobs(
 }
 
 async function awaitCopy(client: BlobRequests, plan: CopyPlan, observer: Observer): Promise<void> {
-  const retry = createTransferRetry("the upload", observer);
+  const retry = createPatience("the upload", observer);
   for (let failures = 0, position = 0; failures < failedCopiesMax;) {
     const copy = await client.copyBlobs(plan).catch((error: unknown) => retry(error, position));
     if (copy === undefined) continue;
@@ -71,7 +71,7 @@ export async function sendBlob(
   onPosition: (position: number) => void = () => undefined,
 ): Promise<void> {
   const { sha256 } = blob;
-  const retry = createTransferRetry("the upload", observer);
+  const retry = createPatience("the upload", observer);
   async function* read(start = 0): AsyncGenerator<Uint8Array> {
     let position = start;
     for await (const chunk of blob.read(start)) {
