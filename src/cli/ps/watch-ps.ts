@@ -1,10 +1,10 @@
 import type { Client } from "../../client/client.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted } from "../../present/count.ts";
+import { usage } from "../flags/read-flag.ts";
 import type { Terminal } from "../watch/terminal-page.ts";
 import { watch, type View } from "../watch/watch.ts";
 import { renderPsTable } from "./ps-table.ts";
@@ -56,8 +56,5 @@ function rankOf({ state }: TaskView): number {
 /** @throws COMMAND_INVALID */
 export function refuseOtherForms({ form }: PsOptions): void {
   if (form.kind === "table" && form.output === undefined) return;
-  throw new BlanketError(
-    "COMMAND_INVALID",
-    "--watch cannot be used with --json, --quiet, --output or --template.",
-  );
+  throw usage("--watch cannot be used with --json, --quiet, --output or --template.");
 }
