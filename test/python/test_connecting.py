@@ -121,6 +121,14 @@ def test_tls_with_the_context_of_a_login_and_through_a_proxy(tmp_path, monkeypat
         assert Client("https://safe", ca="ca").task(id).fields["submittedBy"] == "me"
 
 
+def test_the_connection_of_an_interrupted_stream_is_not_kept(nodes):
+    cluster = Client(nodes[0].url)._cluster
+    with cluster.stream("/events") as stream:
+        stream.interrupt()
+        list(stream.events())
+    assert not cluster.nodes[0]._idle
+
+
 def test_ssh(nodes, tmp_path, monkeypatch):
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", "key"], check=True)
     # As root, sshd would need an account and a directory of its own.

@@ -112,7 +112,8 @@ def request(
                 raise unreachable(node, f"the response is {raw.status} {raw.reason}") from None
         node.has_answered = True
         yield response
-        is_reusable = raw.isclosed()
+        # Another thread may interrupt a stream, even after its end.
+        is_reusable = raw.isclosed() and raw.headers.get_content_type() != "text/event-stream"
     finally:
         if raw is not None:
             raw.close()
