@@ -148,7 +148,7 @@ describe("a data directory", () => {
 
   it("whose store fails when others can reach the node already: the process ends", async () => {
     const data = join(await tempDirectory(), "data");
-    const module = fileURLToPath(new URL("../doubles/bookless-level.ts", import.meta.url));
+    const module = fileURLToPath(new URL("../doubles/late-failing-level.ts", import.meta.url));
     const args = ["node", "--data", data, "--http", `127.0.0.1:${await freePort()}`];
     const { child, ended } = cli.start(args, { BLANKET_STORE_MODULE: module });
     onTestFinished(() => void child.kill("SIGKILL"));

@@ -7,6 +7,7 @@ import { onTestFinished } from "vitest";
 /** An empty directory that is gone when the test has ended. */
 export async function tempDirectory(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), "blanket-test-"));
-  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  // The keeper of a node that failed to start may still be creating its files.
+  onTestFinished(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
   return directory;
 }
