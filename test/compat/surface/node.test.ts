@@ -77,7 +77,11 @@ describe.each(releases)("$version", (release) => {
       await call(oldNode, "PUT", "/pool/db/limit", { limit: 1 });
       await call(oldNode, "PUT", "/schedule/hello", { when: "@yearly", task: script("true") });
     }
-    const read = async (node: TestNode) => describeMetrics(await getText(node, "/metrics"));
+    // Nodes send directly until their gossip streams are open, so each try needs a new broadcast.
+    const read = async (node: TestNode) => {
+      await node.submit(script("true", { tags: ["nobody"] }));
+      return describeMetrics(await getText(node, "/metrics"));
+    };
 
     // The peer gauges appear after the first probe and the first sync.
     const readComplete = async () => {
@@ -91,7 +95,7 @@ describe.each(releases)("$version", (release) => {
     const missing = async () => removed(before, await read(newNode));
     // Version 0.1.0 declared this counter as a gauge. Its name and values are the same.
     const corrected = release === firstRelease ? ["TYPE process_cpu_seconds_total gauge"] : [];
-    await expect.poll(missing, { timeout: withinMs }).toEqual(corrected);
+    await expect.poll(missing, { timeout: withinMs, interval: 500 }).toEqual(corrected);
   });
 
   test("the release's task type files are still valid", async () => {
