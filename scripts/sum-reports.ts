@@ -19,6 +19,7 @@ interface Report {
     readonly assertionResults: readonly {
       readonly status: string;
       readonly fullName: string;
+      readonly failureMessages?: readonly string[];
     }[];
   }[];
 }
@@ -81,7 +82,9 @@ function sumSuite(step: string, suite: string, report: Report): void {
   );
   const ran = tests.filter(({ status }) => status === "passed" || status === "failed");
   passed += ran.filter(({ status }) => status === "passed").length;
-  for (const test of ran) if (test.status === "failed") fail(`${test.file}: ${test.fullName}`);
+  for (const { file, fullName, failureMessages = [] } of ran.filter(isFailed)) {
+    fail([`${file}: ${fullName}`, ...failureMessages.flatMap(firstLines)].join("\n    "));
+  }
   for (const file of files) {
     const { startTime = 0, endTime = 0 } = file;
     const what = `${step}: ${relative(process.cwd(), file.name)}`;
@@ -90,6 +93,11 @@ function sumSuite(step: string, suite: string, report: Report): void {
     if (broken) fail(`${relative(process.cwd(), file.name)}: ${file.message.split("\n")[0]}`);
   }
   if (ran.length === 0) fail(`${step}: the suite ${suite} ran no test`);
+}
+
+/** For those who see only the end of the log. */
+function firstLines(message: string): readonly string[] {
+  return message.split("\n", 4).map((line) => line.trim().slice(0, 300));
 }
 
 function isFailed({ status }: { readonly status: string }): boolean {

@@ -90,6 +90,15 @@ test("counts a failed test and names it", async () => {
   });
 });
 
+test("repeats how a failure's message begins", async () => {
+  const failed = { status: "failed", fullName: "it", failureMessages: ["a\n b\nc\nd\ne"] };
+  report("test", { e2e: { ...file("e2e", "failed"), assertionResults: [failed] } });
+  report("smoke");
+  report("compat");
+  const { problems } = await sum("test");
+  expect(problems.join("|")).toBe("FAILED test/e2e/some.test.ts: it|    a|    b|    c|    d");
+});
+
 test("a suite that ran nothing fails", async () => {
   report("test", { property: file("property", "skipped") });
   report("smoke");
