@@ -18,13 +18,16 @@ export function age(at: string, now: number): string {
   return shortDuration(Math.floor(Math.max(0, now - Date.parse(at)) / 1_000) * 1_000);
 }
 
-/** Returns `-` if the task has not started. */
-export function ranFor(
-  task: { readonly startedAt: string | null; readonly finishedAt: string | null },
-  now: number,
-): string {
+interface Run {
+  readonly startedAt: string | null;
+  readonly finishedAt: string | null;
+}
+
+/** Returns `-` if the task has not started. Between two attempts, it is that of the last one. */
+export function ranFor(task: Run & { readonly attempts?: readonly Run[] }, now: number): string {
   if (task.startedAt === null) return "-";
-  const end = task.finishedAt === null ? now : Date.parse(task.finishedAt);
+  const finishedAt = task.finishedAt ?? task.attempts?.at(-1)?.finishedAt ?? null;
+  const end = finishedAt === null ? now : Date.parse(finishedAt);
   const ms = Math.max(0, end - Date.parse(task.startedAt));
-  return shortDuration(task.finishedAt === null ? Math.floor(ms / 1_000) * 1_000 : ms);
+  return shortDuration(finishedAt === null ? Math.floor(ms / 1_000) * 1_000 : ms);
 }

@@ -8,7 +8,7 @@ import { shareBar } from "../../../../src/cli/present/progress-bar.ts";
 import { shortIds } from "../../../../src/cli/present/short-id.ts";
 import { displayWidth, fit } from "../../../../src/cli/present/width.ts";
 import { harmless } from "../../../../src/present/harmless.ts";
-import { age, shortDuration } from "../../../../src/present/times.ts";
+import { age, ranFor, shortDuration } from "../../../../src/present/times.ts";
 
 const now = Date.parse("2026-11-24T10:10:00.000Z");
 
@@ -37,6 +37,13 @@ test.each([
   [0, 0, "[####################] 100 %  x"],
 ])("%d of %d is %s", (done, total, bar) => {
   expect(shareBar(done, total, "x")).toBe(bar);
+});
+
+test("the run time stands still between two attempts", () => {
+  const [startedAt, finishedAt] = ["2026-11-24T10:00:00Z", "2026-11-24T10:00:05Z"];
+  const task = { startedAt, finishedAt: null };
+  expect(ranFor({ ...task, attempts: [{ startedAt, finishedAt }] }, now)).toBe("5s");
+  expect(ranFor({ ...task, attempts: [task] }, now)).toBe("10m");
 });
 
 test("ids never end in a dash", () => {
