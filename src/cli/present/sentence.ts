@@ -1,5 +1,5 @@
 import { formatDuration } from "../../core/duration.ts";
-import { describeCounts, withoutCounts } from "../../core/group/counts.ts";
+import { cancellingPrefix, describeCounts, withoutCounts } from "../../core/group/counts.ts";
 import type { GroupView } from "../../core/group/view.ts";
 import { causeOf } from "../../core/task/causes.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
@@ -28,7 +28,7 @@ export function cancelledSentence(task: TaskView, now: number): string {
   }
   const isPending = Boolean(task.group) && !isFinal(task.state);
   if (!isPending && task.state !== "HELD") return taskSentence(task, now);
-  const why = harmless(taskDetail(task, now).replace(/^cancelling: /, ""));
+  const why = harmless(taskDetail(task, now).replace(new RegExp(`^${cancellingPrefix}`), ""));
   const sentence = isPending
     ? `${shortId(task.id)} has not ended, so the cancel is pending: ${why}`
     : taskSentence(task, now);
@@ -85,7 +85,7 @@ function groupSentence(task: TaskView, group: GroupView, now: number): string {
   const hasRun = startedAt !== null && finishedAt !== null && group.total > 0;
   const took = hasRun && formatDuration(Date.parse(finishedAt) - Date.parse(startedAt));
   const time = took ? (isRetriedGroup(task) ? `; ${took} ${sinceFirstStart}` : ` in ${took}`) : "";
-  const problem = state === "ERROR" || state === "SUCCESS" ? withoutCounts(task.reason) : "";
+  const problem = state === "ERROR" || state === "SUCCESS" ? withoutCounts(task.reason, group) : "";
   const why = state === "WAITING" ? whyWaiting(task, group) : problem;
   return `${verb} (${totalText(group)}${time})${why === "" ? "" : `: ${why}`}`;
 }

@@ -95,6 +95,8 @@ export function describeCounts(counts: GroupCounts): string {
   return parts.length === 0 ? "no items" : parts.join(", ");
 }
 
+export const cancellingPrefix = "cancelling: ";
+
 /** The counts of an unfinished group, and whether it is stopping or waits for a person. */
 export function describeProgress(
   { spec, value }: Pick<Decided, "spec" | "value">,
@@ -102,7 +104,7 @@ export function describeProgress(
 ): string {
   const { teardown } = spec.progress ?? {};
   const isCancelled = spec.cancelledIn === value.n || teardown === "cancelled";
-  const stopping = isCancelled ? "cancelling: " : teardown ? "stopping at its run_timeout: " : "";
+  const stopping = isCancelled ? cancellingPrefix : teardown ? "stopping at its run_timeout: " : "";
   const questions = describeQuestions(spec);
   return `${stopping}${describeCounts(counts)}${questions && `; waiting for approval: ${questions}`}`;
 }
@@ -137,8 +139,10 @@ function failureCause(progress: Progress | undefined): TaskCause {
 }
 
 /** An ended group's reason without the counts at its end. Empty if it has nothing else. */
-export function withoutCounts(reason: string | null): string {
-  return reason?.replace(/(?:^|: )(?:\d+ \w+(?:, \d+ \w+)*|no items)$/, "") ?? "";
+export function withoutCounts(reason: string | null, counts: GroupCounts): string {
+  const end = `: ${describeCounts(counts)}`;
+  if (reason === null || `: ${reason}` === end) return "";
+  return reason.endsWith(end) ? reason.slice(0, -end.length) : reason;
 }
 
 /** Why an array did not launch all of its members. */

@@ -22,7 +22,7 @@ export function failureReason(
   const { state, exitCode, signal, group } = task;
   const reason = statedReason(task);
   // A group's reason ends with its counts, which differ from run to run.
-  if (group) return withoutCounts(reason) || "members failed";
+  if (group) return withoutCounts(reason, group) || "members failed";
   if (reason !== null) return reason;
   if (state === "TIMEDOUT") return "timed out";
   if (signal !== null) return `killed by ${signal}`;

@@ -166,8 +166,15 @@ describe("failures", () => {
     [{ signal: "SIGKILL" }, "killed by SIGKILL"],
     [{ state: "TIMEDOUT", signal: "SIGTERM" }, "timed out"],
     [{ exitCode: 0, reason: "an output is missing" }, "an output is missing"],
-    [{ group: {}, reason: "5 succeeded, 1 failed" }, "members failed"],
-    [{ group: {}, reason: "load did not succeed: 1 failed, 2 skipped" }, "load did not succeed"],
+    [{ group: { succeeded: 5, failed: 1 }, reason: "5 succeeded, 1 failed" }, "members failed"],
+    [
+      { group: { failed: 1, skipped: 2 }, reason: "load did not succeed: 1 failed, 2 skipped" },
+      "load did not succeed",
+    ],
+    [
+      { group: { failed: 1 }, reason: "it has too many items: 3 million" },
+      "it has too many items: 3 million",
+    ],
   ])("%o has the reason %s", (task, reason) => {
     expect(failureReason({ ...failed, ...task })).toBe(reason);
   });
