@@ -43,7 +43,8 @@ export interface GroupAdvancer {
 /** What this node remembers about a group between two changes. */
 interface Memory {
   readonly round: number;
-  readonly prepared: PreparedSteps;
+  /** Only from changes that were decided: another node's change may have another plan. */
+  prepared: PreparedSteps;
   /** The latest outbox that this node has stored on a quorum. */
   delivered?: string;
 }
@@ -88,15 +89,21 @@ async function advance(deps: AdvancerDeps, group: TaskRecord, memory: Memory): P
     progress?.active.every((member) => memberStates.hasArrived(progress, member)) ?? true;
   if (!hasArrived && !(await deliver(deps, group, plan, memory))) return false;
   stopUnwanted(deps, group, plan);
+  const prepared = new Map(memory.prepared);
   const proposal = await (isGang(spec)
     ? nextGangChange(deps, group, plan)
-    : nextChange(deps, group, plan, memory));
+    : nextChange(deps, group, plan, prepared));
   if (isGang(spec)) deps.stalls.note(group.id, undefined);
-  if (proposal === undefined) return true;
+  if (proposal === undefined) {
+    memory.prepared = prepared;
+    return true;
+  }
   // The change replaces the outbox, so a quorum must have its members first.
   if (!(await deliver(deps, group, plan, memory))) return false;
   const next = await propose(deps, group, proposal);
-  return next !== undefined && deliver(deps, next, plan, memory);
+  if (next === undefined) return false;
+  memory.prepared = prepared;
+  return deliver(deps, next, plan, memory);
 }
 
 function stopUnwanted(
@@ -135,7 +142,7 @@ async function nextChange(
   deps: AdvancerDeps,
   group: TaskRecord,
   plan: Plan,
-  { prepared }: Memory,
+  prepared: PreparedSteps,
 ): Promise<Proposal | undefined> {
   const { ports, options, session, memberStates, startGate } = deps;
   const { spec, value } = group.decided;

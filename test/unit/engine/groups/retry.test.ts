@@ -172,6 +172,28 @@ test("a changed upload repeats the steps that name it, or all if none does", asy
   expect(await after("lib.sh")).toEqual(["a: changed", "b: changed"]);
 });
 
+test("a retry with other variables keeps no member, although its plan reaches the driver late", async () => {
+  const { script, job, ended, at, machines, runs, pass } = await startGroupCluster();
+  script["a/2"] = { exits: [1] };
+  const array = await ended(await job("a", { ...range(3), tags: ["rabbit"] }));
+  script["a/2"] = {};
+  runs.length = 0;
+  await pass(1_000);
+  await at(async (control) => {
+    await control.retry(array.id, "test", false, undefined, {
+      edit: { environment: { DAY: "2" } },
+    });
+    // The others have voted for the plan, but never hear that it was decided.
+    machines.otter.killDaemon();
+  }, "otter").catch(() => undefined);
+  expect((await ended(array)).state).toBe("SUCCESS");
+  expect(runs.map(({ label, environment }) => `${label} ${environment.DAY}`).toSorted()).toEqual([
+    "a/1 2",
+    "a/2 2",
+    "a/3 2",
+  ]);
+});
+
 describe("an upload that another step names", () => {
   async function retried(steps: string, changed: string, environment = {}) {
     const { workflow, upload, ended, retryWith, labels, runs } = await startGroupCluster(alone);
