@@ -25,6 +25,8 @@ export interface Stored {
   readonly marks: Set<string>;
   /** Whether every copy that shows its end has a checkpoint. Unset until it has ended. */
   alwaysEndedSaved?: boolean;
+  /** Of a group: it continues a run that was given up with `--force`. */
+  isForcedCopy?: boolean;
 }
 
 /** Follows tasks to the disks, and links members to their groups. */
@@ -118,6 +120,14 @@ export function membersOf(group: Stored, step: string, round = Infinity): readon
   return group.members.filter(
     (each) => placeOf(each).step === step && placeOf(each).round <= round,
   );
+}
+
+/**
+ * Whether the group has to take the member into account. A run that was given up may go on beyond a
+ * partition, so its copy may know any part of the members that it inherits.
+ */
+export function mustKnow(group: Stored, member: Stored): boolean {
+  return group.isForcedCopy !== true || member.group === group;
 }
 
 /** Whether a retry has opened the group again, so that it may have several ends. */

@@ -55,14 +55,9 @@ export function createGroupJudge(tasks: TaskBook, votes: Votes): GroupJudge {
   const reruns = new Map<string, ReadonlySet<string>>();
   const rerunsOf = (order: string): ReadonlySet<string> => reruns.get(order) ?? new Set();
   const isForgotten = ({ record }: Stored): boolean => votes.isForgotten(record.id);
-  /** The original may go on beyond a partition, and the copy knows only a part of its members. */
-  const isForcedCopy = (task: Stored): boolean =>
-    specOf(task).progress?.earlier?.some((id) => tasks.of(id).isForceAsked) === true;
-  /** Nor is anything guaranteed once a group or one of its members has lost a quorum. */
+  /** Nothing is guaranteed once a group or one of its members has lost a quorum of its disks. */
   const isVoid = (task: Stored): boolean =>
-    lineOf(task).some(
-      (each) => isForgotten(each) || isForcedCopy(each) || each.members.some(isForgotten),
-    );
+    lineOf(task).some((each) => isForgotten(each) || each.members.some(isForgotten));
   const wasPaused = ({ record }: Stored): boolean =>
     votes.believable(record.id).some((value) => value.phase === "OPEN" && value.paused);
   const isRemovalAsked = (id: TaskId): boolean => tasks.of(id).isRemovalAsked;
@@ -87,6 +82,8 @@ export function createGroupJudge(tasks: TaskBook, votes: Votes): GroupJudge {
     hasMark: (id, mark) => book.get(id)?.marks.has(mark) === true,
     stored(record) {
       const { task, isNew, isNewer } = book.store(record);
+      const { earlier = [] } = specOf(task).progress ?? {};
+      task.isForcedCopy = earlier.some((id) => tasks.of(id).isForceAsked);
       const answerFault = approvals.stored(record);
       const fault =
         (isForgotten(task) ? undefined : answerFault) ??

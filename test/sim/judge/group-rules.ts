@@ -9,6 +9,7 @@ import {
   type GroupBook,
   lineOf,
   membersOf,
+  mustKnow,
   placeOf,
   roundOf,
   specOf,
@@ -35,18 +36,22 @@ function mayHaveSucceeded({ ends }: Stored): boolean {
   return ends.has("SUCCESS");
 }
 
-/** It was never shown as lost, so its group can only have counted it as a success. */
-function hasOnlySucceeded({ ends }: Stored): boolean {
-  return ends.has("SUCCESS") && ends.size === 1;
+/** It was never shown as lost, so the group can only have counted it as a success. */
+function hasOnlySucceeded(member: Stored, group: Stored): boolean {
+  return mustKnow(group, member) && member.ends.has("SUCCESS") && member.ends.size === 1;
 }
 
 function countIndexes(members: readonly Stored[]): number {
   return new Set(members.map((member) => placeOf(member).index)).size;
 }
 
-function isComplete(group: Stored, step: string, round: number, isDone: (of: Stored) => boolean) {
+function isOpen(member: Stored, group: Stored): boolean {
+  return mustKnow(group, member) && member.ends.size === 0;
+}
+
+function isComplete(group: Stored, step: string, round: number, isDone: typeof hasOnlySucceeded) {
   const members = membersOf(group, step, round).filter((each) => counts(group, each, round));
-  return countIndexes(members.filter(isDone)) >= stepIn(group, step).total;
+  return countIndexes(members.filter((each) => isDone(each, group))) >= stepIn(group, step).total;
 }
 
 /** False if a retry up to `round` has decided to repeat the member, however it had ended. */
@@ -105,7 +110,7 @@ function needFault(group: Stored, member: Stored): string | undefined {
   const { step, index, round } = placeOf(member);
   const { needs, condition, follows } = stepIn(group, step);
   for (const above of stepsAbove(group, step)) {
-    const open = membersOf(group, above, round).find(({ ends }) => ends.size === 0);
+    const open = membersOf(group, above, round).find((each) => isOpen(each, group));
     if (open !== undefined) return `${above} is above ${step}, and ${open.record.id} has not ended`;
   }
   const isOwn = (other: Stored) => placeOf(other).index === index && mayHaveSucceeded(other);
@@ -136,7 +141,7 @@ export function newMemberFault(
   const { step, index, round } = placeOf(member);
   if (round > group.record.decided.value.n) return `its group has no round ${round}`;
   if (isGang(specOf(group))) return newGangMemberFault(group, member);
-  for (const other of group.members) {
+  for (const other of group.members.filter((each) => mustKnow(group, each))) {
     const place = placeOf(other);
     const { id } = other.record;
     if (place.round === round && stepsAbove(group, place.step).includes(step))
@@ -144,7 +149,7 @@ export function newMemberFault(
     if (other === member || place.step !== step || place.index !== index) continue;
     if (place.round === round) return `${id} has the same step, index and round (I23)`;
     if (isRerunAsked(group, step, reruns) && !counts(group, other, round)) continue;
-    if (hasOnlySucceeded(other) && hadFinalInputs(group, step, place.round))
+    if (hasOnlySucceeded(other, group) && hadFinalInputs(group, step, place.round))
       return `it repeats ${id}, which succeeded (I23)`;
   }
   return undefined;
@@ -169,12 +174,15 @@ export function parallelFault(task: Stored, running: readonly Stored[]): string 
     lineOf(of).some(({ ends }) => [...ends].some(isGivenUp)) ? [] : lineOf(of);
   const busy = new Set([task, ...running].flatMap(counted));
   for (const member of counted(task)) {
-    if (member.group === undefined) continue;
+    const { group } = member;
+    if (group === undefined) continue;
     const { step } = placeOf(member);
-    const { maxParallel } = stepIn(member.group, step);
-    const count = membersOf(member.group, step).filter((each) => busy.has(each)).length;
+    const { maxParallel } = stepIn(group, step);
+    const count = membersOf(group, step).filter(
+      (each) => busy.has(each) && mustKnow(group, each),
+    ).length;
     if (count > maxParallel)
-      return `${count} members of ${member.group.record.id} run, but the limit is ${maxParallel} (I24)`;
+      return `${count} members of ${group.record.id} run, but the limit is ${maxParallel} (I24)`;
   }
   return undefined;
 }
@@ -187,7 +195,7 @@ export function countsFault(group: Stored): string | undefined {
   if (isGang(spec)) return gangEndFault(group);
   // A group that cannot read its plan fails at once, and its members are cancelled afterwards.
   if (value.outcome?.reason?.startsWith("no node has") === true) return undefined;
-  const open = group.members.find(({ ends }) => ends.size === 0);
+  const open = group.members.find((each) => isOpen(each, group));
   if (open !== undefined) return `it ends before its member ${open.record.id} (I25)`;
   const isSuccess = value.outcome?.kind === "success";
   for (const [number, { name, total, condition }] of stepsIn(group).entries()) {
@@ -205,7 +213,8 @@ export function outdatedFault(group: Stored): string | undefined {
   if (value.outcome?.kind !== "success" || !isGroup(spec) || isGang(spec)) return undefined;
   const changeOf = (task: Stored) => specOf(task).environment["CHANGE"];
   const kept = group.members.find(
-    (each) => counts(group, each, value.n) && changeOf(each) !== changeOf(group),
+    (each) =>
+      mustKnow(group, each) && counts(group, each, value.n) && changeOf(each) !== changeOf(group),
   );
   return kept && `it keeps ${kept.record.id}, which ran with other variables (I23)`;
 }
@@ -228,23 +237,24 @@ function stepCountsFault(group: Stored, progress: Progress, number: number, name
   const isRejected = progress.approvals?.[number]?.answer?.isApproved === false;
   const members = membersOf(group, name).filter((each) => counts(group, each, roundOf(progress)));
   const latest = members.filter((each) => placeOf(each).round === progress.round);
+  const fault = countFault.bind(undefined, group);
   return (
-    countFault("succeeded", succeeded, members, (end) => end === "SUCCESS") ??
-    (isRejected
-      ? undefined
-      : countFault("cancelled", cancelled, latest, (end) => end === "STOPPED")) ??
-    countFault("failed", failed, latest, (end) => end !== "SUCCESS" && end !== "STOPPED")
+    fault("succeeded", succeeded, members, (end) => end === "SUCCESS") ??
+    (isRejected ? undefined : fault("cancelled", cancelled, latest, (end) => end === "STOPPED")) ??
+    fault("failed", failed, latest, (end) => end !== "SUCCESS" && end !== "STOPPED")
   );
 }
 
 /** A member with a late outcome may have been counted with either of its ends. */
 function countFault(
+  group: Stored,
   what: string,
   count: number,
   members: readonly Stored[],
   matches: (end: TaskState) => boolean,
 ): string | undefined {
-  const min = countIndexes(members.filter(({ ends }) => [...ends].every(matches)));
+  const known = members.filter((each) => mustKnow(group, each));
+  const min = countIndexes(known.filter(({ ends }) => [...ends].every(matches)));
   const max = countIndexes(members.filter(({ ends }) => [...ends].some(matches)));
   return min <= count && count <= max ? undefined : `it counts ${count} as ${what}, not ${min}`;
 }

@@ -6,7 +6,7 @@ import {
   type PackEnd,
 } from "../../../src/core/pack/pack.ts";
 import type { ItemRun } from "../host/sim-packs.ts";
-import { placeOf, specOf, type Stored } from "./group-book.ts";
+import { mustKnow, placeOf, specOf, type Stored } from "./group-book.ts";
 import { isGivenUp } from "./start-rules.ts";
 import type { TaskBook } from "./task-facts.ts";
 
@@ -26,20 +26,22 @@ export function itemsFault(tasks: TaskBook, group: Stored): string | undefined {
   // A retry with other variables starts afresh.
   const packs = group.members.filter((pack) => placeOf(pack).round >= (progress.since?.[0] ?? 0));
   const items = packs.flatMap((pack) => itemsOf(tasks, pack));
-  const repeated = repeatFault(items);
+  const known = packs
+    .filter((pack) => mustKnow(group, pack))
+    .flatMap((pack) => itemsOf(tasks, pack));
+  const repeated = repeatFault(known);
   if (repeated !== undefined) return `${repeated} (I39)`;
 
   // A group that was given up has not counted all of its packs.
   if (progress.active.length > 0) return undefined;
-  const successes = items.filter(({ isSuccess }) => isSuccess);
-  const min = countIndexes(successes.filter(({ isReported }) => isReported));
-  const max = countIndexes(successes);
+  const min = countIndexes(known.filter(({ isSuccess, isReported }) => isSuccess && isReported));
+  const max = countIndexes(items.filter(({ isSuccess }) => isSuccess));
   if (tally.succeeded < min || tally.succeeded > max)
     return `it counts ${tally.succeeded} items as succeeded, not ${min} (I39)`;
 
   // A pack that was lost or stopped also counts the items that it did not reach.
   const latest = packs.filter((pack) => placeOf(pack).round === value.n);
-  if (!latest.every(hasRunToItsEnd)) return undefined;
+  if (!latest.every((pack) => mustKnow(group, pack) && hasRunToItsEnd(pack))) return undefined;
   const failed = countIndexes(
     items.filter(
       ({ round, isReported, isSuccess }) => round === value.n && isReported && !isSuccess,
