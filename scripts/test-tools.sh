@@ -4,6 +4,7 @@
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
 tools=$(cd "$(dirname "$0")/.." && pwd)/node_modules/.test-tools
+uv=uv==0.13.15
 
 # debian PATH PACKAGE...: takes one program from the first package that exists.
 debian() {
@@ -30,6 +31,19 @@ download() {
   for package; do apt-get download -qq "$package" && return; done
 }
 
+# venv PACKAGE...: uv takes a fraction of pip's CPU time. It does not read pip's settings.
+venv() {
+  {
+    flock 9
+    [ -x "$tools/uv/bin/uv" ] ||
+      { python3 -m venv "$tools/uv" && "$tools/uv/bin/pip" install --quiet "$uv"; }
+  } 9>"$tools/uv.lock"
+  index=${PIP_INDEX_URL:-$("$tools/uv/bin/pip" config get global.index-url 2>/dev/null || true)}
+  python3 -m venv --without-pip .
+  "$tools/uv/bin/uv" pip install --quiet --no-cache --system-certs --python bin/python \
+    ${index:+--default-index "$index"} "$@"
+}
+
 for name; do
   [ -e "$tools/$name/done" ] && continue
   rm -rf "${tools:?}/$name"
@@ -39,10 +53,7 @@ for name; do
   cron) debian usr/sbin/cron cron ;;
   docker) unpack docker.io containerd runc tini docker-registry ;;
   sshd) unpack openssh-server libwrap0 ;;
-  mcp)
-    python3 -m venv .
-    bin/pip install --quiet mcp==2.4.1
-    ;;
+  mcp) venv mcp==2.4.1 ;;
   nginx) debian usr/sbin/nginx nginx ;;
   pbs)
     # Slurm's qsub wrappers. Installed, they would conflict with Grid Engine's commands.
@@ -52,17 +63,13 @@ for name; do
   promtool) debian usr/bin/promtool promtool prometheus ;;
   pytest)
     # For `npm run test:python`, which installs from `wheels` and so needs no network.
-    python3 -m venv .
-    bin/pip install --quiet ruff==0.17.8 mypy==2.5.0 pytest==9.2.0 pytest-timeout==2.4.0 \
-      hatchling==1.33.0 uv==0.13.15 cloudpickle==3.1.3 joblib==1.6.0 scikit-learn==1.9.1 \
+    venv pip==26.3.1 ruff==0.17.8 mypy==2.5.0 pytest==9.2.0 pytest-timeout==2.4.0 \
+      hatchling==1.33.0 "$uv" cloudpickle==3.1.3 joblib==1.6.0 scikit-learn==1.9.1 \
       snakemake==9.27.2 snakemake-interface-executor-plugins==9.4.0 \
-      dask==2026.11.0 distributed==2026.11.0 dask-jobqueue==0.9.0 --no-compile
+      dask==2026.11.0 distributed==2026.11.0 dask-jobqueue==0.9.0
     bin/pip download --quiet --dest wheels cloudpickle==3.1.3 humanize==4.12.3
     ;;
-  python)
-    python3 -m venv .
-    bin/pip install --quiet openapi-python-client==0.29.1 httpx==0.28.1
-    ;;
+  python) venv openapi-python-client==0.29.1 httpx==0.28.1 ;;
   rocksdb)
     # Not a devDependency: it has 54 MB, and on Linux only x64 has a prebuilt binary.
     echo '{"private": true}' >package.json
