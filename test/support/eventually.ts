@@ -3,7 +3,7 @@ const deadlineMs = 20_000;
 
 /** What takes long is asked for less often: asking takes time from what it waits for. */
 const pauseMsMin = 20;
-const pauseShare = 1 / 20;
+const pauseShare = 1 / 10;
 
 /**
  * Asks again and again until `condition` gives something other than false or undefined, and gives
