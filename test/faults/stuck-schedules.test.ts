@@ -20,9 +20,9 @@ import { needs } from "../support/needs.ts";
 import { startTestNode } from "../support/node.ts";
 import { startHttpReceiver } from "../support/receivers.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import { chromiumPath, installWebOn } from "../support/web-cluster.ts";
+import { chromiumPath, chromiumProgram, installWebOn } from "../support/web-cluster.ts";
 
-needs("chromium", "faketime");
+needs(chromiumProgram, "faketime");
 
 const withinMs = 150_000;
 const inType = '[notify]\nto = ["ops"]';

@@ -15,7 +15,7 @@ import { expect, inject, test as base } from "vitest";
 
 import { needs } from "./needs.ts";
 import { nodeApi, type NodeApi } from "./node.ts";
-import { chromiumPath, type NodePlace } from "./web-cluster.ts";
+import { chromiumPath, chromiumProgram, type NodePlace } from "./web-cluster.ts";
 
 export type WebNode = NodePlace & NodeApi;
 
@@ -51,7 +51,7 @@ export const test = base.extend<Fixtures & { browser: Browser | undefined }>({
   ],
   // oxlint-disable-next-line no-empty-pattern -- as above
   nodes: async ({}, use) => {
-    needs("chromium");
+    needs(chromiumProgram);
     const nodes = inject("webCluster").map((place) => Object.assign(nodeApi(place.url), place));
     await use(nodes as unknown as Fixtures["nodes"]);
   },

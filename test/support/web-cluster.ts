@@ -19,7 +19,11 @@ declare module "vitest" {
   }
 }
 
-export const chromiumPath = findProgram("chromium");
+/** The headless shell has no browser window to draw, and so needs a third less CPU time. */
+export const chromiumProgram = findProgram("chromium-headless-shell")
+  ? "chromium-headless-shell"
+  : "chromium";
+export const chromiumPath = findProgram(chromiumProgram);
 
 export function installWebOn({ dataDirectory }: Pick<TestNode, "dataDirectory">): void {
   execFileSync(launcher, ["web", "install", "--data", dataDirectory]);
