@@ -33,8 +33,8 @@ interface ClaimKeyDeps {
 export type KeyClaim =
   /** The key's task, new or existing, is stored here and on a quorum of its voters. */
   | { readonly kind: "settled"; readonly record: TaskRecord }
-  /** The key cannot be decided now. */
-  | { readonly kind: "held"; readonly reason: string };
+  /** The key cannot be decided now. `mayBeMoving`: its voters are reachable, but did not vote. */
+  | { readonly kind: "held"; readonly reason: string; readonly mayBeMoving?: true };
 
 /** Ballots to try before reporting `held`. Other nodes may be competing for the same key. */
 const triesMax = 6;
@@ -88,7 +88,7 @@ async function claimKey(
     const waitMs = backoffMs * tries * (0.5 + ports.random.float());
     await sleep(ports.clock, waitMs);
   }
-  return { kind: "held", reason: "the key's voters did not agree in time" };
+  return { kind: "held", reason: "the key's voters did not agree in time", mayBeMoving: true };
 }
 
 /**

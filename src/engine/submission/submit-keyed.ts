@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import type { Checkpoint } from "../../core/output/checkpoint.ts";
+import { sleep } from "../../core/sleep.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
@@ -122,10 +123,31 @@ async function decidePaused(
   const spec = { ...given, nonce: hexOf(ports.random.bytes(8)) };
   const keyVoters = deps.keySpace.voters();
   if (keyVoters === undefined) throw keyUndecided(spec, votersUnknown);
-  const draft = draftFor(deps, keyVoters, id, spec, true);
-  const claim = await deps.claimKey(keyVoters, { ...draft, ...(checkpoint && { checkpoint }) });
+  const claimAt = (voters: KeyVoters) => {
+    const draft = draftFor(deps, voters, id, spec, true);
+    return deps.claimKey(voters, { ...draft, ...(checkpoint && { checkpoint }) });
+  };
+  const first = await claimAt(keyVoters);
+  const moved = first.kind === "held" && first.mayBeMoving && (await nextVoters(deps, keyVoters));
+  const claim = moved ? await claimAt(moved) : first;
   if (claim.kind === "held") throw keyUndecided(spec, claim.reason);
   return { record: claim.record, created: claim.record.decided.spec.nonce === spec.nonce };
+}
+
+const moveWaitMs = 10_000;
+const movePollMs = 100;
+
+/** Voters that hand the key space over accept no new key. Undefined if it does not move soon. */
+async function nextVoters(
+  { ports, keySpace }: KeyedSubmitterDeps,
+  { epoch }: KeyVoters,
+): Promise<KeyVoters | undefined> {
+  for (let waitedMs = 0; waitedMs < moveWaitMs; waitedMs += movePollMs) {
+    const current = keySpace.voters();
+    if (current !== undefined && current.epoch > epoch) return current;
+    await sleep(ports.clock, movePollMs);
+  }
+  return undefined;
 }
 
 const votersUnknown = "this node does not know the key's voters yet";

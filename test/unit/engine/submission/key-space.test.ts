@@ -164,3 +164,19 @@ it("a voter whose vote is damaged takes over only when a stopped node is back", 
   await cluster.start("otter");
   await cluster.reaches("rabbit", id, "SUCCESS");
 });
+
+it.each(["rabbit", "otter"] as const)(
+  "%s creates types while the key space moves to three voters",
+  { tags: ["smoke"] },
+  async (name) => {
+    const cluster = await startVirtualCluster({ rabbit: {}, otter: {}, badger: { isLate: true } });
+    await cluster.start("badger");
+    const epochs = () => cluster.machines.rabbit.disk().get("task", keySpace).chain.length;
+    expect(epochs()).toBe(1);
+    await cluster.ask(name, async (control) => {
+      for (let count = 0; epochs() === 1; count += 1)
+        await control.applyType({ name: `type${count}`, toml: 'command = "true"' }, "test");
+    });
+    expect(epochs()).toBe(2);
+  },
+);
