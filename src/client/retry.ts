@@ -111,11 +111,14 @@ export async function until<T>(
   { timeoutMs = Infinity, signal, pauseMs = usualPauseMs }: UntilOptions = {},
 ): Promise<T | undefined> {
   const since = performance.now();
+  const waited = () => performance.now() - since;
   for (;;) {
     const found = await check();
     if (found !== undefined && found !== false) return found;
-    const waitedMs = performance.now() - since;
-    if (waitedMs >= timeoutMs) return undefined;
-    await sleep(Math.min(pauseMs(waitedMs), timeoutMs - waitedMs), undefined, { signal });
+    if (waited() >= timeoutMs) return undefined;
+    const nextMs = Math.min(waited() + pauseMs(waited()), timeoutMs);
+    // A timer can fire early, which would add checks just before the deadline.
+    do await sleep(Math.max(nextMs - waited(), 0), undefined, { signal });
+    while (waited() < nextMs);
   }
 }

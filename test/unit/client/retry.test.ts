@@ -1,5 +1,5 @@
 /** Goal: the policies differ where they must, and progress renews a policy's allowance. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
 import { createRetry, policies, until } from "../../../src/client/retry.ts";
 import { BlanketError, type ErrorCode } from "../../../src/core/errors.ts";
@@ -44,4 +44,14 @@ test("until returns the first result, undefined on timeout, and rejects if abort
   expect(await until(() => false, { timeoutMs: 5 })).toBeUndefined();
   const signal = AbortSignal.abort();
   await expect(until(() => false, { signal })).rejects.toMatchObject({ name: "AbortError" });
+});
+
+test("until checks once at its deadline, although its timers fire early", async () => {
+  const realNow = performance.now.bind(performance);
+  vi.spyOn(performance, "now").mockImplementation(() => realNow() / 2);
+  const check = vi.fn(() => false);
+  await until(check, { timeoutMs: 20, pauseMs: () => 1_000 });
+  vi.restoreAllMocks();
+  // A stall before the first check makes that one the last.
+  expect(check.mock.calls.length).toBeOneOf([1, 2]);
 });

@@ -51,8 +51,8 @@ describe("waiting for a task", () => {
       pauseMsMin: 1_000,
     });
     await expect(waiting).rejects.toMatchObject({ code: "WAIT_TIMEOUT" });
-    // A timer that fires a millisecond early causes one extra poll. The default backoff makes five.
-    expect([2, 3]).toContain(looks);
+    // The last poll is at the deadline, which a stall can make the first. The default makes five.
+    expect(looks).toBeOneOf([1, 2]);
   });
 
   it("begins with a node that is there", async () => {
