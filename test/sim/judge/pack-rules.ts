@@ -15,6 +15,8 @@ interface SeenItem extends ItemRun {
   readonly round: number;
   /** Its attempt gave the pack its end, so the group must know how it ended. */
   readonly isReported: boolean;
+  /** The group must know of its pack. */
+  readonly isKnown: boolean;
 }
 
 /** Compares a packed array that has just ended with the items that really ran (I39). */
@@ -25,10 +27,8 @@ export function itemsFault(tasks: TaskBook, group: Stored): string | undefined {
   if (!spec.array?.pack || value.phase !== "CLOSED" || tally === undefined) return undefined;
   // A retry with other variables starts afresh.
   const packs = group.members.filter((pack) => placeOf(pack).round >= (progress.since?.[0] ?? 0));
-  const items = packs.flatMap((pack) => itemsOf(tasks, pack));
-  const known = packs
-    .filter((pack) => mustKnow(group, pack))
-    .flatMap((pack) => itemsOf(tasks, pack));
+  const items = packs.flatMap((pack) => itemsOf(tasks, group, pack));
+  const known = items.filter(({ isKnown }) => isKnown);
   const repeated = repeatFault(known);
   if (repeated !== undefined) return `${repeated} (I39)`;
 
@@ -52,14 +52,19 @@ export function itemsFault(tasks: TaskBook, group: Stored): string | undefined {
     : undefined;
 }
 
-function itemsOf(tasks: TaskBook, pack: Stored): readonly SeenItem[] {
+function itemsOf(tasks: TaskBook, group: Stored, pack: Stored): readonly SeenItem[] {
   const { id, decided } = pack.record;
   const { round } = placeOf(pack);
   const hasReport = reportOf(pack) !== undefined;
+  const ofPack = { round, isKnown: mustKnow(group, pack) };
   const machines = new Set(tasks.of(id).runs.map(({ machine }) => machine));
   return [...machines]
     .flatMap(({ itemRuns }) => itemRuns.filter((run) => run.pack === id))
-    .map((run) => ({ ...run, round, isReported: hasReport && run.attempt === decided.value.n }));
+    .map((run) => ({
+      ...run,
+      ...ofPack,
+      isReported: hasReport && run.attempt === decided.value.n,
+    }));
 }
 
 /** A further attempt of one pack repeats its items. The rules of starts say whether it may. */
