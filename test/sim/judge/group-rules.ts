@@ -237,11 +237,12 @@ function stepCountsFault(group: Stored, progress: Progress, number: number, name
   const isRejected = progress.approvals?.[number]?.answer?.isApproved === false;
   const members = membersOf(group, name).filter((each) => counts(group, each, roundOf(progress)));
   const latest = members.filter((each) => placeOf(each).round === progress.round);
-  const fault = countFault.bind(undefined, group);
   return (
-    fault("succeeded", succeeded, members, (end) => end === "SUCCESS") ??
-    (isRejected ? undefined : fault("cancelled", cancelled, latest, (end) => end === "STOPPED")) ??
-    fault("failed", failed, latest, (end) => end !== "SUCCESS" && end !== "STOPPED")
+    countFault(group, "succeeded", succeeded, members, (end) => end === "SUCCESS") ??
+    (isRejected
+      ? undefined
+      : countFault(group, "cancelled", cancelled, latest, (end) => end === "STOPPED")) ??
+    countFault(group, "failed", failed, latest, (end) => end !== "SUCCESS" && end !== "STOPPED")
   );
 }
 
