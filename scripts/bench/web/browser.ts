@@ -1,12 +1,9 @@
-import { existsSync } from "node:fs";
-import { delimiter, join } from "node:path";
-
 import type { Browser, Page } from "playwright-core";
 
-export const chromiumPath = (process.env["PATH"] ?? "")
-  .split(delimiter)
-  .map((directory) => join(directory, "chromium"))
-  .find((path) => existsSync(path));
+import { findProgram } from "../../../test/support/find-program.ts";
+
+/** The whole browser, since the frames of the headless shell are not those that users see. */
+export const chromiumPath = findProgram("chromium");
 
 export async function withBrowser<T>(act: (browser: Browser) => Promise<T>): Promise<T> {
   const { chromium } = await import("playwright-core");
