@@ -131,7 +131,8 @@ test("a terminal shows how much of how much has come, and nothing of it stays", 
   const directory = await tempDirectory();
   writeFileSync(join(directory, "noise"), randomBytes(98_000));
   const zipped = gzipSync(execFileSync("tar", ["-b1", "-cC", directory, "noise"]), { level: 0 });
-  let sent = 51_000;
+  // Each poll below adds a byte, and all of them together must stay below 51 KB.
+  let sent = 50_100;
   let reply: ServerResponse | undefined;
   const { terminal, said } = await getsFrom((begun) => {
     reply = begun.setHeader("x-blanket-tar-bytes", 100_000);
