@@ -275,10 +275,14 @@ it("a daemon of version 0.1.0 finds the logs of running commands in their direct
 
 it("a cancellation does not wait for leftover processes, and keeps the exit code", async () => {
   await open();
-  const pid = await launchUntilReady("left", "(sleep 1.5; echo late) & exit 3");
+  const leftover = 'until [ -e "$HERE/stopped" ]; do sleep 0.02; done; sleep 1.5; echo late';
+  const pid = await launchUntilReady("left", `(${leftover}) & exit 3`);
   go();
   await eventually("the command is reaped", () => !fs.existsSync(`/proc/${pid}`));
   daemon.runner.stop("left" as TaskId, 1, 60_000);
+  // The keeper answers in order, so it has read the stop by then.
+  await daemon.runner.inquire("any" as TaskId, 1);
+  fs.writeFileSync(join(keeper.dataDirectory, "stopped"), "");
   expect(await daemon.endOf("left")).toMatchObject({ cause: "exited", exitCode: 3 });
   expect(keeper.output("left")).toBe("ready\n");
 });
