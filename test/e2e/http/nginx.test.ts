@@ -140,7 +140,6 @@ test("wait, logs -f and events continue across a restart of the node", async () 
     code: 3,
     err: expect.stringMatching(/502 Bad Gateway.*blanket ps/s),
   });
-  expect(accessLog().match(/"POST [^"]*" 502/g)).toHaveLength(1);
   node = await node.restart();
 
   await eventually(
@@ -155,6 +154,8 @@ test("wait, logs -f and events continue across a restart of the node", async () 
   writeFileSync(gate, "");
   expect(await wait.ended).toMatchObject({ code: 0 });
   expect(await logs.ended).toMatchObject({ code: 0, out: "before\nafter\n" });
+  // Checked last, because nginx logs a request only after it has sent the response.
+  expect(accessLog().match(/"POST [^"]*" 502/g)).toHaveLength(1);
 }, 120_000);
 
 test("nginx's own refusals are named", async () => {
