@@ -68,7 +68,8 @@ describe.each(["holder", "other"])("through the node %s", (name) => {
     ]);
     const paths = ["d%ff/caf%E9", "link", "locked/inner/file", "to-locked"];
     expect(await Promise.all(paths.map(text))).toEqual(["one\n", "one\n", "secret\n", "secret\n"]);
-    expect(lstatSync(directoryOf(odd)).mode & 0o777).toBe(0);
+    // The node also unlocks the directory for a moment to copy the log's tail, in the background.
+    await eventually("its mode is 000", () => (lstatSync(directoryOf(odd)).mode & 0o777) === 0);
   });
 
   test("get saves them with their exact names", async () => {
