@@ -2,6 +2,7 @@ import os
 import signal
 import sys
 import time
+from types import SimpleNamespace
 
 import numpy
 import pytest
@@ -24,6 +25,13 @@ def test_joblib_sends_a_shared_array_once_and_leaves_it_writable(relay):
         results = Parallel(2)(delayed(change)(array, n) for n in range(5))
     assert results == [(n + 1, "1") for n in range(5)]
     assert array.nbytes < len(relay.sent) < 2 * array.nbytes
+
+
+def test_joblib_counts_the_slots_of_a_suspect_node():
+    states = ("alive", "suspect", "dead", "left")
+    members = [{"state": state, "slots": {"total": 3}} for state in states]
+    with parallel_config("blanket", client=SimpleNamespace(request=lambda *_: members)):
+        assert effective_n_jobs(-1) == 6
 
 
 def test_joblib_stops_the_rest_after_an_error_and_can_go_on():

@@ -44,7 +44,9 @@ class BlanketBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[mi
         if n_jobs is not None and n_jobs > 0:
             return n_jobs
         nodes = self._client.request("GET", "/node/")
-        slots: int = sum(node["slots"]["total"] for node in nodes if node["state"] == "alive")
+        # A busy node is often suspect for a moment, and this count lasts for the whole run.
+        live = [node for node in nodes if node["state"] in ("alive", "suspect")]
+        slots: int = sum(node["slots"]["total"] for node in live)
         # With 1, joblib would run everything in the caller's process.
         return max(2, slots + 1 + (n_jobs or -1))
 
