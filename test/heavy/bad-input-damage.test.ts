@@ -155,15 +155,17 @@ describe("a flipped byte", () => {
 
   it("in the journal of a task that runs: it is not started again", async () => {
     await startWithTasks();
-    const command = 'echo x >> "$BLANKET_APP_RESULTS_DIRECTORY/witness"; sleep 2; exit 7';
+    const [witness, gate] = ["witness", "gate"].map((name) => join(node.dataDirectory, name));
+    const command = `echo x >> ${witness}; until [ -e ${gate} ]; do sleep 0.05; done; exit 7`;
     const { id } = await node.submit(bashTask(command));
     await node.reaches(id, "RUNNING");
     await node.kill("SIGKILL");
     await damage(`jrnl!${id}/1`);
     node = await node.restart();
+    writeFileSync(gate, "");
     const ended = await node.reaches(id, "ERROR", "SUCCESS", "LOST");
     expect(ended).toMatchObject({ state: "ERROR", exitCode: 7, attempt: 1 });
-    expect(readFileSync(join(node.dataDirectory, "results", "witness"), "utf8")).toBe("x\n");
+    expect(readFileSync(witness, "utf8")).toBe("x\n");
   });
 
   it("in what nobody can tell records of: a backup says so, until the next start", async () => {
