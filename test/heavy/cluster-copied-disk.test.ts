@@ -33,7 +33,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all([rabbit, otter, badger].map((node) => node?.dispose())));
 
 test("one that was set back to before its last starts ends, and comes back as another", async () => {
-  const [before] = await idsOf("badger");
+  const before = await ownId(badger);
   await badger.kill("SIGTERM");
   const copy = await copyOf(badger.dataDirectory);
   for (const boot of [2, 3]) {
@@ -57,10 +57,10 @@ test("one that was set back to before its last starts ends, and comes back as an
 });
 
 test("a machine and its copy end up as two nodes", { timeout: 2 * noticedMs }, async () => {
+  const original = await ownId(otter);
   otter.process.kill("SIGSTOP");
   const copy = await copyOf(otter.dataDirectory);
   otter.process.kill("SIGCONT");
-  const [original] = await idsOf("otter");
   expect(await (await startOn(copy, "fox")).ended).toMatchObject({
     code: 1,
     err: expect.stringContaining("is a copy of the data directory of otter"),
@@ -77,6 +77,12 @@ test("a machine and its copy end up as two nodes", { timeout: 2 * noticedMs }, a
 
 async function members(): Promise<readonly NodeView[]> {
   return (await (await rabbit.request("GET", "/node/")).json()) as readonly NodeView[];
+}
+
+/** Asks the node itself, because rabbit suspects one that has stalled for a second. */
+async function ownId(node: TestNode): Promise<string> {
+  const [own] = (await (await node.request("GET", "/node/")).json()) as [NodeView];
+  return own.id;
 }
 
 /** The ids of nodes of that name that are alive, as rabbit sees them. */
