@@ -75,7 +75,14 @@ test.each(["rabbit", "otter"])("%s is killed while rabbit rotates", async (name)
 
   // With the arguments of its first start: otter's include the first token.
   if (name === "rabbit") rabbit = await rabbit.restart();
-  else otter = await otter.restart();
+  else {
+    otter = await otter.restart();
+    // A restarted node is ready before it has dialled, and a rotation waits only for a member that
+    // has been away for less than the grace period.
+    await eventually("rabbit sees otter again", async () =>
+      (await nodesOf(rabbit)).every(({ state }) => state === "alive"),
+    );
+  }
   expect(await rotate(rabbit)).toMatchObject({ nodes: ["badger", "otter", "rabbit"], away: [] });
   await untilOneCluster();
 });
