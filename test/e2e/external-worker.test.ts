@@ -73,10 +73,17 @@ test("a task that is cancelled ends, and the next one runs", async () => {
 });
 
 test("a task goes on while the daemon is killed and comes back, and runs once", async () => {
-  const { id } = await node.submit(bashTask("echo begun; sleep 8; echo done"));
+  const gate = join(await tempDirectory(), "gate");
+  const command = `echo begun; until [ -e ${gate} ]; do sleep 0.05; done; echo done`;
+  const { id } = await node.submit(bashTask(command));
+  await eventually(
+    "it has begun",
+    async () => (await textOf(`/task/${id}/log/tail`)) === "begun\n",
+  );
   await node.reaches(id, "RUNNING");
   await node.kill("SIGKILL");
   node = await node.restart();
+  writeFileSync(gate, "");
   expect(await node.reaches(id, "SUCCESS")).toMatchObject({ attempt: 1 });
   expect(await textOf(`/task/${id}/log/tail`)).toBe("begun\ndone\n");
   await eventually("it has registered anew", async () => {

@@ -107,10 +107,11 @@ describe("tasks of a daemon that is", () => {
 
   it("killed while nothing else is alive are stored by the next one", async () => {
     node = await startTestNode();
-    const task = await node.submit(bashTask("sleep 0.5; exit 7"));
-    await node.reaches(task.id, "RUNNING");
+    const task = await node.submit(bashTask("until [ -e gate ]; do sleep 0.05; done; exit 7"));
+    const { resultDir } = await node.reaches(task.id, "RUNNING");
     const keeper = keeperPid(node.dataDirectory) ?? 0;
     await node.kill("SIGKILL");
+    writeFileSync(join(resultDir, "gate"), "");
     await eventually("the keeper ends, with nothing to do", () => !isAlive(keeper));
     expect(existsSync(join(node.dataDirectory, "keeper", "pid"))).toBe(false);
     node = await node.restart();

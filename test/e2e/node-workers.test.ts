@@ -8,6 +8,8 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -47,7 +49,7 @@ describe("an added worker", () => {
   it("outlives the daemon with what it runs, and paused", async () => {
     const [busy, resting] = await add(tags, 2);
     await put(resting, "pause");
-    const task = await running(bashTask("sleep 6; exit 3"));
+    const task = await running(gated(3));
     expect(task.workerId).toBe(busy?.id);
     await node.kill("SIGKILL");
     node = await node.restart();
@@ -55,6 +57,7 @@ describe("an added worker", () => {
       { id: busy?.id, state: "running", task: task.id, tags, kind: "added" },
       { id: resting?.id, state: "paused", task: null, tags, kind: "added" },
     ]);
+    release(task);
     const end = await node.reaches(task.id, "ERROR");
     expect(end).toMatchObject({ exitCode: 3, attempt: 1, pid: task.pid, workerId: busy?.id });
     await eventually("it is idle", async () => (await workers())[0]?.state === "idle");
@@ -63,12 +66,13 @@ describe("an added worker", () => {
 
   it("that is removed ends after the task that it runs, also over a restart", async () => {
     const [worker] = await add(tags);
-    const task = await running(bashTask("sleep 6; exit 4"));
+    const task = await running(gated(4));
     const stopped = await put(worker, "stop");
     expect(stopped).toMatchObject({ state: "stopping", task: task.id });
     const waiting = await node.submit(bashTask("exit 0"));
     await node.kill("SIGTERM");
     node = await node.restart();
+    release(task);
     expect(await node.reaches(task.id, "ERROR")).toMatchObject({ exitCode: 4, attempt: 1 });
     expect(await workers()).toEqual([]);
     expect(await node.task(waiting.id)).toMatchObject({ state: "WAITING", attempt: 0 });
@@ -77,9 +81,10 @@ describe("an added worker", () => {
 
   it("that is paused finishes its task, takes no other, and goes on when resumed", async () => {
     const [worker] = await add(tags);
-    const first = await running(bashTask("sleep 0.5"));
+    const first = await running(gated(0));
     expect(await put(worker, "pause")).toMatchObject({ task: first.id });
     const second = await node.submit(bashTask("exit 0"));
+    release(first);
     await node.reaches(first.id, "SUCCESS");
     await eventually("it is paused", async () => (await workers())[0]?.state === "paused");
     expect(await node.task(second.id)).toMatchObject({ state: "WAITING" });
@@ -92,10 +97,11 @@ describe("an added worker", () => {
 
   it("is taken by the one task that needs its tags", async () => {
     const [plain, special] = [...(await add(tags)), ...(await add([...tags, "gpu"]))];
-    const wanted = await running(bashTask("sleep 0.3", { tags: ["gpu"] }));
+    const wanted = await running(gated(0, { tags: ["gpu"] }));
     expect(wanted.workerId).toBe(special?.id);
-    const other = await running(bashTask("sleep 0.3"));
+    const other = await running(gated(0));
     expect(other.workerId).toBe(plain?.id);
+    for (const task of [wanted, other]) release(task);
     await Promise.all([wanted, other].map(({ id }) => node.reaches(id, "SUCCESS")));
     await Promise.all([remove(plain), remove(special)]);
   });
@@ -106,11 +112,12 @@ describe("blanket worker", () => {
     const child = blanket("worker", "-t", tags.join(), "-n", "2");
     await eventually("they are there", async () => (await workers()).length === 2);
     expect(await workers()).toMatchObject([{ kind: "attached" }, { kind: "attached" }]);
-    const task = await running(bashTask("sleep 1; exit 5"));
+    const task = await running(gated(5));
     child.kill("SIGKILL");
     await once(child, "exit");
     await eventually("the idle one is gone", async () => (await workers()).length === 1);
     expect(await workers()).toMatchObject([{ state: "stopping", task: task.id }]);
+    release(task);
     expect(await node.reaches(task.id, "ERROR")).toMatchObject({ exitCode: 5, attempt: 1 });
     await eventually("both are gone", async () => (await workers()).length === 0);
   });
@@ -118,13 +125,14 @@ describe("blanket worker", () => {
   it("gives a node that restarts its workers again, until it is ended", async () => {
     const child = blanket("worker", "-t", tags.join());
     await eventually("it is there", async () => (await workers()).length === 1);
-    const task = await running(bashTask("sleep 1; exit 6"));
+    const task = await running(gated(6));
     await node.kill("SIGKILL");
+    release(task);
     node = await node.restart();
     const next = await node.submit(bashTask("exit 7"));
     expect(await node.reaches(next.id, "ERROR")).toMatchObject({ exitCode: 7 });
-    expect(await workers()).toMatchObject([{ kind: "attached", tags }]);
     expect(await node.reaches(task.id, "ERROR")).toMatchObject({ exitCode: 6, attempt: 1 });
+    expect(await workers()).toMatchObject([{ kind: "attached", tags }]);
     const ended = once(child, "exit");
     child.kill("SIGINT");
     expect((await ended)[0]).toBe(0);
@@ -159,6 +167,15 @@ async function put(worker: WorkerView | undefined, action: string): Promise<Work
 
 async function remove(worker: WorkerView | undefined): Promise<void> {
   expect((await node.request("DELETE", `/worker/${worker?.id}`)).status).toBe(200);
+}
+
+/** A task that runs until it is released. */
+function gated(exitCode: number, fields = {}): Record<string, unknown> {
+  return bashTask(`until [ -e gate ]; do sleep 0.05; done; exit ${exitCode}`, fields);
+}
+
+function release({ resultDir }: TaskView): void {
+  writeFileSync(join(resultDir, "gate"), "");
 }
 
 async function running(body: Record<string, unknown>): Promise<TaskView> {
