@@ -116,6 +116,8 @@ async function start(...onLost: readonly string[]): Promise<[TaskView, TaskView,
     onLost.map((choice) => node.submit(bashTask(command, { onLost: choice }))),
   );
   const running = await Promise.all(tasks.map(({ id }) => node.reaches(id, "RUNNING")));
+  // A process is RUNNING before its first command, and some tests kill it.
+  await eventually("each has recorded its start", () => !startsOf(...running).includes(0));
   return running as [TaskView, TaskView, TaskView];
 }
 

@@ -8,10 +8,11 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync } from "node:fs";
+import { existsSync, mkdtempSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { finished } from "node:stream/promises";
 import { fileURLToPath } from "node:url";
 
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
@@ -20,7 +21,6 @@ import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { isAlive } from "../support/keeper.ts";
 import { freePort, removeAll, startTestNode, type TestNode } from "../support/node.ts";
-import { readAll } from "../support/rest.ts";
 import { bashTask } from "../support/tasks.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -91,14 +91,16 @@ describe("a node that is told to stop", () => {
     const task = await node.submit(bashTask("echo hello; exec sleep 60"));
     const waiting = node.request("POST", "/task/?wait=60s", bashTask("exec sleep 60"));
     const following = await open(`${node.url}/task/${task.id}/log?follow=true`);
-    const log = readAll(following);
+    let log = "";
+    following.setEncoding("utf8").on("data", (chunk: string) => (log += chunk));
+    await eventually("the line is followed", () => /^data: hello$/m.test(log));
     await eventually("both run", async () => (await running()) === 2);
     await node.kill("SIGTERM");
     const answer = await waiting;
     expect(answer.status).toBe(503);
     const { code, details } = (await answer.json()) as ErrorBody;
     expect(code).toBe("NODE_STOPPING");
-    expect(await log).toMatch(/^data: hello$/m);
+    await finished(following);
     expect(following.complete).toBe(true);
     await expect(fetch(node.url)).rejects.toThrow();
     node = await node.restart();
@@ -146,7 +148,7 @@ describe("npm start", () => {
       detached: true,
     });
     const daemon = await eventually("it is ready", () => daemonPid(port));
-    const slow = bashTask("trap 'sleep 1; exit' TERM; while :; do sleep 0.1; done");
+    const slow = bashTask("trap 'sleep 1; exit' TERM; : > trapped; while :; do sleep 0.1; done");
     const body = JSON.stringify(slow);
     const { id } = (await (
       await fetch(`http://127.0.0.1:${port}/task/`, { method: "POST", body })
@@ -156,6 +158,7 @@ describe("npm start", () => {
       const now = (await answer.json()) as TaskView;
       return now.state === "RUNNING" && now;
     });
+    await eventually("its trap is set", () => existsSync(join(task.resultDir, "trapped")));
     const ended = once(npm, "exit");
     stop(npm.pid ?? 0);
     await ended;
