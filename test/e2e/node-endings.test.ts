@@ -107,10 +107,17 @@ describe("a task that is cancelled", () => {
   });
 
   it("twice at a time is STOPPED once, and afterwards is a conflict", async () => {
-    // It outlives SIGTERM by its 800 ms grace period, so that all three requests find it running.
-    const task = await running("twice", 2, deaf("twice"), { type: "impatient" });
+    const [gate, told] = [join(types, "twice-gate"), join(types, "twice-told")];
+    const wait = `until [ -e ${gate} ]; do sleep 0.05; done`;
+    const command = `trap "touch ${told}" TERM; ${sleeper("twice")} & ${wait}`;
+    const task = await running("twice", 1, command);
     const cancel = () => node.request("PUT", `/task/${task.id}/cancel`);
-    const answers = await Promise.all([cancel(), cancel(), cancel()]);
+    const cancels = Promise.all([cancel(), cancel(), cancel()]);
+    // The task ends only after a later request is answered, so that all three find it running.
+    await eventually("it is told to end", () => existsSync(told));
+    await node.task(task.id);
+    writeFileSync(gate, "");
+    const answers = await cancels;
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
     for (const answer of answers) expect(await answer.json()).toMatchObject({ state: "STOPPED" });
     const late = await cancel();
@@ -156,10 +163,11 @@ describe("a running task that is removed", () => {
 
 describe("a timeout", () => {
   it("ends all of a task, also what ignores TERM", async () => {
-    // It may be over before the test looks, so its log shows that both processes ran.
-    const task = await node.submit(bashTask(deaf("slow"), { type: "impatient", timeout: "500ms" }));
+    // The timeout is set late, because it must not come before the trap.
+    const task = await running("slow", 2, deaf("slow"), { type: "impatient" });
+    await eventually("both run", async () => (await stdoutOf(task.id)) === "sleeping\nsleeping\n");
+    await node.request("PATCH", `/task/${task.id}`, { timeout: "500ms" });
     const end = await node.reaches(task.id, "TIMEDOUT");
-    expect(await stdoutOf(task.id)).toBe("sleeping\nsleeping\n");
     expect(end).toMatchObject({ signal: "SIGKILL", exitCode: null, timeout: 0.5 });
     expect(alive("slow")).toEqual([]);
   });
