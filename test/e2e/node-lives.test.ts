@@ -13,6 +13,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
+import { checkout } from "../support/fault-tree.ts";
 import { needs } from "../support/needs.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";
@@ -82,8 +83,10 @@ describe("attempts", () => {
   });
 
   it("of the shipped flaky_task wait for their time, and can be cancelled then", async () => {
-    const environment = { FAIL_PERCENT: 100 };
-    const { id } = await node.submit({ type: "flaky_task", environment });
+    // The shipped delay may be over before the test looks.
+    const shipped = readFileSync(join(checkout, "task-types/flaky_task.toml"), "utf8");
+    writeFileSync(join(place, "patient.toml"), shipped.replace('delay = "1s"', 'delay = "30s"'));
+    const { id } = await node.submit({ type: "patient", environment: { FAIL_PERCENT: 100 } });
     const waiting = await node.reaches(id, "SCHEDULED");
     expect(waiting).toMatchObject({
       attempt: 1,
@@ -211,12 +214,18 @@ describe("a key", () => {
 
 describe("progress", () => {
   it("of the shipped sleep_task is read from its file", async () => {
-    const { id } = await node.submit({ type: "sleep_task", environment: { SECONDS_TO_SLEEP: 3 } });
+    // The first sleep ends at once, and the others wait for the gate.
+    const [BASH_ENV, gate] = [join(place, "sleep.sh"), join(place, "awake")];
+    const wait = `until [ -e ${gate} ]; do command sleep 0.05; done`;
+    writeFileSync(BASH_ENV, `sleep() { [ -z "$slept" ] || ${wait}; slept=yes; }`);
+    const environment = { SECONDS_TO_SLEEP: 600, BASH_ENV };
+    const { id } = await node.submit({ type: "sleep_task", environment });
     const half = await eventually("it is under way", async () => {
       const task = await node.task(id);
       return task.progress > 0 && task.progress < 100 && task;
     });
     expect(half.progressNote).toMatch(/s left$/);
+    writeFileSync(gate, "");
     expect(await node.reaches(id, "SUCCESS")).toMatchObject({ progress: 100 });
   });
 

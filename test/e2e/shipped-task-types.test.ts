@@ -88,6 +88,13 @@ function run(
   });
 }
 
+/** The variables with which bash runs `script` before its command. */
+function preamble(script: string): Record<string, string> {
+  const BASH_ENV = join(directory(), "preamble.sh");
+  writeFileSync(BASH_ENV, script);
+  return { BASH_ENV };
+}
+
 describe("the shipped task types", () => {
   it("are valid, described and documented", () => {
     const entries = types.all();
@@ -114,7 +121,7 @@ describe("the shipped task types", () => {
 
   it.each(plain.map(({ name }) => name))("run without any variables: %s", async (name) => {
     if (name === "python_hello") needs("python3");
-    const { code, stdout, stderr } = await run(name);
+    const { code, stdout, stderr } = await run(name, {}, undefined, preamble("sleep() { :; }"));
     expect([0, ...(types.lookup(name)?.type?.retry.onExit ?? [])], stderr).toContain(code);
     expect(stdout + stderr).not.toBe("");
   });
@@ -182,7 +189,8 @@ describe("sleep_task", () => {
   it("leaves its latest progress in the file", async () => {
     const cwd = directory();
     const file = join(cwd, "progress");
-    const node = { BLANKET_PROGRESS_FILE: file };
+    // SECONDS counts ticks of the wall clock, so it may be 1 at once. Unset, it counts as 0.
+    const node = { BLANKET_PROGRESS_FILE: file, ...preamble("unset SECONDS") };
     const { code, stdout } = await run("sleep_task", { SECONDS_TO_SLEEP: "1" }, cwd, node);
     expect(code).toBe(0);
     expect(stdout).toBe("0 % 1 s left\n100 % slept 1 s\n");
