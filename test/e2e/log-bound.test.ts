@@ -20,6 +20,8 @@ echo first
 head -c 30000000 /dev/zero | tr '\\0' x | fold -w 1000
 echo; echo last; sleep 600
 `;
+/** All that it writes, with the line breaks. */
+const chatterBytes = "first\nlast\n".length + 30_000_000 + 30_000;
 
 test("the middle of a long log is freed while its task runs", async () => {
   needs("fallocate");
@@ -30,7 +32,7 @@ test("the middle of a long log is freed while its task runs", async () => {
     const path = `${node.dataDirectory}/results/.${id}.blanket.stdout.log`;
     await eventually("the log takes no more than it may", () => {
       const { size, blocks } = statSync(path);
-      return size > 5 * bytesMax && blocks * 512 <= bytesMax;
+      return size >= chatterBytes && blocks * 512 <= bytesMax;
     });
     const cli = createCli(node.url);
     await cli.output("cancel", id);
