@@ -19,6 +19,15 @@ function treeOf(pid: number): readonly number[] {
   return [pid, ...children.flatMap((child) => treeOf(child.pid))];
 }
 
+function terminate(pid: number): void {
+  try {
+    process.kill(pid, "SIGTERM");
+  } catch (error) {
+    // An ancestor that was signalled first may have ended it.
+    if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+  }
+}
+
 // A batch system signals every process of a job.
 test.for(["the node", "all"])(
   "it hands over everything on TERM to %s, and removes its data",
@@ -61,7 +70,7 @@ test.for(["the node", "all"])(
       stderr: "",
     });
 
-    for (const pid of to === "all" ? treeOf(child.pid) : [child.pid]) process.kill(pid, "SIGTERM");
+    for (const pid of to === "all" ? treeOf(child.pid) : [child.pid]) terminate(pid);
     expect((await once(child, "exit"))[0], await said).toBe(0);
     expect(readdirSync(scratch)).toEqual([]);
     await eventually("it is removed", async () => JSON.parse(await get("/node/")).length === 1);
