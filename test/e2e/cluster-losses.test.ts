@@ -82,7 +82,7 @@ test("a log is followed through another node while its own is killed and comes b
   const follower = createCli(rabbit.url).start(["logs", "-f", id]);
   await eventually("the first line", () => follower.out() === "one\n");
   await badger.kill("SIGKILL");
-  await sees(rabbit, "badger dead");
+  await Promise.all([rabbit, otter].map((node) => sees(node, "badger dead")));
   const late = await createCli(otter.url).blanket("logs", "-f", id);
   expectFailed(late, 1, "only badger has this data, and it has been unreachable for ");
   badger = await badger.restart([]);

@@ -92,7 +92,7 @@ test.each([0, 1, 2])(
     const files = `-F data=@${place}/data.json -F blanket.json=@${place}/blanket.json`;
     const submitted = await shell(`curl -s -X POST localhost:${here.port}/task/ ${files}`);
     const { id } = JSON.parse(submitted.out) as TaskView;
-    await there.reaches(id, "SUCCESS");
+    await Promise.all([there, elsewhere].map((node) => node.reaches(id, "SUCCESS")));
 
     const row = new RegExp(`^${short(id)} +bash_task +SUCCESS `, "m");
     expect(await createCli(there.url).output("ps")).toMatch(row);

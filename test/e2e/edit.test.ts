@@ -26,6 +26,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all(nodes.map((node) => node.dispose())));
 
 async function written(id: string): Promise<string> {
+  await badger.reaches(id, "SUCCESS");
   const log = await badger.request("GET", `/task/${id}/log/raw`);
   return log.text();
 }

@@ -132,6 +132,6 @@ test("a node that joins after a rotation can read a secret from before it", asyn
   const fox = await joinTestCluster(nodes[1], { name: "fox", args: ["--types", directory] });
   nodes = [...nodes, fox];
   const { id } = await fox.submit({ type: "leaky", tags: ["node:fox"] });
-  await fox.reaches(id, "SUCCESS");
+  await Promise.all([fox, nodes[0]].map((node) => node.reaches(id, "SUCCESS")));
   expect((await cli.blanket("logs", id)).out).toContain(`${value.length}\n`);
 });
