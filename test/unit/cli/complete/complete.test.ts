@@ -2,7 +2,16 @@
  * Goal: at every place of a line that is being typed, what may stand there is offered.
  * Method: lines are completed against a fake node behind real REST, and against nobody.
  */
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from "vitest";
 
 import { commands } from "../../../../src/cli/command-table.ts";
 import { answerLine } from "../../../../src/cli/complete/answer-line.ts";
@@ -20,6 +29,10 @@ beforeAll(async () => {
   );
 });
 afterAll(() => rest.stop());
+
+// A completion leaves out what the node has not answered in 1.5 s, which a busy machine may take.
+beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }));
+afterEach(() => void vi.useRealTimers());
 
 /** The words that are offered. */
 async function offered(line: string, url = rest.url): Promise<readonly string[]> {
