@@ -23,6 +23,7 @@ import type { ArchiveEntry } from "../../../src/archive/entry.ts";
 import { packArchive } from "../../../src/archive/pack.ts";
 import { tarHeader } from "../../../src/archive/tar-header.ts";
 import { unpackArchive } from "../../../src/archive/unpack.ts";
+import { eventually } from "../../support/eventually.ts";
 import { needs } from "../../support/needs.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
@@ -126,7 +127,7 @@ describe("an archive", () => {
       },
     };
     for await (const chunk of packArchive(listed([endless]))) if (chunk.length > 0) break;
-    await expect.poll(() => isOpen).toBe(false);
+    expect(await eventually("the file is closed", () => !isOpen)).toBe(true);
   });
 
   it("that is cut off, or is none, is an error", async () => {

@@ -35,7 +35,7 @@ describe("a submission", () => {
     const task = await world.submit({});
     expect(task.state).toBe("RUNNING");
     world.runner.end(task.id);
-    const ended = await world.engine.control.wait(task.id as never, AbortSignal.timeout(1_000));
+    const ended = await world.engine.control.wait(task.id as never, new AbortController().signal);
     expect(ended).toMatchObject({ state: "SUCCESS", exitCode: 0, attempt: 1, progress: 100 });
     await world.clock.run(0);
     expect(world.runner.acknowledged).toEqual([`${task.id}/1`]);

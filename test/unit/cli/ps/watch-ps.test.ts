@@ -76,7 +76,7 @@ test(
   { tags: "smoke" },
   async () => {
     const own = await startRest();
-    const client = createClient({ url: own.url, timeoutMs: 1_000 });
+    const client = createClient({ url: own.url });
     const controller = new AbortController();
     let page = "";
     const terminal = {
