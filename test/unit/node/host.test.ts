@@ -27,7 +27,7 @@ it("tells of this process, its memory and its disk", async () => {
 
 it("sees that the loop was blocked", async () => {
   const host = probe(await tempDirectory());
-  await new Promise((resolve) => setTimeout(resolve, 120));
+  await eventually("the probe has begun to sample", () => host.read().loopDelayMs.max > 0);
   const until = performance.now() + 300;
   while (performance.now() < until) Math.sqrt(until);
   const delay = await eventually("the delay", () => {
