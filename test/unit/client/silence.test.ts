@@ -30,7 +30,9 @@ test("silence is given up", async () => {
 });
 
 test("an answer that is read slowly is no silence", async () => {
-  const bytes = 16 * 1_024 * 1_024;
+  // More than the client buffers, but the kernel takes it at once. The server shares this process,
+  // so it would be truly silent in a stall if it had more to send.
+  const bytes = 512 * 1_024;
   const asking = await serveWith((_request, reply) => reply.end(Buffer.alloc(bytes)), 100);
   let received = 0;
   for await (const chunk of await begun(asking)) {
