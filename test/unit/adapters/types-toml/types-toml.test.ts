@@ -164,6 +164,8 @@ describe("lookup", () => {
 
   it("reads a file again when it was edited, replaced or deleted, at once", () => {
     const file = write("own/a.toml", 'command = "one"');
+    // The clock says that the file is old, so its time must not be that of the next edit.
+    utimesSync(file, 1, 1);
     expect(types.lookup("a")?.type?.command.source).toBe("one");
     write("own/a.toml", 'command = "two"');
     expect(types.lookup("a")?.type?.command.source).toBe("two");
