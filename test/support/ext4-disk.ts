@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 
@@ -67,6 +67,10 @@ fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587D, struct.pack("I", 2))`
     empty: () => rmSync(filler, { force: true }),
     restore() {
       execFileSync("umount", [path]);
+      // Another test's mount namespace may have a copy of the mount. Removing the mount point
+      // detaches it there too: mount_namespaces(7).
+      rmdirSync(path);
+      mkdirSync(path);
       // Mounted anew before the kernel has let go of it, it would still be without power.
       const isFree = `until [ -z "$(losetup --associated ${image})" ]; do sleep 0.02; done`;
       execFileSync("timeout", ["20", "sh", "-c", isFree]);
