@@ -171,7 +171,12 @@ export function nodeApi(url: string, describe = () => ""): NodeApi {
 /** Ends whatever runs for a data directory, daemons included, and removes it. */
 export async function removeAll(dataDirectory: string): Promise<void> {
   await killKeeper(dataDirectory);
-  for (const pid of processesWith(dataDirectory)) endProcess(pid);
+  // A process can fork after the scan, and finishes its system call after the signal.
+  await eventually(`nothing runs in ${dataDirectory}`, () => {
+    const left = processesWith(dataDirectory);
+    for (const pid of left) endProcess(pid);
+    return left.length === 0;
+  });
   rmSync(dataDirectory, { recursive: true, force: true, maxRetries: 5 });
 }
 
