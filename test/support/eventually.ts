@@ -17,7 +17,9 @@ export async function eventually<T>(
   const since = performance.now();
   const elapsedMs = () => performance.now() - since;
   let cause: unknown;
-  do {
+  for (;;) {
+    // The last look begins at the deadline, so that neither a pause nor a stall shortens the wait.
+    const isLast = elapsedMs() >= withinMs;
     try {
       const found = await condition();
       if (found !== false && found !== undefined) return found;
@@ -25,8 +27,9 @@ export async function eventually<T>(
     } catch (error) {
       cause = error;
     }
+    if (isLast) throw new Error(`waited ${withinMs} ms in vain: ${what}`, { cause });
     const pauseMs = Math.max(pauseMsMin, elapsedMs() * pauseShare);
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
-  } while (elapsedMs() < withinMs);
-  throw new Error(`waited ${withinMs} ms in vain: ${what}`, { cause });
+    const leftMs = Math.max(0, withinMs - elapsedMs());
+    await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, leftMs)));
+  }
 }
