@@ -213,14 +213,15 @@ it("a dial that had to wait for others does not replace the link that came meanw
 });
 
 it("a dozen nodes on one machine that come at once get in at the first attempt", async () => {
-  const hub = await started(libp2pPeer(await newIdentity()));
-  for (let number = 0; number < 12; number += 1) {
-    // On a clock that stands still nobody dials twice.
-    const other = await started(
-      libp2pPeer(await newIdentity(), {}, { clock: createManualClock() }),
-    );
-    other.network.keepConnected(undefined, hub.network.addresses());
-  }
+  // Time stands still, also for libp2p: no handshake times out, and nobody dials twice.
+  const timeout = vi.spyOn(AbortSignal, "timeout");
+  timeout.mockImplementation(() => new AbortController().signal);
+  ends.push(() => timeout.mockRestore());
+  const start = async () =>
+    started(libp2pPeer(await newIdentity(), {}, { clock: createManualClock() }));
+  const hub = await start();
+  const others = await Promise.all(Array.from({ length: 12 }, start));
+  for (const { network } of others) network.keepConnected(undefined, hub.network.addresses());
   await eventually("all are there", () => hub.network.status().connected.length === 12);
   expect(hub.told).toHaveLength(12);
 });
