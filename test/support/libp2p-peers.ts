@@ -17,6 +17,9 @@ import { createPlainMetrics } from "../doubles/plain-metrics.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
 import { peerOn, type TestPeer } from "./peers.ts";
 
+// The adapter loads libp2p lazily, which would count against the first test's timeout.
+await import("../../src/adapters/network-libp2p/libp2p-node.ts");
+
 export interface TestIdentity {
   readonly id: NodeId;
   readonly privateKey: Uint8Array;
