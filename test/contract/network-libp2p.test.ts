@@ -12,14 +12,13 @@ import type { Libp2pOptions } from "../../src/adapters/network-libp2p/network-li
 import { createAgingClock } from "../support/aging-clock.ts";
 import { eventually } from "../support/eventually.ts";
 import { libp2pPeer, newIdentity, spawnPeer, type TestIdentity } from "../support/libp2p-peers.ts";
+import { freePort } from "../support/node.ts";
 import type { TestPeer } from "../support/peers.ts";
 import { describeNetwork, type NetworkHarness } from "./network.ts";
 
-const anyPort = "/ip4/127.0.0.1/tcp/0";
-
 function onLoopback(): NetworkHarness {
   const identities = new Map<string, TestIdentity>();
-  /** Where each node listened in its first life: the next one is found there. */
+  /** Where each node listens in all its lives. The kernel gives these ports to nobody else. */
   const places = new Map<string, string>();
   const peers: TestPeer[] = [];
   const kills: (() => void)[] = [];
@@ -30,18 +29,24 @@ function onLoopback(): NetworkHarness {
     return identity;
   }
 
+  async function placeOf(name: string): Promise<string> {
+    const place = places.get(name) ?? `/ip4/127.0.0.1/tcp/${await freePort()}`;
+    places.set(name, place);
+    return place;
+  }
+
   return {
-    async peer(name, listen = places.get(name) ?? anyPort) {
-      const peer = libp2pPeer(await identityOf(name), { listen: [listen] });
+    async peer(name, listen) {
+      const peer = libp2pPeer(await identityOf(name), {
+        listen: [listen ?? (await placeOf(name))],
+      });
       await peer.network.start();
       peers.push(peer);
-      places.set(name, peer.network.addresses()[0] ?? anyPort);
       return peer;
     },
     async mortal(name, seeds) {
-      const peer = await spawnPeer(await identityOf(name), anyPort, seeds);
+      const peer = await spawnPeer(await identityOf(name), await placeOf(name), seeds);
       kills.push(peer.kill);
-      places.set(name, peer.addresses[0] ?? anyPort);
       return peer;
     },
     until: async (what, condition) => {
