@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { BlanketError } from "../../../src/core/errors.ts";
 import { eventually } from "../../support/eventually.ts";
+import { freePort } from "../../support/node.ts";
 import { startRest, type Rest } from "../../support/rest.ts";
 
 let rest: Rest;
@@ -57,7 +58,7 @@ describe("start", () => {
 
 describe("stop", () => {
   it("is idempotent, and lets go of the port", async () => {
-    const first = await startRest();
+    const first = await startRest({ port: await freePort() });
     await Promise.all([first.stop(), first.stop()]);
     const second = await startRest({ port: first.port });
     expect((await second.ask("GET", "/health/live")).status).toBe(200);
@@ -139,8 +140,12 @@ describe("stop", () => {
 
   it("closes connections that only idle", async () => {
     const stopping = await startRest();
-    const idle = stopping.raw("GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    await eventually("it idles", async () => (await stopping.ask("GET", "/task/")).status === 200);
+    let response = "";
+    const idle = stopping.raw("GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n", (got) => {
+      response = got;
+      return false;
+    });
+    await eventually("it idles", () => response.endsWith("}"));
     await stopping.stop();
     expect(await idle).toContain('{"live":true}');
   });
