@@ -24,6 +24,7 @@ process.env["BLANKET_CONTEXTS_FILE"] = "/dev/null";
 delete process.env["BLANKET_CONTEXT"];
 
 const seed = process.env["BLANKET_SEED"] ?? "7";
+const seeded = { setupFiles: ["test/support/fixed-seed.ts"] };
 
 interface Suite {
   readonly name: string;
@@ -45,8 +46,8 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
   {
     workers: 2,
     suites: [
-      { name: "unit", timeoutMs: 30_000 },
-      { name: "property", timeoutMs: 60_000 },
+      { name: "unit", timeoutMs: 30_000, ...seeded },
+      { name: "property", timeoutMs: 60_000, ...seeded },
       { name: "sim", timeoutMs: 120_000 },
     ],
   },
@@ -112,6 +113,7 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
         folder: "property",
         timeoutMs: 600_000,
         env: { BLANKET_RUNS: process.env["BLANKET_RUNS"] ?? "2000", BLANKET_SEED: seed },
+        ...seeded,
       },
       { name: "proof", timeoutMs: 1_200_000, ...realProcesses },
     ],
