@@ -54,15 +54,11 @@ function startMember(
   join: readonly string[] = [],
 ): Promise<TestNode> {
   return startTestNode({
-    readyWithinMs,
     ...options,
     args: [...args, ...join],
     environment: { BLANKET_NAME: name },
   });
 }
-
-/** Many that start at once on two cores take turns. */
-const readyWithinMs = 60_000;
 
 /** Usually some seconds; voters that do not answer within one are not taken. */
 const votersWithinMs = 60_000;

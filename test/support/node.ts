@@ -49,11 +49,8 @@ export interface TestNode {
   dispose(): Promise<void>;
 }
 
-/**
- * A box is one cgroup, so its nodes and services together get only as much CPU time as a single
- * session outside it, such as one keeper of the tests that CI runs beside them.
- */
-const readyInBoxMs = process.env["BLANKET_BOX"] === "inside" ? 60_000 : undefined;
+/** A start needs 2 s of CPU time, and many nodes share two cores with the rest of CI. */
+const readyWithinMs = 60_000;
 
 /** Starts a node and waits until it is ready. */
 export async function startTestNode(options: TestNodeOptions = {}): Promise<TestNode> {
@@ -68,7 +65,7 @@ export async function startTestNode(options: TestNodeOptions = {}): Promise<Test
     return true;
   };
   try {
-    await eventually("the node is ready", isReady, options.readyWithinMs ?? readyInBoxMs);
+    await eventually("the node is ready", isReady, options.readyWithinMs ?? readyWithinMs);
   } catch (error) {
     // Nobody else knows of it.
     child.kill("SIGKILL");
