@@ -88,13 +88,10 @@ name = "MARK"
 }
 
 /** The task once it has ended; at that moment nothing with the mark is alive. */
-function ended(id: string, mark: string): Promise<TaskView> {
-  return eventually(`${id} has ended`, async () => {
-    const now = await node.task(id);
-    if (!finals.includes(now.state)) return false;
-    expect(processesWith(mark)).toEqual([]);
-    return now;
-  });
+async function ended(id: string, mark: string): Promise<TaskView> {
+  const task = await node.reaches(id, ...finals);
+  expect(processesWith(mark)).toEqual([]);
+  return task;
 }
 
 describe.each(Object.keys(bad))("a command that %s", (kind) => {
