@@ -92,6 +92,7 @@ test("--apply follows its directory, and does not revert a later change after a 
   await eventually("that is recorded", () => nodes[2].output().includes("type auto created"));
   const body = 'command = "echo two"';
   expect((await fetch(`${nodes[0].url}/task_type/auto`, { method: "PUT", body })).status).toBe(200);
+  await nodes[2].kill("SIGKILL");
   write("watched/later.toml", 'command = "true"');
   nodes[2] = await nodes[2].restart();
   await eventually("a later file is applied", async () => (await typeOf("later")).valid);
