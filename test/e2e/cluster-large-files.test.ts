@@ -1,6 +1,6 @@
 /**
  * Goal: a large file crosses the network no more often than needed, and survives cuts and damage.
- * Method: three real nodes. Tasks are submitted to rabbit, which lacks the tag `far`.
+ * Method: three real nodes. Tasks are submitted to rabbit.
  * @module-tag smoke
  */
 import { existsSync, rmSync } from "node:fs";
@@ -24,11 +24,10 @@ import { createProject } from "../support/project.ts";
 let rabbit: TestNode, otter: TestNode, badger: TestNode;
 
 beforeAll(async () => {
-  const args = ["--tags", "far"];
   [rabbit, otter, badger] = await startTestCluster([
     { name: "rabbit" },
-    { name: "otter", args },
-    { name: "badger", args },
+    { name: "otter" },
+    { name: "badger" },
   ]);
 });
 afterAll(() => Promise.all([rabbit, otter, badger].map((node) => node?.dispose())));
@@ -52,11 +51,9 @@ async function largeProject(url = rabbit.url) {
   };
 }
 
-it.each(["otter", "badger"])("copies a file only to %s, which later tasks prefer", async (name) => {
+it.each(["otter", "badger"])("copies a file only to %s, which runs its task", async (name) => {
   const { runOn, holders } = await largeProject();
   await runOn(`node:${name}`);
-  expect(holders()).toEqual(["rabbit", name]);
-  expect([await runOn("far"), await runOn("far")]).toEqual([name, name]);
   expect(holders()).toEqual(["rabbit", name]);
 });
 

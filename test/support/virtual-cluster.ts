@@ -24,7 +24,7 @@ import { createTimeline } from "./timeline.ts";
 /** What a node of the cluster is, beside its name. */
 export interface VirtualMember extends Pick<
   MachineOptions,
-  "capacity" | "channels" | "courier" | "drivers" | "borrowing" | "fairShare"
+  "capacity" | "channels" | "courier" | "drivers" | "borrowing" | "fairShare" | "transfers"
 > {
   /** The test starts it. */
   readonly isLate?: boolean;
@@ -120,6 +120,7 @@ export async function startVirtualCluster<Name extends string>(
           drivers: members[name].drivers,
           borrowing: members[name].borrowing,
           fairShare: members[name].fairShare,
+          transfers: members[name].transfers,
           seeds,
           aheadMs: 0,
           clockRate: 1,
