@@ -68,5 +68,7 @@ export function createApprovalBook(): ApprovalBook {
 /** Undefined unless the task is a member of a workflow run. */
 function stepOf(member: Stored): SimStep | undefined {
   if (member.group === undefined || specOf(member.group).array !== undefined) return undefined;
+  // After a lost quorum, the group's key may also have created a single task with the same id.
+  if (specOf(member.group).workflow === undefined) return undefined;
   return stepsOf(specOf(member.group).type).find(({ name }) => name === placeOf(member).step);
 }
