@@ -85,7 +85,7 @@ export function createWorld(
   const machines: Machine[] = [];
   const history: History = {
     hasLostRuns: false,
-    hasStoppedTasks: false,
+    stoppedTasksOn: new Set(),
     hasDrained: false,
     disksLost: 0,
     hasTwins: false,

@@ -20,7 +20,7 @@ export const machineFaults: readonly Fault[] = [
     weight: 4,
     strike({ chance, history }, machine, pass) {
       const stopsTasks = chance.holds(0.2);
-      history.hasStoppedTasks ||= stopsTasks;
+      if (stopsTasks) history.stoppedTasksOn.add(machine.nodeId());
       machine.stopDaemon(stopsTasks);
       pass(1_000, 20_000, machine.startDaemon);
     },

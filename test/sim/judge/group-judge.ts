@@ -2,6 +2,7 @@ import type { TaskId } from "../../../src/core/ids.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
 import type { TaskState } from "../../../src/core/task/state.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
+import type { History } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { createApprovalBook, type SentAnswer } from "./approval-rules.ts";
 import { gangStartFault } from "./gang-rules.ts";
@@ -49,7 +50,7 @@ export interface GroupJudge {
   hasMark(id: string, mark: string): boolean;
 }
 
-export function createGroupJudge(tasks: TaskBook, votes: Votes): GroupJudge {
+export function createGroupJudge(tasks: TaskBook, votes: Votes, history: History): GroupJudge {
   const book = createGroupBook();
   const approvals = createApprovalBook();
   const reruns = new Map<string, ReadonlySet<string>>();
@@ -65,7 +66,10 @@ export function createGroupJudge(tasks: TaskBook, votes: Votes): GroupJudge {
     newMemberFault(group, member, rerunsOf(orderOf(group))) ?? approvals.unapprovedFault(member);
 
   function changeFault(task: Stored, isNew: boolean): string | undefined {
-    const isAsked = lineOf(task).some((each) => tasks.of(each.record.id).isStopAsked);
+    const { value } = task.record.decided;
+    const isAsked =
+      lineOf(task).some((each) => tasks.of(each.record.id).isStopAsked) ||
+      (value.phase === "CLAIMED" && history.stoppedTasksOn.has(value.owner));
     return (
       (isNew && task.group ? launchFault(task.group, task) : undefined) ??
       (isAsked || mayBeCutShort(task) ? undefined : haltFault(task)) ??

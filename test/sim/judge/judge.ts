@@ -87,7 +87,7 @@ export function createJudge(cluster: Cluster): Judge {
   const schedules = createScheduleBook(cluster, votes.isForgotten, isOver);
   const witnesses = createWitnesses(cluster);
   const shareFault = createShareRule(cluster);
-  const groups = createGroupJudge(tasks, votes);
+  const groups = createGroupJudge(tasks, votes, cluster.history);
   const pools = createPoolJudge(cluster, tasks, votes);
   const cleanups = createCleanupJudge(tasks, votes);
   const amendments = createAmendJudge(votes);
