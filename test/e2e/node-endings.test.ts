@@ -107,17 +107,10 @@ describe("a task that is cancelled", () => {
   });
 
   it("twice at a time is STOPPED once, and afterwards is a conflict", async () => {
-    const [gate, told] = [join(types, "twice-gate"), join(types, "twice-told")];
-    const wait = `until [ -e ${gate} ]; do sleep 0.05; done`;
-    const command = `trap "touch ${told}" TERM; ${sleeper("twice")} & ${wait}`;
-    const task = await running("twice", 1, command);
+    // It outlives SIGTERM by its 800 ms grace period, so that all three requests find it running.
+    const task = await running("twice", 2, deaf("twice"), { type: "impatient" });
     const cancel = () => node.request("PUT", `/task/${task.id}/cancel`);
-    const cancels = Promise.all([cancel(), cancel(), cancel()]);
-    // The task ends only after a later request is answered, so that all three find it running.
-    await eventually("it is told to end", () => existsSync(told));
-    await node.task(task.id);
-    writeFileSync(gate, "");
-    const answers = await cancels;
+    const answers = await Promise.all([cancel(), cancel(), cancel()]);
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
     for (const answer of answers) expect(await answer.json()).toMatchObject({ state: "STOPPED" });
     const late = await cancel();
