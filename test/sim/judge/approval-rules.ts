@@ -55,6 +55,8 @@ export function createApprovalBook(): ApprovalBook {
       return isApproved ? undefined : `${step} has no approval in round ${round} (I42)`;
     },
     neverApprovedFault(member) {
+      // Without a quorum, the group's key may first have created a single task with the same id.
+      if (member.group && specOf(member.group).workflow === undefined) return undefined;
       if (!stepOf(member)?.needsApproval) return undefined;
       const { step } = placeOf(member);
       const isApproved = [...sent.values()].some(
@@ -68,7 +70,5 @@ export function createApprovalBook(): ApprovalBook {
 /** Undefined unless the task is a member of a workflow run. */
 function stepOf(member: Stored): SimStep | undefined {
   if (member.group === undefined || specOf(member.group).array !== undefined) return undefined;
-  // After a lost quorum, the group's key may also have created a single task with the same id.
-  if (specOf(member.group).workflow === undefined) return undefined;
   return stepsOf(specOf(member.group).type).find(({ name }) => name === placeOf(member).step);
 }
