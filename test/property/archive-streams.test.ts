@@ -14,7 +14,6 @@ import { tarBytesOf, tarFrom, tarOf } from "../../src/archive/pack.ts";
 
 const settings = {
   numRuns: Number(process.env["BLANKET_RUNS"] ?? 40),
-  seed: Number(process.env["BLANKET_SEED"] ?? 7),
 };
 
 /** The size of the blocks that are compressed or stored as a whole. */

@@ -21,7 +21,6 @@ import { listingOf, printed } from "../support/systems/dialect-calls.ts";
 
 const runs = {
   numRuns: Number(process.env["BLANKET_RUNS"] ?? 200),
-  seed: Number(process.env["BLANKET_SEED"] ?? 7),
 };
 const awkward = array(
   constantFrom("Job Id: 9.x", "job_state = C", "<state>Eqw</state>", "<job_list>", "&", "=", "x"),

@@ -11,7 +11,6 @@ import { openImage } from "../../src/cli/loader/image.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 
 const runs = {
-  seed: Number(process.env["BLANKET_SEED"] ?? 7),
   numRuns: Number(process.env["BLANKET_RUNS"] ?? 100),
 };
 const text = fc.string({ unit: "binary" });

@@ -13,7 +13,6 @@ import { id } from "../support/values.ts";
 
 const settings = {
   numRuns: Number(process.env["BLANKET_RUNS"] ?? 60),
-  seed: Number(process.env["BLANKET_SEED"] ?? 7),
 };
 
 /** Short and very long lines, so that line feeds fall on and around the borders of chunks. */

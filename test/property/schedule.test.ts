@@ -14,7 +14,6 @@ import { timingOf } from "../../src/core/schedule/ticks.ts";
 import { toDefinitionView } from "../../src/core/schedule/view.ts";
 
 const settings = {
-  seed: Number(process.env["BLANKET_SEED"] ?? 7),
   numRuns: Number(process.env["BLANKET_RUNS"] ?? 300),
 };
 const start = Date.UTC(2027, 0, 1);

@@ -17,7 +17,6 @@ import { listItemOf, planList } from "../../src/core/input/task-list.ts";
 
 const runs = {
   numRuns: Number(process.env["BLANKET_RUNS"] ?? 300),
-  seed: Number(process.env["BLANKET_SEED"] ?? 7),
 };
 
 const listOf = (edges: readonly (readonly number[])[]) =>
