@@ -31,7 +31,6 @@ it("an idle node has not loaded unused libraries or compiled most schemas", asyn
   const directory = await tempDirectory();
   const node = await startTestNode({
     environment: { NODE_V8_COVERAGE: directory },
-    readyWithinMs: 60_000,
   });
   onTestFinished(() => node.dispose());
   await node.kill("SIGTERM");

@@ -62,7 +62,7 @@ describe("tasks of a daemon that is", () => {
       const { began, ended } = files;
       // A start from the source is slow, so that build runs first, while nothing waits for it.
       const args = ["--slots", String(count + 1)];
-      const first = await startTestNode({ args, program, readyWithinMs: 60_000 });
+      const first = await startTestNode({ args, program });
       node = first;
       const tasks = await submitAll(first, files);
       const talker = await first.submit(bashTask(talk));

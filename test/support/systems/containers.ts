@@ -106,7 +106,6 @@ export async function startContainerNode(account: Account, setup: NodeSetup) {
       args: ["--config", at("config.toml"), "--listen", "127.0.0.1:0"],
       environment: account.environment,
       dataDirectory: at("data"),
-      readyWithinMs: 60_000,
     }),
     directory,
     shared: at("shared"),
