@@ -12,6 +12,7 @@ import { say, stopSignal } from "../terminal/terminal.ts";
 import { attachTo } from "./attach.ts";
 import { hasTerminal } from "./console.ts";
 import { detachKeys } from "./detach-keys.ts";
+import { ownEnvironment } from "./own-environment.ts";
 
 interface Steps {
   submit(fields: Partial<NewTask>): Promise<TaskView>;
@@ -42,10 +43,7 @@ export async function runAttached(
 /** Returns the task once it has ended. Undefined if the caller has left it. */
 async function attachOwn(client: Client, task: TaskView, signal: AbortSignal) {
   const { id, here, tty } = task;
-  const variables = Object.entries(process.env).filter(([name]) => !name.startsWith("BLANKET_"));
-  const environment = here
-    ? (Object.fromEntries([["PATH", "/usr/bin:/bin"], ...variables]) as Record<string, string>)
-    : undefined;
+  const environment = here ? ownEnvironment() : undefined;
   if (tty && !here) say(`${shortId(id)} is starting; press ${detachKeys} to detach from it.`);
   const ended = await attachTo(client, task, { signal, isOwn: true, environment }).catch(
     async (error: unknown) => {
