@@ -15,6 +15,8 @@ export interface NewTask extends UserFieldsBody {
   readonly type: string;
   /** Values must be scalars. The node rejects any other value and names the variable. */
   readonly environment?: Readonly<Record<string, unknown>>;
+  /** The variables of the caller's shell, which are stored encrypted. It needs `cwd`. */
+  readonly sealedEnvironment?: Readonly<Record<string, string>>;
   readonly tags?: readonly string[];
   /** Idempotency key: makes the submission safe to retry. */
   readonly key?: string;
@@ -81,7 +83,7 @@ export async function submitTask(
 export function explainOldFields(error: BlanketError): BlanketError {
   // The second wording is that of 0.1.0.
   const unknownField =
-    /^(?:unknown|there is no) field "?(?:after|afterAny|afterFailure|array|outputs|pool|resources|driver|driverOptions|image)\b/;
+    /^(?:unknown|there is no) field "?(?:after|afterAny|afterFailure|array|outputs|pool|resources|driver|driverOptions|image|sealedEnvironment)\b/;
   if (!unknownField.test(error.message)) return error;
   const message = `the node is too old for the field ${String(error.details["field"])}; upgrade every node of the cluster.`;
   return new BlanketError("FEATURE_UNSUPPORTED", message, error.details, error);

@@ -46,6 +46,9 @@ export const privateFilesFeature = "private-files";
 /** The node serves a repeated `hold` request from the transfer that is in progress. */
 export const repeatedHoldFeature = "repeated-hold";
 
+/** The sealed environment of `run --here --detach`. */
+export const sealedFeature = "sealed-environment";
+
 /** The key `shm_size` of a type's `[container]` table. */
 export const shmSizeFeature = "shm-size";
 
@@ -102,6 +105,7 @@ export const supportedFeatures: readonly string[] = [
   logSearchFeature,
   packsFeature,
   batchesFeature,
+  sealedFeature,
 ];
 
 /** A spec, or anything else that may require features. */

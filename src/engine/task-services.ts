@@ -7,6 +7,8 @@ import { createCompleter } from "./dispatch/complete.ts";
 import { createFairShare } from "./dispatch/fair-share.ts";
 import { createLocalWorkers } from "./dispatch/local-workers.ts";
 import { type Picker, createPicker } from "./dispatch/picker.ts";
+import { createAbsentDirectories } from "./execution/absent-directories.ts";
+import { createUnsealHook } from "./execution/caller-environment.ts";
 import { createLogLimits } from "./execution/log-limits.ts";
 import { type Runs, createRuns } from "./execution/runs.ts";
 import { createUnrecordedAttempts } from "./execution/unrecorded-attempts.ts";
@@ -104,8 +106,11 @@ function createDispatchServices(
   const gangs = createGangs(node);
   const startGate = createStartGate({ ...node, gangs, unrecorded, memberStates });
   const health = createHealth(node, () => picker.pick());
+  const absentDirectories = createAbsentDirectories(node, () => picker.reconsiderHeld());
+  node.startHooks.add(createUnsealHook({ ...node, absentDirectories }));
   const execution = {
     ...node,
+    absentDirectories: lifecycle.add(absentDirectories),
     gangs,
     health,
     unrecorded,

@@ -9,6 +9,8 @@ export interface Cipher extends Signer {
   encrypt(label: string, text: string): Encrypted;
   /** Undefined if this node lacks the key, or if the label or the data does not match. */
   decrypt(label: string, encrypted: Encrypted): string | undefined;
+  /** A cipher whose key is derived from this random text instead. */
+  withKey(key: string): Cipher;
   /** A cipher whose key is derived from a passphrase instead. That takes a moment, by design. */
   withPassphrase(passphrase: string, salt: string): Promise<Cipher>;
 }

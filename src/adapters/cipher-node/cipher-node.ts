@@ -58,6 +58,7 @@ export function createNodeCipher(
         .find(({ id }) => id === keyId);
       return key && decrypt(key, label, Buffer.from(data, "base64"));
     },
+    withKey: (key) => createNodeCipher({ random }, () => [key]),
     async withPassphrase(passphrase, salt) {
       const secret = await stretch(passphrase, salt);
       return createNodeCipher({ random }, () => [secret]);

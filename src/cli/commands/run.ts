@@ -8,6 +8,7 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { refuseFlags } from "../flags/read-flag.ts";
 import { shellLine, newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import type { EachFile } from "../groups/each-file.ts";
 import { groupFlags, readGroupFields, type GroupFlags } from "../groups/flags.ts";
@@ -30,6 +31,12 @@ const runFlags = {
     kind: "switch",
     summary:
       "Stand in for a local command: use this directory, environment and input, print only the command's output, exit with its code, and cancel it on Ctrl-C.",
+  },
+  detach: {
+    kind: "switch",
+    char: "d",
+    summary:
+      "With --here, queue the command and return, as sbatch does. It keeps this directory and environment, which is stored encrypted, and has no default timeout.",
   },
   ...newTaskFlags,
   ...groupFlags,
@@ -58,6 +65,7 @@ export class Run extends Command {
     "blanket run --array 1-100 --max-parallel 8 --wait -- ./render.sh {}",
     "blanket run -it --gpus 1 -- bash",
     "blanket run --here -- make test",
+    "blanket run --here -d --gpus 1 -- python train.py",
     "blanket run -t node:otter --wait -- 'cd /srv && make'",
     "blanket run --name nightly --cwd /srv --timeout 3h --retries 2 -- make",
     "find . -name '*.jpg' | blanket run --each - --upload-items --get thumbs -- convert {} -resize 200 small.png",
@@ -84,6 +92,7 @@ export class Run extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Run);
     const fields = { ...readNewTask(flags), ...readGroupFields(flags) };
+    const detached = await detachedFields(flags, fields);
     if (Object.hasOwn(fields.environment ?? {}, "DEFAULT_COMMAND")) {
       throw new BlanketError(
         "COMMAND_INVALID",
@@ -117,10 +126,30 @@ export class Run extends Command {
       fields.array === undefined
         ? { words: args.command, line: shellLine(args.command) }
         : await fillIn(args.command, fields, flags, file);
-    if (!flags["dry-run"]) return submitAndReport(client, taskOf(line), flags, file);
+    const task = { ...detached, ...taskOf(line) };
+    const here = flags.detach ? undefined : flags.here;
+    if (!flags["dry-run"]) return submitAndReport(client, task, { ...flags, here }, file);
     const { plannedCommands, printPlanned } = await import("../groups/dry-run.ts");
     await printPlanned(plannedCommands(words, fields, file), flags.json);
   }
+}
+
+/** The fields of `--here --detach`. @throws COMMAND_INVALID */
+async function detachedFields(
+  flags: Partial<Record<"detach" | "here" | "interactive", unknown>>,
+  { array, gang, retries }: Omit<NewTask, "type">,
+): Promise<Partial<NewTask>> {
+  if (flags.detach) refuseFlags(flags, ["interactive"], "cannot be used with --detach");
+  if (!flags.here) return {};
+  if (flags.detach) {
+    const { ownEnvironment } = await import("../enter/own-environment.ts");
+    return { cwd: process.cwd(), sealedEnvironment: ownEnvironment() };
+  }
+  if (!(array ?? gang ?? retries)) return {};
+  throw new BlanketError(
+    "FIELD_INVALID",
+    `--here runs one command once; add --detach to queue ${retries ? "one with retries" : "a group"} with this directory and environment.`,
+  );
 }
 
 /** The command line of an array's members, and the words with their columns marked. */

@@ -51,6 +51,7 @@ const member = Type.Object({
       Type.Array(Type.Object({ type: text, state: text, failures: count, until: milliseconds })),
     ),
   ),
+  absentDirectories: Type.Optional(texts),
   autoSlots: Type.Optional(Type.Object({ min: count, max: count, current: count, reason: text })),
   features: Type.Optional(texts),
   capacity: Type.Optional(resources),

@@ -36,6 +36,7 @@ export const fileReference = Type.Object({
   private: Type.Optional(Type.Literal(true)),
   isList: Type.Optional(Type.Literal(true)),
   slice: Type.Optional(Type.Immutable(Type.Tuple([count, count]))),
+  isEnvironment: Type.Optional(Type.Literal(true)),
 });
 
 export const userFields = Type.Object({

@@ -138,7 +138,8 @@ function assertNoCommand(fields: Fields): void {
 function parseTemplate(task: unknown): ParsedSchedule["task"] {
   if (!isTable(task)) throw invalid("task", `the field task must be an object, as in ${example}.`);
   assertNoCommand(task);
-  const { key, notBefore, expires, after, array, ...template } = parseSubmission(task);
+  const { key, notBefore, expires, after, array, sealedEnvironment, ...template } =
+    parseSubmission(task);
   if (after !== undefined || array !== undefined) {
     const [field, what] =
       after === undefined ? ["array", "be an array"] : ["after", "have dependencies"];
@@ -149,6 +150,8 @@ function parseTemplate(task: unknown): ParsedSchedule["task"] {
   }
   if (template.interactive === true || template.here === true)
     throw invalid("task.interactive", "a schedule's task has no client to wait for; use tty.");
+  if (sealedEnvironment !== undefined)
+    throw invalid("task.sealedEnvironment", "a schedule cannot store an environment; use secrets.");
   if (key !== undefined) {
     throw invalid(
       "task.key",

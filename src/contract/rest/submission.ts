@@ -53,10 +53,29 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
     tags: parseTags(given.tags),
     ...(key === undefined ? {} : { key }),
     ...fields,
+    ...parseSealed(given.sealedEnvironment, fields),
     ...(after === undefined ? {} : { after }),
     ...(array === undefined ? {} : { array: parseArray(array, environment) }),
     ...(gang === undefined ? {} : { gang }),
   };
+}
+
+/** The messages never quote a value. */
+function parseSealed(
+  sealedEnvironment: Submission["sealedEnvironment"],
+  { cwd, interactive, here }: Partial<Submission>,
+): Pick<Submission, "sealedEnvironment"> {
+  if (sealedEnvironment === undefined) return {};
+  const field = "sealedEnvironment";
+  if (cwd === undefined) throw invalid(field, `${field} needs cwd; add the caller's directory.`);
+  if (interactive === true || here === true)
+    throw invalid(field, `an interactive task cannot have a ${field}; use here instead.`);
+  for (const [name, value] of Object.entries(sealedEnvironment)) {
+    if (/^[^=\0]+$/.test(name) && !value.includes("\0")) continue;
+    const shown = JSON.stringify(name.split("=", 1)[0]?.slice(0, 80));
+    throw invalid(field, `the variable ${shown} has a NUL byte, or no valid name; leave it out.`);
+  }
+  return { sealedEnvironment };
 }
 
 function splitArray(body: unknown): { readonly array?: unknown; readonly others: unknown } {

@@ -20,6 +20,12 @@ export const SubmitBody = Type.Object(
           "Environment variables. Values are stored as strings; null becomes the empty string.",
       }),
     ),
+    sealedEnvironment: Type.Optional(
+      Type.Record(Type.String(), Type.String(), {
+        description:
+          "The environment of the caller's shell. It is stored encrypted, never returned, and not compared for a `key`. It needs `cwd`, and only nodes that have that directory take the task, which has no default timeout.",
+      }),
+    ),
     tags: Type.Optional(
       Type.Union([Type.Array(Type.String()), Type.String()], {
         description:

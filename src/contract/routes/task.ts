@@ -181,6 +181,9 @@ export const Task = Type.Object(
     exitCode: maybeInteger("The last attempt's exit code, if it exited normally."),
     signal: maybeText("The signal that killed the last attempt, if any."),
     usage: maybeUsage("The last attempt's usage, once it has ended. See also `GET /usage`."),
+    hasSealedEnvironment: Type.Optional(
+      Type.Literal(true, { description: "Set if it was submitted with a `sealedEnvironment`." }),
+    ),
     addresses: Type.Record(Type.String(), Type.String(), {
       description: "`HOST:PORT` for each of its `ports`, by name, while it runs.",
       examples: [{}],

@@ -21,6 +21,8 @@ export interface InputRules extends StepRules {
   /** Those that only a step declares, in a workflow whose other steps run types. */
   readonly stepOnly: readonly string[];
   readonly isWorkflow: boolean;
+  /** It has `strict_environment`. */
+  readonly isStrict?: boolean | undefined;
   /** Files and directories that may be uploaded. `.` allows any. */
   readonly uploadPaths: readonly string[];
   readonly tags: readonly string[];
@@ -36,6 +38,7 @@ export interface InputRules extends StepRules {
 
 interface RuleKeys {
   readonly environment?: Readonly<Record<string, InputRules["variables"]>>;
+  readonly strict_environment?: boolean;
   readonly allow_uploads?: boolean | readonly string[];
   readonly tags?: readonly string[];
   readonly notify?: Pick<NotifyRule, "to"> & {
@@ -62,6 +65,7 @@ export function inputRulesOf(name: string, document: object): InputRules {
     variables: [...own, ...ofSteps],
     stepOnly: stepRules.stepTypes.length === 0 ? [] : stepOnly.map((each) => each.name),
     isWorkflow: Object.keys(steps).length > 0,
+    isStrict: (document as RuleKeys).strict_environment,
     uploadPaths:
       uploads === true ? ["."] : listed.map((path) => path.replace(/^\.\/(?=.)|\/$/g, "")),
     tags,

@@ -76,9 +76,9 @@ export function isPack({ member }: TaskSpec): boolean {
   return member?.pack !== undefined;
 }
 
-/** A task's files, without those that a group keeps for itself. */
+/** A task's files, without its sealed environment and those that a group keeps for itself. */
 export function uploadsOf(spec: TaskSpec): readonly FileReference[] {
-  return isGroup(spec) ? spec.files.filter((file) => !isGroupFile(file)) : spec.files;
+  return spec.files.filter((file) => !file.isEnvironment && !(isGroup(spec) && isGroupFile(file)));
 }
 
 /** An array is a plan of one step, whose members are copies of the group. */

@@ -1,7 +1,7 @@
 import type { AllocationStatus } from "../allocation/allocation.ts";
 import type { DriverOffer } from "../driver/offer.ts";
 import type { AutoSlots, Fence } from "../health/status.ts";
-import type { NodeId } from "../ids.ts";
+import type { Hash, NodeId } from "../ids.ts";
 import type { AnnouncedEnforcement } from "../resources/enforcement.ts";
 import type { Resources } from "../resources/resources.ts";
 import type { Occupancy, Room } from "../resources/room.ts";
@@ -63,6 +63,8 @@ export interface Member {
   readonly keeperProblem?: string;
   /** The task types that it avoids, because they keep failing on it. */
   readonly fences?: readonly Fence[];
+  /** The `directoryDigest` of directories that waiting tasks need, and that it lacks. */
+  readonly absentDirectories?: readonly string[];
   /** Set if its slots follow the machine's load. `groups` then counts the maximum. */
   readonly autoSlots?: AutoSlots;
   /** The features that it supports. Version 0.1.0 announces none. */
@@ -140,4 +142,8 @@ export function placeholderMember(id: NodeId): Member {
  */
 export function isPlaceholder({ boot }: Member): boolean {
   return boot === 0;
+}
+
+export function directoryDigest(hash: Hash, path: string): string {
+  return hash(path).slice(0, 12);
 }

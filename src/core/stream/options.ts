@@ -1,12 +1,19 @@
 import { tableOf } from "../driver/choice.ts";
 import { keeperDriverName } from "../driver/names.ts";
 import { BlanketError } from "../errors.ts";
+import { type FileReference, sealedEnvironmentOf } from "../task/file-reference.ts";
 import { changeUserFields, type UserFields } from "../task/user-fields.ts";
 import { fixedPorts, isPortResource, portResources } from "./ports.ts";
 
-type Spec = UserFields & { readonly retry: { readonly attempts: number } };
+interface Spec extends UserFields {
+  readonly retry: { readonly attempts: number };
+  readonly files: readonly FileReference[];
+}
 
-/** Applies `tty`, `interactive`, `here` and `ports` to the rest of a spec. @throws FIELD_INVALID */
+/**
+ * Applies `tty`, `interactive`, `here`, `ports` and a sealed environment to the rest of a spec.
+ * @throws FIELD_INVALID
+ */
 export function withStreamOptions<T extends Spec>(given: T): T {
   const stale = Object.keys(given.resources ?? {}).filter(isPortResource);
   const spec = changeUserFields(given, {
@@ -20,12 +27,17 @@ export function withStreamOptions<T extends Spec>(given: T): T {
     },
   });
   const field = (["tty", "interactive", "ports"] as const).find((name) => spec[name]);
+  if (sealedEnvironmentOf(spec) !== undefined && !spec.interactive)
+    return { timeoutMs: 0, ...withLocalDriver(spec, "sealedEnvironment", "--here --detach") };
   if (field === undefined) return spec;
-  // An external worker takes only tasks without a driver.
+  return { ...withLocalDriver(spec, field), ...(spec.interactive && interactiveFields(spec)) };
+}
+
+/** An external worker takes only tasks without a driver. */
+function withLocalDriver<T extends Spec>(spec: T, field: string, what = field): T {
   const { driver = keeperDriverName } = spec;
-  if (driver !== keeperDriverName && tableOf(driver) !== "container")
-    throw refused(field, `${field} is not supported with the driver ${driver}; remove one of them`);
-  return { ...spec, driver, ...(spec.interactive && interactiveFields(spec)) };
+  if (driver === keeperDriverName || tableOf(driver) === "container") return { ...spec, driver };
+  throw refused(field, `${what} is not supported with the driver ${driver}; remove one of them`);
 }
 
 function interactiveFields({ retries, stdin, retry, timeoutMs = 0 }: Spec) {

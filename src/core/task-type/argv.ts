@@ -25,9 +25,14 @@ export function argvOf(executor: string, command: string): readonly string[] {
 export function withStdinAndCwd(
   argv: readonly string[],
   { stdin, cwd, tty, interactive }: Pick<UserFields, "stdin" | "cwd" | "tty" | "interactive">,
+  keepsFunctions = false,
 ): readonly string[] {
   if (stdin === undefined && cwd === undefined) return argv;
   const redirect = stdin === undefined && (tty ?? interactive) ? "" : 'exec <"$1" && ';
   const script = `${redirect}cd -- "$2" && shift 2 && exec "$@"`;
-  return ["/bin/sh", "-c", script, "blanket", stdin ?? "/dev/null", cwd ?? ".", ...argv];
+  // dash drops exported functions. With -p, bash passes them on without using them or BASH_ENV.
+  const [executor = ""] = argv;
+  const shell =
+    keepsFunctions && posixShellOf(executor) === "bash" ? [executor, "-p"] : ["/bin/sh"];
+  return [...shell, "-c", script, "blanket", stdin ?? "/dev/null", cwd ?? ".", ...argv];
 }

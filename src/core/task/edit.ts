@@ -96,15 +96,16 @@ function changedFiles(
   before: readonly FileReference[],
   { files = [], removedFiles = [] }: TaskEdit,
 ): readonly FileReference[] {
-  const missing = removedFiles.find((path) => !before.some((file) => file.path === path));
-  if (missing !== undefined) throw fileUnknown(missing, before);
+  const uploads = before.filter(({ isEnvironment }) => !isEnvironment);
+  const missing = removedFiles.find((path) => !uploads.some((file) => file.path === path));
+  if (missing !== undefined) throw fileUnknown(missing, uploads);
   const replaced = new Set([...removedFiles, ...files.map(({ path }) => path)]);
-  const kept = before.filter(({ path }) => !replaced.has(path));
+  const kept = uploads.filter(({ path }) => !replaced.has(path));
   for (const added of files) {
     const clash = kept.find((file) => isInsideFile(file, added) || isInsideFile(added, file));
     if (clash !== undefined) throw pathConflict(added.path, clash.path);
   }
-  const all = [...kept, ...files];
+  const all = [...kept, ...files, ...before.filter(({ isEnvironment }) => isEnvironment)];
   if (all.length > limits.uploadFilesMax) throw tooManyFiles();
   return all;
 }

@@ -21,7 +21,15 @@ export type FileReference = {
   readonly isList?: true;
   /** Only the entries of the tar file between these two byte offsets are fetched and unpacked. */
   readonly slice?: Slice;
+  /** The task's sealed environment. It is in no view, and is never placed in a directory. */
+  readonly isEnvironment?: true;
 };
+
+export function sealedEnvironmentOf(task: {
+  readonly files: readonly FileReference[];
+}): FileReference | undefined {
+  return task.files.find(({ isEnvironment }) => isEnvironment);
+}
 
 /** The content type that makes a multipart file executable. No tool guesses it from a file. */
 export const executableType = "application/x.blanket-executable";

@@ -7,6 +7,7 @@ import {
   featureTag,
   pipelinesFeature,
   privateFilesFeature,
+  sealedFeature,
 } from "../features.ts";
 import type { ArraySpec } from "../group/array.ts";
 import type { Dependency } from "../group/dependency.ts";
@@ -63,6 +64,7 @@ export function featuresOfFiles(files: readonly FileReference[]): readonly strin
     ...(files.some(({ executable }) => executable) ? ["executable"] : []),
     ...(files.some((file) => file.private) ? [privateFilesFeature] : []),
     ...(files.some(({ slice }) => slice) ? [pipelinesFeature] : []),
+    ...(files.some(({ isEnvironment }) => isEnvironment) ? [sealedFeature] : []),
   ];
 }
 

@@ -8,6 +8,8 @@ import type { UserFields } from "./user-fields.ts";
 export interface Submission extends Partial<UserFields>, Requirements {
   readonly type: string;
   readonly environment: Readonly<Record<string, string>>;
+  /** The caller's own variables, in plain text. They must never be stored like this. */
+  readonly sealedEnvironment?: Readonly<Record<string, string>>;
   readonly tags: readonly string[];
   readonly key?: string;
   /** Uploads, whose content is already stored. */
@@ -24,10 +26,15 @@ export interface Submission extends Partial<UserFields>, Requirements {
 export type QueuedSubmission = Submission & {
   readonly publishTo?: string;
   readonly owner?: string;
+  /** Takes the place of `sealedEnvironment`. */
+  readonly sealed?: FileReference;
 };
 
 /** The part of a submission that is checked against its task type. */
-export type PlainSubmission = Omit<Submission, "after" | "array" | "inherits">;
+export type PlainSubmission = Omit<
+  Submission,
+  "after" | "array" | "inherits" | "sealedEnvironment"
+>;
 
 /** How a submission that is part of a group, or waits for other tasks, is checked. */
 export interface CheckContext {

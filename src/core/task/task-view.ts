@@ -83,6 +83,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView {
   /** Of the last attempt, once it has ended. */
   readonly usage: Usage | null;
   readonly files: readonly FileReference[];
+  /** It runs with the environment that `run --here --detach` sent. */
+  readonly hasSealedEnvironment?: true;
   readonly voters: readonly string[];
   readonly submittedBy: string;
   readonly owner: string;

@@ -1,7 +1,7 @@
 import { actionsOf } from "../access/actions.ts";
 import { jobStatusOf } from "../driver/job.ts";
 import { userTags } from "../features.ts";
-import { isGroupFile } from "../group/plan.ts";
+import { uploadsOf } from "../group/plan.ts";
 import type { GroupView } from "../group/view.ts";
 import type { NodeId } from "../ids.ts";
 import { decodeCodes } from "../pack/pack.ts";
@@ -11,6 +11,7 @@ import { rfc3339 } from "../rfc3339.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
 import { maskVariables } from "../task-type/run-variables.ts";
 import { causeOf, type Reason } from "./causes.ts";
+import { sealedEnvironmentOf } from "./file-reference.ts";
 import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "./holder.ts";
 import { finalOutcome } from "./late-outcome.ts";
 import type { Started, TaskRecord } from "./record.ts";
@@ -81,7 +82,8 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     attempt: value.n,
     attempts: attemptsOf(record, outcome, context, shown),
     ...endFields(outcome),
-    files: context.group ? spec.files.filter((file) => !isGroupFile(file)) : spec.files,
+    files: uploadsOf(spec),
+    ...(sealedEnvironmentOf(spec) && { hasSealedEnvironment: true }),
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
     submittedBy: spec.submittedBy,
     owner: context.owner,

@@ -8,8 +8,9 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { arrayVariables } from "./array-input.ts";
 import { assertDeclared } from "./input-rules.ts";
+import { type SealDeps, submitSealed } from "./seal-environment.ts";
 
-interface SubmitApiDeps extends FindUploadsDeps {
+interface SubmitApiDeps extends FindUploadsDeps, SealDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -22,7 +23,7 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
   const { ports, options, submitter, presenter } = deps;
   const copyAhead = createCopyAhead(deps);
   return {
-    async submit(submission, submittedBy) {
+    async submit({ sealedEnvironment, ...submission }, submittedBy) {
       assertReady(deps);
       // A strict type is enforced with the type's other rules.
       if (options.strictEnvironment === true) {
@@ -32,7 +33,9 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
         };
         await assertDeclared(deps, { ...submission, environment });
       }
-      const { record, created, warnings } = await submitter.submit(submission, submittedBy);
+      const { record, created, warnings } = await (sealedEnvironment
+        ? submitSealed(deps, submission, sealedEnvironment, submittedBy)
+        : submitter.submit(submission, submittedBy));
       if (record.decided.spec.after === undefined)
         return { task: presenter.show(record), created, warnings };
       // Dependencies that have already ended should show in the response.

@@ -35,6 +35,7 @@ export interface Session {
   isRecovered: boolean;
   /** The task types that this node avoids. Unset until there has been one. */
   fences?: readonly Fence[];
+  absentDirectories?: readonly string[];
   autoSlots?: AutoSlots;
   temporary?: Temporary;
   /** Why this temporary node is stopping its tasks, such as `it was asked to stop`. */

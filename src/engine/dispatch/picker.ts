@@ -16,6 +16,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { startsFrom, type Session } from "../base/session.ts";
 import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";
+import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { typeFault } from "../execution/attempt-plan.ts";
 import { declines } from "../execution/wall-time.ts";
 import type { SlotGroup, Worker, Workers } from "../execution/workers.ts";
@@ -37,6 +38,7 @@ interface PickerDeps {
   readonly members: Members;
   readonly workers: Workers;
   readonly health: Health;
+  readonly absentDirectories: AbsentDirectories;
   readonly startGate: StartGate;
   readonly claimAhead: ClaimAhead;
   readonly fairShare: FairShare;
@@ -167,6 +169,7 @@ function reconsider(state: State, id: TaskId): void {
 
 function leavesToOthers(deps: PickerDeps, record: TaskRecord): boolean {
   const { spec } = record.decided;
+  if (deps.absentDirectories.includes(spec)) return true;
   const nodes = spec.checksFor && sensorNodes(deps.members, spec);
   return nodes?.includes(deps.options.nodeId) === false || declines(deps, record);
 }

@@ -16,6 +16,7 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { firstKnownAttempt } from "../../core/task/attempts.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { type TaskRecord, startingFiles } from "../../core/task/record.ts";
+import { requiredDirectory, takesFunctions } from "../../core/task/sealed-environment.ts";
 import { isSensor, type TaskSpec } from "../../core/task/spec.ts";
 import type { DriverInput, DriverRequest, DriverTraits } from "../../ports/driver.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
@@ -118,8 +119,9 @@ export function planCommand({ strictEnvironment }: EngineOptions, type: TaskType
   const variables = runVariables(type, spec, strictEnvironment);
   const [first] = checkRunVariables(type, spec, variables);
   const merged = { ...variables.defaults, ...variables.given };
+  const argv = () => argvOf(type.executor, commandOf(type, merged));
   return {
-    argv: first ? [] : withStdinAndCwd(argvOf(type.executor, commandOf(type, merged)), spec),
+    argv: first ? [] : withStdinAndCwd(argv(), spec, takesFunctions(spec)),
     defaults: variables.defaults,
     merged,
     problem: first && `its variables do not fit the current task type: ${first.message}`,
@@ -212,11 +214,14 @@ function planDirectory(
 ): DirectoryPlan {
   const { spec } = record.decided;
   const isHostPath = traits.usesDirectory && tableOf(spec.driver) !== "container";
+  const uploads = startingFiles(record).filter(({ isEnvironment }) => !isEnvironment);
+  // A start hook checks a required directory, and leaves the task to other nodes without it.
+  const checksCwd = isHostPath && requiredDirectory(spec) === undefined;
   return {
     id: record.id,
     attempt,
-    files: withIncludes(startingFiles(record), entry.includes),
-    ...(spec.cwd === undefined || !isHostPath ? {} : { cwd: spec.cwd }),
+    files: withIncludes(uploads, entry.includes),
+    ...(spec.cwd !== undefined && checksCwd && { cwd: spec.cwd }),
     isForKeeper: traits.usesDirectory,
     include: entry.includes === undefined ? type.filesToInclude : [],
     includeFrom: entry.configFile.slice(0, entry.configFile.lastIndexOf("/")),

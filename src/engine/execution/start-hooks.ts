@@ -48,7 +48,7 @@ export function createStartHooks(): StartHooks {
     async run(starting) {
       let ready: Extract<Prepared, { kind: "ready" }> = { kind: "ready" };
       for (const hook of hooks) {
-        const work = hook(starting);
+        const work = hook(ready.request ? withRequest(starting, ready.request) : starting);
         if (work === undefined) continue;
         const prepared = await work;
         if (prepared.kind !== "ready") return prepared;
@@ -61,4 +61,9 @@ export function createStartHooks(): StartHooks {
       return ready;
     },
   };
+}
+
+/** A later hook builds on the request of an earlier one. */
+function withRequest(starting: StartingAttempt, request: RunRequest): StartingAttempt {
+  return { ...starting, request, plan: { ...starting.plan, request } };
 }

@@ -6,25 +6,33 @@ import {
   toFenceView,
 } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { directoryDigest } from "../../core/membership/member.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import { requiredDirectory } from "../../core/task/sealed-environment.ts";
+import type { EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import type { Health } from "./health.ts";
 
 export interface ExplainHealthDeps {
+  readonly ports: Pick<EnginePorts, "hash">;
   readonly members: Members;
   readonly health: Health;
 }
 
 /** Why a node leaves a task that it could run to others, as a phrase that follows its name. */
 export function whyAvoided(
-  { members, health }: ExplainHealthDeps,
+  { ports, members, health }: ExplainHealthDeps,
   record: TaskRecord,
   node: NodeId,
 ): string | undefined {
   const needs = needsOf(record.decided.spec);
   if (!members.eligible(needs).includes(node)) return undefined;
+  const directory = requiredDirectory(record.decided.spec);
+  const absent = members.find(node)?.member.absentDirectories ?? [];
+  if (directory !== undefined && absent.includes(directoryDigest(ports.hash, directory)))
+    return `has no directory ${directory}`;
   const preferred = members.preferred(needs);
   const fence = fenceInForce(members.find(node)?.member.fences, needs.type);
   if (fence !== undefined && !preferred.includes(node)) return describeFence(toFenceView(fence));
@@ -45,7 +53,11 @@ export function withHealth(
   ignored: readonly string[] = [],
 ): string {
   const { members } = deps;
-  const isAffected = members.all().some(({ member }) => member.fences?.length || member.autoSlots);
+  const isAffected = members
+    .all()
+    .some(
+      ({ member }) => member.fences?.length || member.absentDirectories?.length || member.autoSlots,
+    );
   if (!isAffected && deps.health.failedNodes.of(record).length === 0) return summarize(groups);
   const eligible = members
     .eligible(needsOf(record.decided.spec))

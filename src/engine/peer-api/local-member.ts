@@ -68,6 +68,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         storeless: storeProblem !== undefined,
         keeperProblem: workers.keeperProblem() ?? "",
         ...(session.fences && { fences: session.fences }),
+        ...(session.absentDirectories && { absentDirectories: session.absentDirectories }),
         ...(session.autoSlots && { autoSlots: session.autoSlots }),
         features: options.features,
         ...(options.capacity && { capacity: options.capacity.amounts }),

@@ -4,7 +4,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import { defaultVariables } from "../execution/run-plan.ts";
+import { callerVariables } from "../execution/caller-environment.ts";
 import type { Run, Runs } from "../execution/runs.ts";
 import type { Prepared, StartHooks, StartingAttempt } from "../execution/start-hooks.ts";
 
@@ -52,24 +52,16 @@ export function awaitClients(deps: ArrivalsDeps): (run: Run, open: OpenFrame) =>
   return (run, open) => arrivalOf(run).resolve(open);
 }
 
-/** The client's variables replace only those of the node, and Blanket's defaults. */
 function readyFor(
   { options }: ArrivalsDeps,
   { task, request }: StartingAttempt,
   { terminal, environment = {} }: OpenFrame,
 ): Extract<Prepared, { kind: "ready" }> {
   const { spec } = task.working.decided;
-  const weak: Record<string, string> = { ...defaultVariables(spec), ...options.baseEnvironment };
-  const given = Object.entries(environment).filter(
-    ([name]) =>
-      (spec.here === true || name === "TERM") &&
-      !/^BLANKET_|=|^$/.test(name) &&
-      !Object.hasOwn(spec.environment, name) &&
-      request.environment[name] === weak[name],
-  );
+  const given = Object.entries(environment).filter(([name]) => spec.here ?? name === "TERM");
   return {
     kind: "ready",
-    environment: Object.fromEntries(given),
+    environment: callerVariables(options, spec, request.environment, Object.fromEntries(given)),
     ...(spec.tty && terminal && { io: { terminal, isInteractive: true } }),
   };
 }

@@ -20,6 +20,7 @@ import {
 import type { Votes } from "../consensus/votes.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Drivers } from "../drivers/drivers.ts";
+import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { makeDirectory, planAttempt, type AttemptPlan } from "../execution/attempt-plan.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Workers } from "../execution/workers.ts";
@@ -48,6 +49,7 @@ interface CreatorDeps {
   readonly runs: Runs;
   readonly startGate: StartGate;
   readonly health: Health;
+  readonly absentDirectories: AbsentDirectories;
   readonly picker: Picker;
   readonly typeVersions: TypeVersions;
 }
@@ -165,7 +167,8 @@ function begin(
   // A retry goes through the claim order, which prefers a node on which it has not failed.
   const failedOn = deps.health.failedNodes.ofOriginal(newTask.retryOf);
   const canStart = isDue && (failedOn === undefined || members.isAlone());
-  const free = canStart ? picker.freeWorkerFor(needsOf(spec)) : undefined;
+  const mayRunHere = canStart && !deps.absentDirectories.includes(spec);
+  const free = mayRunHere ? picker.freeWorkerFor(needsOf(spec)) : undefined;
   const isShared = canStart && free === undefined && !members.isAlone();
   const runner = isShared
     ? members.runnerFor(id, needsOf(spec), state.creating, holder)

@@ -16,6 +16,7 @@ import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
 import { assertPoolKnown, perWarnings } from "../../core/pool/membership.ts";
 import { describePausedType } from "../../core/pool/view.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { withSealedEnvironment } from "../../core/task/sealed-environment.ts";
 import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { QueuedSubmission } from "../../core/task/submission.ts";
@@ -98,14 +99,15 @@ export function createSubmitter(deps: SubmitterDeps): Submitter {
 
 async function submit(
   deps: SubmitterDeps,
-  { publishTo, owner, ...submission }: QueuedSubmission,
+  { publishTo, owner, sealed, ...submission }: QueuedSubmission,
   submittedBy: string,
 ): Promise<Accepted> {
   const { ports } = deps;
   assertQueueNotFull(deps);
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
-  const linked = { ...(await linkedSpec(deps, submission, submittedBy)), ...(owner && { owner }) };
+  const plain = { ...(await linkedSpec(deps, submission, submittedBy)), ...(owner && { owner }) };
+  const linked = sealed ? withSealedEnvironment(plain, sealed) : plain;
   const spec =
     publishTo === undefined
       ? linked

@@ -92,8 +92,8 @@ describe("every field that REST takes has a flag", () => {
   it("and this test knows all of them", () => {
     // The type is an argument. Keys, files, dependencies and arrays have their own tests.
     const others = ["type", "key", "files", "uploads", ...groupFieldNames];
-    // So do -i and --here, in test/e2e/streams. The other two have the next test.
-    others.push("interactive", "here", "tty", "ports");
+    // So do -i, --here and -d, in test/e2e/streams. The other two have the next test.
+    others.push("interactive", "here", "sealedEnvironment", "tty", "ports");
     for (const { properties } of [SubmitBody, EditBody]) {
       const names = Object.keys(properties).filter((name) => !others.includes(name));
       expect(names.toSorted()).toEqual(Object.keys(fields).toSorted());

@@ -54,6 +54,47 @@ test("it has the caller's directory, input and environment, which is never store
   expect(grep(KEY).stdout.toString()).toBe("");
 });
 
+test("it has the functions that bash has exported, also detached and in packs", async () => {
+  const greet = '() {  echo "hi $1 $LD_LIBRARY_PATH"\n}';
+  const variables = { "BASH_FUNC_greet%%": greet, LD_LIBRARY_PATH: "/conda/lib" };
+  // Not through `start`, whose shell would drop the function.
+  function run(...words: string[]) {
+    return pair.cli.start(["run", "--here", "-t", "node:otter", ...words], variables).ended;
+  }
+  const [attached, packed] = await Promise.all([
+    run("--", "greet", "you"),
+    run("-d", "--follow", "--array", "1-2", "--pack", "2", "--", "greet", "{}"),
+  ]);
+  expect(attached).toMatchObject({ code: 0, out: "hi you /conda/lib\n" });
+  expect(packed).toMatchObject({ code: 0, out: "hi 1 /conda/lib\nhi 2 /conda/lib\n" });
+});
+
+test("with -d it returns at once, and the environment is stored only sealed", async () => {
+  const KEY = randomUUID();
+  const command = "until [ -e gate ]; do sleep 0.05; done; echo ${#KEY} >length";
+  const { out, err, code } = await start(`${here} -dq -- '${command}'`, { KEY }).ended;
+  expect({ err, code }).toEqual({ err: "", code: 0 });
+  writeFileSync(join(pair.directory, "gate"), "");
+  const task = await pair.entry.reaches(out.trim(), "SUCCESS");
+  expect(task).toMatchObject({ hasSealedEnvironment: true, timeout: 0, files: [] });
+  expect(readFileSync(join(pair.directory, "length"), "utf8")).toBe("36\n");
+  const { entry, host } = pair;
+  const exported = await (await entry.request("GET", "/task/export")).text();
+  expect(exported + entry.output() + host.output()).not.toContain(KEY);
+  const grep = (word: string) =>
+    spawnSync("grep", ["-rlF", "-D", "skip", word, entry.dataDirectory, host.dataDirectory]);
+  expect(grep("BLANKET_SEALED_").stdout.toString()).not.toBe("");
+  expect(grep(KEY).stdout.toString()).toBe("");
+});
+
+test.each([
+  ["-d -i", "--detach"],
+  ["--array 1-2", "add --detach"],
+])("%s is refused", async (flags, hint) => {
+  const { code, err } = await start(`${here} ${flags} -- true`).ended;
+  expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining(hint) });
+});
+
 test("`| head -1` ends it quietly, with the code of SIGPIPE", async () => {
   const { sleep, areGone } = markedSleep();
   const { ended } = start(`{ ${here} -- yes '${sleep}'; echo $? >&2; } | head -1`);

@@ -10,7 +10,10 @@ import { isTaskId, type TaskId } from "../../../core/ids.ts";
 import { isTable } from "../../../core/input/is-table.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
 import { scheduleOwner } from "../../../core/schedule/schedule.ts";
+import type { TaskEdit } from "../../../core/task/edit.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
+import type { TaskRecord } from "../../../core/task/record.ts";
+import { assertOthersMayEdit } from "../../../core/task/sealed-environment.ts";
 import type { Submission } from "../../../core/task/submission.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { ActorControl, OwnerControl } from "../../../ports/control/owners.ts";
@@ -110,6 +113,13 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
     assertMayChange(actor, record.id, deps.replica.rows.ownerOf(record));
     return record.id;
   }
+  /** Like `own`, for a change that could use the owner's sealed environment. */
+  async function editable(reference: string, edit: TaskEdit): Promise<TaskRecord> {
+    const record = await deps.lookup.record(await own(reference));
+    const owner = deps.replica.rows.ownerOf(record);
+    if (owner !== actor.owner) assertOthersMayEdit(record.decided.spec, owner, edit);
+    return record;
+  }
   function recorded<Rest extends unknown[]>(
     action: UserAction,
     change: (id: string, ...rest: Rest) => Promise<TaskView>,
@@ -125,12 +135,13 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
     pause: recorded("paused", api.pause),
     resume: recorded("resumed", api.resume),
     remove: async (id, ...rest) => api.remove(await own(id), ...rest),
-    async edit(id, edit, ...rest) {
+    async edit(reference, edit, ...rest) {
       if (edit.priority !== undefined) assertPriority(actor, edit.priority ?? 0);
+      const { id } = await editable(reference, edit);
       return recorded("edited", api.edit)(id, edit, ...rest);
     },
     async retry(reference, by, isForced, revisions, options = {}) {
-      const { id, decided } = await deps.lookup.record(await own(reference));
+      const { id, decided } = await editable(reference, options.edit ?? {});
       assertPriority(actor, options.edit?.priority ?? decided.spec.priority);
       const task = await api.retry(id, by, isForced, revisions, options);
       const noted = !options.isDryRun && (await note(deps, actor, id, "retried"));

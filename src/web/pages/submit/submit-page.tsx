@@ -63,6 +63,12 @@ function Submit({ from }: { readonly from: string }) {
   return (
     <Page title={from === "" ? "Submit a task" : "Run again with changes"} trail={trail}>
       {task && <CopyNotice task={task} />}
+      {task?.hasSealedEnvironment && (
+        <p class="notice" data-tone="warning">
+          The original ran with its submitter’s environment, which the copy does not get. A retry
+          keeps it.
+        </p>
+      )}
       {task && <MissedNotice task={task} types={types.data ?? []} />}
       <Loaded query={types}>
         {(list) =>

@@ -303,6 +303,7 @@ function Options({ task }: Props) {
           ["Pack", task.group?.pack],
           ["Key", codeOf(task.key)],
           ["Runs in", codeOf(task.cwd)],
+          ["Environment", task.hasSealedEnvironment && "The submitter’s, sealed"],
           ["Stdin", codeOf(task.stdin)],
           ["Terminal", task.tty && "yes"],
           ["Ports", codeOf(task.ports.join(", "))],

@@ -1,0 +1,69 @@
+// The environment of `run --here --detach`. It holds credentials, and every node stores every task,
+// so it is an encrypted upload, whose key is a secret (docs/security.md#sealed-environments).
+
+import { tableOf } from "../driver/choice.ts";
+import { BlanketError } from "../errors.ts";
+import { changedFields, type TaskEdit } from "./edit.ts";
+import { type FileReference, sealedEnvironmentOf } from "./file-reference.ts";
+import { featuresOfFiles, requiring, type TaskSpec, withOptionsApplied } from "./spec.ts";
+import { featuresOfFields } from "./user-fields.ts";
+
+/** The content of the upload, as JSON. `key` is the name of a secret. */
+export interface Envelope {
+  readonly key: string;
+  readonly keyId: string;
+  readonly data: string;
+}
+
+export const envelopeLabel = "environment";
+
+/** Each cluster secret gets a key of its own, so a node that was locked out reads no later one. */
+export function sealingKeyName(clusterKeyId: string): string {
+  return `BLANKET_SEALED_${clusterKeyId}`;
+}
+
+/** @throws FIELD_INVALID */
+export function withSealedEnvironment(before: TaskSpec, upload: FileReference): TaskSpec {
+  if (before.workflow !== undefined) {
+    const message = `${before.type} is a workflow, which cannot have a sealed environment; give its steps secrets.`;
+    throw new BlanketError("FIELD_INVALID", message, { field: "sealedEnvironment" });
+  }
+  const spec = withOptionsApplied({ ...before, files: [...before.files, upload] });
+  return requiring(spec, ...featuresOfFields(spec), ...featuresOfFiles([upload]));
+}
+
+/** Only nodes that have this directory take the task. With another task, its attempt fails. */
+export function requiredDirectory(spec: Pick<TaskSpec, "cwd" | "files">): string | undefined {
+  return spec.cwd !== undefined && sealedEnvironmentOf(spec) ? spec.cwd : undefined;
+}
+
+/** Whether the command gets the functions that its caller's shell has exported. */
+export function takesFunctions(spec: TaskSpec): boolean {
+  const isHere = spec.here === true || sealedEnvironmentOf(spec) !== undefined;
+  // A container's entry script cannot set their names.
+  return isHere && tableOf(spec.driver) !== "container";
+}
+
+/** These change when and where a task runs, but not what runs. */
+const placementFields: ReadonlySet<string> = new Set<keyof TaskEdit>([
+  "name",
+  "labels",
+  "priority",
+  "notBefore",
+  "expires",
+  "timeoutMs",
+  "onLost",
+  "retries",
+  "notify",
+  "resources",
+  "pool",
+  "tags",
+]);
+
+/** Any other change could run that person's code with the credentials. @throws SCOPE_EXCEEDED */
+export function assertOthersMayEdit(spec: TaskSpec, owner: string, edit: TaskEdit): void {
+  const field = changedFields(edit).find((name) => !placementFields.has(name));
+  if (field === undefined || sealedEnvironmentOf(spec) === undefined) return;
+  const message = `the task runs with the environment of ${owner}, so only ${owner} can change ${field}; submit a task of your own.`;
+  throw new BlanketError("SCOPE_EXCEEDED", message, { field, owner });
+}

@@ -1,0 +1,74 @@
+import { BlanketError } from "../../core/errors.ts";
+import { sealedFeature } from "../../core/features.ts";
+import { hexOf } from "../../core/ids.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
+import {
+  type Envelope,
+  envelopeLabel,
+  sealingKeyName,
+} from "../../core/task/sealed-environment.ts";
+import type { QueuedSubmission } from "../../core/task/submission.ts";
+import type { Secrets } from "../access/secrets.ts";
+import type { AbsentDirectories } from "../execution/absent-directories.ts";
+import { storeText } from "../files/blob-text.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
+import type { NamedRecords } from "../named/named-records.ts";
+import type { Accepted, Submitter } from "../submission/submit.ts";
+import { fetchInputRules, type InputRulesDeps } from "./input-rules.ts";
+
+export interface SealDeps extends InputRulesDeps {
+  readonly secrets: Secrets;
+  readonly namedRecords: NamedRecords;
+  readonly absentDirectories: AbsentDirectories;
+  readonly submitter: Submitter;
+}
+
+const keyBytes = 32;
+
+/** Submits a task with the caller's variables. @throws FEATURE_UNSUPPORTED, TASK_UNDECIDED */
+export async function submitSealed(
+  deps: SealDeps,
+  submission: QueuedSubmission,
+  environment: Environment,
+  submittedBy: string,
+): Promise<Accepted> {
+  const sealed = await sealEnvironment(deps, submission.type, environment);
+  // Checked first, so that this node does not claim the task as it creates it.
+  const isAbsent = await deps.absentDirectories.check({ ...submission, files: [sealed] });
+  const accepted = await deps.submitter.submit({ ...submission, sealed }, submittedBy);
+  if (!isAbsent || !accepted.created) return accepted;
+  const warning = `${deps.options.name} has no directory ${submission.cwd}, so the task waits for a node that has it`;
+  return { ...accepted, warnings: [...accepted.warnings, warning] };
+}
+
+async function sealEnvironment(
+  deps: SealDeps,
+  type: string,
+  environment: Environment,
+): Promise<FileReference> {
+  const { ports, options } = deps;
+  assertClusterSupports(deps, { requires: [sealedFeature] });
+  if (options.strictEnvironment === true || (await fetchInputRules(deps, type)).isStrict) {
+    const message = `${type} has a strict environment, so it cannot take yours; leave out --here, and pass the declared variables.`;
+    throw new BlanketError("ENVIRONMENT_INVALID", message, { field: "sealedEnvironment" });
+  }
+  const name = sealingKeyName(ports.cipher.keyId());
+  const key = deps.secrets.valueOf(name) ?? (await createKey(deps, name));
+  const encrypted = ports.cipher.withKey(key).encrypt(envelopeLabel, JSON.stringify(environment));
+  const envelope: Envelope = { key: name, ...encrypted };
+  const { sha256, sizeBytes } = await storeText(ports, JSON.stringify(envelope));
+  return { path: ".blanket/environment", sha256, sizeBytes, isEnvironment: true };
+}
+
+/** Returns the key of another node, if that one was first. */
+async function createKey({ ports, namedRecords }: SealDeps, name: string): Promise<string> {
+  const { cipher, random, clock } = ports;
+  const value = cipher.encrypt(name, hexOf(random.bytes(keyBytes)));
+  const own = { value, updatedAt: clock.now(), updatedBy: "run --here --detach" };
+  const { after } = await namedRecords.update("secret", name, (before) => before ?? own);
+  const key = after && cipher.decrypt(name, after.value);
+  if (key !== undefined) return key;
+  const message = "the cluster's secret is being rotated; submit the task again in a moment.";
+  throw new BlanketError("NODE_SYNCING", message);
+}

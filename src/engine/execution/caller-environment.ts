@@ -1,0 +1,114 @@
+// The environment of `run --here`: from its client, or from a sealed upload if it is detached.
+
+import { BlanketError } from "../../core/errors.ts";
+import { namedId, valueIn } from "../../core/named/named.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
+import { isVariableName } from "../../core/task-type/variable.ts";
+import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import {
+  type Envelope,
+  envelopeLabel,
+  takesFunctions,
+} from "../../core/task/sealed-environment.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import type { RunRequest } from "../../ports/runner.ts";
+import type { Secrets } from "../access/secrets.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { errorMessage } from "../base/session.ts";
+import { readWholeBlob } from "../files/blob-text.ts";
+import { fetchBlobs } from "../files/fetch-blobs.ts";
+import type { Members } from "../membership/members.ts";
+import { fetchRecords } from "../membership/record-rpc.ts";
+import type { AbsentDirectories } from "./absent-directories.ts";
+import { defaultVariables } from "./run-plan.ts";
+import type { Prepared, StartHook, StartingAttempt } from "./start-hooks.ts";
+
+export interface UnsealDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+  readonly secrets: Secrets;
+}
+
+/** The caller's variables replace only those of the node, and Blanket's defaults. */
+export function callerVariables(
+  options: EngineOptions,
+  spec: TaskSpec,
+  planned: RunRequest["environment"],
+  given: Environment,
+): Environment {
+  const weak: Environment = { ...defaultVariables(spec), ...options.baseEnvironment };
+  const kept = Object.entries(given).filter(
+    ([name]) =>
+      !/^BLANKET_|=|^$/.test(name) &&
+      (isVariableName(name) || takesFunctions(spec)) &&
+      !Object.hasOwn(spec.environment, name) &&
+      planned[name] === weak[name],
+  );
+  return Object.fromEntries(kept);
+}
+
+/** Add it before the hook of packs, which passes the variables on to its items. */
+export function createUnsealHook(
+  deps: UnsealDeps & { readonly absentDirectories: AbsentDirectories },
+): StartHook {
+  async function prepare({ task, request }: StartingAttempt): Promise<Prepared> {
+    const { spec } = task.working.decided;
+    if (await deps.absentDirectories.check(spec)) return { kind: "unstarted" };
+    try {
+      const given = await unsealEnvironment(deps, task.working);
+      const added = callerVariables(deps.options, spec, request.environment, given);
+      const environment = { ...request.environment, ...added };
+      return { kind: "ready", request: { ...request, environment } };
+    } catch (error) {
+      if (error instanceof BlanketError && error.code === "NODE_AWAY")
+        return { kind: "incomplete" };
+      return { kind: "failed", reason: errorMessage(error) };
+    }
+  }
+  return (starting) => sealedEnvironmentOf(starting.task.working.decided.spec) && prepare(starting);
+}
+
+/** Empty if the task has none. @throws NODE_AWAY, FILES_GONE, SECRET_MISSING */
+export async function unsealEnvironment(
+  deps: UnsealDeps,
+  record: TaskRecord,
+): Promise<Environment> {
+  const { ports, members } = deps;
+  const upload = sealedEnvironmentOf(record.decided.spec);
+  if (upload === undefined) return {};
+  const unreachable = await fetchBlobs(deps, [upload], [record.origin, ...votersOf(record)]);
+  if (unreachable.length > 0) throw away(unreachable.map(members.nameOf).join(" or "));
+  if (!(await ports.files.hasBlob(upload.sha256)))
+    throw new BlanketError("FILES_GONE", `no node has the task's sealed environment; ${resubmit}.`);
+  const bytes = await readWholeBlob(ports, upload.sha256);
+  const { key: name, ...encrypted } = JSON.parse(new TextDecoder().decode(bytes)) as Envelope;
+  const key = deps.secrets.valueOf(name) ?? (await fetchKey(deps, name));
+  const text = key && ports.cipher.withKey(key).decrypt(envelopeLabel, encrypted);
+  if (text) return JSON.parse(text) as Environment;
+  const message = `the task's environment is sealed with the secret ${name}, which was removed, belongs to another cluster, or was restored without its passphrase; ${resubmit}.`;
+  throw new BlanketError("SECRET_MISSING", message, { secrets: [name] });
+}
+
+const resubmit = "submit it again with `blanket run --here --detach`";
+
+/** A node that was away can learn of a task before it learns of the key. */
+async function fetchKey({ ports, members }: UnsealDeps, name: string): Promise<string | undefined> {
+  const id = namedId(ports.hash, "secret", name);
+  let uncertain: string | undefined;
+  for (const node of members.others()) {
+    const { records, isWhole } = await fetchRecords(members.rpc, node, [id]);
+    const secret = valueIn(records[0], "secret");
+    const key = secret && ports.cipher.decrypt(name, secret.value);
+    if (key !== undefined) return key;
+    if (secret !== undefined || !isWhole) uncertain = members.nameOf(node);
+  }
+  if (uncertain !== undefined) throw away(uncertain);
+  return undefined;
+}
+
+function away(nodes: string): BlanketError {
+  const message = `the task's sealed environment cannot be fetched from ${nodes} now; try again later.`;
+  return new BlanketError("NODE_AWAY", message);
+}

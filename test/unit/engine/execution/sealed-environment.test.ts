@@ -1,0 +1,176 @@
+/** Goal: a detached task gets its caller's environment, which only its own attempts can read. */
+import { describe, expect, it } from "vitest";
+
+import { parseSubmission } from "../../../../src/contract/rest/submission.ts";
+import { after, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
+import { backUp, newNames, restore, resume } from "../backup/steps.ts";
+
+const password = "correct-horse-battery";
+const sealed = { cwd: "/home/ada", sealedEnvironment: { PASSWORD: password, PATH: "/conda/bin" } };
+const paused = { notBefore: 4_000_000_000_000 };
+
+/** Only the nodes in `holders` have the directory. */
+async function start(names: readonly string[] = trio, holders = new Set(names)) {
+  const cluster = await startGroupCluster(names);
+  for (const name of names)
+    cluster.machines[name].files().pathExists = async () => holders.has(name);
+  await cluster.restartAll();
+  const as = (owner: string, act) =>
+    cluster.at((control) => act(control.actingAs({ owner }, control)));
+  const keys = async () => (await cluster.at(async (api) => api.secrets())).map(({ name }) => name);
+  return { ...cluster, as, keys };
+}
+
+describe("the command", () => {
+  it("has the variables, below the task's own and those of the node", async () => {
+    const cluster = await start();
+    const sealedEnvironment = { PASSWORD: password, LABEL: "caller", BLANKET_NODE: "caller" };
+    const task = await cluster.job("train", { ...sealed, sealedEnvironment });
+    expect(task).toMatchObject({ hasSealedEnvironment: true, files: [], timeout: 0 });
+    const run = await cluster.started("train");
+    expect(run.environment).toMatchObject({ PASSWORD: password, BLANKET_NODE: run.node });
+    expect(await cluster.read(run, ".blanket/environment")).toBeUndefined();
+    await expect(
+      cluster.at((control) => control.taskFile(task.id, ".blanket/environment")),
+    ).rejects.toMatchObject({ code: "FILE_UNKNOWN" });
+  });
+
+  it("has them in every member, attempt and retry, from one upload", async () => {
+    const cluster = await start();
+    cluster.script["flaky"] = { exits: [1] };
+    const flaky = await cluster.job("flaky", { ...sealed, retries: 1 });
+    await cluster.ended(flaky);
+    await cluster.ended(await cluster.retry(flaky));
+    const array = await cluster.job("many", { ...sealed, ...range(6), ...after("always", flaky) });
+    await cluster.ended(array);
+    expect(cluster.runs.map((run) => run.environment["PASSWORD"])).toEqual(
+      Array(10).fill(password),
+    );
+    const lines = await backUp(cluster);
+    expect(lines.filter((line) => JSON.parse(line).kind === "blob")).toHaveLength(2);
+    expect(await cluster.keys()).toHaveLength(1);
+    const exported = await cluster.at((control) => Array.fromAsync(control.export({})));
+    expect(JSON.stringify([exported, lines])).not.toContain(password);
+  });
+
+  it("has them after a rotation and a restart of all nodes", async () => {
+    const cluster = await start();
+    const { id } = await cluster.job("late", { ...sealed, ...paused });
+    await cluster.at((control) => control.rotateSecret());
+    await cluster.restartAll();
+    await cluster.at((control) => control.edit(id, { notBefore: null }));
+    expect((await cluster.started("late")).environment["PASSWORD"]).toBe(password);
+    await cluster.job("next", sealed);
+    expect(await cluster.keys()).toHaveLength(2);
+  });
+
+  it("is the same task under one key, whatever the second shell has", async () => {
+    const cluster = await start(["rabbit"]);
+    const { id } = await cluster.job("once", { ...sealed, key: "k" });
+    const again = { ...sealed, sealedEnvironment: { OLDPWD: "/" }, key: "k" };
+    expect(await cluster.job("once", again)).toMatchObject({ id });
+  });
+});
+
+describe("a restored task", () => {
+  it.each([
+    ["runs with the passphrase", "open sesame", { state: "SUCCESS" }],
+    ["fails without it", undefined, { state: "ERROR", cause: "start-failed" }],
+  ])("%s", async (_name, passphrase, expected) => {
+    const source = await start(["rabbit"], new Set());
+    const task = await source.job("saved", sealed);
+    const target = await start(newNames);
+    await restore(target, await backUp(source, { passphrase }), Infinity, undefined, passphrase);
+    await resume(target);
+    const ended = await target.ended(task);
+    expect(ended).toMatchObject(expected);
+    expect(target.runs.map((run) => run.environment["PASSWORD"])).toEqual(
+      passphrase ? [password] : [],
+    );
+    if (!passphrase) expect(ended.reason).toContain("BLANKET_SEALED_");
+  });
+});
+
+describe("the directory", () => {
+  it("decides which nodes take the task, and a release costs no retry", async () => {
+    const cluster = await start(trio, new Set(["badger"]));
+    expect(
+      await cluster.ended(await cluster.job("many", { ...sealed, ...range(12) })),
+    ).toMatchObject({ state: "SUCCESS" });
+    expect(cluster.runs.map(({ node }) => node)).toEqual(Array(12).fill("badger"));
+  });
+
+  it("is named while no node has it, and is used once one does", async () => {
+    const holders = new Set<string>();
+    const cluster = await start(["rabbit", "otter"], holders);
+    const submission = { type: "plain", environment: {}, tags: [], files: [], ...sealed };
+    const { task, warnings } = await cluster.at((control) => control.submit(submission, "ada"));
+    expect(warnings).toContainEqual(expect.stringContaining("rabbit has no directory /home/ada"));
+    await cluster.pass(60_000);
+    const why = await cluster.at((control) => control.why(task.id));
+    expect(why.task).toMatchObject({ state: "WAITING", cause: "nodes-declined", attempt: 1 });
+    expect(why.summary).toContain("otter has no directory /home/ada");
+    expect(why.nodes.map(({ reason }) => reason)).toEqual(
+      Array(2).fill("has no directory /home/ada"),
+    );
+    holders.add("otter");
+    expect(await cluster.ended(task)).toMatchObject({ state: "SUCCESS", node: "otter" });
+  });
+});
+
+describe("another person", () => {
+  const exceeded = { code: "SCOPE_EXCEEDED" };
+
+  it("can move the task, but cannot change what it runs", async () => {
+    const cluster = await start(["rabbit"]);
+    const submission = { type: "plain", environment: {}, tags: [], files: [], ...sealed };
+    const { task } = await cluster.as("ada", (api) =>
+      api.submit({ ...submission, ...paused }, "t"),
+    );
+    const file = await cluster.upload("run.sh", "env");
+    const edits = [{ environment: { A: "1" } }, { cwd: "/tmp" }, { files: [file] }, { image: "x" }];
+    for (const edit of [...edits, { interactive: true }])
+      await expect(cluster.as("eve", (api) => api.edit(task.id, edit))).rejects.toMatchObject(
+        exceeded,
+      );
+    await cluster.as("ada", (api) => api.edit(task.id, { files: [file] }));
+    await cluster.as("eve", (api) => api.edit(task.id, { notBefore: null, priority: 1 }));
+    await cluster.ended(task);
+    const retry = (edit) =>
+      cluster.as("eve", (api) => api.retry(task.id, "t", false, undefined, { edit }));
+    for (const edit of edits) await expect(retry(edit)).rejects.toMatchObject(exceeded);
+    const copy = await retry({});
+    expect(await cluster.ended(copy)).toMatchObject({ owner: "ada" });
+    expect(cluster.runs.map((run) => run.environment["PASSWORD"])).toEqual([password, password]);
+  });
+
+  it("cannot use the upload in a task of their own", async () => {
+    const cluster = await start(["rabbit"]);
+    await cluster.ended(await cluster.job("own", sealed));
+    const [{ record }] = await cluster.at((control) => Array.fromAsync(control.export({})));
+    await cluster.job("thief", { cwd: sealed.cwd, files: record.decided.spec.files });
+    expect((await cluster.started("thief")).environment).not.toHaveProperty("PASSWORD");
+  });
+});
+
+describe("a submission is refused", () => {
+  it.each([
+    ["a strict type", 'command = "x"\nstrict_environment = true', "ENVIRONMENT_INVALID"],
+    ["a workflow", '[steps.a]\ncommand = "x"', "FIELD_INVALID"],
+  ])("for %s", async (_name, toml, code) => {
+    const cluster = await start(["rabbit"]);
+    await expect(cluster.workflow(toml, sealed)).rejects.toMatchObject({ code });
+  });
+
+  it.each([
+    { cwd: undefined },
+    { here: true },
+    { sealedEnvironment: { [`A=${password}`]: "" } },
+    { sealedEnvironment: { A: `${password}\0` } },
+    { sealedEnvironment: { A: [password] } },
+  ])("with %j, without quoting a value", (fields) => {
+    const parse = () => parseSubmission({ type: "plain", ...sealed, ...fields });
+    const message = expect.not.stringContaining(password);
+    expect(parse).toThrow(expect.objectContaining({ code: "FIELD_INVALID", message }));
+  });
+});
