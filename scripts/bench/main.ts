@@ -11,6 +11,7 @@ import { gangStart } from "./groups/gang-start.ts";
 import { largeArray } from "./groups/large-array.ts";
 import { memberRate } from "./groups/member-rate.ts";
 import { packedSize } from "./groups/packed-size.ts";
+import { sealedArray } from "./groups/sealed-array.ts";
 import { split } from "./groups/split.ts";
 import { stepScaling } from "./groups/step-scaling.ts";
 import { backup } from "./growth/backup.ts";
@@ -52,6 +53,7 @@ await runBench([
   overload,
   largeArray,
   packedSize,
+  sealedArray,
   memberRate,
   dependents,
   stepScaling,
