@@ -1,6 +1,11 @@
 import type { OwnerView } from "../core/access/owner.ts";
 import type { Scope } from "../core/access/scope.ts";
-import type { TokenView, TokenWork, UnconfirmedNodes } from "../core/access/token-view.ts";
+import type {
+  CreatedToken,
+  TokenView,
+  TokenWork,
+  UnconfirmedNodes,
+} from "../core/access/token-view.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import type { Http } from "./http.ts";
 
@@ -20,10 +25,7 @@ export interface TokenOptions {
 
 export interface AccessRequests {
   accessTokens(): Promise<readonly TokenView[]>;
-  /** `token` is the secret, which is returned only once. */
-  createAccessToken(
-    options: TokenOptions,
-  ): Promise<TokenView & UnconfirmedNodes & { readonly token: string }>;
+  createAccessToken(options: TokenOptions): Promise<CreatedToken>;
   owners(): Promise<readonly OwnerView[]>;
   /** By name, id or unique prefix of an id. A node before 0.3.0 does not name the work. */
   removeAccessToken(

@@ -46,6 +46,9 @@ export const privateFilesFeature = "private-files";
 /** The node serves a repeated `hold` request from the transfer that is in progress. */
 export const repeatedHoldFeature = "repeated-hold";
 
+/** Tasks that keep the limits of their token, and pass them to their members and cleanups. */
+export const rightsFeature = "rights";
+
 /** The sealed environment of `run --here --detach`. */
 export const sealedFeature = "sealed-environment";
 
@@ -106,6 +109,7 @@ export const supportedFeatures: readonly string[] = [
   packsFeature,
   batchesFeature,
   sealedFeature,
+  rightsFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -349,6 +349,8 @@ function engineSettings(config: NodeConfig) {
     fencing: config.fencing,
     allowExec: config.allowExec,
     fairShare: config.fairShare,
+    confinesTasks:
+      config.taskUser !== undefined && config.localAccess !== "all" && !config.insecure,
     uploadBytesMax: config.uploadBytesMax,
     logBytesMax: config.logBytesMax,
     strictEnvironment: config.strictEnvironment,

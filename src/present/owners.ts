@@ -21,3 +21,8 @@ export function describePlace({ place, ahead }: QueuePlace): string {
   if (place === 1) return "It is first in the queue.";
   return `It is number ${countText(place)} in the queue. Tasks ahead: ${countsByOwner(ahead)}.`;
 }
+
+/** For nodes that do not confine their tasks. */
+export function unconfinedText(nodes: readonly string[]): string {
+  return `on ${nodes.join(", ")}, --own and --max-priority only prevent accidents, because a task can get around them; to enforce them, set task_user and local_access = "owner" there`;
+}

@@ -16,6 +16,8 @@ export function createFakeAccess(): FakeAccess {
   return {
     bearers,
     bearerOf: (word) => bearers.get(word),
+    bearerOfTask: (id) => bearers.get(id),
+    wasIssued: (word) => word.startsWith("revoked"),
     accessTokens: () => [...tokens.values()],
     async createAccessToken({ scope, name = "token-1", lifeMs }, createdBy) {
       const createdAt = "2026-12-18T00:00:00Z";

@@ -10,6 +10,7 @@ import psutil
 import pytest
 
 from blanket_client import BlanketError, Client, Executor
+from blanket_client._connection import Node as Connection
 from blanket_client._settings import parse_addresses, proxy_for, resolve, shown
 from support import BLANKET, TOOLS, Node, Relay, eventually, tasks, write
 
@@ -50,6 +51,19 @@ def test_a_token_goes_nowhere_else(settings):
         with pytest.raises(BlanketError):
             settings(*given)
     assert settings(context="local", CONFIG="blanket.toml")[0] == "http://other:1"
+
+
+def test_the_credential_of_a_task_goes_only_to_its_node(monkeypatch):
+    monkeypatch.setenv("BLANKET_SUBMITTER_URL", "http://127.0.0.1:1")
+    monkeypatch.setenv("BLANKET_SUBMITTER_TOKEN", "of-task")
+
+    def sent(url, token=None):
+        found = resolve(url, token, None, None)
+        return Connection(found.addresses[0], found).headers.get("Authorization")
+
+    assert sent("127.0.0.1:1") == "Bearer of-task"
+    assert sent("127.0.0.1:1", "given") == "Bearer given"
+    assert sent("127.0.0.1:2") is None
 
 
 def test_a_damaged_contexts_file_is_named_and_can_be_bypassed(settings):

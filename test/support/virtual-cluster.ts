@@ -24,7 +24,14 @@ import { createTimeline } from "./timeline.ts";
 /** What a node of the cluster is, beside its name. */
 export interface VirtualMember extends Pick<
   MachineOptions,
-  "capacity" | "channels" | "courier" | "drivers" | "borrowing" | "fairShare" | "transfers"
+  | "capacity"
+  | "channels"
+  | "courier"
+  | "drivers"
+  | "borrowing"
+  | "fairShare"
+  | "transfers"
+  | "confinesTasks"
 > {
   /** The test starts it. */
   readonly isLate?: boolean;
@@ -120,6 +127,7 @@ export async function startVirtualCluster<Name extends string>(
           drivers: members[name].drivers,
           borrowing: members[name].borrowing,
           fairShare: members[name].fairShare,
+          confinesTasks: members[name].confinesTasks,
           transfers: members[name].transfers,
           seeds,
           aheadMs: 0,

@@ -35,6 +35,7 @@ export function audit(log: Log, request: FastifyRequest, reply: FastifyReply): v
   log.info("audit", {
     kind: "audit",
     who: callerName(caller),
+    ...(caller.kind === "token" && caller.task && { task: caller.task }),
     ...(unixUser === undefined ? {} : { user: unixUser.name, uid: unixUser.userId }),
     what: `${method} ${url.split("?", 1)[0] ?? ""}`,
     from: callerAddress,

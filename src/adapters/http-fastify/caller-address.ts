@@ -27,6 +27,13 @@ export function originOf({ socket, headers }: IncomingMessage): Origin {
   return { address: passedOn?.slice(0, addressLengthMax) || address, isLocal: false };
 }
 
+/** Unlike `isLocal`, also true for a task of a node that does not listen on loopback. */
+export function isFromOwnMachine(request: IncomingMessage): boolean {
+  const { socket, headers } = request;
+  if (forwardHeaders.some((name) => headers[name] !== undefined)) return false;
+  return originOf(request).isLocal || socket.remoteAddress === socket.localAddress;
+}
+
 const forwardHeaders = ["x-forwarded-for", "x-forwarded-host", "x-real-ip", "forwarded", "via"];
 const addressLengthMax = 64;
 

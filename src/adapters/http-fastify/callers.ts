@@ -1,17 +1,21 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { callerName, type Caller } from "../../core/access/caller.ts";
+import { readCredential } from "../../core/access/credential.ts";
+import { isLimited, ownerLimitsOf } from "../../core/access/owner.ts";
 import { createRateLimit, type RateLimit } from "../../core/access/rate-limit.ts";
+import type { CallerLimits } from "../../core/access/rights.ts";
 import { covers } from "../../core/access/scope.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { Clock } from "../../ports/clock.ts";
-import type { AccessControl } from "../../ports/control/access.ts";
+import type { BearerControl } from "../../ports/control/access.ts";
 import type { Log } from "../../ports/log.ts";
-import { networkOf, originOf, type Origin } from "./caller-address.ts";
+import { isFromOwnMachine, networkOf, originOf, type Origin } from "./caller-address.ts";
 import {
   identifyUnixUsers,
   isLocalToken,
+  isOtherUser,
   isTrusted,
   localTokenRequired,
   type LocalPolicy,
@@ -37,7 +41,7 @@ export interface CallerOptions {
 }
 
 interface Deps {
-  readonly control: Pick<AccessControl, "bearerOf">;
+  readonly control: BearerControl;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -83,10 +87,26 @@ export function isAdmin({ caller }: FastifyRequest): boolean {
   return caller?.kind === "local" || (caller?.kind === "token" && covers(caller.scope, "admin"));
 }
 
+/** Undefined if the caller has none. */
+export function limitsOf({ caller }: FastifyRequest): CallerLimits | undefined {
+  if (caller?.kind !== "token" || !isLimited(caller)) return undefined;
+  return { scope: caller.scope, ...ownerLimitsOf(caller) };
+}
+
 /** Whether the token with which a request was admitted is no longer valid. */
-export function isRevoked(control: Deps["control"], { caller, headers }: FastifyRequest): boolean {
-  const word = wordOf(headers.authorization) ?? "";
-  return caller?.kind === "token" && control.bearerOf(word) === undefined;
+export function isRevoked(
+  control: Pick<BearerControl, "bearerOf" | "bearerOfTask">,
+  { caller, headers }: FastifyRequest,
+): boolean {
+  if (caller?.kind !== "token") return false;
+  const word = wordOf(headers.authorization);
+  try {
+    return !(word === undefined ? control.bearerOfTask(caller.task ?? "") : control.bearerOf(word));
+  } catch (error) {
+    if (!(error instanceof BlanketError)) throw error;
+    // Any other error says that the node cannot tell now, because it is reloading its store.
+    return error.code === "TOKEN_INVALID";
+  }
 }
 
 /** Rejects callers that only `--insecure` admits. @throws CALLER_FOREIGN */
@@ -107,6 +127,7 @@ function admit(door: Door, request: FastifyRequest): void {
   const word = wordOf(request.headers.authorization);
   const caller =
     word === undefined ? withoutToken(door, request, isLocal) : withToken(door, word, origin);
+  if (word !== undefined) refuseLeaked(door, request, caller);
   request.caller = caller;
   request.callerAddress = address;
   refuseOutOfScope(caller, request);
@@ -126,11 +147,15 @@ function wordOf(header: string | undefined): string | undefined {
 }
 
 function withoutToken(
-  { insecure, local }: Door,
+  { insecure, local, control }: Door,
   request: FastifyRequest,
   isLocal: boolean,
 ): Caller {
-  if (isLocal && isTrusted(local, request)) return { kind: "local" };
+  if (isLocal && isTrusted(local, request)) {
+    // This limits the tasks that have no credential or do not send it: containers and old clients.
+    const task = request.headers["blanket-task"];
+    return (task ? control.bearerOfTask(String(task)) : undefined) ?? { kind: "local" };
+  }
   const { isOpen, isHealthCheck } = request.routeOptions.config.contract ?? {};
   const isPublic = isOpen === true || (isLocal && isHealthCheck === true);
   if (insecure || isPublic) return { kind: "anybody" };
@@ -138,6 +163,16 @@ function withoutToken(
   throw new BlanketError(
     "TOKEN_REQUIRED",
     "requests from other machines need an access token; create one on the node's machine with `blanket token create`, and pass it with --token or BLANKET_TOKEN.",
+  );
+}
+
+/** A task that prints its variables shows its credential to everyone who can read its log. */
+function refuseLeaked({ local }: Door, request: FastifyRequest, caller: Caller): void {
+  if (caller.kind !== "token" || caller.task === undefined) return;
+  if (isFromOwnMachine(request.raw) && !isOtherUser(local, request)) return;
+  throw new BlanketError(
+    "TOKEN_INVALID",
+    "BLANKET_SUBMITTER_TOKEN works only for the task's Unix user on the task's machine; use an access token.",
   );
 }
 
@@ -157,7 +192,8 @@ function withToken(door: Door, word: string, { address, isLocal }: Origin): Call
   if (isLocal && isLocalToken(door.local, word)) return { kind: "local" };
   const bearer = control.bearerOf(word);
   if (bearer !== undefined) return bearer;
-  if (!isLocal) {
+  // A client that repeats a revoked token must not lock out the others at its address.
+  if (!isLocal && !control.wasIssued(word)) {
     wrong.count(place, now);
     if (wrong.waitMs(place, now) > 0) {
       log.warn("rate-limiting an address after too many invalid access tokens", { from: address });
@@ -165,7 +201,9 @@ function withToken(door: Door, word: string, { address, isLocal }: Origin): Call
   }
   throw new BlanketError(
     "TOKEN_INVALID",
-    "the access token is invalid, expired or revoked; run `blanket token ls` on the node's machine to list the valid ones.",
+    readCredential(word)?.kind === "submitter"
+      ? "this task has ended, or the token that submitted it was revoked; pass a token with --token or BLANKET_TOKEN."
+      : "the access token is invalid, expired or revoked; run `blanket token ls` on the node's machine to list the valid ones.",
   );
 }
 
@@ -187,7 +225,9 @@ function refuseOutOfScope(caller: Caller, { routeOptions, params, is404 }: Fasti
       if (is404 || covers(caller.scope, scope)) return;
       throw new BlanketError(
         "SCOPE_EXCEEDED",
-        `this request needs scope ${scope}, but the token ${caller.name} has scope ${caller.scope}; create one with \`blanket token create --scope ${scope}\`.`,
+        caller.task === undefined
+          ? `this request needs scope ${scope}, but the token ${caller.name} has scope ${caller.scope}; create one with \`blanket token create --scope ${scope}\`.`
+          : `this request needs scope ${scope}, but this task has only scope ${caller.scope}; pass a token with --token or BLANKET_TOKEN.`,
         { scope },
       );
   }

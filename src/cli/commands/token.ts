@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { scopes } from "../../core/access/scope.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { unconfinedText } from "../../present/owners.ts";
 import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
@@ -157,6 +158,7 @@ async function createToken(flags: Flags): Promise<void> {
     `Created token ${made.name} with scope ${scope}${restriction}. It will not be shown again. Use it with --token or BLANKET_TOKEN.`,
   );
   if (made.untold.length > 0) say(untoldSentence(made));
+  if (made.unconfined) say(`blanket: warning: ${unconfinedText(made.unconfined)}.`);
   if (types !== undefined) await warnOfUnknownTypes(client, types);
 }
 

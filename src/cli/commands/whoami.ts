@@ -28,6 +28,7 @@ export class Whoami extends Command {
     if (flags.json) return print(asJson({ ...caller, url, urls, context }));
     const facts = {
       name: caller.name,
+      task: caller.task,
       // A node before 0.3.0 has no owners.
       owner: caller.owner,
       scope: caller.own ? `${caller.scope}, for this owner's work only` : caller.scope,

@@ -20,7 +20,10 @@ export interface ClientOptions {
   readonly proxy?: string | undefined;
   /** CA certificates (PEM) to trust instead of those built into Node.js. */
   readonly ca?: string | undefined;
-  /** The variables to read. By default, those of the process, or none if `url` stands alone. */
+  /**
+   * The variables to read. By default, those of the process. If `url` stands alone, only the
+   * credential of a task is read, and only for that task's node.
+   */
   readonly environment?: Environment;
   /** Idle timeout, 30 s by default. It does not apply to requests that wait for a task. */
   readonly timeoutMs?: number;
@@ -37,17 +40,20 @@ export function createTransport(options: ClientOptions): Http {
   }
   const isExplicit = options.url !== undefined && options.context === undefined;
   // oxlint-disable-next-line node/no-process-env -- For a program, this is the entry point.
-  const { environment = isExplicit ? {} : process.env } = options;
+  const variables = options.environment ?? process.env;
+  const environment = isExplicit ? (options.environment ?? {}) : variables;
   const settings = resolveSettings({ ...options, url: options.url?.toString() }, environment);
   const ca = options.ca ?? caOf(settings);
   const toNode = (address: string): Http => {
     const url = parseBaseUrl(address);
+    const ofTask = settings.token === undefined ? submitterToken(url, variables) : undefined;
+    const proxy = () => (ofTask === undefined ? proxyFor(new URL(url), environment) : undefined);
     return createHttp({
       url,
-      authorization: authorizationFor(address, settings.token),
+      authorization: authorizationFor(address, settings.token ?? ofTask),
       ...(url.startsWith("ssh:")
         ? { ssh: environment["BLANKET_SSH"] || "ssh" }
-        : { ca, proxy: options.proxy ?? proxyFor(new URL(url), environment) }),
+        : { ca, proxy: options.proxy ?? proxy() }),
       task: environment["BLANKET_TASK_ID"],
       timeoutMs: options.timeoutMs ?? 30_000,
       onRetry: options.onRetry,
@@ -55,4 +61,10 @@ export function createTransport(options: ClientOptions): Http {
   };
   const [first, ...others] = splitAddresses(settings.url);
   return others.length === 0 ? toNode(first) : withFailover([toNode(first), ...others.map(toNode)]);
+}
+
+/** Inside a task, the credential with its submitter's rights. It goes only to the task's node. */
+function submitterToken(url: string, variables: Environment): string | undefined {
+  const { BLANKET_SUBMITTER_URL: node, BLANKET_SUBMITTER_TOKEN: token } = variables;
+  return token && node && parseBaseUrl(node) === url ? token : undefined;
 }

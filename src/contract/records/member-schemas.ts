@@ -46,6 +46,7 @@ const member = Type.Object({
   // Store unavailable: the node cannot persist anything right now.
   storeless: Type.Optional(Type.Boolean()),
   keeperProblem: Type.Optional(text),
+  confinesTasks: Type.Optional(Type.Boolean()),
   fences: Type.Optional(
     Type.Immutable(
       Type.Array(Type.Object({ type: text, state: text, failures: count, until: milliseconds })),

@@ -75,6 +75,7 @@ const schedule = Type.Object({
   createdAt: milliseconds,
   ...changed,
   owner: Type.Optional(text),
+  rights: taskSpec.properties.rights,
   changedBy: Type.Optional(texts),
   cursor: Type.Object({ wall: milliseconds, isRepeat: flag }),
   queue: listOf(milliseconds),

@@ -12,6 +12,7 @@ import {
   nodeId,
   taskId,
 } from "./spec-schemas.ts";
+import { rights } from "./token-schema.ts";
 
 /** A task's spec, as stored and sent: do not rename its fields. */
 export const taskSpec = Type.Object({
@@ -59,6 +60,7 @@ export const taskSpec = Type.Object({
   ),
   submittedBy: text,
   owner: Type.Optional(text),
+  rights: Type.Optional(rights),
   changedBy: Type.Optional(texts),
   schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),
   isManualRun: Type.Optional(Type.Literal(true)),

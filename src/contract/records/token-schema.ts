@@ -18,3 +18,15 @@ export const accessToken = Type.Object({
   expiresAt: Type.Optional(milliseconds),
   revoked: Type.Boolean(),
 });
+
+const { name, scope, types, own, maxPriority } = accessToken.properties;
+
+/** What a task or a schedule keeps of the token that made it. */
+export const rights = Type.Object({
+  token: Type.Optional(text),
+  name,
+  scope,
+  types,
+  own,
+  maxPriority,
+});

@@ -2,7 +2,7 @@ import { Type } from "typebox";
 
 import { scopes, type Scope } from "../../core/access/scope.ts";
 import type { Route } from "../rest/route.ts";
-import { Rfc3339 } from "./shared.ts";
+import { Rfc3339, Unconfined } from "./shared.ts";
 
 const ScopeChoice = Type.Enum([...scopes] as Scope[], {
   description:
@@ -123,6 +123,7 @@ export const createAccessToken = {
         examples: ["blanket_access_…"],
       }),
       untold,
+      unconfined: Unconfined,
     }),
   },
   errors: ["TOKEN_EXISTS", "QUEUE_FULL", "FEATURE_UNSUPPORTED"],
@@ -170,6 +171,11 @@ const Caller = Type.Object(
     owner: Type.String({ description: "The owner that the caller's tasks get.", examples: ["ci"] }),
     own: Type.Boolean({ description: ownDescription }),
     maxPriority: Type.Union([Type.Integer(), Type.Null()]),
+    task: Type.Optional(
+      Type.String({
+        description: "The id of the task that calls with the rights of its submitter.",
+      }),
+    ),
     node: Type.String({ description: "The node that responded.", examples: ["rabbit"] }),
   },
   { title: "Caller" },

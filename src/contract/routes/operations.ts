@@ -4,7 +4,7 @@ import { checks, severities, subjectKinds } from "../../core/health/finding.ts";
 import { pluginKinds } from "../../core/plugin/plugin.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import type { Route } from "../rest/route.ts";
-import { Enforcement, plainBody } from "./shared.ts";
+import { Enforcement, plainBody, Unconfined } from "./shared.ts";
 
 /** Space on the disk that holds the node's data directory. */
 export const Disk = Type.Object({
@@ -98,6 +98,7 @@ const Status = Type.Object(
         description: "Set while a restore of the cluster is incomplete, or has not been resumed.",
       }),
     ),
+    unconfined: Unconfined,
     archiveBytes: Type.Integer({
       description: "Disk space used by the tasks archived on this node.",
     }),

@@ -116,3 +116,10 @@ export const ownerFilters = {
   ),
   mine: Type.Optional(Type.Boolean({ description: "Only the caller's own." })),
 };
+
+export const Unconfined = Type.Optional(
+  Type.Array(Type.String(), {
+    description:
+      "The nodes on which a task can get around the `own` and `maxPriority` of its token. Absent if there are none, or if no token has such limits.",
+  }),
+);

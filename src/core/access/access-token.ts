@@ -1,5 +1,5 @@
 import { compareData } from "../compare.ts";
-import type { OwnerLimits } from "./owner.ts";
+import { isLimited, type OwnerLimits } from "./owner.ts";
 import type { Scope } from "./scope.ts";
 
 /** An access token as every node stores it. Only the token's holder knows the secret. */
@@ -46,7 +46,11 @@ export function isValid({ revoked, expiresAt }: AccessToken, now: number): boole
 /** Long enough that the token has expired on every node's clock. */
 const expiredGraceMs = 24 * 3_600_000;
 
-/** Whether the token can be deleted: every node rejects it, even one that missed a revocation. */
-export function isForgettable({ expiresAt }: AccessToken, now: number): boolean {
-  return expiresAt !== undefined && now > expiresAt + expiredGraceMs;
+/**
+ * Whether the token can be deleted: every node rejects it, even one that missed a revocation. The
+ * credentials of a limited token's tasks outlive its expiry, so its revocation must be kept.
+ */
+export function isForgettable(token: AccessToken, now: number): boolean {
+  if (token.revoked && isLimited(token)) return false;
+  return token.expiresAt !== undefined && now > token.expiresAt + expiredGraceMs;
 }

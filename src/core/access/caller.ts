@@ -4,7 +4,13 @@ import type { Scope } from "./scope.ts";
 
 /** The identity that a credential proves. */
 export type Bearer =
-  | ({ readonly kind: "token"; readonly name: string; readonly scope: Scope } & Actor)
+  | ({
+      readonly kind: "token";
+      readonly name: string;
+      readonly scope: Scope;
+      /** Set if a task calls with the rights of its submitter. */
+      readonly task?: TaskId;
+    } & Actor)
   /** A running attempt, which may only make requests about its own task. */
   | { readonly kind: "task"; readonly id: TaskId };
 
@@ -62,6 +68,8 @@ export interface CallerView {
   readonly scope: Scope;
   /** The task types that their token is restricted to, if any. */
   readonly types: readonly string[] | null;
+  /** The task that calls with the rights of its submitter, if any. */
+  readonly task?: string;
   /** The name of the node that responded. */
   readonly node: string;
 }

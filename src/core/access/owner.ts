@@ -1,4 +1,5 @@
 import { BlanketError } from "../errors.ts";
+import type { Scope } from "./scope.ts";
 
 /** The limits of an access token that is meant for one of several people. */
 export interface OwnerLimits {
@@ -11,6 +12,22 @@ export function ownerLimitsOf({ own, maxPriority }: OwnerLimits): OwnerLimits {
   return { ...(own && { own }), ...(maxPriority !== undefined && { maxPriority }) };
 }
 
+export function isLimited(limits: OwnerLimits | undefined): boolean {
+  return (limits?.own ?? limits?.maxPriority) !== undefined;
+}
+
+/** What a caller may do, as its tasks and schedules store it. `rights.ts` has the rules. */
+export type Rights = {
+  /** The id of the access token. Absent if the work goes back to a caller without one. */
+  readonly token?: string;
+  /** The caller's name, which the children of its tasks get as `submittedBy`. */
+  readonly name: string;
+  readonly scope: Scope;
+  readonly types?: readonly string[];
+  readonly own?: true;
+  readonly maxPriority?: number;
+};
+
 /** The person on whose behalf a request is made. */
 export interface Actor extends OwnerLimits {
   readonly owner: string;
@@ -18,6 +35,8 @@ export interface Actor extends OwnerLimits {
   readonly types?: readonly string[];
   /** They call from the node's machine, without a token. */
   readonly isLocal?: boolean;
+  /** What their work stores. Set if they have limits or types. */
+  readonly rights?: Rights;
 }
 
 /** The owners that `mine` selects. Nodes before 0.3.0 record every Unix user as `local`. */

@@ -219,6 +219,13 @@ export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free
   resources: (rules, { resources }) => assertResourcesKept(rules, resources),
 };
 
+/** Whether an edit of these fields can change what the task runs. */
+export function changesWhatRuns(fields: readonly string[]): boolean {
+  return fields.some(
+    (name) => name !== "notify" && restrictedFields[name as UserFieldName] !== "free",
+  );
+}
+
 /** Every step gets the run's stdin, and the type of a step may read commands from it. */
 function assertStdinAllowed(rules: InputRules, stdin: TaskInput["stdin"]): void {
   if (!stdin) return;

@@ -22,6 +22,13 @@ export interface UnconfirmedNodes {
   readonly untold: readonly string[];
 }
 
+export interface CreatedToken extends TokenView, UnconfirmedNodes {
+  /** The secret, which is returned only once. */
+  readonly token: string;
+  /** The nodes on which its tasks could get around its limits. Absent if there are none. */
+  readonly unconfined?: readonly string[];
+}
+
 /** The work that a token made or changed, which outlives its revocation. */
 export interface TokenWork {
   readonly schedules: readonly string[];

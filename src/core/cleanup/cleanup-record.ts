@@ -1,3 +1,4 @@
+import { withRightsOf } from "../access/rights.ts";
 import { pickTaskDriver } from "../driver/choice.ts";
 import { contextOf } from "../group/member-records.ts";
 import { type Hash, shortIdDigits, type TaskId, taskIdOf } from "../ids.ts";
@@ -56,7 +57,7 @@ function cleanupSpec(task: TaskRecord, order: CleanupOrder): TaskSpec {
     cleanupOf: { id: task.id, createdAt: task.createdAt, attempt: order.attempt, node: order.node },
   };
   const features = ["cleanup", ...featuresOfFiles(files), ...featuresOfFields(cleanup)];
-  return withRequirements(cleanup, features);
+  return withRightsOf(spec, withRequirements(cleanup, features));
 }
 
 function nameOf({ id, decided: { spec } }: TaskRecord, attempt: number): string {

@@ -1,3 +1,4 @@
+import { withRightsOf } from "../access/rights.ts";
 import { keeperDriverName } from "../driver/names.ts";
 import { assert } from "../errors.ts";
 import { packsFeature } from "../features.ts";
@@ -88,7 +89,8 @@ function memberSpec(
     member: membership(group, step, place),
   };
   const requires = step.spec.requires ?? [];
-  return withRequirements(member, [...requires, "groups", ...featuresOfFiles(files)]);
+  const features = [...requires, "groups", ...featuresOfFiles(files)];
+  return withRightsOf(spec, withRequirements(member, features));
 }
 
 export function memberEnvironment(

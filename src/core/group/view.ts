@@ -1,3 +1,4 @@
+import type { Rights } from "../access/owner.ts";
 import type { PackSize } from "../pack/pack.ts";
 import type { TaskEdit } from "../task/edit.ts";
 import type { TaskState } from "../task/state.ts";
@@ -81,6 +82,8 @@ export interface RetryOptions {
   readonly inherits?: readonly string[];
   /** The caller's name. */
   readonly by?: string;
+  /** The caller's, which narrow those of the task. */
+  readonly rights?: Rights | undefined;
 }
 
 /** What the retry of a group does with one step. An array has one step, whose name is empty. */

@@ -61,6 +61,8 @@ export interface Member {
   readonly storeless?: boolean;
   /** Why it cannot start commands. Empty or absent if it can. */
   readonly keeperProblem?: string;
+  /** Its tasks can call it only with a token. */
+  readonly confinesTasks?: boolean;
   /** The task types that it avoids, because they keep failing on it. */
   readonly fences?: readonly Fence[];
   /** The `directoryDigest` of directories that waiting tasks need, and that it lacks. */

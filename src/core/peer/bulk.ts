@@ -1,3 +1,4 @@
+import type { CallerLimits } from "../access/rights.ts";
 import { isTaskId, type TaskId } from "../ids.ts";
 import { type StreamRequest, streamVerbs } from "../stream/request.ts";
 import type { ArchivePart, LogStream } from "../task/results.ts";
@@ -80,7 +81,17 @@ function readTaskRequest({
 
 function readStreamRequest(id: TaskId, fields: Fields): BulkRequest | undefined {
   const verb = streamVerbs.find((each) => each === fields["verb"]);
-  return verb && { kind: "stream", verb, id, isAdmin: fields["isAdmin"] === true };
+  const isAdmin = fields["isAdmin"] === true;
+  const limits = fields["limits"] ? readLimits(fields["limits"]) : undefined;
+  return verb && { kind: "stream", verb, id, isAdmin, ...(limits && { limits }) };
+}
+
+function readLimits({ scope, own, maxPriority }: Fields): CallerLimits {
+  return {
+    scope: scope === "admin" ? scope : "submit",
+    ...(own === true && { own }),
+    ...(typeof maxPriority === "number" && { maxPriority }),
+  };
 }
 
 function readSearchRequest(

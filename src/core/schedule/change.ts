@@ -1,6 +1,8 @@
 // The changes that users make to a schedule.
 
 import { withChanger } from "../access/caller.ts";
+import type { Rights } from "../access/owner.ts";
+import { narrowed } from "../access/rights.ts";
 import { canonicalBytes } from "../canonical.ts";
 import { sameData } from "../compare.ts";
 import { BlanketError } from "../errors.ts";
@@ -34,6 +36,8 @@ export interface ScheduleSettings {
   readonly paused?: boolean;
   /** Used only for a new schedule. */
   readonly owner?: string | undefined;
+  /** The caller's, which narrow those of the schedule. */
+  readonly rights?: Rights | undefined;
   /** Skips the queued ticks even if the schedule was already paused, which ends a backfill. */
   readonly dropsQueue?: true;
 }
@@ -71,7 +75,13 @@ function changedSchedule(
   if (isSame && !dropsQueue && sameData(before.definition, definition)) return before;
   assertSize(definition);
   const { now, by } = facts;
-  const changed = { definition, paused, updatedAt: now, updatedBy: by };
+  const changed = {
+    definition,
+    paused,
+    updatedAt: now,
+    updatedBy: by,
+    ...rightsAfter(before, settings),
+  };
   if (before === undefined) return { ...newSchedule(settings, facts), ...changed };
   const { isRestored: _mark, ...kept } = dropsQueue ? withoutQueue(before) : before;
   const after = {
@@ -81,6 +91,14 @@ function changedSchedule(
     ...(isRestored && { isRestored }),
   };
   return withMovedCursor(before, withChanger(after, before.updatedBy), facts);
+}
+
+function rightsAfter(
+  before: Schedule | undefined,
+  settings: ScheduleSettings,
+): Pick<Schedule, "rights"> {
+  const rights = narrowed(before?.rights, settings.rights);
+  return rights ? { rights } : {};
 }
 
 function newSchedule({ definition, owner }: ScheduleSettings, facts: ChangeFacts) {

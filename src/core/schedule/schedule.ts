@@ -1,3 +1,4 @@
+import type { Rights } from "../access/owner.ts";
 import type { NodeId, TaskId } from "../ids.ts";
 import type { NotifyRule } from "../notify/rule.ts";
 import type { TaskSpec } from "../task/spec.ts";
@@ -140,6 +141,8 @@ export interface Schedule {
   readonly updatedBy: string;
   /** See `scheduleOwner`. */
   readonly owner?: string;
+  /** Those of its runs. */
+  readonly rights?: Rights;
   /** The names of the access tokens that made or changed it before its last change. */
   readonly changedBy?: readonly string[];
   /** Every tick up to this time has been run, queued or skipped. */

@@ -1,3 +1,4 @@
+import type { CallerLimits } from "../access/rights.ts";
 import type { TaskId } from "../ids.ts";
 import type { TerminalSize } from "./frames.ts";
 
@@ -9,6 +10,8 @@ export interface StreamRequest {
   readonly verb: StreamVerb;
   readonly id: TaskId;
   readonly isAdmin: boolean;
+  /** Set if the caller has any. */
+  readonly limits?: CallerLimits | undefined;
 }
 
 /** The standard streams of a run that clients can reach. */

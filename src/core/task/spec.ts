@@ -1,3 +1,4 @@
+import type { Rights } from "../access/owner.ts";
 import { type Canonical, canonicalBytes, canonicalText } from "../canonical.ts";
 import type { CleanupRule, CleanupOf } from "../cleanup/rule.ts";
 import { BlanketError } from "../errors.ts";
@@ -103,6 +104,8 @@ export interface TaskSpec extends UserFields, Requirements {
    * They do not store that, because nodes of every version must compute the same first record.
    */
   readonly owner?: string;
+  /** Set if a token with limits or types has submitted or changed the task. */
+  readonly rights?: Rights;
   /** The names of the access tokens that have edited the task, or retried it under its own id. */
   readonly changedBy?: readonly string[];
   /** Set in a schedule's run: the schedule, and the time of the tick in Unix milliseconds. */

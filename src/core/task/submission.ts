@@ -1,3 +1,4 @@
+import type { Rights } from "../access/owner.ts";
 import type { Requirements } from "../features.ts";
 import type { ArrayRequest } from "../group/array.ts";
 import type { DependencyRequest } from "../group/dependency.ts";
@@ -26,6 +27,7 @@ export interface Submission extends Partial<UserFields>, Requirements {
 export type QueuedSubmission = Submission & {
   readonly publishTo?: string;
   readonly owner?: string;
+  readonly rights?: Rights | undefined;
   /** Takes the place of `sealedEnvironment`. */
   readonly sealed?: FileReference;
 };

@@ -9,6 +9,8 @@ export interface Tokens {
   get(id: string): AccessToken | undefined;
   /** Sorted by id. */
   all(): readonly AccessToken[];
+  /** In no particular order. */
+  where(matches: (token: AccessToken) => boolean): readonly AccessToken[];
   /** Resolves once the merged tokens are on disk. @throws STORE_UNAVAILABLE */
   merge(tokens: readonly AccessToken[]): Promise<void>;
   /** Deletes tokens that expired more than a day ago. */
@@ -47,6 +49,7 @@ export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
   return {
     get: (id) => tokens.get(id),
     all,
+    where: (matches) => [...tokens.values()].filter(matches),
     // Serialized: each merge must start from the stored state, or it could undo a revocation.
     merge: (received) => queue.run("merge", () => merge(received)),
     async forget() {

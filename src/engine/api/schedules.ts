@@ -1,4 +1,6 @@
 import { withChanger } from "../../core/access/caller.ts";
+import type { Rights } from "../../core/access/owner.ts";
+import { narrowed } from "../../core/access/rights.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -31,6 +33,7 @@ import { votersOf } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";
+import { rightsWarnings, underRights } from "../access/task-rights.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
@@ -93,7 +96,7 @@ export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
       });
       return show(deps, name, existing(deps, name, before));
     },
-    runSchedule: (name, by) => runNow(deps, name, by),
+    runSchedule: (...request) => runNow(deps, ...request),
     backfillSchedule: (...request) => backfill(deps, ...request),
     previewSchedule: (request) =>
       previewOf(request, named.get("schedule", request.name), calendarFacts()),
@@ -218,11 +221,16 @@ async function save(
     // An unchanged task is not checked again, so that a schedule whose type is gone can be paused.
     if (sameData(current?.definition.task, next.definition.task)) return next;
     if (deps.options.strictEnvironment === true) await assertDeclared(deps, next.definition.task);
-    const spec = await checkedSpec(deps, next.definition.task, by);
+    const asked = await checkedSpec(deps, next.definition.task, by);
+    const spec = underRights(deps, asked, next.rights);
     assertClusterSupports(deps, spec);
     assertPoolKnown(spec, (pool) => deps.named.get("pool", pool));
     assertGangFitsPool(spec, (pool) => deps.named.get("pool", pool));
-    warnings = [...submitter.warningsFor(spec), ...mailWarnings(deps, spec)];
+    warnings = [
+      ...submitter.warningsFor(spec),
+      ...mailWarnings(deps, spec),
+      ...rightsWarnings(deps, asked, next.rights),
+    ];
     return next;
   });
   const schedule = await show(deps, name, existing(deps, name, after));
@@ -247,6 +255,7 @@ async function runNow(
   deps: ScheduleApiDeps,
   name: string,
   by: string,
+  rights?: Rights,
 ): Promise<readonly TaskView[]> {
   const { scheduleClock, runPlanner, submitter, presenter } = deps;
   assertReady(deps);
@@ -258,7 +267,8 @@ async function runNow(
     const message = `${name} is an @always schedule, which starts its own runs; ${advice}.`;
     throw new BlanketError("TRANSITION_ILLEGAL", message, { name });
   }
-  const spec = await checkedSpec(deps, taskToSubmit(deps.members, schedule.definition), by);
+  const asked = await checkedSpec(deps, taskToSubmit(deps.members, schedule.definition), by);
+  const spec = underRights(deps, asked, narrowed(schedule.rights, rights));
   const scheduledAt = scheduleClock.now();
   const nodes = runPlanner.nodesFor(schedule, spec, scheduledAt);
   if (nodes?.length === 0) {

@@ -1,6 +1,8 @@
 import { pluginProblem } from "../../core/plugin/plugin.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import type { NodeStatus, StatusControl } from "../../ports/control/status.ts";
+import { unconfinedNodes } from "../access/task-rights.ts";
+import type { Tokens } from "../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
@@ -21,6 +23,7 @@ interface StatusApiDeps {
   readonly named: NamedIndex;
   readonly quarantine: Quarantine;
   readonly members: Members;
+  readonly tokens: Tokens;
   readonly runs: Runs;
   readonly presenter: TaskPresenter;
   readonly picker: Picker;
@@ -39,6 +42,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
   const plugins = [...(ports.plugins?.() ?? [])];
   const restore = deps.named.get("restore", "")?.phase ?? "resumed";
   const { diskUsedBytes: _used, ...host } = ports.host();
+  const unconfined = unconfinedNodes(deps);
   return {
     ...host,
     node: options.name,
@@ -56,6 +60,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
     tasks: countsByState(deps),
     archiveBytes: deps.cleaner.archiveBytes(),
     peers: members.others().map(members.nameOf),
+    ...(unconfined.length > 0 && { unconfined }),
     ...(restore !== "resumed" && { restore }),
     ...(plugins.length > 0 && { plugins }),
   };

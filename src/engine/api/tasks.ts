@@ -7,6 +7,7 @@ import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { TaskControl } from "../../ports/control/tasks.ts";
+import { underRights } from "../access/task-rights.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, assertLoaded, type Session } from "../base/session.ts";
 import { recordHeartbeat, attemptNotOwned, refuseEnding } from "../execution/external-attempt.ts";
@@ -124,13 +125,13 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       if (revisions !== undefined) return remove();
       return removeEvenOnFullDisk(deps, idOrPrefix, isForced === true, remove);
     },
-    edit: async (idOrPrefix, edit, revisions, by) =>
+    edit: async (idOrPrefix, edit, ...rest) =>
       change(idOrPrefix, async (id) => {
         if (deps.options.strictEnvironment === true) {
           const { type } = (await deps.lookup.record(id)).decided.spec;
           await assertDeclared(deps, { ...edit, type });
         }
-        return editor.edit(id, edit, revisions, by);
+        return editor.edit(id, edit, ...rest);
       }),
     taskFile: async (idOrPrefix, path) =>
       openUpload(deps, await deps.lookup.record(idOrPrefix), path),
@@ -245,7 +246,7 @@ async function retry(
   }
   assertClusterSupports(deps, spec);
   const plain = { ...(await submitter.copyOf(found, submittedBy)), ...(inherits && { inherits }) };
-  const revised = await revisedSpec(deps, found, plain, edit);
+  const revised = underRights(deps, await revisedSpec(deps, found, plain, edit), options.rights);
   assertSpecSize(revised);
   if (isStrict(deps, spec.type)) await assertDeclared(deps, revised);
   if (from.length > 0) assertSteps(spec.workflow ? await deps.plans.of(revised) : [], from);

@@ -68,6 +68,8 @@ export interface EngineOptions {
   readonly fencing?: boolean;
   /** If false, the node opens no streams into tasks. */
   readonly allowExec?: boolean;
+  /** Tasks run as `task_user`, and the node admits that user only with a token. */
+  readonly confinesTasks?: boolean;
   /** If false, owners do not affect the order of tasks. */
   readonly fairShare?: boolean;
   /** The features that this node supports (see core/features.ts). */

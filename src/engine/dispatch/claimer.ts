@@ -2,6 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import { backoffMs } from "../../core/retry.ts";
 import { claimableAt } from "../../core/task/claimable-at.ts";
 import type { Secrets } from "../access/secrets.ts";
+import type { Tokens } from "../access/tokens.ts";
 import type { Resettable } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
@@ -21,6 +22,7 @@ interface ClaimerDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly secrets: Secrets;
+  readonly tokens: Tokens;
   readonly replica: Replica;
   readonly members: Members;
   readonly decisions: Decisions;

@@ -11,6 +11,7 @@ import type { FileReference } from "../../core/task/file-reference.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import type { Secrets } from "../access/secrets.ts";
+import type { TaskCredentialDeps } from "../access/task-credential.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, startsFrom, type Session } from "../base/session.ts";
 import type { Drivers } from "../drivers/drivers.ts";
@@ -24,7 +25,7 @@ import { planRun, type RunPlan, type ReadyPlan } from "./run-plan.ts";
 import type { Prepared } from "./start-hooks.ts";
 import type { Worker, Workers } from "./workers.ts";
 
-export interface AttemptPlanDeps extends FetchTypeDeps {
+export interface AttemptPlanDeps extends FetchTypeDeps, TaskCredentialDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;

@@ -21,11 +21,15 @@ import { isSensor, type TaskSpec } from "../../core/task/spec.ts";
 import type { DriverInput, DriverRequest, DriverTraits } from "../../ports/driver.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import type { Secrets } from "../access/secrets.ts";
-import { taskCredential } from "../access/task-credential.ts";
+import {
+  submitterVariables,
+  taskCredential,
+  type TaskCredentialDeps,
+} from "../access/task-credential.ts";
 import type { ServedAt, EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 
-interface RunPlanDeps {
+interface RunPlanDeps extends TaskCredentialDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -163,6 +167,10 @@ function blanketVariables(
     BLANKET_NODE: options.name,
     BLANKET_URL: served.url,
     BLANKET_TASK_TOKEN: taskCredential(deps, record.id, attempt),
+    // A container or a job elsewhere gets only the weak token, because its variables are stored.
+    ...(run.traits.isLocal &&
+      tableOf(record.decided.spec.driver) === undefined &&
+      submitterVariables(deps, record, attempt)),
     BLANKET_PROGRESS_FILE: `${directory}/blanket.progress`,
     // An external worker has its own directory, and uploads the file from there.
     BLANKET_OUTPUT: run.traits.usesDirectory ? `${directory}/${resultFileName}` : resultFileName,

@@ -1,4 +1,5 @@
 import { withChanger } from "../../core/access/caller.ts";
+import { isLimited } from "../../core/access/owner.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -15,6 +16,7 @@ import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { requiring, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
 import { withoutTimes } from "../../core/task/user-fields.ts";
+import { underRights } from "../access/task-rights.ts";
 import { isStranded } from "../consensus/take-over.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
 import { assertClusterSupports, featuresSomeNodeLacks } from "../membership/feature-gate.ts";
@@ -123,7 +125,9 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   const timeless = withoutTimes(group.decided.spec);
   const fresh = options.isFresh && { freshIn: group.decided.value.n + 1 };
   const asked = { ...timeless, ...(inherits && { inherits }), ...fresh };
-  const spec = await revisedSpec(deps, group, asked, edit);
+  // Members do not inherit types alone, and storing them would make this a retry with changes.
+  const rights = isLimited(options.rights) ? options.rights : undefined;
+  const spec = underRights(deps, await revisedSpec(deps, group, asked, edit), rights);
   const { progress: last, ...definition } = spec;
   if (last === undefined) throw refused(group, "has not started");
   assertSteps(await deps.plans.of(spec), from);

@@ -71,6 +71,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         ...(session.absentDirectories && { absentDirectories: session.absentDirectories }),
         ...(session.autoSlots && { autoSlots: session.autoSlots }),
         features: options.features,
+        ...(options.confinesTasks && { confinesTasks: true }),
         ...(options.capacity && { capacity: options.capacity.amounts }),
         ...(enforcement && { enforcement }),
         ...(workers.offers().length > 0 && { drivers: workers.offers() }),

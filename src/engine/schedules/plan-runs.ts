@@ -14,6 +14,7 @@ import {
 } from "../../core/schedule/schedule.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { requiring, type TaskSpec } from "../../core/task/spec.ts";
+import { underRights } from "../access/task-rights.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Workers } from "../execution/workers.ts";
@@ -120,9 +121,8 @@ async function check(
   try {
     assertQueueNotFull(deps);
     const spec = await checkedSpec(deps, taskToSubmit(deps.members, definition), updatedBy);
-    return {
-      spec: isAlways(definition) ? requiring(spec, alwaysFeature) : withHours(spec, definition),
-    };
+    const run = isAlways(definition) ? requiring(spec, alwaysFeature) : withHours(spec, definition);
+    return { spec: underRights(deps, run, schedule.rights) };
   } catch (error) {
     if (!(error instanceof BlanketError) || errorKinds[error.code] === "unavailable") throw error;
     const notify = ruleOf(deps, schedule);

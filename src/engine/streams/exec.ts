@@ -4,20 +4,21 @@ import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import { assertNotPack } from "../../core/pack/refusals.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
-import { execPrefix } from "../../core/stream/request.ts";
+import { execPrefix, type StreamRequest } from "../../core/stream/request.ts";
 import { readSignal, signalScript } from "../../core/stream/signals.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Driver, DriverRequest } from "../../ports/driver.ts";
 import type { RunStream } from "../../ports/runner.ts";
 import type { Secrets } from "../access/secrets.ts";
+import { entrantVariables, type TaskCredentialDeps } from "../access/task-credential.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import { planRun } from "../execution/run-plan.ts";
 import type { Run } from "../execution/runs.ts";
 import { refused } from "./refusals.ts";
 
-export interface ExecDeps {
+export interface ExecDeps extends TaskCredentialDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -25,7 +26,7 @@ export interface ExecDeps {
 }
 
 /** The task that a stream leads into. */
-export interface Target {
+export interface Target extends Pick<StreamRequest, "limits"> {
   readonly record: TaskRecord;
   readonly driver: Driver;
   /** Undefined if it has ended. */
@@ -53,6 +54,7 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
     argv: withStdinAndCwd(argvOf("bash", command), { ...(cwd && { cwd }), interactive: true }),
     environment: {
       ...own.environment,
+      ...entrantVariables(deps, target.record, target.limits),
       // The keeper adds these too, but it cannot for a container.
       ...target.run?.clientEnvironment,
       ...(terminal && { TERM: TERM ?? "xterm-256color" }),

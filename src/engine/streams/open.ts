@@ -49,7 +49,12 @@ export function createStreamApi(deps: StreamApiDeps): StreamControl {
     const { verb, isAdmin, signal } = call;
     assertAllowed(options);
     const record = await lookup.record(await lookup.id(call.idOrPrefix));
-    const request: StreamRequest = { verb, id: record.id, isAdmin };
+    const request: StreamRequest = {
+      verb,
+      id: record.id,
+      isAdmin,
+      ...(call.limits && { limits: call.limits }),
+    };
     const node = nodeOf(record, verb);
     const isHere = node === options.nodeId;
     if (!isHere) assertReachable(deps, node);

@@ -102,7 +102,7 @@ async function findTarget(
     assertPermitted(state, request, record);
     if (verb === "attach" && arrive(state, record, run, open)) hasStartedIt = true;
     if (value.phase === "CLOSED" || (run && record.started[run.attempt]))
-      return { record, driver, run, open, signal };
+      return { record, driver, run, open, signal, limits: request.limits };
     await sleep(ports.clock, pauseMs);
   }
 }

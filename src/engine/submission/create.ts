@@ -7,6 +7,7 @@ import { needsOf } from "../../core/placement/eligible.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Secrets } from "../access/secrets.ts";
+import type { Tokens } from "../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import type { Decisions } from "../consensus/decisions.ts";
@@ -39,6 +40,7 @@ interface CreatorDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly secrets: Secrets;
+  readonly tokens: Tokens;
   readonly replica: Replica;
   readonly gone: GoneNumbers;
   readonly members: Members;

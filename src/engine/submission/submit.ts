@@ -19,8 +19,9 @@ import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { withSealedEnvironment } from "../../core/task/sealed-environment.ts";
 import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
-import type { QueuedSubmission } from "../../core/task/submission.ts";
+import type { QueuedSubmission, Submission } from "../../core/task/submission.ts";
 import { withoutTimes } from "../../core/task/user-fields.ts";
+import { rightsWarnings, underRights } from "../access/task-rights.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
@@ -99,31 +100,36 @@ export function createSubmitter(deps: SubmitterDeps): Submitter {
 
 async function submit(
   deps: SubmitterDeps,
-  { publishTo, owner, sealed, ...submission }: QueuedSubmission,
+  { publishTo, owner, rights, sealed, ...submission }: QueuedSubmission,
   submittedBy: string,
 ): Promise<Accepted> {
-  const { ports } = deps;
   assertQueueNotFull(deps);
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
   const plain = { ...(await linkedSpec(deps, submission, submittedBy)), ...(owner && { owner }) };
   const linked = sealed ? withSealedEnvironment(plain, sealed) : plain;
-  const spec =
+  const asked =
     publishTo === undefined
       ? linked
       : withRequirements({ ...linked, publishTo }, [...(linked.requires ?? []), "notify"]);
+  const spec = underRights(deps, asked, rights);
   assertClusterSupports(deps, spec);
   assertPoolKnown(spec, (name) => deps.named.get("pool", name));
   assertGangFitsPool(spec, (name) => deps.named.get("pool", name));
-  if (spec.key !== undefined) {
-    const source = { kind: "key", namespace: "", key: spec.key } as const;
-    const keyed = await deps.keyedSubmitter.submit(taskIdOf(ports.hash, source), {
-      submission,
-      spec,
-    });
-    return { ...keyed, warnings: keyed.created ? warningsOnNew(deps, spec, keyed.record) : [] };
-  }
-  return accept(deps, spec);
+  const accepted = await acceptOnce(deps, submission, spec);
+  if (!accepted.created) return accepted;
+  return { ...accepted, warnings: [...accepted.warnings, ...rightsWarnings(deps, asked, rights)] };
+}
+
+async function acceptOnce(
+  deps: SubmitterDeps,
+  submission: Submission,
+  spec: TaskSpec,
+): Promise<Accepted> {
+  if (spec.key === undefined) return accept(deps, spec);
+  const id = taskIdOf(deps.ports.hash, { kind: "key", namespace: "", key: spec.key });
+  const keyed = await deps.keyedSubmitter.submit(id, { submission, spec });
+  return { ...keyed, warnings: keyed.created ? warningsOnNew(deps, spec, keyed.record) : [] };
 }
 
 async function accept(deps: SubmitterDeps, spec: TaskSpec, retry?: RetryFacts): Promise<Accepted> {

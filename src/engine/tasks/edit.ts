@@ -1,4 +1,6 @@
 import { withChanger } from "../../core/access/caller.ts";
+import type { Rights } from "../../core/access/owner.ts";
+import { changesWhatRuns } from "../../core/access/restriction.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures, pipelinesFeature } from "../../core/features.ts";
 import { answered } from "../../core/group/approval.ts";
@@ -11,10 +13,16 @@ import type { Command } from "../../core/register/commands.ts";
 import type { Revisions } from "../../core/register/revision.ts";
 import type { ClaimedValue, Content, OpenValue } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edit.ts";
+import {
+  assertKeepsMembers,
+  changedFields,
+  editSpec,
+  type TaskEdit,
+} from "../../core/task/edit.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { requiring, specHash, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
+import { underRights } from "../access/task-rights.ts";
 import { createKeyedQueue, type KeyedQueue } from "../base/keyed-queue.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
@@ -54,7 +62,13 @@ export interface Editor {
    * @throws TRANSITION_ILLEGAL if the task was claimed, unless `isAmendment`
    * @throws TASK_CHANGED if the task is at another revision
    */
-  edit(id: TaskId, edit: TaskEdit, revisions?: Revisions, by?: string): Promise<TaskRecord>;
+  edit(
+    id: TaskId,
+    edit: TaskEdit,
+    revisions?: Revisions,
+    by?: string,
+    rights?: Rights,
+  ): Promise<TaskRecord>;
   /** @throws TRANSITION_ILLEGAL, TASK_CHANGED */
   setPaused(id: TaskId, paused: boolean, revisions?: Revisions): Promise<TaskRecord>;
   /** Decides that a group is cancelled. Its voters then cancel the members, and close it. */
@@ -96,11 +110,11 @@ export function createEditor(deps: EditorDeps): Editor {
   const queue = createKeyedQueue<LiveTask>();
   const apply = (id: TaskId, change: Change) => applyChange(deps, queue, id, change);
   return {
-    async edit(id, given, revisions, by) {
+    async edit(id, given, revisions, by, rights) {
       const before = deps.replica.live(id)?.working.decided;
       const edit =
         before?.value.phase === "OPEN" ? await withDriverChosen(deps, before.spec, given) : given;
-      return apply(id, editChange(deps, edit, revisions, by));
+      return apply(id, editChange(deps, edit, revisions, { by, rights }));
     },
     setPaused: async (id, paused, revisions) => apply(id, pauseChange(paused, revisions)),
     cancelGroup: async (id, revisions) =>
@@ -261,11 +275,12 @@ function editChange(
   deps: EditorDeps,
   edit: TaskEdit,
   revisions: Revisions,
-  by: string | undefined,
+  { by, rights }: { readonly by: string | undefined; readonly rights: Rights | undefined },
 ): Change {
   const tooLate = (record: TaskRecord): BlanketError => alreadyClaimed(deps, record);
   function contentOf(edited: TaskSpec): Content {
-    const spec = withChanger(edited, by);
+    const isNewWork = changesWhatRuns(changedFields(edit));
+    const spec = withChanger(isNewWork ? underRights(deps, edited, rights) : edited, by);
     return { hash: specHash(deps.ports.hash, spec), spec };
   }
   return {

@@ -1,14 +1,26 @@
 import type { Bearer } from "../../core/access/caller.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
-import type { RevokedToken, TokenView, UnconfirmedNodes } from "../../core/access/token-view.ts";
+import type { CreatedToken, RevokedToken, TokenView } from "../../core/access/token-view.ts";
 
-/** Authenticates requests and manages access tokens. */
-export interface AccessControl {
+/** Authenticates requests. */
+export interface BearerControl {
   /**
    * The caller that a bearer token identifies. Undefined if it is invalid, expired or revoked.
    * @throws NODE_SYNCING if the token is unknown and this node has not finished its first sync
    */
   bearerOf(token: string): Bearer | undefined;
+  /**
+   * The limits of a local caller that says it runs in this task. They only take rights away, so the
+   * claim needs no proof. Undefined if the task has none.
+   * @throws TOKEN_INVALID if the task's token was revoked
+   */
+  bearerOfTask(id: string): Bearer | undefined;
+  /** Whether this node knows the token as one that is or was valid. */
+  wasIssued(token: string): boolean;
+}
+
+/** Manages access tokens. */
+export interface AccessControl extends BearerControl {
   /** Valid and expired tokens, oldest first. */
   accessTokens(): readonly TokenView[];
   /**
@@ -16,10 +28,7 @@ export interface AccessControl {
    * is returned only this once.
    * @throws TOKEN_EXISTS, FIELD_INVALID, QUEUE_FULL, FEATURE_UNSUPPORTED
    */
-  createAccessToken(
-    request: NewToken,
-    createdBy: string,
-  ): Promise<TokenView & UnconfirmedNodes & { readonly token: string }>;
+  createAccessToken(request: NewToken, createdBy: string): Promise<CreatedToken>;
   /**
    * Permanently revokes a token on all nodes, by name, id or unique id prefix. With `stoppedBy`,
    * it also pauses the token's schedules and cancels its tasks, even if it was revoked earlier.

@@ -1,3 +1,4 @@
+import type { Rights } from "../../core/access/owner.ts";
 import type { BackfillRequest, ScheduleSettings } from "../../core/schedule/change.ts";
 import type { ScheduleDefinition } from "../../core/schedule/schedule.ts";
 import type {
@@ -44,7 +45,7 @@ export interface ScheduleControl {
   /** Its runs remain. */
   removeSchedule(name: string): Promise<ScheduleView>;
   /** Starts one run now, or one for each of the schedule's nodes. */
-  runSchedule(name: string, by: string): Promise<readonly TaskView[]>;
+  runSchedule(name: string, by: string, rights?: Rights): Promise<readonly TaskView[]>;
   /** @throws FIELD_INVALID, QUEUE_FULL */
   backfillSchedule(
     name: string,

@@ -36,6 +36,8 @@ export interface NodeStatus extends Omit<HostStatus, "diskUsedBytes"> {
   /** Disk space taken by this node's archived tasks. */
   readonly archiveBytes: number;
   readonly peers: readonly string[];
+  /** The nodes on which a task can get around the limits of its token, if any token has limits. */
+  readonly unconfined?: readonly string[];
   /** Set while a restore of the cluster is incomplete, or has not been resumed. */
   readonly restore?: "loading" | "paused";
   /** Absent if the node has none. */

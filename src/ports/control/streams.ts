@@ -1,3 +1,4 @@
+import type { CallerLimits } from "../../core/access/rights.ts";
 import type { Frame } from "../../core/stream/frames.ts";
 import type { StreamVerb } from "../../core/stream/request.ts";
 
@@ -7,6 +8,7 @@ export interface StreamCall {
   /** The caller's name, by which its streams are counted. */
   readonly by: string;
   readonly isAdmin: boolean;
+  readonly limits?: CallerLimits | undefined;
   readonly signal: AbortSignal;
 }
 

@@ -8,6 +8,7 @@ import {
 } from "../../core/resources/enforcement.ts";
 import { counted, countText } from "../count.ts";
 import { enforcementText } from "../node-limits.ts";
+import { unconfinedText } from "../owners.ts";
 import { findingOn } from "./finding.ts";
 import { diskFinding, keeperFinding } from "./nodes.ts";
 
@@ -21,6 +22,7 @@ export interface OwnFacts {
     readonly problems: readonly string[];
     readonly disk: NodeView["disk"];
     readonly archiveBytes: number;
+    readonly unconfined?: readonly string[];
     readonly restore?: "loading" | "paused";
     readonly tasks: { readonly HELD?: number };
     readonly openFilesMax: number;
@@ -54,6 +56,7 @@ export function ownFindings(facts: OwnFacts): readonly Finding[] {
     filesRule,
     portRule,
     accessRule,
+    confinementRule,
     heldRule,
   ];
   return [
@@ -138,6 +141,10 @@ function accessRule({ config }: OwnFacts, finding: Build): readonly Finding[] {
   const risk = config["taskUser"] ? "administer it, and so can its tasks" : "run commands as root";
   const text = `the node runs as root with local_access = "all", so any local user can ${risk}; set local_access = "owner"`;
   return [finding("note", "access", text)];
+}
+
+function confinementRule({ status: { unconfined } }: OwnFacts): readonly Finding[] {
+  return unconfined ? [findingOn("cluster")("warning", "access", unconfinedText(unconfined))] : [];
 }
 
 function pluginFinding(plugin: PluginStatus, finding: Build): Finding {

@@ -216,6 +216,12 @@ describe("who guesses tokens", () => {
     expect(await outcome(look, from("2001:db8::1", "read"), guessed)).toEqual([200, ""]);
   });
 
+  it("is not someone who repeats a revoked token", async () => {
+    for (let count = 0; count < 11; count += 1)
+      expect(await outcome(look, from("192.0.2.8", "revoked"))).toEqual([401, "TOKEN_INVALID"]);
+    expect(await outcome(look, from("192.0.2.8", "read"))).toEqual([200, ""]);
+  });
+
   it("on the node's own machine does not shut out the tasks there", async () => {
     for (let guess = 0; guess < 20; guess += 1) {
       expect(await outcome(look, { authorization: "Bearer no" })).toEqual([401, "TOKEN_INVALID"]);
@@ -229,6 +235,26 @@ describe("who guesses tokens", () => {
     for (let guess = 0; guess < 10; guess += 1) await outcome(look, behind("no"), proxied);
     expect((await outcome(look, behind("read"), proxied))[0]).toBe(429);
     expect(await outcome(look, { authorization: "Bearer read" }, proxied)).toEqual([200, ""]);
+  });
+});
+
+describe("a task with the rights of its submitter", () => {
+  const tokens = { method: "GET", path: "/token/" } as const;
+  beforeAll(() => {
+    rest.control.bearers.set(task, { kind: "token", name: "ada", scope: "submit", task });
+  });
+
+  it("has them with its credential, or if it only names itself", async () => {
+    for (const headers of [{ authorization: `Bearer ${task}` }, { "blanket-task": task }])
+      expect(await outcome(tokens, headers)).toEqual([403, "SCOPE_EXCEEDED"]);
+    const explicit = { "blanket-task": task, authorization: "Bearer admin" };
+    expect(await outcome(tokens, explicit)).toEqual([200, ""]);
+  });
+
+  it("has none on another machine", async () => {
+    expect(await outcome(tokens, outside(task))).toEqual([401, "TOKEN_INVALID"]);
+    const named = { ...outside(), "blanket-task": task };
+    expect(await outcome(tokens, named)).toEqual([401, "TOKEN_REQUIRED"]);
   });
 });
 

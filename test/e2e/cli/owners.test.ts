@@ -103,6 +103,29 @@ it("gives a schedule's runs, and the tasks that they submit, to its creator", as
   await client.removeSchedule("parent");
 });
 
+it("holds a task to its token's limits, and `token rm --stop` finds its work", async () => {
+  const { token } = await person("pupil", "--name", "pupil", "--own", "--max-priority", "0");
+  const script = `blanket whoami --json; blanket run -q --priority 9 -- true; echo $?
+    blanket submit echo_task -q -t nowhere; blanket schedule add kid @yearly -- true >&2`;
+  const [, caller, code, child] = /^([^]*\})\n(\d+)\n(\S+)\n$/.exec(
+    (await cli.blanket("run", "--token", token, "--follow", "--", script)).out,
+  );
+  expect(JSON.parse(caller)).toMatchObject({ name: "pupil", scope: "submit", own: true });
+  expect(code).toBe("5");
+  expect((await cli.blanket("doctor")).out).toMatch(/ access  .*task_user/);
+  const work = JSON.parse((await cli.blanket("token", "rm", "pupil", "--stop", "--json")).out);
+  expect(work).toMatchObject({ schedules: ["kid"], tasks: [child] });
+  await node.reaches(child, "STOPPED");
+});
+
+it("gives a limited token no more rights in a task that it enters", async () => {
+  const { token } = await person("tutor", "--max-priority", "5");
+  const id = await cli.sleeping();
+  const entered = await cli.blanket("exec", "--token", token, id, "--", "blanket", "token");
+  expect(entered).toMatchObject({ code: 5, out: "" });
+  await cli.blanket("cancel", id);
+});
+
 describe("local callers", () => {
   needs("curl");
   skipUnless(process.getuid() === 0, "needs root");

@@ -1,6 +1,6 @@
 /**
  * Goal: `local_access` admits exactly the documented Unix users, and tasks of a `task_user` reach
- * neither the node's files nor its API.
+ * neither the node's files nor more of its API than their own work.
  * Method: a real root node, and curl run as real users. The test creates one user and deletes it.
  *
  * @module-tag smoke
@@ -165,6 +165,16 @@ describe("a node that runs as root", () => {
       const create = `--json '{"scope":"admin"}' $BLANKET_URL/token/`;
       const script = `${curl} ${create}; ${own} ${create}; ${own} $BLANKET_URL/task/$BLANKET_TASK_ID`;
       expect(await run(script)).toMatchObject({ out: "401 403 200 " });
+    });
+
+    it("lets a task submit its own work, and no more", async () => {
+      const { id: foreign } = await node.submit({ type: "echo_task", tags: ["nowhere"] });
+      const created = await node.request("POST", "/token/", { scope: "admin", name: "ada" });
+      const curl = `curl -s -o /dev/null -w '%{http_code} ' -H "Authorization: Bearer $BLANKET_SUBMITTER_TOKEN"`;
+      const script = `${curl} --json '{"type":"echo_task"}' $BLANKET_URL/task/
+        ${curl} -X PUT $BLANKET_URL/task/${foreign}/cancel; ${curl} $BLANKET_URL/token/`;
+      const { token } = await created.json();
+      expect(await run(script, "--token", token)).toMatchObject({ out: "201 403 403 " });
     });
 
     it("keeps every file of the node from a task, old or new", async () => {

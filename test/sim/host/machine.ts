@@ -124,6 +124,7 @@ export interface MachineOptions {
   readonly tags: readonly string[];
   readonly slots: number;
   readonly fairShare?: boolean;
+  readonly confinesTasks?: boolean;
   readonly capacity?: Capacity | undefined;
   readonly retention?: NodeRetention;
   readonly channels?: Readonly<Record<string, ChannelConfig>>;
@@ -229,6 +230,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       channels,
       capacity,
       fairShare: options.fairShare,
+      confinesTasks: options.confinesTasks,
       ...(options.transfers && { largeBytes }),
       ...options.borrowing,
     });

@@ -15,7 +15,7 @@ from http.client import HTTPConnection, HTTPSConnection
 from urllib.parse import SplitResult, unquote, unquote_to_bytes
 
 from ._errors import BlanketError
-from ._settings import DEFAULT_PORT, Settings, proxy_for, shown
+from ._settings import DEFAULT_PORT, Settings, proxy_for, shown, submitter_token
 
 # A router may forget an idle connection without closing it.
 IDLE_SECONDS_MAX = 30
@@ -28,15 +28,16 @@ class Node:
         self.prefix = "" if self.is_ssh else address.path
         self.has_answered = False
         self.headers = {}
-        if settings.token:
-            self.headers["Authorization"] = f"Bearer {settings.token}"
+        of_task = None if settings.token else submitter_token(address)
+        if token := settings.token or of_task:
+            self.headers["Authorization"] = f"Bearer {token}"
         elif address.username is not None and not self.is_ssh:
             self.headers["Authorization"] = _basic(address)
         if task := os.getenv("BLANKET_TASK_ID"):
             self.headers["Blanket-Task"] = task
         self._address = address
         self._tls = _tls_context(settings) if address.scheme == "https" else None
-        self._proxy = proxy = proxy_for(address)
+        self._proxy = proxy = None if of_task else proxy_for(address)
         self._for_proxy = {"Proxy-Authorization": _basic(proxy)} if proxy and proxy.username else {}
         if proxy and not self._tls:
             self.prefix = self.url

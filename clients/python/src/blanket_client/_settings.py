@@ -44,6 +44,12 @@ def resolve(url: str | None, token: str | None, ca: str | None, context: str | N
     return Settings(addresses, token or None, ca, None if ca else stored.get("ca"))
 
 
+def submitter_token(address: SplitResult) -> str | None:
+    """Inside a task, the credential with its submitter's rights, if this is the task's node."""
+    is_own_node = shown(address) == os.getenv("BLANKET_SUBMITTER_URL")
+    return os.getenv("BLANKET_SUBMITTER_TOKEN") if is_own_node else None
+
+
 def parse_addresses(text: str) -> list[SplitResult]:
     # A comma before an @ is part of a password, unless a scheme begins another address first.
     parts = [part.strip() for part in re.split(r",(?!(?:(?!://).)*@)", text) if part.strip()]

@@ -49,7 +49,7 @@ export function identifyActors(app: FastifyInstance, control: Control): void {
   });
 }
 
-/** A client inside a task names that task. It has every right anyway, so that needs no proof. */
+/** A task without limits names itself. It has every right anyway, so that needs no proof. */
 function actorOf(control: OwnerControl, request: FastifyRequest): Actor {
   const { caller, unixUser, headers } = request;
   if (caller?.kind === "token") return caller;

@@ -88,6 +88,12 @@ export function isTrusted(policy: LocalPolicy, { unixUser }: FastifyRequest): bo
   return unixUser !== undefined && isOwner(policy.owners, unixUser);
 }
 
+/** Whether the caller is known to be a Unix user that does not run the node's tasks. */
+export function isOtherUser(policy: LocalPolicy, { unixUser }: FastifyRequest): boolean {
+  if (policy.mode !== "owner" || unixUser === undefined) return false;
+  return unixUser.userId !== policy.owners.taskUserId && !isOwner(policy.owners, unixUser);
+}
+
 /** Whether this is the token that the node keeps in its data directory. */
 export function isLocalToken(policy: LocalPolicy, text: string): boolean {
   return policy.mode === "token" && isSameSecret(text, policy.token);

@@ -43,6 +43,7 @@ export function serveCaller(
       owner: actor.owner,
       own: actor.own ?? false,
       maxPriority: actor.maxPriority ?? null,
+      ...(caller?.kind === "token" && caller.task && { task: caller.task }),
       node: control.status().node,
     } satisfies CallerView;
   });

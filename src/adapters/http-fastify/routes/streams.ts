@@ -17,11 +17,11 @@ import { decodeFrame, encodeFrame, type Frame } from "../../../core/stream/frame
 import type { AccessControl } from "../../../ports/control/access.ts";
 import type { StreamControl } from "../../../ports/control/streams.ts";
 import { audit } from "../audit.ts";
-import { isAdmin, isRevoked, submitterOf } from "../callers.ts";
+import { isAdmin, isRevoked, limitsOf, submitterOf } from "../callers.ts";
 import type { Hold } from "../hold.ts";
 import { type RouteDeps, serve } from "../serve.ts";
 
-type Deps = RouteDeps<StreamControl & Pick<AccessControl, "bearerOf">>;
+type Deps = RouteDeps<StreamControl & Pick<AccessControl, "bearerOf" | "bearerOfTask">>;
 type Connect = Awaited<ReturnType<StreamControl["openStream"]>>;
 
 const routes = [
@@ -81,6 +81,7 @@ function callOf(request: FastifyRequest<{ Params: { id: string } }>, { signal }:
     idOrPrefix: request.params.id,
     by: submitterOf(request),
     isAdmin: isAdmin(request),
+    limits: limitsOf(request),
     signal,
   };
 }

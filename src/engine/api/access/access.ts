@@ -1,17 +1,16 @@
 import { isValid, type AccessToken } from "../../../core/access/access-token.ts";
-import { reservedNames, type Bearer } from "../../../core/access/caller.ts";
-import { credentialText, isSameSecret, readCredential } from "../../../core/access/credential.ts";
+import { reservedNames } from "../../../core/access/caller.ts";
+import { credentialText } from "../../../core/access/credential.ts";
 import type { NewToken } from "../../../core/access/new-token.ts";
-import { ownerLimitsOf } from "../../../core/access/owner.ts";
+import { isLimited, ownerLimitsOf } from "../../../core/access/owner.ts";
 import type { TokenView } from "../../../core/access/token-view.ts";
-import { canonicalText } from "../../../core/canonical.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { ownersFeature } from "../../../core/features.ts";
 import { hexOf } from "../../../core/ids.ts";
 import { limits } from "../../../core/limits.ts";
 import { rfc3339 } from "../../../core/rfc3339.ts";
 import type { AccessControl } from "../../../ports/control/access.ts";
-import { isOwnCredential } from "../../access/task-credential.ts";
+import { unconfinedNodes } from "../../access/task-rights.ts";
 import { broadcastToken } from "../../access/token-sync.ts";
 import type { Tokens } from "../../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../../base/ports.ts";
@@ -19,6 +18,7 @@ import { assertReady, assertLoaded, type Session } from "../../base/session.ts";
 import type { Runs } from "../../execution/runs.ts";
 import { assertClusterSupports } from "../../membership/feature-gate.ts";
 import type { Members } from "../../membership/members.ts";
+import { createBearerApi, hashOf } from "./bearers.ts";
 import { tokenWork, type TokenWorkDeps } from "./token-work.ts";
 
 interface AccessApiDeps extends TokenWorkDeps {
@@ -33,7 +33,7 @@ interface AccessApiDeps extends TokenWorkDeps {
 export function createAccessApi(deps: AccessApiDeps): AccessControl {
   const { tokens } = deps;
   return {
-    bearerOf: (text) => bearerOf(deps, text),
+    ...createBearerApi(deps),
     accessTokens() {
       assertLoaded(deps);
       const active = tokens.all().filter(({ revoked }) => !revoked);
@@ -51,7 +51,13 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
       await tokens.merge([token]);
       const untold = await broadcastToken(deps, token);
       const text = credentialText({ kind: "access", id: token.id, secret });
-      return { ...toView(token), token: text, untold };
+      const unconfined = isLimited(token) ? unconfinedNodes(deps) : [];
+      return {
+        ...toView(token),
+        token: text,
+        untold,
+        ...(unconfined.length > 0 && { unconfined }),
+      };
     },
     async removeAccessToken(nameOrId, stoppedBy) {
       assertReady(deps);
@@ -61,43 +67,6 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
       return { ...toView(token), untold, ...(await tokenWork(deps, token.name, stoppedBy)) };
     },
   };
-}
-
-function bearerOf(deps: AccessApiDeps, text: string): Bearer | undefined {
-  const credential = readCredential(text);
-  if (credential === undefined) return undefined;
-  if (credential.kind === "task") {
-    const { kind, id, attempt } = credential;
-    const isRunning = deps.runs.has(id, attempt);
-    return isRunning && isOwnCredential(deps, credential) ? { kind, id } : undefined;
-  }
-  assertLoaded(deps);
-  const { tokens, ports, session } = deps;
-  const token = tokens.get(credential.id);
-  if (token === undefined) {
-    if (session.isSyncing) throw stillSyncing(deps);
-    return undefined;
-  }
-  const { name, scope, types, user: owner = name } = token;
-  const secretMatches = isSameSecret(hashOf(deps, credential.secret, token), token.hash);
-  if (!secretMatches || !isValid(token, ports.clock.now())) return undefined;
-  return { kind: "token", name, scope, owner, ...(types && { types }), ...ownerLimitsOf(token) };
-}
-
-function stillSyncing({ options }: AccessApiDeps): BlanketError {
-  return new BlanketError(
-    "NODE_SYNCING",
-    `${options.name} has just joined and does not have all access tokens yet; try again in a moment, or use another node.`,
-  );
-}
-
-/**
- * The hash covers the token's limits. A version that ignores one of them computes another hash, and
- * rejects the token instead of granting it too much.
- */
-function hashOf({ ports }: AccessApiDeps, secret: string, token: NewToken): string {
-  const limited = [...(token.types ?? []), ...Object.entries(ownerLimitsOf(token))];
-  return ports.hash(canonicalText(["access token", secret, ...limited]));
 }
 
 function newToken(

@@ -43,7 +43,7 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
       applyType: (update, by) => api.applyType(update, by, actor.owner),
       async submit(given, by) {
         const result = await api.submit(
-          { ...(await capped(deps, actor, given)), owner: actor.owner },
+          { ...(await capped(deps, actor, given)), owner: actor.owner, rights: actor.rights },
           by,
         );
         const foreign = ifForeign(actor, "the task with this key", result.task.owner);
@@ -135,15 +135,18 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
     pause: recorded("paused", api.pause),
     resume: recorded("resumed", api.resume),
     remove: async (id, ...rest) => api.remove(await own(id), ...rest),
-    async edit(reference, edit, ...rest) {
+    async edit(reference, edit, revisions, by) {
       if (edit.priority !== undefined) assertPriority(actor, edit.priority ?? 0);
       const { id } = await editable(reference, edit);
-      return recorded("edited", api.edit)(id, edit, ...rest);
+      return recorded("edited", api.edit)(id, edit, revisions, by, actor.rights);
     },
     async retry(reference, by, isForced, revisions, options = {}) {
       const { id, decided } = await editable(reference, options.edit ?? {});
       assertPriority(actor, options.edit?.priority ?? decided.spec.priority);
-      const task = await api.retry(id, by, isForced, revisions, options);
+      const task = await api.retry(id, by, isForced, revisions, {
+        ...options,
+        rights: actor.rights,
+      });
       const noted = !options.isDryRun && (await note(deps, actor, id, "retried"));
       return { ...task, ...(task.id === id && noted) };
     },
@@ -187,9 +190,19 @@ function changingSchedules(deps: OwnerApiDeps, actor: Actor, api: ActorControl):
   async function allowed(name: string, settings: ScheduleSettings): Promise<ScheduleSettings> {
     const { definition } = settings;
     // A token can pause a schedule whose priority it could not have set.
-    if (sameData(definition.task, taskOf(name))) return settings;
+    if (sameData(definition.task, taskOf(name))) return { ...settings, rights: renewed(name) };
     const task = await capped(deps, actor, definition.task);
-    return { ...settings, definition: { ...definition, task }, owner: actor.owner };
+    return {
+      ...settings,
+      definition: { ...definition, task },
+      owner: actor.owner,
+      rights: actor.rights,
+    };
+  }
+  /** An owner who resumes a schedule with a new token moves it to that token. */
+  function renewed(name: string): Actor["rights"] {
+    const schedule = deps.named.get("schedule", name);
+    return schedule?.rights && scheduleOwner(schedule) === actor.owner ? actor.rights : undefined;
   }
   function withOwnerNamed(saved: SavedSchedule): SavedSchedule {
     const foreign = ifForeign(actor, "this schedule, like its runs,", saved.schedule.owner);
@@ -201,7 +214,7 @@ function changingSchedules(deps: OwnerApiDeps, actor: Actor, api: ActorControl):
     editSchedule: async (name, edit, by) =>
       api.editSchedule(own(name), async (before) => allowed(own(name), await edit(before)), by),
     removeSchedule: async (name) => api.removeSchedule(own(name)),
-    runSchedule: async (name, by) => api.runSchedule(runnable(name), by),
+    runSchedule: async (name, by) => api.runSchedule(runnable(name), by, actor.rights),
     backfillSchedule: async (name, ...rest) => api.backfillSchedule(runnable(name), ...rest),
   };
 }

@@ -12,6 +12,7 @@ import {
   isPassed,
   withoutOtherTasks,
 } from "../../../core/access/restriction.ts";
+import { driverWithin } from "../../../core/access/rights.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { EventView } from "../../../core/events/event.ts";
 import type { DependencyRequest } from "../../../core/group/dependency.ts";
@@ -165,12 +166,12 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
             : error;
         });
     },
-    async edit(idOrPrefix, edit, revisions, by) {
+    async edit(idOrPrefix, edit, ...rest) {
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
       const rules = await fetchAllRules(deps, decided.spec.type);
       await assertEditAllowed(deps, rules, edit);
       if ((decided.spec.step ?? decided.spec.member?.step) !== undefined) assertStepKept(edit);
-      return api.edit(id, edit, revisions, by);
+      return api.edit(id, edit, ...rest);
     },
     async retry(idOrPrefix, submittedBy, isForced, revisions, asked = {}) {
       // The copy is this token's submission, even if another caller submitted the original.
@@ -205,7 +206,7 @@ async function assertSpecAllowed(deps: RestrictedApiDeps, rules: InputRules, spe
   const chosen = spec.workflow?.given ? spec.workflow.given.resources : resources;
   assertInputAllowed(rules, {
     ...options,
-    ...(driver !== undefined && driver !== rules.driver && { driver }),
+    ...(driver !== undefined && driver !== driverWithin(spec.rights, rules.driver) && { driver }),
     ...(chosen && { resources: chosen }),
     files,
   });
