@@ -182,7 +182,7 @@ async function build(
   const [paths, routes] = [collectPaths(app), collectRoutes(app)];
   answerUnknownRoutes(app, paths);
   acceptUploads(app, meter);
-  const holds = createHolds(stopping);
+  const holds = createHolds(deps, stopping);
   deps.metrics.gauge("streams_open", holds.open);
   const routeDeps = { ...deps, holds, stopping, uploadBytesMax, spareBytes };
   await serveResources(app, routeDeps, sendLongList);

@@ -67,3 +67,17 @@ describe("GET /events", () => {
     });
   });
 });
+
+it("ends a stream once its token is no longer valid", async () => {
+  const { control, clock } = rest;
+  control.bearers.set("ci", { kind: "token", name: "ci", scope: "read" });
+  control.happened = [{ kind: "idle", position }];
+  const headers = { authorization: "Bearer ci" };
+  const answer = (await rest.open("GET", "/events", { headers })).resume();
+  clock.advance(5_000);
+  expect((await rest.ask("GET", "/whoami")).status).toBe(200);
+  expect(control.open).toBe(1);
+  control.bearers.delete("ci");
+  clock.advance(1_000);
+  await eventually("the stream ends", () => answer.complete);
+});

@@ -47,7 +47,7 @@ export function serveExportImport(
 
   serve(app, listArchived, async (request, reply) => {
     const { filter, page } = parseTaskQuery(request.query);
-    const hold = holds.hold(reply);
+    const hold = holds.hold(reply, "finite");
     try {
       const tasks = await controlFor(request, control).archived(filter, page, hold.signal);
       // Shutdown aborts the search, and a partial result must not look complete.

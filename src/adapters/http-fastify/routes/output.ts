@@ -54,7 +54,7 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
   serve(app, logOrder, ({ params, query }) => control.logOrder(params.id, query.attempt));
 
   serve(app, packResults, async ({ params, query }, reply) => {
-    const hold = deps.holds.hold(reply);
+    const hold = deps.holds.hold(reply, "finite");
     try {
       const { attempt, have, ...rest } = query;
       const part = { ...rest, ...(have && { have: have.split(",") }) };
@@ -117,7 +117,7 @@ function serveFollow(
 function serveSearch(app: FastifyInstance, { control, holds }: RouteDeps<LogControl>): void {
   serve(app, searchLog, async ({ params, query: { stream = "both", ...query } }, reply) => {
     if (!isSearchText(query.text)) throw invalid("text", `text is not valid; ${searchTextAdvice}.`);
-    const hold = holds.hold(reply);
+    const hold = holds.hold(reply, "finite");
     try {
       const request = { ...query, streams: streamsOf(stream) };
       const findings = await control.searchLog(params.id, request, hold.signal);
