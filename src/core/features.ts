@@ -29,6 +29,9 @@ export const hooksFeature = "hooks";
 /** The node searches its logs for another node. */
 export const logSearchFeature = "log-search";
 
+/** The option `oomPolicy`, and the key `oom_policy` of a type. */
+export const oomPolicyFeature = "oom-policy";
+
 /** Access tokens with a user, `own` or `maxPriority`. */
 export const ownersFeature = "owners";
 
@@ -110,6 +113,7 @@ export const supportedFeatures: readonly string[] = [
   batchesFeature,
   sealedFeature,
   rightsFeature,
+  oomPolicyFeature,
 ];
 
 /** A spec, or anything else that may require features. */

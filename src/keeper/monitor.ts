@@ -1,5 +1,6 @@
 import type { ProcessStat } from "../contract/proc/stat.ts";
 import type { LiveUsage } from "../core/resources/usage.ts";
+import { fatalKill } from "./limits/oom-kills.ts";
 import type { Run } from "./run.ts";
 import { setLongTimeout } from "./timer.ts";
 import { addCounters, addSample, liveUsageOf } from "./usage/meter.ts";
@@ -80,6 +81,7 @@ export function createMonitor({ all, members, breached }: MonitorDeps): Monitor 
     release(run, done) {
       if (run.guards.length === 0) return done();
       const usePeak = isBreached(run) || Date.now() - run.startedAt < sampleMs;
+      run.breach ??= fatalKill(run);
       for (const guard of run.guards) {
         const counters = guard.counters();
         addCounters(run.meter, counters, usePeak);

@@ -3,7 +3,7 @@ import type { StartLine } from "../contract/keeper/protocol.ts";
 import type { RunControl } from "../core/driver/control.ts";
 import type { RunEnd, RunFacts } from "../core/journal.ts";
 import { limits } from "../core/limits.ts";
-import { pidsLimitReached } from "../core/resources/breach.ts";
+import { pidsLimitReached, survivedKills } from "../core/resources/breach.ts";
 import { execPrefix } from "../core/stream/request.ts";
 import type { Reason } from "../core/task/causes.ts";
 import { type JournalLine, type PastRun, runKey } from "./journal-lines.ts";
@@ -71,6 +71,8 @@ export interface Run extends RunName {
   checkedAtMs: number;
   /** The reason why a limit ends the run. */
   breach: Reason | undefined;
+  /** The processes that were killed for lack of memory while the rest went on. */
+  oomKills: { readonly reason: Reason; readonly count: number } | undefined;
   /** The `pids` limit kept it from starting a process or thread. */
   wasForkRefused: boolean;
   readonly meter: Meter;
@@ -121,6 +123,7 @@ export function createRun(init: RunInit): Run {
     guards: [],
     checkedAtMs: 0,
     breach: undefined,
+    oomKills: undefined,
     wasForkRefused: false,
     meter: createMeter(),
     control: undefined,
@@ -222,11 +225,12 @@ function breachesOf(run: Run, cause: RunEnd["cause"]): readonly Reason[] {
 }
 
 function reasonsOf(run: Run, cause: RunEnd["cause"], loss: Loss | undefined): readonly string[] {
-  const { beyondReach, killedLeftovers } = run;
+  const { beyondReach, killedLeftovers, oomKills, breach } = run;
   const reasons: string[] = [];
   if (cause === "lost") reasons.push("The keeper was killed, so the exit status is unknown.");
   if (cause === "lapsed")
     reasons.push("The attempt's lease expired because its node was cut off from the cluster.");
+  if (oomKills !== undefined && breach === undefined) reasons.push(survivedKills(oomKills.count));
   if (killedLeftovers !== undefined) reasons.push(leftoverText([...killedLeftovers.values()]));
   if (loss !== undefined) {
     const amount = loss.bytes > 0 ? `${loss.bytes} bytes` : "some";

@@ -37,6 +37,7 @@ test("a live node of 0.2.0 blocks the new features", async () => {
     ["amend", "edit", id, "--name", "renamed"],
     ["streams", "submit", "echo_task", "--tty"],
     ["streams", "submit", "echo_task", "--expose", "web"],
+    ["oom-policy", "submit", "echo_task", "--oom-policy", "continue"],
     ["streams", "apply", file],
     ["always", "schedule", "add", "service", "@always", "--type", "echo_task"],
   ];

@@ -63,6 +63,7 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     ports: [],
     addresses: {},
     outputs: [],
+    oomPolicy: null,
     pool: null,
     driver: null,
     image: null,

@@ -177,6 +177,22 @@ describe("podman", () => {
       expect(existsSync(own.pathOf(over?.id ?? "", "oom"))).toBe(false);
     });
 
+    it("with the OOM policy continue, tells of a kill and goes on", async () => {
+      const more = { resources: { memory: "40MB" }, oomPolicy: "continue" };
+      const hog = "dd if=/dev/zero of=/dev/null bs=100M count=1";
+      const id = await own.start(`${hog}; ${untilReleased}`, more);
+      await expect
+        .poll(
+          async () => (await own.node.request("GET", `/task/${id}/log/raw?stream=stderr`)).text(),
+          { timeout: 30_000 },
+        )
+        .toContain("killed a process: out of memory (limit 40 MB)");
+      writeFileSync(own.pathOf(id, "release"), "");
+      const reason = expect.stringContaining("1 process was killed");
+      expect(await own.ended(id)).toMatchObject({ state: "SUCCESS", reason });
+      expect(await own.run(hog, more)).toMatchObject({ state: "ERROR", cause: "out-of-memory" });
+    });
+
     it("finds a local image by its short name", async () => {
       expect(await own.run("true", { image: "tiny:1" })).toMatchObject({ state: "SUCCESS" });
     });

@@ -8,7 +8,9 @@ import {
   endExecScript,
   type Entry,
   entryOf,
+  type EntryOptions,
   homePath,
+  oomWatchPids,
   reportPath,
   stopScript,
 } from "./entry-script.ts";
@@ -76,7 +78,8 @@ export function engineRequest(request: DriverRequest, container: Container): Run
       `${runtime.name} needs an image name, not the path ${quoted(options.image)}.`,
     );
   }
-  const entry = engineEntry(request, container.account.name);
+  const limits = engineLimits(request, container);
+  const entry = engineEntry(request, container.account.name, { limits });
   const flags = [
     `--name=${name}`,
     `--label=${nodeLabel}=${host.nodeId}`,
@@ -88,7 +91,7 @@ export function engineRequest(request: DriverRequest, container: Container): Run
     `--shm-size=${options.shmBytes ?? request.limits?.memoryBytes ?? container.shmBytesDefault}`,
     ...(options.network === undefined ? [] : [`--network=${options.network}`]),
     ...userFlags(container),
-    ...limitFlags(engineLimits(request, container)),
+    ...limitFlags(limits),
     ...gpuFlags(runtime, gpusOf(request)),
     ...ioFlags(request, runtime),
     ...publishFlags(request, options),
@@ -110,11 +113,15 @@ export function engineRequest(request: DriverRequest, container: Container): Run
   };
 }
 
-function engineEntry(request: DriverRequest, user: string, isExec = false): Entry {
+function engineEntry(request: DriverRequest, user: string, options: EntryOptions): Entry {
   const gpus = gpusOf(request);
   // A container sees only its own GPUs, and numbers them from 0.
   const visible = gpus.length > 0 && { CUDA_VISIBLE_DEVICES: [...gpus.keys()].join(",") };
-  return entryOf({ ...request, environment: { ...request.environment, ...visible } }, user, isExec);
+  return entryOf(
+    { ...request, environment: { ...request.environment, ...visible } },
+    user,
+    options,
+  );
 }
 
 /** The keeper's request for a further command in a running container. @throws Refusal */
@@ -123,7 +130,7 @@ export function execRequest(
   { host, runtime, name, account }: Pick<Container, "host" | "runtime" | "name" | "account">,
 ): RunRequest {
   const { input: _input, limits: _limits, ...rest } = request;
-  const entry = engineEntry(request, account.name, true);
+  const entry = engineEntry(request, account.name, { isExec: true });
   const variables = [`BLANKET_EXEC=${request.id}`, ...Object.keys(entry.values)];
   const flags = [...ioFlags(request, runtime), ...variables.map((each) => `--env=${each}`)];
   const inside = [runtime.program, "exec"];
@@ -232,14 +239,14 @@ function userFlags({ host, options, account }: Container): readonly string[] {
   return [...flags, "--security-opt=no-new-privileges", "--cap-drop=all"];
 }
 
-function limitFlags({ memoryBytes, milliCpus, pids }: RunLimits): readonly string[] {
+function limitFlags({ memoryBytes, milliCpus, pids, oomPolicy }: RunLimits): readonly string[] {
+  const scriptPids = oomPolicy === "continue" ? 1 + oomWatchPids : 1;
   return [
     ...(memoryBytes === undefined
       ? []
       : [`--memory=${memoryBytes}`, `--memory-swap=${memoryBytes}`]),
     ...(milliCpus === undefined ? [] : [`--cpus=${milliCpus / 1_000}`]),
-    // One more, for the entry script.
-    ...(pids === undefined ? [] : [`--pids-limit=${pids + 1}`]),
+    ...(pids === undefined ? [] : [`--pids-limit=${pids + scriptPids}`]),
   ];
 }
 

@@ -4,6 +4,8 @@
  * cgroup is gone by the time the client exits.
  */
 
+import { oomNotice } from "../../core/resources/breach.ts";
+import type { RunLimits } from "../../core/resources/enforcement.ts";
 import { quoteWord } from "../../core/task-type/template.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import { quoted, Refusal } from "./options.ts";
@@ -55,11 +57,17 @@ export interface Entry {
 
 const neutralName = (index: number): string => `BLANKET_VALUE_${index}`;
 
+export interface EntryOptions {
+  readonly isExec?: boolean;
+  /** Those that the runtime enforces. */
+  readonly limits?: RunLimits;
+}
+
 /** @throws Refusal */
 export function entryOf(
   { argv, environment, masked = [], input }: DriverRequest,
   user: string,
-  isExec = false,
+  { isExec = false, limits = {} }: EntryOptions = {},
 ): Entry {
   const names = Object.keys(environment).filter((name) => !input?.inherited.includes(name));
   const odd = names.find((name) => !/^[A-Za-z_]\w*$/.test(name));
@@ -74,7 +82,7 @@ export function entryOf(
       "-c",
       isExec
         ? `${accountLines(user)}\n${restoreLines(names)}\nshift; exec "$@"`
-        : scriptFor(names, user),
+        : scriptFor(names, user, limits),
       "blanket",
       command[executorAt] ?? "",
       ...command,
@@ -89,7 +97,7 @@ export function entryOf(
  * shell's own stderr is closed, so that it does not add "Killed" to the log. After a stop it waits
  * for the remaining processes, which would die with it.
  */
-function scriptFor(names: readonly string[], user: string): string {
+function scriptFor(names: readonly string[], user: string, limits: RunLimits): string {
   return `dump() {
   for file; do
     while read -r line; do echo "$file $line"; done </sys/fs/cgroup/$file
@@ -100,6 +108,7 @@ trap : INT
 dump ${settingFiles} >>${reportPath}
 exec 3>&2 2>/dev/null
 ${accountLines(user)}
+${oomWatchLines(limits)}
 (
   exec 2>&3 3>&-
   ${restoreLines(names)}
@@ -113,6 +122,28 @@ status=$?
 while [ "$stopping$$" = 11 ] && kill -0 -1; do sleep 0.1 || sleep 1 || break; done
 { echo "exit $status"; dump ${counterFiles}; } >>${reportPath}
 exit $status`;
+}
+
+/** The processes of `oomWatchLines`: a shell and its `sleep`. */
+export const oomWatchPids = 2;
+
+/**
+ * The keeper cannot see the container's cgroup, so a loop inside tells the user of each kill. It
+ * runs only in a cgroup with the task's limit, and outlasts a signal that reaches its `sleep`.
+ */
+function oomWatchLines({ oomPolicy, memoryBytes }: RunLimits): string {
+  if (oomPolicy !== "continue" || memoryBytes === undefined) return "";
+  const notice = quoteWord(oomNotice("out-of-memory", memoryBytes, "a process"));
+  return `(
+  cd /sys/fs/cgroup && events=memory.events && read -r limit <memory.max ||
+    { events=memory/memory.oom_control; read -r limit <memory/memory.limit_in_bytes; }
+  seen=0
+  while [ "$limit" -le ${memoryBytes} ] && { sleep 1 || [ $? -gt 128 ]; }; do
+    while read -r key count; do
+      [ "$key" = oom_kill ] && [ "$count" != "$seen" ] && seen=$count && printf '\\n%s\\n' ${notice}
+    done <$events
+  done >&3
+) &`;
 }
 
 function accountLines(user: string): string {

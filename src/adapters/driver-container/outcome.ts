@@ -1,5 +1,10 @@
 import type { RunEnd } from "../../core/journal.ts";
-import { outOfMemory, pidsLimitReached } from "../../core/resources/breach.ts";
+import {
+  killedExitCode,
+  outOfMemory,
+  pidsLimitReached,
+  survivedKills,
+} from "../../core/resources/breach.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
 
 /** The numbers that the entry script wrote, by `NAME` or `NAME KEY`. */
@@ -43,6 +48,7 @@ export function outcomeOf(client: RunEnd, evidence: Evidence): RunEnd {
   const breach = how.breach ?? refusal?.cause ?? client.breach;
   return withReasons({ ...how, at, ...(breach && { breach }), ...usageOf(client, report) }, [
     reason,
+    survival(evidence),
     refusal?.text,
     unenforced(evidence),
     client.reason,
@@ -51,8 +57,10 @@ export function outcomeOf(client: RunEnd, evidence: Evidence): RunEnd {
 
 function commandEnd(
   { cause, exitCode, signal }: RunEnd,
-  { runtime, report, limits: { memoryBytes }, hasOomFile }: Evidence,
+  evidence: Evidence,
 ): { readonly how: Omit<RunEnd, "at">; readonly reason?: string } {
+  const { runtime, report, limits } = evidence;
+  const { memoryBytes } = limits;
   const own = report.get("exit");
   const client = {
     cause,
@@ -60,7 +68,7 @@ function commandEnd(
     ...(signal !== undefined && { signal }),
   };
   if (cause !== "exited") return { how: client };
-  if (hasOwnCgroup(report) && (hasOomFile || (figure(report, "oomKills") ?? 0) > 0)) {
+  if (oomKillsOf(evidence) > 0 && survival(evidence) === undefined) {
     const unlimited = { cause: "node-out-of-memory", text: "Killed: out of memory." } as const;
     const kill = memoryBytes === undefined ? unlimited : outOfMemory(memoryBytes);
     return { how: { cause, signal: "SIGKILL", breach: kill.cause }, reason: kill.text };
@@ -73,6 +81,18 @@ function commandEnd(
   }
   const reason = `After the command had ended, ${runtime} ${ended}, so the logs may be incomplete.`;
   return { how: { cause, exitCode: own }, reason };
+}
+
+function oomKillsOf({ report, hasOomFile }: Evidence): number {
+  return hasOwnCgroup(report) ? Math.max(Number(hasOomFile), figure(report, "oomKills") ?? 0) : 0;
+}
+
+/** The reason if the command went on after kills for lack of memory. */
+function survival(evidence: Evidence): string | undefined {
+  const kills = oomKillsOf(evidence);
+  const own = evidence.report.get("exit") ?? killedExitCode;
+  const wentOn = evidence.limits.oomPolicy === "continue" && own !== killedExitCode;
+  return wentOn && kills > 0 ? survivedKills(kills) : undefined;
 }
 
 /** The report's keys for each figure: that of cgroup v2, then that of v1. */

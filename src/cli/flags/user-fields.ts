@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 
 import type { UserFieldsBody } from "../../contract/rest/user-fields.ts";
 import { limits } from "../../core/limits.ts";
+import { oomPolicies, type OomPolicy } from "../../core/resources/oom-policy.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { OnLost } from "../../core/task/user-fields.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
@@ -42,6 +43,12 @@ export const userFieldFlags = {
   },
   retries: { kind: "text", value: "N", summary: "Retry a failed attempt up to N times." },
   ...resourceFlags,
+  "oom-policy": {
+    kind: "text",
+    value: "kill|continue",
+    summary:
+      "At the --memory limit, kill the task, or only its largest process and continue. Default: kill, but continue with `run -i`.",
+  },
   image: {
     kind: "text",
     value: "IMAGE",
@@ -145,6 +152,7 @@ const readers: {
   ports: ({ expose }) => expose && readList(expose),
   notify: readNotifyFlags,
   resources: readResourceFlags,
+  oomPolicy: (flags) => ifGiven(flags["oom-policy"], readOomPolicy),
   pool: ({ pool }) => pool,
   driver: ({ driver }) => driver,
   image: ({ image }) => image,
@@ -174,6 +182,12 @@ function readPairs(flag: string, texts: readonly string[]): Record<string, strin
 function readOnLost(text: string): OnLost {
   const choice = (["hold", "rerun", "skip"] as const).find((word) => word === text.toLowerCase());
   if (choice === undefined) throw invalidFlag("--on-lost", text, "use hold, rerun or skip");
+  return choice;
+}
+
+function readOomPolicy(text: string): OomPolicy {
+  const choice = oomPolicies.find((word) => word === text.toLowerCase());
+  if (choice === undefined) throw invalidFlag("--oom-policy", text, "use kill or continue");
   return choice;
 }
 

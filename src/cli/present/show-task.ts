@@ -165,9 +165,16 @@ function placeRows({ node, workerId, pid }: TaskView): readonly Row[] {
 }
 
 /** An older node sends none of these. */
-function streamRows({ tty, here, ports = [], addresses = {} }: Partial<TaskView>): readonly Row[] {
+function streamRows({
+  oomPolicy,
+  tty,
+  here,
+  ports = [],
+  addresses = {},
+}: Partial<TaskView>): readonly Row[] {
   const known = Object.entries(addresses).map((pair) => pair.join(" at "));
   return [
+    ...(oomPolicy ? [["OOM policy", oomPolicy] as const] : []),
     ...(tty ? [["terminal", "yes"] as const] : []),
     ...(here ? [["variables", "also those of its client, which are not stored"] as const] : []),
     ...(known.length > 0 ? known : ports).map((port): Row => ["port", harmless(port)]),

@@ -11,7 +11,9 @@ export function limitsFieldOf(line: Fields): { readonly limits?: RunLimits } {
   if (line["limits"] === undefined) return {};
   const fields = objectOf(line["limits"], "limits");
   const given = ["milliCpus", "memoryBytes", "pids"].filter((name) => fields[name] !== undefined);
-  return { limits: Object.fromEntries(given.map((name) => [name, countOf(fields, name)])) };
+  const amounts = Object.fromEntries(given.map((name) => [name, countOf(fields, name)]));
+  const { oomPolicy } = fields;
+  return { limits: { ...amounts, ...(oomPolicy === "continue" && { oomPolicy }) } };
 }
 
 export function enforcementOf(fields: Fields): Enforcement {

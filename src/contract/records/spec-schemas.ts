@@ -64,6 +64,7 @@ export const userFields = Type.Object({
   ),
   outputs: Type.Optional(texts),
   resources: Type.Optional(resources),
+  oomPolicy: Type.Optional(Type.Union([Type.Literal("kill"), Type.Literal("continue")])),
   pool: Type.Optional(text),
   driver: Type.Optional(text),
   image: Type.Optional(text),

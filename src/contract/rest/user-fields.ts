@@ -6,6 +6,7 @@ import { limits } from "../../core/limits.ts";
 import { outputPatternProblem } from "../../core/output/patterns.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
 import { describeBadPoolName, isPoolName } from "../../core/pool/rule.ts";
+import { oomPolicies } from "../../core/resources/oom-policy.ts";
 import { readResources, resourceNameProblem } from "../../core/resources/parse-resources.ts";
 import {
   type UserFieldName,
@@ -200,6 +201,17 @@ const restFields = {
       examples: [{}],
     }),
     parse: parseResources,
+  }),
+  oomPolicy: restField({
+    field: "oomPolicy",
+    body: Type.Enum(oomPolicies),
+    description:
+      "What happens at the memory limit: `kill` ends the task, and `continue` kills only its largest process. Overrides the type's.",
+    onNull: "restores the default, which is `continue` only for an interactive task",
+    view: Type.Union([Type.Enum(oomPolicies), Type.Null()], {
+      description: "What happens at the memory limit. Null for the default.",
+    }),
+    parse: (given) => given,
   }),
   pool: restField({
     field: "pool",

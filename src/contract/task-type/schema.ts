@@ -163,6 +163,12 @@ export const taskTypeSchema = Type.Object(
           "Run commands in bash with `set -euo pipefail`, so that any failing part fails them. Default: false.",
       }),
     ),
+    oom_policy: Type.Optional(
+      Type.Enum(["kill", "continue"], {
+        description:
+          "At the memory limit, kill the task, or only its largest process and continue. Default: kill.",
+      }),
+    ),
     tty: Type.Optional(
       Type.Boolean({ description: "Run the command on a pseudo-terminal. Default: false." }),
     ),

@@ -49,6 +49,7 @@ export function readSettings(name: string, document: TaskTypeDocument, note: Not
     ...(document.notify && { notify: readNotify(fromNotifyTable(document.notify), note) }),
     ...readOutputs(document, note),
     ...mergeResources(undefined, readResources(document.resources ?? {}, "task", note)),
+    ...(document.oom_policy && { oomPolicy: document.oom_policy }),
     ...readDriver(document),
   };
 }

@@ -95,6 +95,7 @@ export const stepSchema = Type.Object(
     outputs: typeKeys.outputs,
     optional_outputs: typeKeys.optional_outputs,
     strict_shell: typeKeys.strict_shell,
+    oom_policy: typeKeys.oom_policy,
     tty: typeKeys.tty,
     ports: typeKeys.ports,
     executor: typeKeys.executor,

@@ -141,6 +141,7 @@ function checkPackable({ work, items, creates }: Step, { note }: StepSource): vo
 const inlineKeys = [
   "executor",
   "strict_shell",
+  "oom_policy",
   "tty",
   "ports",
   "kill_grace",
@@ -205,6 +206,7 @@ function withDefaults(workflow: Settings, source: StepSource): Settings {
     ...(table.executor !== undefined && { executor: own.executor }),
     ...(own.requiresBash && { requiresBash: true }),
     ...(own.isStrictShell !== undefined && { isStrictShell: own.isStrictShell }),
+    ...(own.oomPolicy && { oomPolicy: own.oomPolicy }),
     ...(own.tty !== undefined && { tty: own.tty }),
     ...(own.ports && { ports: own.ports }),
     ...(table.kill_grace !== undefined && { killGraceMs: own.killGraceMs }),

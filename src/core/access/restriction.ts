@@ -204,6 +204,7 @@ export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free
   timeoutMs: "free",
   onLost: "free",
   retries: "free",
+  oomPolicy: "free",
   cwd: never("the directory can decide what the command runs", ""),
   pool: never("other task types share its permits", ", or set [concurrency] in the type's file"),
   tty: ofStreams,

@@ -84,7 +84,7 @@ export function uploadsOf(spec: TaskSpec): readonly FileReference[] {
 /** An array is a plan of one step, whose members are copies of the group. */
 export function arrayPlan(group: TaskSpec, { total: _total, isGang, ...array }: ArraySpec): Plan {
   const { type, priority, onLost, retry, retries, timeoutMs, cwd, stdin, outputs } = group;
-  const { retention, submittedBy, workflow, requires, resources, tty, ports } = group;
+  const { retention, submittedBy, workflow, requires, resources, oomPolicy, tty, ports } = group;
   const optional = { retries, timeoutMs, cwd, stdin, outputs, retention, workflow, requires };
   const spec = {
     ...Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined)),
@@ -93,6 +93,7 @@ export function arrayPlan(group: TaskSpec, { total: _total, isGang, ...array }: 
     onLost,
     retry,
     ...(resources && { resources }),
+    ...(oomPolicy && { oomPolicy }),
     ...(tty && { tty }),
     ...(ports && { ports }),
     ...pickTaskDriver(group),

@@ -28,7 +28,7 @@ function conflictOf({ pack, items, spec }: PlanStep, plan: Plan): string | undef
 }
 
 /** The fields of a spec, or of a step in a type file, that may rule out packs. */
-type Settings = Partial<Pick<TaskSpec, "driver" | "retry" | "ports">> & {
+type Settings = Partial<Pick<TaskSpec, "driver" | "retry" | "ports" | "oomPolicy">> & {
   readonly [
     key in "workflow" | "array" | "pool" | "concurrency" | "cleanup" | "tty" | "creates"
   ]?: unknown;
@@ -47,6 +47,7 @@ export function packConflict(spec: Settings, kind: string | undefined): string |
     creates: spec.creates,
     wait_for: retry && isSensor(retry),
     "retry.memory_growth": retry?.memoryPercent,
+    "the OOM policy continue": spec.oomPolicy === "continue",
     "one member on every node": kind === "nodes",
     "items that are files": kind === "uploads" || kind === "parts" || kind === "glob",
   };

@@ -14,6 +14,22 @@ export function machineOutOfMemory(limitBytes: number): Reason {
   return { cause: "node-out-of-memory", text };
 }
 
+/** The line that tells the user of a kill which the rest of the task has survived. */
+export function oomNotice(cause: Reason["cause"], limitBytes: number, victims: string): string {
+  const limit = bytesText(limitBytes);
+  return cause === "out-of-memory"
+    ? `[blanket: killed ${victims}: out of memory (limit ${limit})]`
+    : `[blanket: killed ${victims}: the node ran out of memory, below the task's limit of ${limit}]`;
+}
+
+/** For the reason of a run that went on after such kills. */
+export function survivedKills(count: number): string {
+  return `${count === 1 ? "1 process was" : `${count} processes were`} killed for lack of memory.`;
+}
+
+/** The status with which a shell passes on that its last command got SIGKILL. */
+export const killedExitCode = 137;
+
 export function pidsLimitReached(pids: number | undefined): Reason {
   const text = `The task reached its limit of processes and threads (pids = ${pids}).`;
   return { cause: "pids-limit", text };

@@ -4,6 +4,8 @@ export interface RunLimits {
   readonly memoryBytes?: number;
   /** Processes and threads. */
   readonly pids?: number;
+  /** Only the largest process is killed at `memoryBytes`. An older keeper kills them all. */
+  readonly oomPolicy?: "continue";
 }
 
 export const limitMethods = ["cgroup2", "cgroup1", "polling", "none"] as const;

@@ -1,6 +1,7 @@
 import { isPortResource, portResources } from "../stream/ports.ts";
 import type { RunLimits } from "./enforcement.ts";
 import { chooseGpus, type GpusFree } from "./gpus.ts";
+import type { OomPolicy } from "./oom-policy.ts";
 import { amountOf, gpuShareKey, gpuShareOf, type Resources, wholeGpu } from "./resources.ts";
 import { type Capacity, isReserved, type Occupancy, type Room } from "./room.ts";
 
@@ -102,13 +103,17 @@ export function gpuVariables(reservation: Reservation | undefined): Record<strin
 }
 
 /** The field of a run request. */
-export function runLimits({ cpus, memory, pids }: Resources = {}): { readonly limits?: RunLimits } {
+export function runLimits(
+  { cpus, memory, pids }: Resources = {},
+  oomPolicy: OomPolicy = "kill",
+): { readonly limits?: RunLimits } {
   if (cpus === undefined && memory === undefined && pids === undefined) return {};
   return {
     limits: {
       ...(cpus !== undefined && { milliCpus: cpus }),
       ...(memory !== undefined && { memoryBytes: memory }),
       ...(pids !== undefined && { pids }),
+      ...(memory !== undefined && oomPolicy === "continue" && { oomPolicy }),
     },
   };
 }

@@ -6,6 +6,7 @@ import type { StepControls } from "../group/step-controls.ts";
 import type { Hook } from "../hook/hook.ts";
 import type { NotifyRule } from "../notify/rule.ts";
 import type { PoolRule } from "../pool/rule.ts";
+import type { OomPolicy } from "../resources/oom-policy.ts";
 import type { Resources } from "../resources/resources.ts";
 import type { ScheduleDefinition } from "../schedule/schedule.ts";
 import type { RetentionRule } from "../task/retention.ts";
@@ -48,6 +49,7 @@ export interface TaskType extends TypeDriver {
   readonly requiresBash?: true;
   /** Its commands run with `set -euo pipefail`. */
   readonly isStrictShell?: boolean;
+  readonly oomPolicy?: OomPolicy;
   readonly tty?: boolean;
   /** `NAME` or `NAME=NUMBER`. */
   readonly ports?: readonly string[];

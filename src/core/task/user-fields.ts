@@ -1,6 +1,7 @@
 import type { TaskDriver } from "../driver/choice.ts";
-import { gpuSharesFeature, streamsFeature } from "../features.ts";
+import { gpuSharesFeature, oomPolicyFeature, streamsFeature } from "../features.ts";
 import { featuresOfRule, type NotifyRule, toNotifyView } from "../notify/rule.ts";
+import type { OomPolicy } from "../resources/oom-policy.ts";
 import {
   type Resources,
   sharesGpu,
@@ -50,6 +51,8 @@ export interface UserFields extends TaskDriver {
   readonly outputs?: readonly string[];
   /** In a spec: the type's, with the submission's keys on top. Absent if there are none. */
   readonly resources?: Resources;
+  /** Absent for the default of `oomPolicyOf`. */
+  readonly oomPolicy?: OomPolicy;
   /** Joins a pool. Absent if the task's type puts it in one. */
   readonly pool?: string;
 }
@@ -100,6 +103,7 @@ const rules: Readonly<Record<UserFieldName, FieldRule>> = {
   notify: { feature: "notify", isWhole: true },
   outputs: { feature: "outputs" },
   resources: { feature: "resources" },
+  oomPolicy: { feature: oomPolicyFeature },
   pool: { feature: "pool" },
   driver: { feature: "drivers" },
   image: { feature: "drivers" },
@@ -127,12 +131,16 @@ export function userFieldsView(
     ...streamFieldsView(fields),
     notify: fields.notify === undefined ? null : toNotifyView(fields.notify),
     outputs: fields.outputs ?? [],
-    resources: toResourcesView(fields.resources),
+    ...resourceFieldsView(fields),
     pool: fields.concurrency?.pool ?? null,
     driver: fields.driver ?? null,
     image: fields.image ?? null,
     driverOptions: fields.driverOptions ?? {},
   };
+}
+
+function resourceFieldsView({ resources, oomPolicy }: UserFields) {
+  return { resources: toResourcesView(resources), oomPolicy: oomPolicy ?? null };
 }
 
 function streamFieldsView({ tty, interactive, here, ports = [] }: UserFields) {

@@ -7,6 +7,7 @@ import {
   pipelinesFeature,
   shmSizeFeature,
   streamsFeature,
+  oomPolicyFeature,
   packsFeature,
 } from "../../core/features.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
@@ -131,6 +132,7 @@ function featuresOfKeys(type: TaskType): readonly string[] {
     ...([type, ...steps].some((each) => (each.tty ?? each.ports) !== undefined)
       ? [streamsFeature]
       : []),
+    ...([type, ...steps].some((each) => each.oomPolicy) ? [oomPolicyFeature] : []),
     ...rulesOf(type).flatMap(featuresOfRule),
     ...[type, ...steps, ...overrides, ...scheduled].flatMap(featuresOfResources),
   ];

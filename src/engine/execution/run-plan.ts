@@ -3,6 +3,7 @@ import { isPack } from "../../core/group/plan.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import { gpuVariables, type Reservation, runLimits } from "../../core/resources/ledger.ts";
+import { oomPolicyOf } from "../../core/resources/oom-policy.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
 import { portVariables } from "../../core/stream/ports.ts";
 import { defaultSize } from "../../core/stream/request.ts";
@@ -106,7 +107,7 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
       directory,
       timeoutMs: spec.timeoutMs ?? type.timeoutMs,
       killGraceMs: type.killGraceMs,
-      ...(run.traits.isLocal && runLimits(spec.resources)),
+      ...(run.traits.isLocal && runLimits(spec.resources, oomPolicyOf(spec))),
       ...(tableOf(spec.driver) && { input: driverInput(type, run, inherited()) }),
       ...ioOf(spec),
     },

@@ -59,6 +59,7 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
       ...target.run?.clientEnvironment,
       ...(terminal && { TERM: TERM ?? "xterm-256color" }),
     },
+    ...(terminal && own.limits && { limits: { ...own.limits, oomPolicy: "continue" } }),
     io: { isInteractive: true, ...(terminal && { terminal }) },
   });
 }

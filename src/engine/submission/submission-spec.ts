@@ -20,7 +20,12 @@ import {
   withOptionsApplied,
 } from "../../core/task/spec.ts";
 import type { CheckContext, Submission } from "../../core/task/submission.ts";
-import { pickUserFields, withoutTimes, featuresOfFields } from "../../core/task/user-fields.ts";
+import {
+  pickUserFields,
+  type UserFields,
+  withoutTimes,
+  featuresOfFields,
+} from "../../core/task/user-fields.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 
 interface SubmissionSpecDeps {
@@ -140,7 +145,7 @@ function specFrom(
     onLost: type.onLost,
     ...(type.notify && { notify: type.notify }),
     ...(type.outputs && { outputs: type.outputs }),
-    ...streamOptionsOf(type),
+    ...commandOptionsOf(type),
     ...(type.optionalOutputs && { optionalOutputs: type.optionalOutputs }),
     ...pickUserFields(submission),
     ...mergeResources(type.resources, submission.resources),
@@ -160,8 +165,9 @@ function specFrom(
 }
 
 /** Those of a workflow are defaults for its steps. */
-function streamOptionsOf({ steps, tty, ports }: TaskType): Pick<TaskSpec, "tty" | "ports"> {
-  return steps === undefined ? { ...(tty && { tty }), ...(ports && { ports }) } : {};
+function commandOptionsOf({ steps, tty, ports, oomPolicy }: TaskType): Partial<UserFields> {
+  if (steps !== undefined) return {};
+  return { ...(tty && { tty }), ...(ports && { ports }), ...(oomPolicy && { oomPolicy }) };
 }
 
 /**

@@ -1,5 +1,5 @@
 import { orderIn } from "../../core/cleanup/order.ts";
-import { chooseDriver } from "../../core/driver/choice.ts";
+import { chooseDriver, tableOf } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isGang } from "../../core/gang/gang.ts";
 import { describeTooFew } from "../../core/gang/lineup.ts";
@@ -215,12 +215,19 @@ function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
   return [
     ...startWarnings(deps, spec),
     ...perWarnings(spec),
+    ...oomPolicyWarnings(spec),
     ...(spec.workflow && !spec.workflow.given ? [olderRules] : []),
     ...(deps.named.get("pause", spec.type) ? [describePausedType(spec.type)] : []),
     ...unknown.map(
       (name) => `${describeNoChannel(name)}, so its messages will wait; see \`blanket notify ls\``,
     ),
   ];
+}
+
+function oomPolicyWarnings({ oomPolicy, driver }: TaskSpec): readonly string[] {
+  const table = tableOf(driver);
+  if (oomPolicy === undefined || table === undefined || table === "container") return [];
+  return [`the OOM policy has no effect, because the driver ${driver} enforces the memory limit`];
 }
 
 function startWarnings(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {

@@ -2,19 +2,30 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 
 import { machineOutOfMemory, outOfMemory } from "../../core/resources/breach.ts";
+import type { Reason } from "../../core/task/causes.ts";
 import { codeOf, errorCode } from "../error-code.ts";
 import { cpuQuota, pidsMax, readCount, removeCgroup, writeSetting } from "./cgroup-files.ts";
-import type { Confinement, Guard } from "./guard.ts";
+import type { Confinement, Guard, OnKills } from "./guard.ts";
+import { watchKernelKills } from "./oom-kills.ts";
 
 /** The peak stops short of the limit by the size of the allocation that failed. */
 const reachedShare = 0.9;
 
 /** Each controller has a hierarchy of its own, unless two are mounted together. */
-export function createV1Guard({ limits, cgroups }: Confinement): Guard {
+export function createV1Guard({ limits, cgroups }: Confinement, onKills: OnKills): Guard {
   const { memoryBytes, milliCpus, pids } = limits;
   const { memory, cpu, cpuacct } = cgroups;
   const directories = [...new Set(Object.values(cgroups))];
   const peakBytes = () => readCount(memory, "memory.max_usage_in_bytes");
+  const takeTotal = watchKernelKills(memory ?? "", limits, killReason, onKills);
+
+  function killReason(): Reason {
+    const limit = memoryBytes ?? 0;
+    const peak = readCount(memory, "memory.memsw.max_usage_in_bytes") ?? peakBytes() ?? 0;
+    const isReached = peak >= reachedShare * limit || limit - peak < 1_000_000;
+    return isReached ? outOfMemory(limit) : machineOutOfMemory(limit);
+  }
+
   return {
     create() {
       for (const directory of directories) mkdirSync(directory);
@@ -27,13 +38,7 @@ export function createV1Guard({ limits, cgroups }: Confinement): Guard {
       return directories.map((directory) => join(directory, "tasks"));
     },
     // The kernel kills only the largest process, so the keeper has to end the rest.
-    check() {
-      const kills = readCount(memory, "memory.oom_control", "oom_kill") ?? 0;
-      if (kills === 0 || memoryBytes === undefined) return undefined;
-      const peak = readCount(memory, "memory.memsw.max_usage_in_bytes") ?? peakBytes() ?? 0;
-      const isReached = peak >= reachedShare * memoryBytes || memoryBytes - peak < 1_000_000;
-      return isReached ? outOfMemory(memoryBytes) : machineOutOfMemory(memoryBytes);
-    },
+    check: () => takeTotal(readCount(memory, "memory.oom_control", "oom_kill") ?? 0),
     counters() {
       const cpuNs = readCount(cpuacct, "cpuacct.usage");
       return {

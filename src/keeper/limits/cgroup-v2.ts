@@ -3,22 +3,35 @@ import { join } from "node:path";
 
 import { machineOutOfMemory, outOfMemory } from "../../core/resources/breach.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
+import type { Reason } from "../../core/task/causes.ts";
 import { codeOf } from "../error-code.ts";
 import { readProc } from "../process/processes.ts";
 import { cpuQuota, pidsMax, readCount, removeCgroup, writeSetting } from "./cgroup-files.ts";
-import type { Guard } from "./guard.ts";
+import type { Guard, OnKills } from "./guard.ts";
+import { watchKernelKills } from "./oom-kills.ts";
 
 /**
  * systemd cannot start a unit whose cgroup has controllers enabled, so the unit disables them when
  * the node stops, and that erases the limits. The guard sets them again once the node is back. The
  * kernel then no longer counts the memory that the run already had, so `backup` checks it too.
  */
-export function createV2Guard(cgroup: string, limits: RunLimits, backup: Guard): Guard {
+export function createV2Guard(
+  cgroup: string,
+  limits: RunLimits,
+  backup: Guard,
+  onKills: OnKills,
+): Guard {
   const { memoryBytes } = limits;
   const settings = settingsOf(limits);
   const apply = (): void => applySettings(cgroup, settings);
+  const takeTotal = watchKernelKills(cgroup, limits, killReason, onKills);
   // False for an inherited run, whose history is unknown.
   let isUnbroken = false;
+
+  function killReason(): Reason {
+    const isReached = (readCount(cgroup, "memory.events", "oom") ?? 0) > 0;
+    return (isReached ? outOfMemory : machineOutOfMemory)(memoryBytes ?? 0);
+  }
 
   function isLimited(): boolean {
     const [name = "cgroup.type"] = settings[0] ?? [];
@@ -33,10 +46,11 @@ export function createV2Guard(cgroup: string, limits: RunLimits, backup: Guard):
       return [join(cgroup, "cgroup.procs")];
     },
     check() {
-      if (memoryBytes !== undefined && (readCount(cgroup, "memory.events", "oom_kill") ?? 0) > 0) {
-        const isReached = (readCount(cgroup, "memory.events", "oom") ?? 0) > 0;
-        return isReached ? outOfMemory(memoryBytes) : machineOutOfMemory(memoryBytes);
-      }
+      const breach =
+        memoryBytes === undefined
+          ? undefined
+          : takeTotal(readCount(cgroup, "memory.events", "oom_kill") ?? 0);
+      if (breach !== undefined) return breach;
       if (!isLimited()) {
         isUnbroken = false;
         codeOf(apply);
@@ -63,10 +77,11 @@ export function createV2Guard(cgroup: string, limits: RunLimits, backup: Guard):
 
 type Setting = readonly [name: string, value: number | string];
 
-function settingsOf({ memoryBytes, milliCpus, pids }: RunLimits): readonly Setting[] {
+function settingsOf({ memoryBytes, milliCpus, pids, oomPolicy }: RunLimits): readonly Setting[] {
   const settings: Setting[] = [];
   if (memoryBytes !== undefined) {
-    settings.push(["memory.max", memoryBytes], ["memory.swap.max", 0], ["memory.oom.group", 1]);
+    settings.push(["memory.max", memoryBytes], ["memory.swap.max", 0]);
+    settings.push(["memory.oom.group", oomPolicy === "continue" ? 0 : 1]);
   }
   if (milliCpus !== undefined) {
     const { quotaUs, periodUs } = cpuQuota(milliCpus);

@@ -20,6 +20,22 @@ export interface Guard {
   remove(): boolean;
 }
 
+/** Processes that were killed for lack of memory, in a run with the OOM policy `continue`. */
+export interface OomKills {
+  readonly reason: Reason;
+  readonly count: number;
+  /** Those that are known. */
+  readonly victims: readonly Victim[];
+}
+
+export interface Victim {
+  readonly pid: number;
+  readonly name: string;
+}
+
+/** Tells the user. Returns the reason if the rest of the run must be killed too. */
+export type OnKills = (kills: OomKills) => Reason | undefined;
+
 /** The kernel's figures for a run's cgroups. */
 export interface Counters {
   readonly cpuMs?: number | undefined;

@@ -9,7 +9,8 @@ import type { Run } from "../run.ts";
 import { createV1Guard } from "./cgroup-v1.ts";
 import { createV2Guard } from "./cgroup-v2.ts";
 import { detectMeans, type Means, pollingOnly } from "./detect.ts";
-import type { Confinement, Guard } from "./guard.ts";
+import type { Confinement, Guard, OnKills } from "./guard.ts";
+import { takeKills } from "./oom-kills.ts";
 import { createPollingGuard } from "./polling.ts";
 
 /** Chooses how each run's limits are enforced. */
@@ -46,7 +47,9 @@ export function createLimiter({ members, report }: LimiterDeps): Limiter {
   }
 
   function attach(run: Run): void {
-    if (run.confinement !== undefined) run.guards = guardsOf(run.confinement, () => members(run));
+    if (run.confinement === undefined) return;
+    const onKills: OnKills = (kills) => takeKills(run, kills);
+    run.guards = guardsOf(run.confinement, () => members(run), onKills);
   }
 
   return {
@@ -95,7 +98,11 @@ function cgroupsFor(limits: RunLimits, parents: CgroupPaths, name: string): Cgro
 }
 
 /** The kernel gets the limits that it has a controller for, and polling the rest. */
-function guardsOf(confinement: Confinement, members: () => readonly ProcessStat[]): Guard[] {
+function guardsOf(
+  confinement: Confinement,
+  members: () => readonly ProcessStat[],
+  onKills: OnKills,
+): Guard[] {
   const { limits, cgroups } = confinement;
   const { unified } = cgroups;
   const offered = unified === undefined ? Object.keys(cgroups) : controllersOf(dirname(unified));
@@ -105,15 +112,17 @@ function guardsOf(confinement: Confinement, members: () => readonly ProcessStat[
         ([field]) => offered.includes(controllerOf[field] ?? "") === isOffered,
       ),
     );
-  const polling = createPollingGuard(pick(false), members);
-  if (unified === undefined) return [createV1Guard(confinement), polling];
-  return [createV2Guard(unified, pick(true), createPollingGuard(pick(true), members)), polling];
+  const polling = createPollingGuard(pick(false), members, onKills);
+  if (unified === undefined) return [createV1Guard(confinement, onKills), polling];
+  const backup = createPollingGuard(pick(true), members, onKills);
+  return [createV2Guard(unified, pick(true), backup, onKills), polling];
 }
 
 const controllerOf: Readonly<Record<string, string>> = {
   memoryBytes: "memory",
   milliCpus: "cpu",
   pids: "pids",
+  oomPolicy: "memory",
 } satisfies Record<keyof RunLimits, string>;
 
 function controllersOf(cgroup: string): readonly string[] {

@@ -13,6 +13,8 @@ export interface Output {
   createLogs(): void;
   /** Moves the logs into the directory now, for a daemon that looks nowhere else. */
   reveal(): void;
+  /** Adds a line of Blanket's own to stderr, or to the terminal. It must hold no secret. */
+  notify(line: string): void;
   /** Whether some process may still write to it. */
   isHeld(): boolean;
   /**

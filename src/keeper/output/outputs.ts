@@ -16,6 +16,7 @@ import {
   openLog,
   recoverLogs,
 } from "./log-files.ts";
+import { appendLine, writeLine } from "./notices.ts";
 import type { Output } from "./output.ts";
 import type { PipeCalls } from "./pipe-calls.ts";
 import type { PipePair, PipePool } from "./pipe-pool.ts";
@@ -111,7 +112,9 @@ function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Outp
     );
   }
 
+  let isReleased = false;
   function release(done: (loss: Loss | undefined) => void): void {
+    isReleased = true;
     drain(pair?.pipes ?? [], undefined, (loss) => {
       // A network file system may report a failed write only now.
       const code = closeAll(files);
@@ -123,6 +126,10 @@ function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Outp
   return {
     ends: pair?.pipes.map(({ writeEnd }) => writeEnd ?? -1) ?? opened,
     createLogs,
+    notify(line) {
+      if (pair?.pipes[1] === undefined) appendLine(directory, isLive, line);
+      else writeLine(pair.pipes[1].readEnd, line, () => isReleased);
+    },
     isHeld: () => pair?.isHeld() === true,
     reveal() {
       createLogs();
@@ -182,6 +189,7 @@ function inherited(directory: string, standbys: readonly ProcessStat[]): Output 
   return {
     ends: [],
     createLogs: () => undefined,
+    notify: (line) => appendLine(directory, true, line),
     isHeld: () => standbys.some(isStill),
     reveal: () => void moveLogsIn(directory),
     close(done) {

@@ -29,6 +29,8 @@ interface Source {
   readonly log: Writer | undefined;
   /** Copies one read, and returns whether there was any. */
   copy(): boolean;
+  /** Sends bytes that the command did not write. */
+  pass(bytes: Uint8Array): void;
   /** Copies what the masker holds back. */
   flush(): void;
 }
@@ -71,6 +73,7 @@ export function openTap(calls: PipeCalls, opening: TapOpening, log: Output | und
     tap: tapOf(calls, state, opening, canReturn),
     createLogs: log?.createLogs ?? nothing,
     reveal: log?.reveal ?? nothing,
+    notify: (line) => notify(state, io.terminal ? `\r\n${line}\r\n` : `${line}\n`),
     isHeld: () => false,
     close: (done) => close(state, opening, () => (log ? log.close(done) : done(undefined))),
     discard: () => close(state, opening, log?.discard ?? nothing),
@@ -116,6 +119,13 @@ function tapOf(calls: PipeCalls, state: State, opening: TapOpening, canReturn: b
     },
     ended: viewers.end,
   };
+}
+
+/** The last source is stderr, or the terminal. */
+function notify(state: State, text: string): void {
+  if (state.isClosed) return;
+  state.sources.at(-1)?.pass(Buffer.from(text));
+  adjust(state);
 }
 
 /** Applies backpressure in both directions. */
@@ -182,7 +192,7 @@ function openSource(
   }
 
   const watch = calls.watch(file, () => copy() && changed());
-  return { watch, log, copy, flush: () => pass(masker.end(), true) };
+  return { watch, log, copy, pass, flush: () => pass(masker.end(), true) };
 }
 
 /** A terminal ends its lines with CR LF, which a log should not have. */

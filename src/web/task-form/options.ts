@@ -243,6 +243,13 @@ const table = {
     isAlwaysSet: true,
     choices: ["hold", "rerun", "skip"],
   },
+  oomPolicy: {
+    label: "If out of memory",
+    flag: "oom-policy",
+    kind: "text",
+    choices: ["kill", "continue"],
+    hint: "With continue, only the largest process is killed.",
+  },
   outputs: {
     label: "Outputs",
     flag: "output",
@@ -319,7 +326,7 @@ export const sections = [
       "labels",
     ],
   },
-  { title: "Resources", names: [...resourceNames, "gang"] },
+  { title: "Resources", names: [...resourceNames, "oomPolicy", "gang"] },
   { title: "Driver", names: driverNames },
   { title: "Dependencies", names: ["after", "afterAny", "afterFailure"] },
   {

@@ -74,6 +74,7 @@ describe("every field that REST takes has a flag", () => {
       ["--cpus", "0.5", "--memory", "1GiB", "--pids", "50"],
       { resources: { cpus: 0.5, memory: 2 ** 30, pids: 50 } },
     ],
+    oomPolicy: [["--oom-policy", "Continue"], { oomPolicy: "continue" }],
     pool: [["--pool", "db"], { pool: "db" }],
     driver: [["--driver", "podman"], { driver: "podman" }],
     image: [["--image", "python:3.12"], { image: "python:3.12" }],
@@ -82,7 +83,16 @@ describe("every field that REST takes has a flag", () => {
       ["--stdin"],
       {
         stdin: "blanket.stdin",
-        requires: ["cwd", "drivers", "notify", "outputs", "pool", "resources", "stdin"],
+        requires: [
+          "cwd",
+          "drivers",
+          "notify",
+          "oom-policy",
+          "outputs",
+          "pool",
+          "resources",
+          "stdin",
+        ],
       },
     ],
   };

@@ -121,6 +121,48 @@ describe.each(hasCgroupV1 ? ["cgroup1", "polling"] : ["polling"])("with %s", (me
     expect(end.usage?.memoryBytesPeak).toBeLessThan(100 * MB);
   });
 
+  const continuing = { memoryBytes: 100 * MB, oomPolicy: "continue" } as const;
+  /** Holds its memory while it waits for a reader of the FIFO. */
+  const hog = "dd if=/dev/zero bs=300MB count=1 >&3 2>/dev/null";
+  const fifo = "mkfifo full; exec 3<>full";
+  const notice =
+    /^\[blanket: killed (dd \(pid \d+\)|a process): out of memory \(limit 100 MB\)\]$/gm;
+
+  // jupyterhub/dockerspawner#196.
+  it("with the OOM policy continue, only the largest process dies, each time", async () => {
+    await begin(method);
+    const told = `${keeper.directoryOf("shell")}/told`;
+    const twice = `${hog}; until [ -e ${told} ]; do sleep 0.05; done; ${hog}`;
+    run("shell", `${fifo}; sleep 600 & ${twice}; kill $! && wait; echo alive`, continuing);
+    await daemon.startOf("shell");
+    await eventually("it tells the user", () => keeper.output("shell", "stderr").match(notice));
+    writeFileSync(told, "");
+    const end = await daemon.endOf("shell");
+    expect(outcomeOf(end).kind).toBe("success");
+    expect(end.reason).toContain("2 processes were killed");
+    expect(keeper.output("shell")).toBe("alive\n");
+    expect(keeper.output("shell", "stderr").match(notice)).toHaveLength(2);
+    if (method === "polling") expect(keeper.output("shell", "stderr")).toContain("killed dd");
+
+    for (const [id, script] of Object.entries({ main: `exec ${hog}`, last: `${hog}; exit $?` })) {
+      const killed = await finish(id, `${fifo}; ${script}`, continuing);
+      expect(outcomeOf(killed), id).toMatchObject({ kind: "error", cause: "out-of-memory" });
+    }
+    expect(sandbox.cgroups()).toEqual([]);
+  });
+
+  it("a new keeper keeps the OOM policy of an inherited run", async () => {
+    await begin(method);
+    run("late", `${fifo}; ${released("late")}; ${hog}; ${released("end")}; echo alive`, continuing);
+    await daemon.startOf("late");
+    await keeper.killKeeper();
+    release("late");
+    await eventually("it tells the user", () => keeper.output("late", "stderr").match(notice));
+    release("end");
+    expect(await daemon.endOf("late")).toMatchObject({ cause: "lost" });
+    expect(keeper.output("late")).toBe("alive\n");
+  });
+
   it("a new keeper enforces the limit of an inherited run", async () => {
     await begin(method);
     run("late", `${released("late")}; ${hold(300)}`, { memoryBytes: 100 * MB });

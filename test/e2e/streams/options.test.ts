@@ -20,6 +20,7 @@ const probe = "test -t 0 && test -t 1 && stty size; echo err >&2";
 const probed = "24 80\nerr\n";
 const { pair, submit, running, log, logs } = usePair({
   flow: `[steps.one]\ntty = true\ntags = ["node:otter"]\ncommand = "${probe}"`,
+  roomy: `oom_policy = "continue"\n[steps.one]\ncommand = "true"\narray = "1-1"`,
   leaky: `tty = true\nsecrets = ["PASSWORD", "LINES2"]\ncommand = 'echo "$PASSWORD $LINES2."'`,
 });
 
@@ -68,6 +69,15 @@ describe("a task has a terminal, and its log has no CR", () => {
 });
 
 const portOf = ({ addresses }: TaskView) => Number(addresses["web"]?.split(":").at(-1));
+
+test("the OOM policy reaches the members of an array and of a workflow", async () => {
+  const array = await submit("true", { oomPolicy: "continue", array: { items: ["a"] } });
+  for (const id of [array, (await pair.entry.submit({ type: "roomy" })).id]) {
+    await pair.entry.reaches(id, "SUCCESS");
+    const requires = expect.arrayContaining(["oom-policy"]);
+    expect(await listed(`parent=${id}`)).toMatchObject([{ oomPolicy: "continue", requires }]);
+  }
+});
 
 describe("ports", () => {
   test("each member of an array gets its own", async () => {

@@ -53,6 +53,7 @@ const samples = {
   cwd: "/srv",
   stdin: "in.csv",
   onLost: "rerun",
+  oomPolicy: "continue",
   outputs: "*.png\nout",
   to: "ops, mail",
   on: "failure, overdue",

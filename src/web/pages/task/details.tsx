@@ -296,6 +296,7 @@ function Options({ task }: Props) {
           ["Timeout", task.timeout === 0 ? "none" : formatDuration(task.timeout * 1_000)],
           ["Retries", task.retries],
           ["If lost", task.onLost],
+          ["OOM policy", task.oomPolicy],
           ["Not before", timeOf(task.notBefore)],
           ["Expires", timeOf(task.expires)],
           ["Max parallel", task.group?.maxParallel],

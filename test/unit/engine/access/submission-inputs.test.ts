@@ -77,6 +77,7 @@ const fields: Record<keyof UserFields, unknown> = {
   notify: { on: ["failure"], to: ["ops"] },
   outputs: ["*"],
   resources: { cpus: 2_000 },
+  oomPolicy: "continue",
   pool: "db",
   driver: "podman",
   image: "mine",
@@ -91,6 +92,7 @@ const free = [
   "timeoutMs",
   "onLost",
   "retries",
+  "oomPolicy",
 ];
 
 it("has a sample of every user field", () => {

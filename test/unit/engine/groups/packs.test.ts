@@ -38,7 +38,13 @@ test("what works only by task is refused in a file, at submission, and in a retr
   await apply("flow", packed);
   const array = range(3, { pack: 2 });
   const onNodes = { array: { items: { kind: "nodes" }, pack: 2 } } as const;
-  for (const fields of [{ tty: true }, { image: "alpine" }, { type: "flow" }, onNodes])
+  for (const fields of [
+    { tty: true },
+    { oomPolicy: "continue" as const },
+    { image: "alpine" },
+    { type: "flow" },
+    onNodes,
+  ])
     await expect(job("work", { ...array, ...fields })).rejects.toMatchObject(refusal);
   const group = await ended(await job("work", array));
   await expect(retryWith(group, { edit: { tty: true } })).rejects.toMatchObject(refusal);
