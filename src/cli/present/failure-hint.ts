@@ -12,5 +12,6 @@ export function failureHint(task: TaskView): string | undefined {
 /** A member is retried with its group. */
 export function memoryHint(task: TaskView): string | undefined {
   if (task.state !== "ERROR" || causeOf(task) !== "out-of-memory") return undefined;
+  if (task.interactive) return "To give it more memory, run it again with a larger --memory";
   return `To give it more memory, run \`blanket retry ${shortId(task.parent ?? task.id)} --memory SIZE\``;
 }

@@ -89,10 +89,10 @@ function waysOutOf(task: TaskView, group: string | null): string {
 Once the group has ended, rerun it (it may run twice): blanket retry ${shortId(group)}
 `;
   }
+  const retry = `  blanket retry --force ${id}   submit the task again (it may run twice)\n`;
   return `If the nodes will not return, you can:
   blanket recover NODE...          continue all tasks without them
-  blanket retry --force ${id}   submit the task again (it may run twice)
-  blanket cancel --force ${id}  give up on the task
+${task.interactive ? "" : retry}  blanket cancel --force ${id}  give up on the task
 `;
 }
 

@@ -3,8 +3,10 @@ import { isPack } from "../../core/group/plan.ts";
 import { firstRoundOf } from "../../core/group/rounds.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
+import { runLine } from "../../core/stream/run-line.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { TaskControl } from "../../ports/control/tasks.ts";
 import { underRights } from "../access/task-rights.ts";
@@ -247,6 +249,7 @@ async function retry(
   assertClusterSupports(deps, spec);
   const plain = { ...(await submitter.copyOf(found, submittedBy)), ...(inherits && { inherits }) };
   const revised = underRights(deps, await revisedSpec(deps, found, plain, edit), options.rights);
+  assertNotInteractive(deps, found, revised);
   assertSpecSize(revised);
   if (isStrict(deps, spec.type)) await assertDeclared(deps, revised);
   if (from.length > 0) assertSteps(spec.workflow ? await deps.plans.of(revised) : [], from);
@@ -263,6 +266,18 @@ function assertNotKeptRunning(record: TaskRecord, presenter: TaskPresenter): voi
   if (!isAlwaysRun(record.decided.spec)) return;
   const problem = "cannot be retried, because only its @always schedule starts runs";
   throw illegal(record, presenter, `${problem}; see \`blanket schedule ls\``);
+}
+
+/** A copy would hold its resources while it waits for a client that does not come. */
+function assertNotInteractive(
+  { ports, presenter }: TaskApiDeps,
+  record: TaskRecord,
+  copy: TaskSpec,
+): void {
+  if (!copy.interactive) return;
+  const line = runLine(copy, ports.types.lookup(copy.type)?.type?.tags);
+  const advice = line === undefined ? "submit a new task and attach to it" : `run \`${line}\``;
+  throw illegal(record, presenter, `is interactive, so a retry would have no client; ${advice}`);
 }
 
 /** Rejects requests from a finished attempt, so that they do not affect the attempt after it. */

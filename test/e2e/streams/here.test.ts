@@ -39,6 +39,20 @@ const allEnd = () =>
     (await tasks()).every(({ state }) => ["SUCCESS", "ERROR", "STOPPED"].includes(state)),
   );
 
+test("`retry` refuses an interactive task, and gives the line that starts it again", async () => {
+  const environment = { DEFAULT_COMMAND: "echo it's", API_TOKEN: "hunter2" };
+  const fields = { interactive: true, tags: ["absent"], resources: { gpus: 0.5, memory: "1GiB" } };
+  const { id } = await pair.entry.submit({ type: "bash_task", environment, ...fields });
+  await pair.client.cancelTask(id);
+  await expect(pair.client.retryWith(id, { resources: { memory: "2GB" } })).rejects.toMatchObject({
+    code: "TRANSITION_ILLEGAL",
+    message: expect.stringContaining(
+      String.raw`blanket run -i --tags absent --memory 2GB --gpus 0.5 -e 'API_TOKEN=***' -- 'echo it'\''s'`,
+    ),
+  });
+  expect((await pair.entry.request("PUT", `/task/${id}/retry`)).status).toBe(409);
+});
+
 test("it has the caller's directory, input and environment, which is never stored", async () => {
   const KEY = randomUUID();
   const command = `cat; pwd; echo \${#KEY} $OWN \${BLANKET_MINE-unset}; echo oops >&2; exit 9`;

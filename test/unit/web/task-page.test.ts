@@ -22,6 +22,10 @@ it("offers the forced actions only for a held task", () => {
   ]);
 });
 
+it("offers no copy of an interactive task", () => {
+  expect(allowedActions(task({ state: "ERROR", interactive: true }))).toEqual(["remove"]);
+});
+
 it("retries a member through its group, once that has ended", () => {
   const member = task({ state: "ERROR", parent: "group" });
   const group = (state) => task({ state, group: { kind: "array" } });

@@ -18,6 +18,7 @@ export type ActionName =
 /** The actions that the node accepts for a task. `parent` is its group, if that is known. */
 export function allowedActions(task: TaskView, parent?: TaskView): readonly ActionName[] {
   const names = actionsOfState(task);
+  if (task.interactive) return names.filter((name) => !needTerminal.has(name));
   if (task.parent === null) return names;
   const canRetryGroup = parent !== undefined && actionsOfState(parent).includes("retry");
   return [
@@ -25,6 +26,9 @@ export function allowedActions(task: TaskView, parent?: TaskView): readonly Acti
     ...(canRetryGroup && task.state !== "SUCCESS" ? (["retryGroup"] as const) : []),
   ];
 }
+
+/** The browser cannot be the client of an interactive task's copy. */
+const needTerminal = new Set<ActionName>(["retry", "retryFresh", "forceRetry", "runAgain"]);
 
 const notForMembers = new Set<ActionName>([
   "retry",
