@@ -2,6 +2,7 @@ import type { Socket } from "node:net";
 
 import { limits } from "../../core/limits.ts";
 import { type ExitFrame, type Frame, withLength } from "../../core/stream/frames.ts";
+import { createTerminalModes } from "../../core/stream/terminal-modes.ts";
 
 /** The clients that receive a run's output. */
 export interface Viewers {
@@ -36,12 +37,19 @@ export function createViewers(canReturn: boolean, changed: () => void): Viewers 
   const recent = createRecent();
 
   function replay(socket: Socket, from: number | undefined): void {
+    const modes = recent.skippedModes(from);
     const kept = recent.since(from ?? 0);
     const bytes =
       from === undefined
         ? Buffer.from(kept.toString("latin1").replace(queries, ""), "latin1")
         : kept;
-    socket.write(withLength({ kind: "ready", offset: recent.end() - bytes.length }));
+    const ready = withLength({ kind: "ready", offset: recent.end() - bytes.length });
+    socket.write(ready);
+    if (modes !== "") {
+      socket.write(withLength({ kind: "data", bytes: Buffer.from(modes, "latin1") }));
+      // Those bytes are not part of the output, so the client must count from the offset again.
+      socket.write(ready);
+    }
     if (bytes.length > 0) socket.write(withLength({ kind: "data", bytes }));
   }
 
@@ -89,25 +97,42 @@ export function createViewers(canReturn: boolean, changed: () => void): Viewers 
   };
 }
 
-/** The last bytes of a stream. */
+/** The last bytes of a stream, and the terminal's modes before them. */
 function createRecent() {
   const bytesMax = limits.recentOutputBytes;
-  let buffer: Buffer | undefined;
-  let [filled, end] = [0, 0];
+  // It reads only output that is no longer recent, in large parts, so keystrokes pay nothing.
+  const modes = createTerminalModes();
+  let buffer = Buffer.alloc(0);
+  let filled = 0;
+  let end = 0;
+
+  function dropOld(): void {
+    if (filled <= bytesMax) return;
+    modes.push(buffer.subarray(0, filled - bytesMax));
+    filled = buffer.copy(buffer, 0, filled - bytesMax, filled);
+  }
+
   return {
     end: () => end,
     add(added: Uint8Array): void {
-      buffer ??= Buffer.allocUnsafeSlow(2 * bytesMax);
-      const bytes = added.subarray(-bytesMax);
-      if (filled + bytes.length > buffer.length)
-        filled = buffer.copy(buffer, 0, filled - bytesMax, filled);
-      buffer.set(bytes, filled);
-      filled += bytes.length;
+      if (buffer.length === 0) buffer = Buffer.allocUnsafeSlow(2 * bytesMax);
+      for (let at = 0; at < added.length; at += bytesMax) {
+        const bytes = added.subarray(at, at + bytesMax);
+        if (filled + bytes.length > buffer.length) dropOld();
+        buffer.set(bytes, filled);
+        filled += bytes.length;
+      }
       end += added.length;
     },
     since(offset: number): Buffer {
       const count = Math.max(0, Math.min(end - offset, filled, bytesMax));
-      return buffer?.subarray(filled - count, filled) ?? Buffer.alloc(0);
+      return buffer.subarray(filled - count, filled);
+    },
+    /** What a client at `offset`, or a new one, needs before the recent bytes. Call it before `since`. */
+    skippedModes(offset: number | undefined): string {
+      dropOld();
+      if (offset === undefined) return modes.setUp();
+      return offset < end - filled ? modes.catchUp() : "";
     },
   };
 }

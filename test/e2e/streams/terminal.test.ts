@@ -99,6 +99,20 @@ test("vi survives SIGTERM to the client, which restores the terminal", async () 
   await endsWith(0);
 });
 
+// crigler/dtach#23 and mobile-shell/mosh#980.
+test("`attach` restores modes that are older than the recent output, and detaching resets them", async () => {
+  const { id, ask, blanket, press, enter, endsWith } = await openShell();
+  const flags = () =>
+    ask("#{alternate_on}#{keypad_cursor_flag}#{keypad_flag}#{mouse_sgr_flag}#{cursor_flag}");
+  const setModes = String.raw`printf "\033[?1049;1;1000;1006h\033=\033[?25l"`;
+  await enter(`sh -c '${setModes}; seq 40000; read go'`, /^40000$/m);
+  press("C-]", "d");
+  await endsWith(0);
+  expect(flags()).toBe("00001");
+  await blanket(`attach ${id}`, /^40000$/m);
+  expect(flags()).toBe("11110");
+});
+
 test("`attach` reaches Python's debugger in a task with --tty", async () => {
   needs("python3");
   const program = "x = 6; breakpoint(); print('x is', x)";
