@@ -8,6 +8,7 @@ import { freeBuffers } from "../../archive/free-buffers.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import type { Frame, Link, OpenFrame, TerminalSize } from "../../core/stream/frames.ts";
 import { defaultSize } from "../../core/stream/request.ts";
+import { createTerminalModes } from "../../core/stream/terminal-modes.ts";
 import { failWithoutReaders, say } from "../terminal/terminal.ts";
 import { createKeyFilter } from "./detach-keys.ts";
 
@@ -41,7 +42,6 @@ function ownSize(): TerminalSize {
 
 /** Ends the mouse reports, bracketed paste, application keys and colours, and shows the cursor. */
 const resetModes = "\u001B[?1000;1002;1003;1004;1006;2004;1l\u001B>\u001B[m\u001B[?25h";
-const alternateScreen = "\u001B[?1049";
 
 interface ConsoleOptions {
   /** The task has a terminal. */
@@ -56,7 +56,8 @@ export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
   const isRaw = isTerminal && hasTerminal();
   const left = new AbortController();
   let current = Promise.withResolvers<Link>();
-  let [isStarted, isConnected, isAlternate] = [false, false, false];
+  let [isStarted, isConnected] = [false, false];
+  const modes = createTerminalModes();
   const send = async (frame: Frame): Promise<void> => (await current.promise).send(frame);
   const resize = (): void => void send({ kind: "resize", ...ownSize() });
 
@@ -88,9 +89,7 @@ export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
       resize();
     },
     async show({ kind, bytes }) {
-      const text = isRaw ? Buffer.from(bytes).toString("latin1") : "";
-      const at = text.lastIndexOf(alternateScreen);
-      if (at >= 0) isAlternate = text[at + alternateScreen.length] === "h";
+      if (isRaw) modes.push(bytes);
       const to = kind === "data" ? stdout : process.stderr;
       freeBuffers(bytes);
       if (!to.write(bytes)) await once(to, "drain").catch(() => undefined);
@@ -101,9 +100,7 @@ export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
         : say(`blanket: ${text}.`),
     close() {
       if (isRaw && isStarted) {
-        stdout
-          .off("resize", resize)
-          .write(`${isAlternate ? `${alternateScreen}l` : ""}${resetModes}`);
+        stdout.off("resize", resize).write(modes.tearDown() + resetModes);
         stdin.setRawMode(false);
       }
       stdin.destroy();
