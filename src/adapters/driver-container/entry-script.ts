@@ -6,6 +6,7 @@
 
 import { oomNotice } from "../../core/resources/breach.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
+import { termFallbackLines } from "../../core/stream/terminfo.ts";
 import { quoteWord } from "../../core/task-type/template.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import { quoted, Refusal } from "./options.ts";
@@ -65,7 +66,7 @@ export interface EntryOptions {
 
 /** @throws Refusal */
 export function entryOf(
-  { argv, environment, masked = [], input }: DriverRequest,
+  { argv, environment, masked = [], input, io }: DriverRequest,
   user: string,
   { isExec = false, limits = {} }: EntryOptions = {},
 ): Entry {
@@ -77,12 +78,11 @@ export function entryOf(
     argv[executorAt] === "bash" && input?.requiresBash !== true
       ? argv.toSpliced(executorAt, 1, "/bin/sh", "-c", bashOrSh, "sh")
       : argv;
+  const setUp = restoreLines(names) + (io?.terminal ? `\n${termFallbackLines}` : "");
   return {
     shellArguments: [
       "-c",
-      isExec
-        ? `${accountLines(user)}\n${restoreLines(names)}\nshift; exec "$@"`
-        : scriptFor(names, user, limits),
+      isExec ? `${accountLines(user)}\n${setUp}\nshift; exec "$@"` : scriptFor(setUp, user, limits),
       "blanket",
       command[executorAt] ?? "",
       ...command,
@@ -97,7 +97,7 @@ export function entryOf(
  * shell's own stderr is closed, so that it does not add "Killed" to the log. After a stop it waits
  * for the remaining processes, which would die with it.
  */
-function scriptFor(names: readonly string[], user: string, limits: RunLimits): string {
+function scriptFor(setUp: string, user: string, limits: RunLimits): string {
   return `dump() {
   for file; do
     while read -r line; do echo "$file $line"; done </sys/fs/cgroup/$file
@@ -111,7 +111,7 @@ ${accountLines(user)}
 ${oomWatchLines(limits)}
 (
   exec 2>&3 3>&-
-  ${restoreLines(names)}
+  ${setUp}
   case $1 in [!/]*/*) ;; *) command -v "$1" >/dev/null ;; esac ||
     { printf '%s was not found in the image.\\n' "$1" >&2; exit 127; }
   echo started 1 >>${reportPath} || exit 125

@@ -7,6 +7,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callerVariables } from "../execution/caller-environment.ts";
 import type { Run, Runs } from "../execution/runs.ts";
 import type { Prepared, StartHooks, StartingAttempt } from "../execution/start-hooks.ts";
+import { knownTerm } from "./known-term.ts";
 
 export interface ArrivalsDeps {
   readonly ports: EnginePorts;
@@ -38,7 +39,7 @@ export function awaitClients(deps: ArrivalsDeps): (run: Run, open: OpenFrame) =>
     const open = await promise.finally(cancel);
     arrivals.delete(run);
     if (open !== undefined) {
-      const ready = readyFor(deps, starting, open);
+      const ready = await withKnownTerm(deps, starting, readyFor(deps, starting, open));
       run.clientEnvironment = ready.environment ?? {};
       return ready;
     }
@@ -64,4 +65,18 @@ function readyFor(
     environment: callerVariables(options, spec, request.environment, Object.fromEntries(given)),
     ...(spec.tty && terminal && { io: { terminal, isInteractive: true } }),
   };
+}
+
+/** A `TERM` that the task sets itself is not among the client's variables, so it stays. */
+async function withKnownTerm(
+  { ports }: ArrivalsDeps,
+  { task, request }: StartingAttempt,
+  ready: Extract<Prepared, { kind: "ready" }>,
+): Promise<typeof ready> {
+  const { spec } = task.working.decided;
+  const { environment: given = {} } = ready;
+  if (!spec.tty || given["TERM"] === undefined) return ready;
+  const all = { ...request.environment, ...given };
+  const TERM = await knownTerm(ports.files, spec, given["TERM"], all);
+  return { ...ready, environment: { ...given, TERM } };
 }

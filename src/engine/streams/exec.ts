@@ -16,6 +16,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import { planRun } from "../execution/run-plan.ts";
 import type { Run } from "../execution/runs.ts";
+import { knownTerm } from "./known-term.ts";
 import { refused } from "./refusals.ts";
 
 export interface ExecDeps extends TaskCredentialDeps {
@@ -57,7 +58,12 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
       ...entrantVariables(deps, target.record, target.limits),
       // The keeper adds these too, but it cannot for a container.
       ...target.run?.clientEnvironment,
-      ...(terminal && { TERM: TERM ?? "xterm-256color" }),
+      ...(terminal && {
+        TERM: await knownTerm(files, decided.spec, TERM, {
+          ...own.environment,
+          ...target.run?.clientEnvironment,
+        }),
+      }),
     },
     ...(terminal && own.limits && { limits: { ...own.limits, oomPolicy: "continue" } }),
     io: { isInteractive: true, ...(terminal && { terminal }) },

@@ -151,6 +151,28 @@ test("Docker's -it works for `run` and `exec`, also after a connection flag", as
   await endsWith(0);
 });
 
+test("`run -i` and `exec -it` replace an unknown TERM, and survive a command that is too large", async () => {
+  const { blanket, press, enter, endsWith } = openTerminal();
+  await enter("export TERM=xterm-unheard-of; echo set", /^set$/m);
+  const run = `run -i --memory 100MB -t node:otter -- '${bash}'`;
+  const [, id = ""] = await blanket(run, /([0-9a-f]{8}) is [^]*far:$/);
+  onTestFinished(async () => void (await pair.client.cancelTask(id).catch(() => undefined)));
+  async function survives(): Promise<void> {
+    // It blocks on the FIFO with its memory, so a node that polls cannot miss it.
+    await enter(
+      "clear; mkfifo f$$; dd if=/dev/zero bs=300MB count=1 1<>f$$",
+      /\[blanket: killed .*limit 100 MB\)\]/,
+    );
+    await enter("echo alive on $TERM", /^(?:far:)?alive on xterm-256color$/m);
+  }
+  await survives();
+  press("C-]", "d");
+  await endsWith(0);
+  await blanket(`exec -it ${id} '${bash}'`, /far:$/);
+  await survives();
+  expect(await log(id)).toContain("out of memory (limit 100 MB)");
+});
+
 test("`cancel` does not wait for the grace of an interactive bash", async () => {
   const { id } = await pair.entry.submit({ type: "patient", interactive: true, ...onHost });
   const { blanket, endsWith } = openTerminal();
