@@ -16,6 +16,9 @@ export function argvOf(executor: string, command: string): readonly string[] {
   return [executor, "-c", optionLike ? ` ${command}` : command];
 }
 
+/** Only the command's own user can tell, and with `task_user` that is not the node's. */
+const cannotEnter = `{ printf 'blanket: the node %s runs this task as the user %s, who cannot enter %s; give that user access, or choose another directory.\\n' "$BLANKET_NODE" "$(command -p id -un 2>/dev/null || command -p id -u)" "$2" >&2; exit 2; }`;
+
 /**
  * Wraps `argv` so that it reads the file `stdin` and runs in `cwd`. The shell replaces itself with
  * the command, so the pid and exit status are the command's own. Doing this in the argv makes it
@@ -29,7 +32,7 @@ export function withStdinAndCwd(
 ): readonly string[] {
   if (stdin === undefined && cwd === undefined) return argv;
   const redirect = stdin === undefined && (tty ?? interactive) ? "" : 'exec <"$1" && ';
-  const script = `${redirect}cd -- "$2" && shift 2 && exec "$@"`;
+  const script = `${redirect}{ cd -- "$2" 2>/dev/null || ${cannotEnter}; } && shift 2 && exec "$@"`;
   // dash drops exported functions. With -p, bash passes them on without using them or BASH_ENV.
   const [executor = ""] = argv;
   const shell =

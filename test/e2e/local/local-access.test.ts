@@ -128,6 +128,14 @@ describe("a node that runs as root", () => {
       expect((await createCli(node.url).blanket("doctor")).out).not.toContain("local_access");
     });
 
+    it("names that user and the node if the user cannot enter the task's cwd", async () => {
+      const closed = join(base, "closed");
+      fs.mkdirSync(closed, { mode: 0o700 });
+      const args = ["run", "--follow", "--cwd", closed, "--", "true"];
+      const { err } = await createCli(node.url).blanket(...args);
+      expect(err).toMatch(new RegExp(`node \\S+ .* user ${taskUser}, who cannot enter ${closed}`));
+    });
+
     it("runs a task as that user, with its uploads, variables and streams", async () => {
       fs.mkdirSync(join(base, "tree/deep"), { recursive: true });
       fs.writeFileSync(join(base, "tree/deep/file"), "up\n");
