@@ -77,7 +77,7 @@ it("has each option of a submission and of an edit, in one section", () => {
   // The web UI has no terminal, so it cannot be the client that such a task waits for.
   const attached = ["interactive", "here"];
   expect(fieldsOf(optionNames)).toEqual(
-    without(SubmitBody, "type", "environment", "uploads", "key", ...attached),
+    without(SubmitBody, "type", "environment", "uploads", "key", "sealedEnvironment", ...attached),
   );
   expect(fieldsOf(editOptions)).toEqual(
     without(EditBody, "environment", "uploads", "files", ...attached),
