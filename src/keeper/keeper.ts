@@ -180,7 +180,14 @@ function ownerOfOrphan({ liveByNonce }: RunTable, pid: number): Run | undefined 
  * leases and limits, and detect when they end.
  */
 function watchInherited(state: KeeperState, keeperStartTicks: number): void {
+  // A run of `exec` lost its client with its keeper, and must be gone before its task ends.
+  for (const run of [...state.table.liveByNonce.values()].filter(isExec)) {
+    run.isAcknowledged = true;
+    state.limiter.inherit(run);
+    state.terminator.stop(run, "stopped", 0);
+  }
   for (const run of state.table.liveByNonce.values()) {
+    if (isExec(run)) continue;
     const { timeoutMs } = run;
     if (timeoutMs > 0) state.limitTime(run, Math.max(0, timeoutMs - ranMs(run, keeperStartTicks)));
     state.leases.keep(run);

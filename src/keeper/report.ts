@@ -1,6 +1,7 @@
 import type { RunName } from "../contract/keeper/line-fields.ts";
 import type { RunEnd } from "../core/journal.ts";
 import { maskText } from "../core/log/masker.ts";
+import { awaitGuests, dismissGuests } from "./guests.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import type { Loss } from "./output/disk.ts";
@@ -25,8 +26,8 @@ export function introduce({ journal, report }: KeeperState, run: Run): void {
 }
 
 /**
- * Finishes a run whose processes are gone: runs its teardown, removes its cgroups, then
- * completes its logs.
+ * Finishes a run whose processes are gone: stops its guests, runs its teardown, removes its
+ * cgroups, then completes its logs.
  */
 export function drainAndFinish(state: KeeperState, run: Run): void {
   let isLater = false;
@@ -37,7 +38,9 @@ export function drainAndFinish(state: KeeperState, run: Run): void {
   }
 
   const drain = (): void => (run.output === undefined ? drained() : run.output.close(drained));
-  state.controls.tearDown(run, () => state.monitor.release(run, drain));
+  const release = (): void => state.monitor.release(run, drain);
+  dismissGuests(state, run);
+  state.controls.tearDown(run, () => awaitGuests(run, release));
   isLater = true;
 }
 
@@ -61,6 +64,7 @@ export function finish(state: KeeperState, run: Run, outcome: RunEnd): void {
   if (!run.isIntroduced && pid > 0) report({ kind: "started", id, attempt, pid, at: startedAt });
   report({ kind: "ended", id, attempt, end });
   if (run.isAcknowledged) forget(state, run);
+  run.left?.();
 }
 
 /** The daemon has stored the outcome. Only a tombstone remains, to prevent a second start. */

@@ -79,6 +79,14 @@ export interface Run extends RunName {
   /** Set if the command is only a client of the work. */
   control: RunControl | undefined;
   teardownFailure: string | undefined;
+  /** The live runs of `exec` that end with this one. */
+  guests?: Set<Run>;
+  /** Called when this run of `exec` is over, if it is a guest. */
+  left?: () => void;
+  /** Set while this run's end waits for its guests. */
+  afterGuests?: () => void;
+  /** Why this run of `exec` was stopped, if that was because its task has ended. */
+  dismissal?: string;
 }
 
 export type RunInit = Pick<
@@ -226,7 +234,7 @@ function breachesOf(run: Run, cause: RunEnd["cause"]): readonly Reason[] {
 
 function reasonsOf(run: Run, cause: RunEnd["cause"], loss: Loss | undefined): readonly string[] {
   const { beyondReach, killedLeftovers, oomKills, breach } = run;
-  const reasons: string[] = [];
+  const reasons = run.dismissal === undefined ? [] : [run.dismissal];
   if (cause === "lost") reasons.push("The keeper was killed, so the exit status is unknown.");
   if (cause === "lapsed")
     reasons.push("The attempt's lease expired because its node was cut off from the cluster.");

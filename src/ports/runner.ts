@@ -55,6 +55,11 @@ export interface RunStream {
    * gets the variables that the attempt started with, if that is still running.
    */
   readonly start?: RunRequest;
+  /**
+   * `start` is stopped when this attempt's processes are gone, and the attempt's end is reported
+   * only after its own. An older keeper cannot do that.
+   */
+  readonly endsWith?: Pick<RunRequest, "id" | "attempt">;
 }
 
 /** Each callback fires at most once per (id, attempt), and `started` comes before `ended`. */

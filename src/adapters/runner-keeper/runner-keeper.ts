@@ -103,8 +103,11 @@ function streamCalls(pool: KeeperPool): Required<Pick<Runner, "canRetime" | "ret
         retime(keeper, { id, attempt }, Math.ceil(timeoutMs));
     },
     open(stream, signal) {
-      const own = keeperOf(pool, stream);
-      return openStream(own && isAble(own) ? own : currentKeeper(pool), stream, signal);
+      const { endsWith, ...untied } = stream;
+      const own = keeperOf(pool, endsWith ?? stream);
+      // Another keeper would take the attempt, which it does not know, for one that has ended.
+      if (own && !isAble(own)) return openStream(currentKeeper(pool), untied, signal);
+      return openStream(own ?? currentKeeper(pool), stream, signal);
     },
   };
 }

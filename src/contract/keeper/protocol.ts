@@ -141,6 +141,8 @@ export interface StreamLine extends RunName {
   readonly offset?: number | undefined;
   /** To start a run of `exec` instead. It gets the variables of the named run, if that is live. */
   readonly start?: StartLine;
+  /** The run that `start` must not outlive. An earlier keeper ignores it. */
+  readonly endsWith?: RunName;
 }
 
 /** @throws LineFault */
@@ -150,6 +152,9 @@ export function parseStreamLine(line: string): StreamLine {
     ...runNameOf(fields),
     ...(fields["offset"] !== undefined && { offset: countOf(fields, "offset") }),
     ...(fields["start"] !== undefined && { start: startOf(objectOf(fields["start"], "start")) }),
+    ...(fields["endsWith"] !== undefined && {
+      endsWith: runNameOf(objectOf(fields["endsWith"], "endsWith")),
+    }),
   };
 }
 

@@ -172,7 +172,7 @@ function isOrphanOf(
   if (owner !== undefined) return owner === run;
   if (isInGroup(run, orphan)) return true;
   for (const other of liveByNonce.values()) {
-    if (other === run || !other.isChild) continue;
+    if (other === run || !other.isChild || other.isGone) continue;
     if (isInGroup(other, orphan) || (startTicksOf(other) ?? 0) <= orphan.startTicks) return false;
   }
   return true;

@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import { parseStreamLine, type StreamLine } from "../../contract/keeper/protocol.ts";
 import { limits } from "../../core/limits.ts";
 import { createFrameSplitter, type Frame, withLength } from "../../core/stream/frames.ts";
+import { addGuest, canHost } from "../guests.ts";
 import { runKey } from "../journal-lines.ts";
 import type { KeeperState } from "../keeper-state.ts";
 import { forget } from "../report.ts";
@@ -34,9 +35,21 @@ export function serveStream(state: KeeperState, socket: Socket): void {
   socket.on("close", () => clearInterval(pinger));
 }
 
+const hostEnded: Frame = {
+  kind: "error",
+  code: "TRANSITION_ILLEGAL",
+  message: "the task is just ending; repeat the command to run it in the ended task.",
+};
+
 function open(state: KeeperState, socket: Socket, line: StreamLine): (frame: Frame) => void {
   const named = state.table.byKey.get(runKey(line));
+  const host = line.endsWith && state.table.byKey.get(runKey(line.endsWith));
+  if (line.endsWith && !canHost(host)) {
+    socket.end(withLength(hostEnded));
+    return nothing;
+  }
   const run = line.start ? startExec(state, line.start, named) : named;
+  if (host && run?.phase === "running") addGuest(host, run);
   const take = run?.output?.tap?.join(socket, line.offset);
   if (take === undefined) socket.end(withLength(refusalOf(run, line.start !== undefined)));
   return take ?? nothing;
