@@ -253,7 +253,7 @@ function limitFlags({ memoryBytes, milliCpus, pids, oomPolicy }: RunLimits): rea
 /** The indexes that the node has reserved. */
 function gpusOf({ input, environment }: DriverRequest): readonly string[] {
   if ((input?.resources["gpus"] ?? 0) === 0) return [];
-  return environment["CUDA_VISIBLE_DEVICES"]?.split(",") ?? [];
+  return environment["CUDA_VISIBLE_DEVICES"]?.split(",").filter(Boolean) ?? [];
 }
 
 function gpuFlags({ name }: Runtime, gpus: readonly string[]): readonly string[] {
