@@ -13,7 +13,9 @@ import { createBroadcast } from "./replication/broadcast.ts";
 import { createDraftResolver } from "./replication/drafts.ts";
 import { deleteFilesFirst } from "./retention/free-space.ts";
 import { createUsageMeter } from "./stats/usage-meter.ts";
+import { createOpenCommands } from "./streams/open-commands.ts";
 import { createStreamServer } from "./streams/serve.ts";
+import { createShells } from "./streams/shells.ts";
 import { createKeySpaceRepair } from "./submission/key-space-repair.ts";
 import type { TaskServices } from "./task-services.ts";
 
@@ -58,7 +60,10 @@ export function createClusterServices(tasks: TaskServices) {
 
   const keySpaceRepair = createKeySpaceRepair({ ...tasks, antiEntropy });
   const usageMeter = createUsageMeter(tasks);
-  const own = { localStatus, antiEntropy, broadcast, serveStream: createStreamServer(tasks) };
+  const openCommands = createOpenCommands(tasks);
+  const shells = tasks.lifecycle.add(createShells(tasks));
+  const serveStream = createStreamServer({ ...tasks, openCommands, shells });
+  const own = { localStatus, antiEntropy, broadcast, openCommands, serveStream };
   const base = { ...tasks, ...own, plans: createPlans(tasks) };
   const services = { ...base, keySpaceRepair, usageMeter, taskTakeover: createTaskTakeover(base) };
   const failover = createFailover({ ...services, draftResolver: createDraftResolver(tasks) });

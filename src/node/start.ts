@@ -6,6 +6,7 @@ import { createNodeCipher } from "../adapters/cipher-node/cipher-node.ts";
 import { createSystemClock } from "../adapters/clock-system/clock-system.ts";
 import { createCourier } from "../adapters/courier-nodemailer/courier-nodemailer.ts";
 import { createDiskFiles } from "../adapters/files-disk/files-disk.ts";
+import { createShellDirectories } from "../adapters/files-disk/shell-directories.ts";
 import { assertCanListen } from "../adapters/http-fastify/bind.ts";
 import { createHttpServer } from "../adapters/http-fastify/http-fastify.ts";
 import type { LocalPolicy } from "../adapters/http-fastify/local/local-callers.ts";
@@ -245,6 +246,7 @@ async function openPorts(
     drivers: await openDrivers({ ...driverContext, nodeId, taskUser: user }),
     shareJoinToken: (name, token) => shareJoinToken(config, name, token),
     files: createDiskFiles({ log, clock }, { dataDirectory, taskOwner: user }),
+    shellDirectories: createShellDirectories({ dataDirectory, nodeId, taskOwner: user }),
     types: typesPerTurn(plugins.types.addTo(types)),
     log,
     metrics,

@@ -161,6 +161,15 @@ describe("podman", () => {
       expect((await own.run("true", { ...absent, tty: true })).reason).toContain("image not known");
     });
 
+    it("exec says that it has ended with a task that reserved resources", smoke, async () => {
+      const gated = ": >ready; until [ -e gate ]; do sleep 0.1; done";
+      const id = await start(gated, { resources: { cpus: 0.5 } });
+      const { ended } = cli().start(["exec", id, "--", ": >gate; sleep 600"]);
+      const err = expect.stringContaining("ended with the task");
+      expect(await ended).toMatchObject({ err });
+      expect(await own.ended(id)).toMatchObject({ state: "SUCCESS" });
+    });
+
     it("cancel hangs up on an interactive shell", smoke, async () => {
       const flags = ["--name", "idle", "--image", image];
       const screen = openScreen(own.node.url, ["run", "-i", ...flags, "--", "sh"]);

@@ -83,7 +83,9 @@ function readStreamRequest(id: TaskId, fields: Fields): BulkRequest | undefined 
   const verb = streamVerbs.find((each) => each === fields["verb"]);
   const isAdmin = fields["isAdmin"] === true;
   const limits = fields["limits"] ? readLimits(fields["limits"]) : undefined;
-  return verb && { kind: "stream", verb, id, isAdmin, ...(limits && { limits }) };
+  const { by } = fields;
+  const caller = { isAdmin, ...(typeof by === "string" && { by }), ...(limits && { limits }) };
+  return verb && { kind: "stream", verb, id, ...caller };
 }
 
 function readLimits({ scope, own, maxPriority }: Fields): CallerLimits {

@@ -14,6 +14,11 @@ export interface Reservation {
   readonly ports?: Resources;
 }
 
+/** A task that declares only a limit, such as `pids`, has an empty reservation. */
+export function reservesAny(reservation: Reservation | undefined): boolean {
+  return reservation !== undefined && Object.keys(reservation.amounts).length > 0;
+}
+
 export type Hold = Omit<Occupancy, "used" | "gpusFree">;
 
 /**

@@ -12,6 +12,8 @@ export interface StreamRequest {
   readonly isAdmin: boolean;
   /** Set if the caller has any. */
   readonly limits?: CallerLimits | undefined;
+  /** The caller's name. An older node does not send it. */
+  readonly by?: string;
 }
 
 /** The standard streams of a run that clients can reach. */

@@ -20,6 +20,7 @@ import type { Metrics } from "../../ports/metrics.ts";
 import type { Network } from "../../ports/network.ts";
 import type { Random } from "../../ports/random.ts";
 import type { Runner, RunRequest } from "../../ports/runner.ts";
+import type { ShellDirectories } from "../../ports/shell-directories.ts";
 import type { Sockets } from "../../ports/sockets.ts";
 import type { Store } from "../../ports/store.ts";
 import type { Types } from "../../ports/types.ts";
@@ -41,6 +42,7 @@ export interface EnginePorts {
   /** Stores the join token where the jobs of allocations read it. */
   readonly shareJoinToken?: (allocation: string, token: string) => Promise<void>;
   readonly files: Files;
+  readonly shellDirectories?: ShellDirectories;
   readonly types: Types;
   readonly log: Log;
   readonly metrics: Metrics;

@@ -22,6 +22,7 @@ import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { fetchTypeVersion, type FetchTypeDeps } from "./fetch-type.ts";
 import { planRun, type RunPlan, type ReadyPlan } from "./run-plan.ts";
+import { placesOfAttempt } from "./shell-places.ts";
 import type { Prepared } from "./start-hooks.ts";
 import type { Worker, Workers } from "./workers.ts";
 
@@ -72,6 +73,7 @@ export function planAttempt(
     type: entry.type,
     traits,
     reserved,
+    places: traits.isLocal ? placesOfAttempt(deps.ports, working, attempt, reserved) : undefined,
   });
   const journal = {
     ...startingEntry(deps, worker, entry, plan),

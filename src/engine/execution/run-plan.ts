@@ -7,6 +7,11 @@ import { oomPolicyOf } from "../../core/resources/oom-policy.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
 import { portVariables } from "../../core/stream/ports.ts";
 import { defaultSize } from "../../core/stream/request.ts";
+import {
+  type ShellPlaces,
+  shellVariables,
+  unsetVariables,
+} from "../../core/stream/shell-variables.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { posixShellOf } from "../../core/task-type/executor.ts";
@@ -46,6 +51,10 @@ export type RunPlan =
       readonly type: TaskType;
       /** The variables that the node sets, whatever the task says. */
       readonly fixed: readonly string[];
+      /** The directories that the variables name. They must exist before the start. */
+      readonly places?: ShellPlaces;
+      /** The variables that the command must not get from the node or from a client. */
+      readonly unset?: readonly string[];
       readonly typeEnvironment: Readonly<Record<string, string>>;
       /** The attempt succeeds without running if this path exists. */
       readonly creates: string | undefined;
@@ -61,6 +70,7 @@ interface PlannedRun {
   readonly type: TaskType;
   readonly traits: DriverTraits;
   readonly reserved: Reservation | undefined;
+  readonly places?: ShellPlaces | undefined;
 }
 
 /**
@@ -88,13 +98,15 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
     ...portVariables(run.reserved?.ports),
     ...blanketVariables(deps, served, run, directory),
   };
-  const own = { ...merged, ...fixed };
+  const { variables: forShells, ...apart } = planShells(options, run, merged);
+  const own = { ...forShells, ...merged, ...fixed };
   const inherited = () =>
     Object.keys(options.baseEnvironment).filter((name) => !Object.hasOwn(own, name));
   return {
     kind: "ready",
     type,
     fixed: Object.keys(fixed),
+    ...apart,
     typeEnvironment: defaults,
     creates: creates?.path,
     directory: planDirectory(run, type),
@@ -112,6 +124,16 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
       ...ioOf(spec),
     },
   };
+}
+
+function planShells(
+  { baseEnvironment }: EngineOptions,
+  { places }: PlannedRun,
+  given: Environment,
+) {
+  if (places === undefined) return { variables: {} };
+  const variables = shellVariables(places, given, baseEnvironment);
+  return { variables, places, unset: unsetVariables(places, given) };
 }
 
 /** After a failure, the path of `creates` may be what is left of the attempt that failed. */

@@ -3,6 +3,7 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import { attemptKey, type JournalStarting, type RunEnd } from "../../core/journal.ts";
 import type { RunSeen } from "../../core/recovery.ts";
 import { neverStarted } from "../../core/register/commands.ts";
+import { withoutVariables } from "../../core/stream/shell-variables.ts";
 import { newestAttempts } from "../../core/task/attempts.ts";
 import type { Started, TaskRecord } from "../../core/task/record.ts";
 import type { Progress } from "../../core/task/to-view.ts";
@@ -18,6 +19,7 @@ import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { AttemptPlan } from "./attempt-plan.ts";
 import { createProgressBoard, type ProgressBoard } from "./progress.ts";
+import type { ReadyPlan } from "./run-plan.ts";
 import type { Prepared, StartHooks } from "./start-hooks.ts";
 import type { Worker, Workers } from "./workers.ts";
 
@@ -78,6 +80,8 @@ export interface Runs {
   retime(record: TaskRecord): void;
   /** Forgets an attempt that has ended, and frees its worker. */
   finish(id: TaskId, attempt: number): void;
+  /** `listener` is called before the attempt's worker and resources are freed. */
+  onFinish(listener: (id: TaskId, attempt: number) => void): void;
   has(id: TaskId, attempt: number): boolean;
   /** Returns more than one attempt only while a superseded one is being stopped. */
   ofTask(id: TaskId): readonly Run[];
@@ -113,6 +117,7 @@ interface State extends RunCallbacks {
 export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
   const runs = new Map<string, Run>();
   const finished: Pick<Run, "id" | "attempt">[] = [];
+  const finishListeners: Parameters<Runs["onFinish"]>[0][] = [];
   const launched = (): TaskId[] => [...runs.values()].filter(writesDirectory).map((run) => run.id);
   const mask = (id: TaskId, note: string): string =>
     deps.secrets.mask(deps.replica.live(id)?.working.decided.spec ?? { type: "" }, note);
@@ -145,9 +150,11 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
       finished.push({ id, attempt });
       deps.leases.end(id, attempt);
       progress.forget(id);
+      for (const listener of finishListeners) listener(id, attempt);
       if (run?.worker !== undefined) deps.workers.release(run.worker, id);
       else deps.workers.ledger.giveBack(run?.journal.reserved);
     },
+    onFinish: (listener) => void finishListeners.push(listener),
     has: (id, attempt) => runs.has(attemptKey(id, attempt)),
     ofTask: (id) => [...runs.values()].filter((run) => run.id === id),
     all: () => [...runs.values()],
@@ -214,7 +221,7 @@ async function launch(
   }
   run.launched = true;
   const maxRunning = state.launching(run.id, attempt, worker);
-  drivers.launch(completed(plan.request, prepared, leaseMs, maxRunning), journal);
+  drivers.launch(completed(plan, prepared, leaseMs, maxRunning), journal);
 }
 
 async function prepare(
@@ -240,14 +247,15 @@ function isLeaving({ deps: { session, members } }: State): boolean {
 }
 
 function completed(
-  planned: RunRequest,
+  { request: planned, unset }: ReadyPlan,
   { environment: added, io, request = planned }: Extract<Prepared, { kind: "ready" }>,
   leaseMs: number,
   maxRunning: number | undefined,
 ): RunRequest {
+  const environment = added ? { ...request.environment, ...added } : request.environment;
   return {
     ...request,
-    ...(added && { environment: { ...request.environment, ...added } }),
+    environment: unset ? withoutVariables(environment, unset) : environment,
     ...(io && { io }),
     ...(leaseMs !== noLease && { leaseMs }),
     ...(maxRunning !== undefined && { maxRunning }),

@@ -3,8 +3,10 @@
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import { assertNotPack } from "../../core/pack/refusals.ts";
+import { reservesAny } from "../../core/resources/ledger.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
 import { execPrefix, type StreamRequest } from "../../core/stream/request.ts";
+import { type ShellPlaces, withoutVariables } from "../../core/stream/shell-variables.ts";
 import { readSignal, signalScript } from "../../core/stream/signals.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -14,16 +16,18 @@ import type { Secrets } from "../access/secrets.ts";
 import { entrantVariables, type TaskCredentialDeps } from "../access/task-credential.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
-import { planRun } from "../execution/run-plan.ts";
+import { planRun, type ReadyPlan } from "../execution/run-plan.ts";
 import type { Run } from "../execution/runs.ts";
 import { knownTerm } from "./known-term.ts";
 import { refused } from "./refusals.ts";
+import type { Shells } from "./shells.ts";
 
 export interface ExecDeps extends TaskCredentialDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
   readonly secrets: Secrets;
+  readonly shells: Shells;
 }
 
 /** The task that a stream leads into. */
@@ -48,26 +52,27 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
   if ((await files.open(id, "")) === undefined)
     throw new BlanketError("FILE_UNKNOWN", `the directory of ${id} was removed.`, { id });
   await files.unshareInputs(id, decided.value.n);
-  const own = ownRequest(deps, target);
+  const { run, signal } = target;
+  const execId = newExecId(deps);
+  const places = await deps.shells.enter(target, execId, signal);
+  const { request: own, unset = [] } = planExec(deps, target, execId, places);
   const { cwd } = decided.spec;
-  return entered(target, {
+  const variables = {
+    ...own.environment,
+    ...entrantVariables(deps, target.record, target.limits),
+    // The keeper adds these too, but it cannot for a container.
+    ...run?.clientEnvironment,
+  };
+  const term = terminal && { TERM: await knownTerm(files, decided.spec, TERM, variables) };
+  const stream = await entered(target, {
     ...own,
     argv: withStdinAndCwd(argvOf("bash", command), { ...(cwd && { cwd }), interactive: true }),
-    environment: {
-      ...own.environment,
-      ...entrantVariables(deps, target.record, target.limits),
-      // The keeper adds these too, but it cannot for a container.
-      ...target.run?.clientEnvironment,
-      ...(terminal && {
-        TERM: await knownTerm(files, decided.spec, TERM, {
-          ...own.environment,
-          ...target.run?.clientEnvironment,
-        }),
-      }),
-    },
+    environment: withoutVariables({ ...variables, ...term }, unset),
     ...(terminal && own.limits && { limits: { ...own.limits, oomPolicy: "continue" } }),
     io: { isInteractive: true, ...(terminal && { terminal }) },
   });
+  if (run === undefined || !reservesAny(run.journal.reserved)) return stream;
+  return { ...stream, endsWith: { id, attempt: run.attempt } };
 }
 
 export async function signalStream(deps: ExecDeps, target: Target): Promise<RunStream> {
@@ -77,7 +82,8 @@ export async function signalStream(deps: ExecDeps, target: Target): Promise<RunS
   const pid = driver.isIsolated ? 1 : (started[decided.value.n]?.pid ?? 0);
   if (pid <= 0) throw refused(`the process of ${id} is unknown; cancel the task instead.`);
   const numbers = [readSignal(open.signal ?? "").number, pid].map(String);
-  const { limits: _limits, masked: _masked, ...own } = ownRequest(deps, target);
+  const planned = planExec(deps, target, newExecId(deps));
+  const { limits: _limits, masked: _masked, ...own } = planned.request;
   // The task's own variables could change what the script runs.
   const request: DriverRequest = {
     ...own,
@@ -92,14 +98,24 @@ export async function signalStream(deps: ExecDeps, target: Target): Promise<RunS
   return { id: start.id, attempt: 1, start };
 }
 
-/** An ended task has no GPUs. */
-function ownRequest(deps: ExecDeps, { record, driver, run }: Target): DriverRequest {
+function newExecId({ ports }: ExecDeps): TaskId {
+  return `${execPrefix}${hexOf(ports.random.bytes(8))}` as TaskId;
+}
+
+/** An ended task has no GPUs, whatever it declared: other tasks may have reserved all of them. */
+const noGpus = { amounts: {}, gpus: [] };
+
+function planExec(
+  deps: ExecDeps,
+  { record, driver, run }: Target,
+  id: TaskId,
+  places?: ShellPlaces,
+): ReadyPlan {
   const { ports, options, session } = deps;
   const { spec, value } = record.decided;
   const entry = ports.types.lookup(spec.type, spec.typeVersion);
-  const hadGpus = spec.resources && options.capacity?.gpus.length;
-  const reserved = run ? run.journal.reserved : hadGpus ? { amounts: {}, gpus: [] } : undefined;
-  const attempt = { record, attempt: value.n, traits: driver.traits, reserved };
+  const reserved = run ? run.journal.reserved : noGpus;
+  const attempt = { record, attempt: value.n, traits: driver.traits, reserved, places };
   const plan =
     entry?.type &&
     session.served &&
@@ -110,14 +126,10 @@ function ownRequest(deps: ExecDeps, { record, driver, run }: Target): DriverRequ
   }
   const { input, ...request } = plan.request;
   const { requiresBash: _requiresBash, ports: _ports, ...rest } = input ?? {};
-  const id = `${execPrefix}${hexOf(ports.random.bytes(8))}` as TaskId;
+  const own = { id, attempt: 1, timeoutMs: 0, killGraceMs };
   return {
-    ...request,
-    id,
-    attempt: 1,
-    timeoutMs: 0,
-    killGraceMs,
-    ...(input && { input: rest as typeof input }),
+    ...plan,
+    request: { ...request, ...own, ...(input && { input: rest as typeof input }) },
   };
 }
 

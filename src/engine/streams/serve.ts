@@ -16,11 +16,13 @@ import type { Run } from "../execution/runs.ts";
 import type { Replica } from "../replica/replica.ts";
 import { type ArrivalsDeps, awaitClients } from "./arrivals.ts";
 import { type ExecDeps, execStream, signalStream, type Target } from "./exec.ts";
+import type { OpenCommands } from "./open-commands.ts";
 import { assertAllowed, refused } from "./refusals.ts";
 
 interface StreamServerDeps extends ExecDeps, ArrivalsDeps {
   readonly replica: Replica;
   readonly drivers: Drivers;
+  readonly openCommands: OpenCommands;
 }
 
 interface State extends StreamServerDeps {
@@ -154,7 +156,8 @@ function arrive(state: State, { id, decided }: TaskRecord, run: Run | undefined,
   return true;
 }
 
-async function linkTo(state: State, { verb, id }: StreamRequest, target: Target): Promise<Link> {
+async function linkTo(state: State, request: StreamRequest, target: Target): Promise<Link> {
+  const { verb, id, by = "" } = request;
   if (verb === "forward") return forward(state, target);
   const { record, open, signal } = target;
   const stream =
@@ -163,7 +166,7 @@ async function linkTo(state: State, { verb, id }: StreamRequest, target: Target)
       : await (verb === "exec" ? execStream : signalStream)(state, target);
   const link = await state.ports.runner.open?.(stream, signal);
   if (link === undefined) throw refused(`${verb} is not supported on ${state.options.name}.`);
-  return link;
+  return verb === "exec" ? state.openCommands.track(target, stream, link, by) : link;
 }
 
 async function forward({ ports }: State, { record, driver, open, signal }: Target): Promise<Link> {

@@ -13,9 +13,9 @@ import { refusedSetting } from "./local-users.ts";
 const passable = 0o710;
 
 /**
- * Lets the task user reach `results/` and nothing else in the data directory. From here on, every
- * file that the node or its keeper creates is private; tasks get the original umask. Call it while
- * holding the store's lock, so that it cannot affect a running node.
+ * Lets the task user reach only `results/` and `history/` in the data directory. From here on,
+ * every file that the node or its keeper creates is private; tasks get the original umask. Call it
+ * while holding the store's lock, so that it cannot affect a running node.
  * @throws CONFIG_INVALID, STORE_UNAVAILABLE
  */
 export async function admitTaskUser(
@@ -86,7 +86,9 @@ async function open(dataDirectory: string, groupId: number): Promise<void> {
     const found = await fs.lstat(path).catch(() => undefined);
     if (found === undefined || found.isSymbolicLink() || path === results) continue;
     if (found.uid !== 0) await fs.lchown(path, 0, 0);
-    if ((found.mode & 0o077) !== 0) await fs.chmod(path, found.mode & 0o700);
+    // Shells that outlive a restart still pass through it.
+    const mode = found.mode & (name === "history" ? 0o711 : 0o700);
+    if ((found.mode & 0o777) !== mode) await fs.chmod(path, mode);
   }
   for (const path of [results, dataDirectory]) {
     await fs.chown(path, 0, groupId);

@@ -109,6 +109,13 @@ test.each([
   expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining(hint) });
 });
 
+test("it keeps the caller's history, but is not inside the caller's tmux or screen", async () => {
+  const command = 'echo "${TMUX-no} ${STY-no} ${HISTFILE-no} $SCREENDIR $TMUX_TMPDIR"';
+  const outer = { TMUX: "/outer,1,0", STY: "1.outer", TMUX_TMPDIR: "/outer", HISTFILE: "mine" };
+  const { ended } = start(`${here} -e SCREENDIR=chosen -- '${command}' </dev/null`, outer);
+  expect((await ended).out).toMatch(/^no no mine chosen \/tmp\/blanket-\S+\n$/);
+});
+
 test("`| head -1` ends it quietly, with the code of SIGPIPE", async () => {
   const { sleep, areGone } = markedSleep();
   const { ended } = start(`{ ${here} -- yes '${sleep}'; echo $? >&2; } | head -1`);

@@ -5,7 +5,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
@@ -20,7 +20,7 @@ needs("tmux");
 
 const bash = "env PS1=far: HISTFILE= bash --norc";
 const patient = `tty = true\nkill_grace = "10m"\ncommand = "${bash}"`;
-const { pair, running, log } = usePair({ patient });
+const { pair, running, log, exec: inTask } = usePair({ patient });
 
 const numberIn = (file: string, pattern: RegExp) =>
   Number(pattern.exec(readFileSync(`/proc/${file}`, "utf8"))?.[1]);
@@ -68,6 +68,48 @@ async function openShell() {
   onTestFinished(async () => void (await pair.client.cancelTask(id).catch(() => undefined)));
   return { ...terminal, id };
 }
+
+test("tasks that reserve resources have tmux servers of their own, which end with them", async () => {
+  const inside = "tmux -f /dev/null new -d -s $NAME 'sleep 600' && echo $TMUX_TMPDIR; sleep 600";
+  async function start(NAME: string) {
+    const { id } = await running(inside, { resources: { cpus: 0.1 }, environment: { NAME } });
+    const sockets = await eventually("tmux runs", async () => (await log(id)).trim() || undefined);
+    return { id, sockets };
+  }
+  const sessions = async (id: string) => (await inTask(id, "tmux ls -F '#S'")).out;
+  const [one, other] = [await start("one"), await start("other")];
+  expect([await sessions(one.id), await sessions(other.id)]).toEqual(["one\n", "other\n"]);
+  await pair.client.cancelTask(one.id);
+  await eventually("its sockets are gone", () => !existsSync(one.sockets));
+  expect(await sessions(other.id)).toBe("other\n");
+});
+
+test("an owner's history lasts from task to task, and other owners do not have it", async () => {
+  needs("zsh");
+  const HOME = mkdtempSync(join(pair.directory, "home-"));
+  writeFileSync(join(HOME, ".zshrc"), "HISTFILE=~/.zsh_history SAVEHIST=9 HISTSIZE=9\n");
+  async function type(user: string, line: string) {
+    const made = await pair.entry.request("POST", "/token/", {
+      name: line.slice(2),
+      scope: "submit",
+      user,
+    });
+    const { token } = (await made.json()) as { token: string };
+    const flags = ["--token", token, "-t", "node:otter", "-e", `HOME=${HOME}`];
+    const id = (await pair.cli.output("run", "-q", ...flags, "--", "true")).trim();
+    await pair.entry.reaches(id, "SUCCESS");
+    const command = `for shell in bash zsh; do printf '${line}-%s\\nfc -l 1\\n' $shell | $shell -i 2>/dev/null; done`;
+    return (await inTask(id, command)).out.match(/\w+-(?:ba|z)sh/g);
+  }
+  await type("ana", ": first");
+  expect(await type("ben", ": second")).toEqual(["second-bash", "second-zsh"]);
+  expect(await type("ana", ": third")).toEqual([
+    "first-bash",
+    "third-bash",
+    "first-zsh",
+    "third-zsh",
+  ]);
+});
 
 // moby/moby#35407 and #25450.
 test("a shell has the right size from its start, and gets resizes and Ctrl-C", async () => {

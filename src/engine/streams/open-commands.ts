@@ -1,0 +1,90 @@
+// The commands of `exec` that are open on this node. Each ends with its stream, and so with the
+// daemon, which is why nothing about them is stored.
+
+import type { TaskId } from "../../core/ids.ts";
+import { endedWithTask, type OpenCommand, programOf } from "../../core/stream/commands.ts";
+import type { ExitFrame, Frame, Link } from "../../core/stream/frames.ts";
+import type { RunStream } from "../../ports/runner.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Runs } from "../execution/runs.ts";
+import type { Target } from "./exec.ts";
+
+interface OpenCommandsDeps {
+  readonly ports: Pick<EnginePorts, "clock" | "runner">;
+  readonly runs: Runs;
+}
+
+export interface OpenCommands {
+  /** Lists the command for as long as the returned link is open. */
+  track(target: Target, stream: RunStream, link: Link, by: string): Link;
+  /** In one task, or in all. Oldest first. */
+  list(id?: TaskId): readonly OpenCommand[];
+}
+
+interface Entry {
+  readonly command: OpenCommand;
+  readonly stream: RunStream;
+  /** Resolves when the attempt that it ends with has finished, or the wait for that is over. */
+  readonly taskEnd: PromiseWithResolvers<void>;
+  hasTaskEnded: boolean;
+}
+
+/** How a runtime's client reports SIGHUP, SIGKILL and SIGTERM. */
+const signalledCodes: ReadonlySet<unknown> = new Set([129, 137, 143]);
+/** A command dies with its container, a moment before the container's end is known. */
+const containerEndMs = 2_000;
+
+export function createOpenCommands({ ports, runs }: OpenCommandsDeps): OpenCommands {
+  const entries = new Set<Entry>();
+
+  // An older keeper reports the attempt's end without stopping its commands.
+  runs.onFinish((id, attempt) => {
+    for (const entry of entries) {
+      const { endsWith, start } = entry.stream;
+      if (endsWith?.id !== id || endsWith.attempt !== attempt || start === undefined) continue;
+      entry.hasTaskEnded = true;
+      entry.taskEnd.resolve();
+      ports.runner.stop(start.id, start.attempt, 0);
+    }
+  });
+
+  async function explained(entry: Entry, exit: ExitFrame, isIsolated = false): Promise<Frame> {
+    const { command, taskEnd } = entry;
+    if (exit.reason !== undefined || !command.endsWithTask) return exit;
+    if (isIsolated && signalledCodes.has(exit.exitCode))
+      await taskEnd.promise.finally(ports.clock.after(containerEndMs, taskEnd.resolve));
+    const wasStopped = entry.hasTaskEnded && exit.exitCode !== 0;
+    return wasStopped ? { ...exit, reason: endedWithTask(command.task) } : exit;
+  }
+
+  return {
+    track({ record, driver, open, signal }, stream, link, by) {
+      const command = {
+        task: record.id,
+        program: programOf(open.command ?? ""),
+        by,
+        startedAt: ports.clock.now(),
+        endsWithTask: stream.endsWith !== undefined,
+      };
+      const taskEnd = Promise.withResolvers<void>();
+      const entry: Entry = { command, stream, taskEnd, hasTaskEnded: false };
+      if (!signal.aborted) entries.add(entry);
+      signal.addEventListener("abort", () => entries.delete(entry));
+      async function* frames(): AsyncGenerator<Frame> {
+        for await (const frame of link.frames) {
+          if (frame.kind !== "exit") yield frame;
+          else {
+            const last = await explained(entry, frame, driver.isIsolated);
+            entries.delete(entry);
+            yield last;
+          }
+        }
+      }
+      return { send: link.send, frames: frames() };
+    },
+    list: (id) =>
+      [...entries]
+        .map(({ command }) => command)
+        .filter(({ task }) => id === undefined || task === id),
+  };
+}

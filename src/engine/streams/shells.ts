@@ -1,0 +1,142 @@
+// Makes the directories that keep the shells of tasks apart, and removes those for sockets.
+
+import { BlanketError } from "../../core/errors.ts";
+import type { TaskId } from "../../core/ids.ts";
+import type { ShellPlaces } from "../../core/stream/shell-variables.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { createPeriodic, type Loop } from "../base/lifecycle.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import { errorMessage } from "../base/session.ts";
+import type { Run, Runs } from "../execution/runs.ts";
+import {
+  hasCallersHistory,
+  historyOf,
+  isInContainer,
+  socketsOf,
+} from "../execution/shell-places.ts";
+import type { Prepared, StartHooks } from "../execution/start-hooks.ts";
+
+interface ShellsDeps {
+  readonly ports: Pick<EnginePorts, "clock" | "log" | "shellDirectories">;
+  readonly runs: Runs;
+  readonly startHooks: StartHooks;
+}
+
+export interface Shells extends Loop {
+  /**
+   * Makes the directories of the `exec` with this id, and keeps them until `signal` aborts.
+   * @throws STREAM_REFUSED
+   */
+  enter(
+    target: { readonly record: TaskRecord; readonly run: Run | undefined },
+    execId: TaskId,
+    signal: AbortSignal,
+  ): Promise<ShellPlaces | undefined>;
+}
+
+/** Far below the days after which a cleaner of /tmp takes a directory for unused. */
+const refreshMs = 3_600_000;
+
+interface State extends ShellsDeps {
+  /** The number of attempts and commands that use each directory for sockets. */
+  readonly users: Map<string, number>;
+  /** The directories among those that an attempt uses. */
+  readonly ofAttempts: Set<string>;
+}
+
+export function createShells(deps: ShellsDeps): Shells {
+  const { ports, runs, startHooks } = deps;
+  const state: State = { ...deps, users: new Map(), ofAttempts: new Set() };
+  const refresher = createPeriodic(ports.clock, refreshMs, async () => {
+    for (const sockets of state.users.keys()) await make(state, { sockets }).catch(warner(state));
+  });
+
+  startHooks.add(({ plan: { places } }) => places && prepare(state, places));
+  runs.onFinish((id, attempt) => {
+    const sockets = state.ofAttempts.size > 0 ? socketsOf(ports, id, attempt) : undefined;
+    if (sockets !== undefined && state.ofAttempts.delete(sockets)) release(state, sockets);
+  });
+
+  return {
+    start() {
+      if (ports.shellDirectories === undefined) return;
+      inherit(state, ports.shellDirectories.listSockets());
+      refresher.start();
+    },
+    stop: refresher.stop,
+    async enter({ record, run }, execId, signal) {
+      const { spec } = record.decided;
+      if (isInContainer(spec)) return undefined;
+      // In an ended task, the shared server could lend the command the GPUs of another task.
+      const own = run ? socketsOf(ports, run.id, run.attempt) : socketsOf(ports, execId, 1);
+      const sockets = own !== undefined && (!run || state.ofAttempts.has(own)) ? own : undefined;
+      const history = run && hasCallersHistory(spec) ? undefined : historyOf(ports, spec);
+      const places = { sockets, history };
+      if (sockets !== undefined) use(state, sockets);
+      await make(state, places).finally(() => {
+        if (sockets === undefined) return;
+        if (signal.aborted) release(state, sockets);
+        else signal.addEventListener("abort", () => release(state, sockets));
+      });
+      return places;
+    },
+  };
+}
+
+async function prepare(state: State, places: ShellPlaces): Promise<Prepared> {
+  if (places.sockets !== undefined) useForAttempt(state, places.sockets);
+  try {
+    await make(state, places);
+    return { kind: "ready" };
+  } catch (error) {
+    return { kind: "failed", reason: errorMessage(error) };
+  }
+}
+
+/** Most commands never use the directories, so a full or read-only disk does not stop them. */
+async function make(state: State, places: ShellPlaces): Promise<void> {
+  try {
+    await state.ports.shellDirectories?.make(places);
+  } catch (error) {
+    if (!(error instanceof BlanketError) || error.code !== "STORE_UNAVAILABLE") throw error;
+    warner(state)(error);
+  }
+}
+
+/** Keeps the directories of the attempts that have outlived the last daemon. */
+function inherit(state: State, found: readonly string[]): void {
+  const running = new Set(
+    state.runs.all().map((run) => socketsOf(state.ports, run.id, run.attempt)),
+  );
+  for (const sockets of found) {
+    if (running.has(sockets)) useForAttempt(state, sockets);
+    else if (!state.users.has(sockets)) remove(state, sockets);
+  }
+}
+
+function useForAttempt(state: State, sockets: string): void {
+  if (!state.ofAttempts.has(sockets)) use(state, sockets);
+  state.ofAttempts.add(sockets);
+}
+
+function use({ users }: State, sockets: string): void {
+  users.set(sockets, (users.get(sockets) ?? 0) + 1);
+}
+
+function release(state: State, sockets: string): void {
+  const left = (state.users.get(sockets) ?? 1) - 1;
+  if (left > 0) return void state.users.set(sockets, left);
+  state.users.delete(sockets);
+  remove(state, sockets);
+}
+
+function remove(state: State, sockets: string): void {
+  state.ports.shellDirectories?.removeSockets(sockets).catch(warner(state));
+}
+
+function warner({ ports }: State): (error: unknown) => void {
+  return (error) =>
+    ports.log.warn("could not maintain a directory for tmux, screen or a shell's history", {
+      error,
+    });
+}
