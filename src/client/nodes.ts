@@ -11,6 +11,7 @@ import type {
 } from "../core/membership/removal.ts";
 import type { UsageView } from "../core/resources/usage-view.ts";
 import type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view.ts";
+import type { OpenCommandsView } from "../core/stream/commands.ts";
 import { type Api, apiOf, noTimeout } from "./api/call.ts";
 import type { Http } from "./http.ts";
 
@@ -54,6 +55,10 @@ export interface NodeRequests {
   currentStats(): Promise<CurrentStatsView>;
   /** The CPU and memory that running tasks use now. It takes full ids, and ignores other tasks. */
   usage(ids: readonly string[]): Promise<UsageView>;
+  /** The commands of `exec` and `shell` that are open in a task. */
+  commandsInTask(id: string): Promise<OpenCommandsView>;
+  /** The same for all tasks of a node. */
+  commandsOnNode(nameOrId: string): Promise<OpenCommandsView>;
   joinToken(): Promise<{ readonly token: string }>;
   /** Gives all live members a new cluster secret, and revokes older join tokens. */
   rotateSecret(): Promise<Rotation>;
@@ -86,6 +91,8 @@ export function nodeRequests(http: Http): NodeRequests {
     stats: ({ range = "hour", type } = {}) => api("GET /stats", { range, type }),
     currentStats: () => api("GET /stats/current"),
     usage: (ids) => fetchUsage(api, ids),
+    commandsInTask: (id) => api("GET /task/:id/commands", { id }),
+    commandsOnNode: (id) => api("GET /node/:id/commands", { id }),
     joinToken: () => api("POST /cluster/join-token"),
     // The node bounds each step, and may wait for a member to be declared dead.
     rotateSecret: () => api("POST /cluster/rotate-secret", {}, undefined, noTimeout),

@@ -17,6 +17,9 @@ export const batchesFeature = "batches";
 /** A task requires it from its first checkpoint with files. */
 export const checkpointFilesFeature = "checkpoint-files";
 
+/** The node lists the commands that `exec` has open in its tasks. */
+export const commandsFeature = "commands";
+
 /** The node compares member lists by digest, and reads probes in their compact form. */
 export const compactProbesFeature = "compact-probes";
 
@@ -114,6 +117,7 @@ export const supportedFeatures: readonly string[] = [
   sealedFeature,
   rightsFeature,
   oomPolicyFeature,
+  commandsFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -5,6 +5,7 @@ import { createRestrictedApi } from "./api/access/restricted.ts";
 import { createApplyApi } from "./api/apply.ts";
 import { createBackupApi } from "./api/backup.ts";
 import { createChannelApi } from "./api/channels.ts";
+import { createCommandApi } from "./api/commands.ts";
 import { createEventApi } from "./api/events.ts";
 import { createExportApi } from "./api/export-import.ts";
 import { createExternalWorkerApi } from "./api/external-workers.ts";
@@ -46,6 +47,7 @@ export function createControl(services: FeatureServices, storeGuard: StoreGuard)
     ...createTaskApi({ ...services, listing, nodeApi, storeGuard }),
     ...createLogApi(streaming),
     ...createStreamApi(services),
+    ...createCommandApi(services),
     ...createExportApi(services),
     ...createBackupApi(services),
     ...createEventApi(streaming),

@@ -1,7 +1,10 @@
 import type { Client } from "../../client/client.ts";
 import { until } from "../../client/retry.ts";
+import { undefinedIf } from "../../core/errors.ts";
+import { streamsFeature } from "../../core/features.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
+import { stopLossText } from "../../present/commands.ts";
 import { scheduleLossTexts } from "../../present/schedule.ts";
 import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-nodes.ts";
 import { evacuate } from "../actions/evacuate.ts";
@@ -21,7 +24,7 @@ export class Drain extends Command {
   static override summary = "Cordon nodes and wait for their running tasks to end.";
   static override description = [
     "Use this before you stop a node for maintenance. Ctrl-C stops the wait, but the node stays cordoned until you run `blanket uncordon`.",
-    "The runs of @always schedules are cancelled, and restart elsewhere or after `uncordon`.",
+    "The runs of @always schedules are cancelled, and restart elsewhere or after `uncordon`. Commands of `exec` and `shell` that are still open are named, but not waited for.",
     "Add --evacuate if the nodes will not return. It also moves their votes, logs, results and uploads to the other nodes, and waits until they are safe to remove. The move continues after Ctrl-C; repeat the command to wait again, or run `blanket uncordon` to cancel it.",
   ].join("\n\n");
   static override examples = ["blanket drain otter", "blanket drain otter badger --evacuate"];
@@ -35,12 +38,15 @@ export class Drain extends Command {
     const { args, flags } = await this.parse(Drain);
     if (flags.evacuate) {
       for (const node of await evacuate(connect(flags), args.node)) {
+        const loss = await stopLoss(connect(flags), node);
         const line = `${node.name} is safe to remove: stop it, then run \`blanket rm node ${node.name}\`\n`;
         await print(flags.json ? asJson(node) : line);
+        if (loss !== undefined) say(`warning: ${node.name} is idle, but ${loss}.`);
         await reportLeftBehind(connect(flags), node);
       }
       return;
     }
+    const losses = new Map<string, string | undefined>();
     await changeNodes(
       args.node,
       flags,
@@ -48,11 +54,31 @@ export class Drain extends Command {
         const node = await client.drainNode(given);
         await untilIdle(client, node.name);
         await reportHoldings(client, node);
+        const loss = await stopLoss(client, node);
+        losses.set(node.id, loss);
+        if (flags.json && loss !== undefined) say(`warning: ${drainedText(node, loss)}.`);
         return node;
       },
-      ({ name }) => `${name} is drained and can be stopped`,
+      (node) => drainedText(node, losses.get(node.id)),
     );
   }
+}
+
+function drainedText({ name }: NodeView, loss: string | undefined): string {
+  return loss === undefined
+    ? `${name} is drained and can be stopped`
+    : `${name} is drained, but ${loss}`;
+}
+
+/** A forgotten shell may stay open for weeks, so a drain names it and does not wait for it. */
+async function stopLoss(client: Client, node: NodeView) {
+  const { id, name } = node;
+  // A 0.1.0 node sends no features.
+  const { features }: Partial<NodeView> = node;
+  const unreported = { commands: [], missingNodes: [name] };
+  const open = await client.commandsOnNode(id).catch(undefinedIf("ROUTE_UNKNOWN"));
+  if (open === undefined && !features?.includes(streamsFeature)) return undefined;
+  return stopLossText(open ?? unreported, Date.now());
 }
 
 async function reportHoldings(client: Client, { id, name }: NodeView): Promise<void> {

@@ -1,3 +1,4 @@
+import { shellCommand } from "../../core/stream/commands.ts";
 import { resolveId } from "../actions/task-ids.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
@@ -5,9 +6,6 @@ import { execIn } from "../enter/exec.ts";
 import { taskArgument } from "../enter/task-argument.ts";
 import { connectionFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-
-/** The shell of a service account may be `nologin`, and an image may have only `sh`. */
-const shell = 'case $SHELL in *sh) exec "$SHELL" ;; esac; exec "$(command -v bash || echo sh)"';
 
 export class Shell extends Command {
   static override summary = "Open a shell inside a task.";
@@ -20,6 +18,6 @@ export class Shell extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Shell);
     const client = connect(flags);
-    await execIn(client, await resolveId(client, args.id), shell, true);
+    await execIn(client, await resolveId(client, args.id), shellCommand, true);
   }
 }

@@ -1,3 +1,6 @@
+import type { Client } from "../../client/client.ts";
+import { undefinedIf } from "../../core/errors.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { liveUsageOf } from "../../present/usage.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
@@ -25,7 +28,7 @@ const showFlags = {
 export class Show extends Command {
   static override summary = "Show the details of a task.";
   static override description =
-    "For a running task, it measures the CPU and memory in use. For a group, it also shows the counts and the first failures. For a workflow run, it draws the steps as a tree.";
+    "For a running task, it measures the CPU and memory in use. It lists the commands that `exec` and `shell` have open in the task. For a group, it also shows the counts and the first failures. For a workflow run, it draws the steps as a tree.";
   static override examples = [
     "blanket show 0e4f",
     "blanket show last --json",
@@ -40,13 +43,25 @@ export class Show extends Command {
     const client = connect(flags);
     if (flags.graph) return print(await graphOf(client, args.id));
     const task = await client.task(await resolveRun(client, args.id));
-    const live = await fetchLiveUsage(client, [task]);
+    const [live, open] = await Promise.all([
+      fetchLiveUsage(client, [task]),
+      fetchCommands(client, task),
+    ]);
     if (flags.json) {
       const usage = liveUsageOf(task, live.tasks);
-      return print(asJson(usage ? { ...task, usage } : task));
+      const commands = open?.commands ?? [];
+      return print(
+        asJson({ ...task, ...(usage && { usage }), ...(commands.length > 0 && { commands }) }),
+      );
     }
     const screen = { ...readScreen(process.env), now: Date.now() };
-    await printColoured(renderTask(task, screen, live));
+    await printColoured(renderTask(task, screen, live, open));
     if (task.group) await printColoured(await describeGroup(client, task, screen));
   }
+}
+
+/** Undefined if the task never had a process, or if the node is too old to know. */
+async function fetchCommands(client: Client, { id, group, node }: TaskView) {
+  if (group || node === null) return undefined;
+  return client.commandsInTask(id).catch(undefinedIf("ROUTE_UNKNOWN"));
 }

@@ -2,8 +2,10 @@ import { formatDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
+import type { OpenCommandsView } from "../../core/stream/commands.ts";
 import { statedReason } from "../../core/task/state.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
+import { commandLines } from "../../present/commands.ts";
 import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
 import { age, ranFor } from "../../present/times.ts";
@@ -24,6 +26,7 @@ export function renderTask(
   task: TaskView,
   { now, colour, isTerminal }: Omit<Screen, "columns"> & { readonly now: number },
   live?: UsageView,
+  open?: OpenCommandsView,
 ): string {
   const rows: readonly Row[] = [
     ["id", task.id],
@@ -35,6 +38,7 @@ export function renderTask(
     ...dependencyRows(task),
     ...placeRows(task),
     ...streamRows(task),
+    ...(open ? commandLines(open, now) : []).map((line): Row => ["exec", line]),
     ...driverRows(task),
     ...scheduleRows(task),
     ...timeRows(task, now),

@@ -5,7 +5,7 @@ import { evidences } from "../../core/membership/evidence.ts";
 import { nodeStates } from "../../core/membership/node-view.ts";
 import type { Route } from "../rest/route.ts";
 import { Disk } from "./operations.ts";
-import { Enforcement, Rfc3339 } from "./shared.ts";
+import { Enforcement, NodeParams, Rfc3339 } from "./shared.ts";
 
 const peerId = "12D3KooWLbfQnXkNYVQTJXzTpQzjqYJZbvVcNhLWbmJrhXoDPUBY";
 
@@ -171,13 +171,6 @@ export const Node = Type.Object(
   },
   { title: "Node" },
 );
-
-const NodeParams = Type.Object({
-  id: Type.String({
-    description: "A node's name, id or unique id prefix.",
-    examples: ["rabbit"],
-  }),
-});
 
 export const listNodes = {
   method: "GET",

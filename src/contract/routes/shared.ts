@@ -35,6 +35,13 @@ export const IdParams = Type.Object({
   }),
 });
 
+export const NodeParams = Type.Object({
+  id: Type.String({
+    description: "A node's name, id or unique id prefix.",
+    examples: ["rabbit"],
+  }),
+});
+
 export const IdAnswer = Type.Object({ id: Type.String({ examples: [exampleId] }) });
 
 export const UnixSeconds = Type.Number({

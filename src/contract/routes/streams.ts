@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
 import type { Route } from "../rest/route.ts";
-import { exampleId, IdParams, plainBody, taskFaults } from "./shared.ts";
+import { exampleId, IdParams, NodeParams, plainBody, Rfc3339, taskFaults } from "./shared.ts";
 
 const errors = [
   ...taskFaults,
@@ -39,6 +39,51 @@ export const forwardToTask = {
   ...webSocket,
   path: "/task/:id/forward",
   summary: "Open a WebSocket that carries one TCP connection to a port of a running task.",
+} as const satisfies Route;
+
+const OpenCommand = Type.Object(
+  {
+    task: Type.String({ examples: [exampleId] }),
+    node: Type.String({ examples: ["otter"] }),
+    program: Type.String({
+      description: "The program's name without arguments, `shell`, or empty if it is not known.",
+      examples: ["python3"],
+    }),
+    by: Type.String({ description: "The caller, or empty if it is not known.", examples: ["ana"] }),
+    startedAt: Rfc3339,
+    endsWithTask: Type.Boolean({ description: "It uses resources that the task has reserved." }),
+  },
+  { title: "OpenCommand" },
+);
+
+const OpenCommands = Type.Object(
+  {
+    commands: Type.Array(OpenCommand, { description: "Oldest first." }),
+    missingNodes: Type.Array(Type.String(), {
+      description: "The live nodes that may have more, and are too old to say or did not respond.",
+      examples: [[]],
+    }),
+  },
+  { title: "OpenCommands" },
+);
+
+export const listTaskCommands = {
+  method: "GET",
+  path: "/task/:id/commands",
+  scope: "read",
+  isForRestricted: true,
+  summary: "List the commands that `exec` has open in a running or ended task.",
+  params: IdParams,
+  answers: { 200: OpenCommands },
+} as const satisfies Route;
+
+export const listNodeCommands = {
+  method: "GET",
+  path: "/node/:id/commands",
+  scope: "read",
+  summary: "List the commands that `exec` has open on a node. Stopping the node ends them.",
+  params: NodeParams,
+  answers: { 200: OpenCommands },
 } as const satisfies Route;
 
 export const signalTask = {

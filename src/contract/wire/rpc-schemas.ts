@@ -120,6 +120,7 @@ export const question = Type.Union([
     context: Type.Optional(checkContext),
   }),
   Type.Object({ kind: Type.Literal("usage"), ids: listOf(taskId) }),
+  Type.Object({ kind: Type.Literal("commands"), id: Type.Optional(taskId) }),
   Type.Object({ kind: Type.Literal("type"), name: text }),
   Type.Object({ kind: Type.Literal("workers"), skip: Type.Optional(count) }),
   Type.Object({ kind: Type.Literal("add-workers"), tags: texts, count, workerKind }),
@@ -207,6 +208,14 @@ const worker = Type.Object({
   ]),
 });
 
+const openCommand = Type.Object({
+  task: taskId,
+  program: text,
+  by: text,
+  startedAt: milliseconds,
+  endsWithTask: Type.Boolean(),
+});
+
 const runUsage = Type.Object({
   id: taskId,
   attempt: count,
@@ -272,6 +281,7 @@ export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("holding"), heldBytes: count, spareBytes: count }),
   Type.Object({ kind: Type.Literal("tail"), tail: Type.Optional(tail) }),
   Type.Object({ kind: Type.Literal("usage"), runs: listOf(runUsage) }),
+  Type.Object({ kind: Type.Literal("commands"), commands: listOf(openCommand) }),
   Type.Object({ kind: Type.Literal("spec"), spec }),
   Type.Object({ kind: Type.Literal("channel-test"), id: text, channel: text, node: text }),
   Type.Object({ kind: Type.Literal("deliveries"), deliveries: listOf(delivery) }),

@@ -10,6 +10,7 @@ import type { ChannelTest } from "../notify/view.ts";
 import type { Reply, Request } from "../register/messages.ts";
 import type { Ballot } from "../register/value.ts";
 import type { RunUsage } from "../resources/usage-view.ts";
+import type { OpenCommand } from "../stream/commands.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import type { TaskRecord } from "../task/record.ts";
@@ -120,6 +121,8 @@ export type NodeRequest =
     }
   /** Measures the running tasks among these. Needs the feature `usage`. Responds with `usage`. */
   | { readonly kind: "usage"; readonly ids: readonly TaskId[] }
+  /** Lists the open commands, in one task or in all. Needs the feature `commands`. */
+  | { readonly kind: "commands"; readonly id?: TaskId }
   /** Responds with `type`. */
   | { readonly kind: "type"; readonly name: string }
   /** Lists workers after the first `skip`. This and the next two respond with `workers`. */
@@ -195,6 +198,7 @@ export type RpcResponse =
   | { readonly kind: "holding"; readonly heldBytes: number; readonly spareBytes: number }
   | { readonly kind: "tail"; readonly tail?: LogTail }
   | { readonly kind: "usage"; readonly runs: readonly RunUsage[] }
+  | { readonly kind: "commands"; readonly commands: readonly OpenCommand[] }
   | { readonly kind: "spec"; readonly spec: TaskSpec }
   | { readonly kind: "type"; readonly entry?: Omit<TypeEntry, "type"> }
   /** `isCut` means that the list was truncated to fit a frame; request the rest with `skip`. */

@@ -18,6 +18,7 @@ import { type SendDeps, sendTest } from "../notifications/send.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import type { UsageMeter } from "../stats/usage-meter.ts";
+import type { OpenCommands } from "../streams/open-commands.ts";
 import { localSpec } from "../submission/checked-spec.ts";
 import { assertRetimable, type RetimeDeps } from "../tasks/amend.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
@@ -34,6 +35,7 @@ interface NodeRequestsDeps extends ProgressDeps, SendDeps, RetimeDeps {
   readonly keyringSync: KeyringSync;
   readonly localStatus: LocalStatus;
   readonly usageMeter: UsageMeter;
+  readonly openCommands: OpenCommands;
   readonly taskTakeover: TaskTakeover;
   readonly typeVersions: TypeVersions;
   readonly deliveryLog: DeliveryLog;
@@ -84,6 +86,7 @@ async function dispatch(
 ): Promise<RpcResponse> {
   if (isAboutFiles(request)) return dispatchFiles(deps, from, request);
   if (isAboutWorkers(request)) return dispatchWorkers(deps, request);
+  if (isAboutLiveState(request)) return dispatchLiveState(deps, request);
   switch (request.kind) {
     case "check":
       return {
@@ -92,8 +95,6 @@ async function dispatch(
       };
     case "type":
       return typeResponse(deps, request.name);
-    case "usage":
-      return { kind: "usage", runs: await deps.usageMeter(request.ids) };
     case "keyring":
       return deps.keyringSync.handle(from, request.keyring);
     case "checkpoint":
@@ -111,8 +112,6 @@ async function dispatch(
       return { kind: "done" };
     case "test-channel":
       return { kind: "channel-test", ...(await sendTest(deps, request.name)) };
-    case "deliveries":
-      return { kind: "deliveries", deliveries: deps.deliveryLog.list() };
     case "cordon":
       await deps.localStatus.cordon(request.isCordoned);
       return { kind: "done" };
@@ -124,6 +123,28 @@ function typeResponse({ ports }: NodeRequestsDeps, name: string): RpcResponse {
   if (found === undefined) return { kind: "type" };
   const { type: _type, ...entry } = found;
   return { kind: "type", entry };
+}
+
+/** These ask for what only this node's memory has. */
+const liveStateKinds = ["usage", "commands", "deliveries"] as const;
+type LiveStateRequest = Extract<NodeRequest, { kind: (typeof liveStateKinds)[number] }>;
+
+function isAboutLiveState(request: NodeRequest): request is LiveStateRequest {
+  return liveStateKinds.some((kind) => kind === request.kind);
+}
+
+async function dispatchLiveState(
+  deps: NodeRequestsDeps,
+  request: LiveStateRequest,
+): Promise<RpcResponse> {
+  switch (request.kind) {
+    case "usage":
+      return { kind: "usage", runs: await deps.usageMeter(request.ids) };
+    case "commands":
+      return { kind: "commands", commands: deps.openCommands.list(request.id) };
+    case "deliveries":
+      return { kind: "deliveries", deliveries: deps.deliveryLog.list() };
+  }
 }
 
 const workerRequestKinds = ["workers", "add-workers", "change-worker"] as const;

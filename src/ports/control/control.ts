@@ -14,7 +14,7 @@ import type { ScheduleControl } from "./schedules.ts";
 import type { SecretControl } from "./secrets.ts";
 import type { StatsControl } from "./stats.ts";
 import type { StatusControl } from "./status.ts";
-import type { StreamControl } from "./streams.ts";
+import type { CommandControl, StreamControl } from "./streams.ts";
 import type { SubmitControl } from "./submit.ts";
 import type { ApplyControl, TypeControl } from "./task-types.ts";
 import type { TaskControl } from "./tasks.ts";
@@ -30,6 +30,7 @@ export interface Control
     SubmitControl,
     TaskControl,
     LogControl,
+    CommandControl,
     StreamControl,
     ExportControl,
     BackupControl,

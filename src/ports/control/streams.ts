@@ -1,4 +1,5 @@
 import type { CallerLimits } from "../../core/access/rights.ts";
+import type { OpenCommandsView } from "../../core/stream/commands.ts";
 import type { Frame } from "../../core/stream/frames.ts";
 import type { StreamVerb } from "../../core/stream/request.ts";
 
@@ -10,6 +11,14 @@ export interface StreamCall {
   readonly isAdmin: boolean;
   readonly limits?: CallerLimits | undefined;
   readonly signal: AbortSignal;
+}
+
+/** The commands of `exec` that are open now, according to the nodes that run them. */
+export interface CommandControl {
+  /** @throws TASK_UNKNOWN */
+  commandsInTask(idOrPrefix: string): Promise<OpenCommandsView>;
+  /** @throws NODE_UNKNOWN */
+  commandsOnNode(nameOrId: string): Promise<OpenCommandsView>;
 }
 
 export interface StreamControl {

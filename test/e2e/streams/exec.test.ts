@@ -10,7 +10,7 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 
 import { launcher } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -116,6 +116,57 @@ test("in an ended task, it does not change an input that another task shares", a
   const command = "cat note; echo more >> input.bin; wc -c < input.bin";
   expect(await exec(one.id, command)).toEqual({ out: "left\n1500005\n", code: 0 });
   expect(hashOf(readFileSync(other.input))).toBe(hashOf(bytes));
+});
+
+describe("in a task with reserved resources", () => {
+  const reserving = { resources: { cpus: 0.1 } };
+
+  async function open(id: string, command: string) {
+    const started = pair.cli.start(["exec", id, "--", command]);
+    onTestFinished(() => void started.child.kill("SIGKILL"));
+    const pid = await eventually("it runs", () => /^\d+$/m.exec(started.out())?.[0]);
+    return { ...started, pid };
+  }
+
+  test("it is told, and is gone before the next task starts", async () => {
+    const { id } = await running(undefined, reserving);
+    const { pid, ended } = await open(id, "trap '' TERM; setsid sleep 600 & echo $!; wait");
+    const next = await submit(`! grep -s '^State:.[^Z]' /proc/${pid}/status`);
+    await pair.client.cancelTask(id);
+    const { code, err } = await ended;
+    expect(code).toBe(137);
+    expect(err).toMatch(new RegExp(`being stopped.\\n.*ended with the task ${id.slice(0, 8)}`));
+    expect((await pair.entry.reaches(next, "SUCCESS", "ERROR")).state).toBe("SUCCESS");
+  });
+
+  test("show and drain name it, and only in a task without any does it go on", async () => {
+    const plain = await running();
+    const lasting = await open(plain.id, "/bin/sh -c 'echo $$; exec cat' password");
+    await pair.client.cancelTask(plain.id);
+    const { id } = await running(undefined, reserving);
+    const tied = await open(id, "echo $$; exec sleep 600");
+    expect(await pair.cli.output("show", id)).toMatch(
+      /^exec +echo, opened .*; ends with the task$/m,
+    );
+    expect(JSON.parse(await pair.cli.output("show", plain.id, "--json")).commands).toMatchObject([
+      { task: plain.id, node: "otter", program: "sh", by: "local", endsWithTask: false },
+    ]);
+    await pair.client.cancelTask(id);
+    expect((await tied.ended).code).toBe(143);
+    onTestFinished(async () => void (await pair.client.cordonNode("otter", false)));
+    expect((await pair.cli.blanket("drain", "otter")).out).toMatch(
+      new RegExp(`^otter is drained, but .* 1 open command: sh, .* in ${plain.id.slice(0, 8)}\\n$`),
+    );
+    lasting.child.stdin?.end();
+    expect(await lasting.ended).toMatchObject({ code: 0, err: "" });
+    expect(await pair.client.commandsOnNode("otter")).toEqual({ commands: [], missingNodes: [] });
+  });
+});
+
+test("in an ended task it sees no GPU, even if the task reserved nothing", async () => {
+  const id = await submit("true", { environment: { CUDA_VISIBLE_DEVICES: "0" } });
+  await pair.entry.reaches(id, "SUCCESS");
+  expect((await exec(id, 'echo "[${CUDA_VISIBLE_DEVICES-all}]"')).out).toBe("[]\n");
 });
 
 describe("with Python", () => {

@@ -9,19 +9,23 @@ import {
   attachTask,
   execInTask,
   forwardToTask,
+  listNodeCommands,
+  listTaskCommands,
   signalTask,
 } from "../../../contract/routes/streams.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import { decodeFrame, encodeFrame, type Frame } from "../../../core/stream/frames.ts";
 import type { AccessControl } from "../../../ports/control/access.ts";
-import type { StreamControl } from "../../../ports/control/streams.ts";
+import type { CommandControl, StreamControl } from "../../../ports/control/streams.ts";
 import { audit } from "../audit.ts";
 import { isAdmin, isRevoked, limitsOf, submitterOf } from "../callers.ts";
 import type { Hold } from "../hold.ts";
 import { type RouteDeps, serve } from "../serve.ts";
 
-type Deps = RouteDeps<StreamControl & Pick<AccessControl, "bearerOf" | "bearerOfTask">>;
+type Deps = RouteDeps<
+  StreamControl & CommandControl & Pick<AccessControl, "bearerOf" | "bearerOfTask">
+>;
 type Connect = Awaited<ReturnType<StreamControl["openStream"]>>;
 
 const routes = [
@@ -65,6 +69,8 @@ export function serveStreams(app: FastifyInstance, deps: Deps): void {
       }
     });
   }
+  serve(app, listTaskCommands, ({ params }) => deps.control.commandsInTask(params.id));
+  serve(app, listNodeCommands, ({ params }) => deps.control.commandsOnNode(params.id));
   serve(app, signalTask, async (request, reply) => {
     const hold = deps.holds.hold(reply);
     try {

@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../../core/membership/removal.ts";
+import { stopLossText } from "../../../present/commands.ts";
 import { counted } from "../../../present/count.ts";
 import { scheduleLossTexts } from "../../../present/schedule.ts";
 import { api } from "../../api/request.ts";
@@ -111,18 +112,23 @@ function Drain({ node, workers }: NodeProps) {
     // Counting reads every ended task.
     { everyMs: 30_000 },
   );
+  const loss = useStopLoss(node, running === 0);
   if (running === undefined) return null;
   if (running > 0) {
     return (
       <Progress isDone={false} text={`Draining: ${counted(running, "task")} still running.`} />
     );
   }
-  return (
-    <Progress
-      isDone
-      text={`Cordoned and idle: it can be stopped.${held ? holdingsText(held) : ""}`}
-    />
-  );
+  if (loss === undefined) return null;
+  const state = loss === "" ? "Cordoned and idle: it can be stopped." : `Cordoned, but ${loss}.`;
+  return <Progress isDone={loss === ""} text={state + (held ? holdingsText(held) : "")} />;
+}
+
+/** What stopping the node would end: empty if nothing, and undefined until that is known. */
+function useStopLoss({ id, name }: NodeView, isIdle: boolean): string | undefined {
+  const { data, error } = useQuery("GET /node/:id/commands", isIdle ? { id } : undefined);
+  const open = error ? { commands: [], missingNodes: [name] } : data;
+  return open && (stopLossText(open, Date.now()) ?? "");
 }
 
 function holdingsText(preview: RemovalPreview): string {
@@ -137,6 +143,7 @@ function holdingsText(preview: RemovalPreview): string {
 
 function Evacuation({ node }: { readonly node: NodeView }) {
   const { data, error } = useQuery("GET /node/:id/evacuation", { id: node.id }, { everyMs: 1_000 });
+  const loss = useStopLoss(node, data?.isSafe === true);
   const problem = error?.message ?? data?.problem;
   if (problem !== undefined) {
     return (
@@ -150,6 +157,11 @@ function Evacuation({ node }: { readonly node: NodeView }) {
     return (
       <>
         <Progress isDone text="Evacuated: stop it, and then remove it with this command." />
+        {loss && (
+          <p class="notice" data-tone="warning">
+            It is idle, but {loss}.
+          </p>
+        )}
         <Command text={`blanket rm node ${node.name}`} />
       </>
     );
