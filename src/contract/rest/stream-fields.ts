@@ -26,7 +26,7 @@ export const streamFields = {
   tty: switchField("tty", "Run the command on a pseudo-terminal."),
   interactive: switchField(
     "interactive",
-    "Start the command once a client has attached, and read its input from that.",
+    "Start the command once a client has attached, and read its input from that. After a minute without one, a task with `tty` and without `here` starts anyway, and any other fails.",
   ),
   here: switchField("here", "Like `interactive`, and also take that client's environment."),
   ports: {

@@ -35,7 +35,10 @@ export function awaitClients(deps: ArrivalsDeps): (run: Run, open: OpenFrame) =>
     const { promise, resolve } = arrivalOf(run);
     const giveUp = (): void => resolve(undefined);
     signal.addEventListener("abort", giveUp);
-    const cancel = deps.ports.clock.after(limits.attachWithinMs, giveUp);
+    // A shell can be entered later, so it need not lose the turn that it has waited for.
+    const { tty, here } = starting.task.working.decided.spec;
+    const withoutClient = tty && !here ? ({ kind: "open" } as const) : undefined;
+    const cancel = deps.ports.clock.after(limits.attachWithinMs, () => resolve(withoutClient));
     const open = await promise.finally(cancel);
     arrivals.delete(run);
     if (open !== undefined) {
