@@ -203,7 +203,7 @@ export function createClient(options: ClientOptions = {}): Client {
     ...logRequests(http),
     ...blobRequests(http),
     ...resultRequests(http),
-    ...streamRequests(http),
+    ...streamRequests(http, options.onSilence),
     ...backupRequests(http),
     ...exportImportRequests(http),
     events: (types, signal) => followEvents(http, types, signal),

@@ -1,5 +1,6 @@
 import type { Agent, ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { AgentOptions } from "node:https";
+import type { Socket } from "node:net";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -31,6 +32,8 @@ interface Connection {
   /** The start of a request's URL. It differs from `url` over ssh. */
   readonly base: string;
   readonly agent: Agent;
+  /** The agent for one WebSocket. A patient one must outlast minutes of silence. */
+  streamAgent(isPatient: boolean, signal?: AbortSignal): Promise<Agent>;
   readonly headers: Record<string, string>;
 }
 
@@ -107,19 +110,28 @@ function createSender(options: HttpOptions) {
     return promise;
   }
 
+  async function streamAgent(isPatient: boolean): Promise<Agent> {
+    return tunnel !== undefined && isPatient ? agentOver(tunnel.connectPatiently()) : agent;
+  }
+
   function close(): void {
     isClosed = true;
     agent.destroy();
     tunnel?.close();
   }
 
-  return { base, agent, send, close, isClosed: () => isClosed };
+  return { base, agent, streamAgent, send, close, isClosed: () => isClosed };
+}
+
+function agentOver(socket: Socket): Agent {
+  const http = process.getBuiltinModule("node:http");
+  return Object.assign(new http.Agent(), { createConnection: () => socket });
 }
 
 /** Requests to one node. */
 export function createHttp(options: HttpOptions): Http {
   const { url, authorization } = options;
-  const { base, agent, send, close, isClosed } = createSender(options);
+  const { base, agent, streamAgent, send, close, isClosed } = createSender(options);
   const headers = authorization === undefined ? {} : { authorization };
 
   async function open(request: HttpRequest): Promise<IncomingMessage> {
@@ -150,7 +162,7 @@ export function createHttp(options: HttpOptions): Http {
   return {
     url,
     urls: [url],
-    connect: (use) => use({ url, base, agent, headers }),
+    connect: (use) => use({ url, base, agent, streamAgent, headers }),
     open,
     text,
     async json<T>(request: HttpRequest) {

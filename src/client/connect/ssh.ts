@@ -6,6 +6,7 @@ import type { Agent, ClientRequest } from "node:http";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { limits } from "../../core/limits.ts";
 import { defaultUrl } from "../base-url.ts";
 import { sshError } from "../failures.ts";
 
@@ -13,6 +14,8 @@ export interface Tunnel {
   /** The node's address on its own machine. */
   readonly base: string;
   readonly agent: Agent;
+  /** A connection outside the pool, whose ssh outlasts a stream's limit on silence. */
+  connectPatiently(): Socket;
   /** Rejects with what ssh printed before this request's connection ended. */
   fail(sent: ClientRequest, cause: Error): Promise<never>;
   /** Takes an endless response out of the pool, so that other requests do not wait for it. */
@@ -22,6 +25,7 @@ export interface Tunnel {
 
 /** sshd refuses more than 10 logins at once. */
 const socketsMax = 6;
+const aliveSeconds = 15;
 const complaintLengthMax = 1_000;
 /** The master of a shared connection may outlive ssh, and keep its stderr open. */
 const complaintMsMax = 500;
@@ -31,7 +35,7 @@ export function createTunnel(url: string, command: string): Tunnel {
   const { username, hostname, port, pathname } = new URL(url);
   const target = `127.0.0.1:${pathname.slice(1) || new URL(defaultUrl).port}`;
   const words = [
-    ["-o", "ConnectTimeout=20", "-o", "ServerAliveInterval=15", "-W", target],
+    ["-o", "ConnectTimeout=20", "-o", `ServerAliveInterval=${aliveSeconds}`, "-W", target],
     username === "" ? [] : ["-l", decodeURIComponent(username)],
     port === "" ? [] : ["-p", port],
     ["--", hostname.replace(/^\[(.*)\]$/, "$1")],
@@ -43,8 +47,8 @@ export function createTunnel(url: string, command: string): Tunnel {
   };
   const http = process.getBuiltinModule("node:http");
   const agent = new http.Agent({ keepAlive: true, maxSockets: socketsMax });
-  agent.createConnection = () => {
-    const { child, socket, complaint } = startSsh(command, words);
+  function connect(options: readonly string[]): Socket {
+    const { child, socket, complaint } = startSsh(command, [...options, ...words]);
     if (children.add(child).size === 1) process.on("exit", close);
     socket.once("close", () => {
       child.kill();
@@ -53,10 +57,15 @@ export function createTunnel(url: string, command: string): Tunnel {
     });
     complaints.set(socket, complaint);
     return socket;
-  };
+  }
+  agent.createConnection = () => connect([]);
   return {
     base: `http://${target}`,
     agent,
+    connectPatiently() {
+      const count = Math.ceil(limits.streamSilenceMsMax / 1_000 / aliveSeconds) + 1;
+      return connect(["-o", `ServerAliveCountMax=${count}`]);
+    },
     async fail({ socket }, cause) {
       throw sshError(url, (socket && (await complaints.get(socket)?.())) ?? "", cause);
     },

@@ -29,6 +29,11 @@ export interface ClientOptions {
   readonly timeoutMs?: number;
   /** Called before the client waits and repeats a request that the node refused with 429. */
   readonly onRetry?: ((refusal: BlanketError) => void) | undefined;
+  /**
+   * Called with true when a stream into a task has been silent for 15 s and is kept open, and with
+   * false when it goes on or a new one opens.
+   */
+  readonly onSilence?: ((isSilent: boolean) => void) | undefined;
 }
 
 /** @throws COMMAND_INVALID, CONFIG_INVALID */

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import type { WebSocket } from "ws";
 
+import { formatDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import {
@@ -17,6 +18,15 @@ import { apiOf } from "../api/call.ts";
 import { endpoint } from "../api/endpoint.ts";
 import { answeredError, unreachable } from "../failures.ts";
 import type { Http } from "../http.ts";
+import { type SilenceOptions, watchSilence } from "./silence.ts";
+
+interface StreamOptions {
+  /**
+   * The caller opens the stream again if it breaks off, so 20 s of silence end it. Otherwise it is
+   * kept for 10 minutes. By default, this is true only for `attach`.
+   */
+  readonly canResume?: boolean;
+}
 
 export interface StreamRequests {
   /**
@@ -28,42 +38,49 @@ export interface StreamRequests {
     id: string,
     open: Omit<OpenFrame, "kind">,
     signal?: AbortSignal,
+    options?: StreamOptions,
   ): Promise<Link>;
   signal(id: string, signal: string): Promise<{ readonly id: string; readonly signal: string }>;
 }
 
 /** A function, so that creating a client does not load the limits. */
-const silenceMsMax = () => 4 * limits.streamPingMs;
+const shortSilenceMs = () => 4 * limits.streamPingMs;
 /**
  * Ctrl-C also ends an ssh that shares a login, and Node.js may report the closed connection before
  * the signal. A broken stream waits this long, so that its caller knows of the signal.
  */
 const signalDelayMs = 50;
 
-export function streamRequests(http: Http): StreamRequests {
+export function streamRequests(
+  http: Http,
+  onSilence?: (isSilent: boolean) => void,
+): StreamRequests {
   return {
     signal: (id, signal) => apiOf(http)("POST /task/:id/signal", { id }, { signal }).catch(tooOld),
-    async openStream(verb, id, open, signal) {
+    async openStream(verb, id, open, signal, { canResume = verb === "attach" } = {}) {
       const { WebSocket, createWebSocketStream } = await import("ws");
       signal?.throwIfAborted();
       const { path } = endpoint(`GET /task/:id/${verb}`, { id });
       // Nothing happens in the task before the first frame, so another node may be tried.
-      const link = await http.connect(async ({ url, base, ...connection }) => {
-        const options = {
-          ...connection,
-          handshakeTimeout: silenceMsMax(),
+      const link = await http.connect(async ({ url, base, headers, streamAgent }) => {
+        const agent = await streamAgent(!canResume, signal);
+        const socket = new WebSocket(base + path, {
+          agent,
+          headers,
+          handshakeTimeout: shortSilenceMs(),
           perMessageDeflate: false,
-        };
-        const socket = new WebSocket(base + path, options);
+        });
         const messages = createWebSocketStream(socket, { readableObjectMode: true });
         messages.on("error", () => undefined);
         const close = (): void => socket.terminate();
         signal?.addEventListener("abort", close);
         socket.once("close", () => signal?.removeEventListener("abort", close));
+        const silence = canResume ? impatient() : patient(socket, onSilence);
         await opened(socket, url).catch(tooOld);
+        onSilence?.(false);
         const send = (frame: Frame): Promise<void> =>
           new Promise((resolve) => socket.send(encodeFrame(frame), () => resolve()));
-        return { send, frames: framesFrom(messages, close, url, signal) };
+        return { send, frames: framesFrom(messages, { close, url, signal, ...silence }) };
       }, signal);
       await link.send({ kind: "open", ...open });
       return link;
@@ -71,43 +88,76 @@ export function streamRequests(http: Http): StreamRequests {
   };
 }
 
+type Patience = Omit<SilenceOptions, "giveUp">;
+
+function impatient(): Patience {
+  return { silenceMsMax: shortSilenceMs(), onChange: () => undefined };
+}
+
+function patient(socket: WebSocket, onSilence?: (isSilent: boolean) => void): Patience {
+  const silenceMsMax = limits.streamSilenceMsMax;
+  // With the agent's TCP keepalive, the kernel would give up after 11 s.
+  socket.once("upgrade", (answer) => answer.socket.setKeepAlive(true, silenceMsMax));
+  function onChange(isSilent: boolean): void {
+    // If the node has dropped the connection while this machine slept, this gets a reset.
+    if (isSilent) socket.ping();
+    onSilence?.(isSilent);
+  }
+  return { silenceMsMax, onChange };
+}
+
 function opened(socket: WebSocket, url: string): Promise<void> {
   return new Promise((resolve, reject) => {
     socket.once("open", resolve).on("error", (error) => reject(unreachable(url, error)));
     socket.once("unexpected-response", (_request, answer: IncomingMessage) => {
-      const { statusCode = 0, headers } = answer;
       text(answer)
-        .then((body) => reject(answeredError(url, statusCode, body, headers.location)), reject)
+        .then((body) => reject(refusal(url, answer, body)), reject)
         .finally(() => socket.terminate());
     });
   });
 }
 
-/** Silence counts only while the caller is reading. */
+function refusal(url: string, { statusCode = 0, headers }: IncomingMessage, body: string) {
+  return answeredError(url, statusCode, body, headers.location);
+}
+
+interface Reading extends Patience {
+  readonly close: () => void;
+  readonly url: string;
+  readonly signal: AbortSignal | undefined;
+}
+
 async function* framesFrom(
   messages: AsyncIterable<Uint8Array>,
-  close: () => void,
-  url: string,
-  signal: AbortSignal | undefined,
+  { close, url, signal, ...patience }: Reading,
 ): AsyncGenerator<Frame> {
-  let timer = setTimeout(close, silenceMsMax());
+  let isGivenUp = false;
+  function giveUp(): void {
+    isGivenUp = true;
+    close();
+  }
+  const silence = watchSilence({ ...patience, giveUp });
   try {
     for await (const message of messages) {
-      clearTimeout(timer);
+      silence.heard();
       const frame = decodeFrame(message);
       if (frame.kind === "error") throw new BlanketError(frame.code, frame.message);
       if (frame.kind !== "ping") yield frame;
       if (frame.kind === "exit") return;
-      timer = setTimeout(close, silenceMsMax());
+      silence.listen();
     }
   } catch (error) {
     if (error instanceof BlanketError) throw error;
   } finally {
-    clearTimeout(timer);
+    silence.stop();
     close();
   }
+  if (isGivenUp) {
+    const message = `gave up the connection to ${url} after ${formatDuration(patience.silenceMsMax)} of silence; check the network, and try again.`;
+    throw new BlanketError("NODE_UNREACHABLE", message, { url, reason: "TIMEOUT" });
+  }
   if (signal?.aborted === false) await sleep(signalDelayMs);
-  const message = `the stream to the task through ${url} broke off; check that its node is running.`;
+  const message = `the stream to the task through ${url} broke off, because a network failed or a node stopped; try again.`;
   throw new BlanketError("NODE_UNREACHABLE", message, { url, reason: "ECONNRESET" });
 }
 

@@ -8,8 +8,13 @@ export const keeperLimits = {
   recentOutputBytes: 64 * 1024,
   /** How long an interactive task keeps its worker while it waits for a client. */
   attachWithinMs: 60_000,
-  /** A silent stream carries a ping this often. A client gives up after four missed ones. */
+  /** An idle stream carries a ping this often. A client that can resume waits for four. */
   streamPingMs: 5_000,
+  /**
+   * How long a client keeps a silent stream that it cannot resume. After an outage of five minutes,
+   * TCP may take two more to retransmit. The node's kernel gives up after about fifteen.
+   */
+  streamSilenceMsMax: 10 * 60_000,
   /** The open streams into tasks of one caller: enough for `make -j` and a browser. */
   callerStreamsMax: 256,
   /** The same between two nodes. They leave a quarter of `bulkStreamsMax` to files. */
