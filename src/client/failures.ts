@@ -143,7 +143,7 @@ export function proxyError(url: string, proxy: string, error: Error): BlanketErr
     readonly syscall?: string;
     readonly statusCode?: number;
   };
-  if (statusCode !== undefined) return foreignStatus(url, statusCode);
+  if (statusCode !== undefined) return tunnelRefused(url, proxy, statusCode);
   const reason = systemCode(error);
   const isProxy =
     syscall === "connect" || syscall === "getaddrinfo" || reason === "ERR_PROXY_TUNNEL";
@@ -154,6 +154,20 @@ export function proxyError(url: string, proxy: string, error: Error): BlanketErr
     `cannot reach ${url} through the proxy ${origin} (${reason}); check HTTP_PROXY and HTTPS_PROXY, or add the node's host to NO_PROXY.`,
     { url, reason, proxy: origin },
     error,
+  );
+}
+
+function tunnelRefused(url: string, proxy: string, status: number): BlanketError {
+  // tinyproxy answers a wrong password with 401.
+  if (status === 401) return foreignStatus(url, 407);
+  if (![403, 405, 501].includes(status)) return foreignStatus(url, status);
+  const { origin } = new URL(proxy);
+  const { port, protocol } = new URL(url);
+  const wanted = port || (protocol === "http:" ? "80" : "443");
+  return new BlanketError(
+    "CALLER_FOREIGN",
+    `the proxy ${origin} refused a tunnel to ${url} (${status}); have it allow CONNECT to port ${wanted} (ConnectPort in tinyproxy, SSL_ports in Squid), or add the node's host to NO_PROXY.`,
+    { url, status, reason: "TUNNEL_REFUSED", proxy: origin },
   );
 }
 

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { BlanketError } from "../core/errors.ts";
 import { isTaskId } from "../core/ids.ts";
+import { throughProxy } from "./connect/proxy-tunnel.ts";
 import { createTunnel } from "./connect/ssh.ts";
 import { answeredError, notBlanket, proxyError, shortWaitMs, unreachable } from "./failures.ts";
 
@@ -110,8 +111,11 @@ function createSender(options: HttpOptions) {
     return promise;
   }
 
-  async function streamAgent(isPatient: boolean): Promise<Agent> {
-    return tunnel !== undefined && isPatient ? agentOver(tunnel.connectPatiently()) : agent;
+  async function streamAgent(isPatient: boolean, signal?: AbortSignal): Promise<Agent> {
+    const { proxy, timeoutMs } = options;
+    if (tunnel !== undefined) return isPatient ? agentOver(tunnel.connectPatiently()) : agent;
+    if (proxy === undefined || !url.startsWith("http:")) return agent;
+    return agentOver(await throughProxy(url, proxy, { timeoutMs, signal }));
   }
 
   function close(): void {

@@ -118,7 +118,11 @@ function opened(socket: WebSocket, url: string): Promise<void> {
 }
 
 function refusal(url: string, { statusCode = 0, headers }: IncomingMessage, body: string) {
-  return answeredError(url, statusCode, body, headers.location);
+  const error = answeredError(url, statusCode, body, headers.location);
+  // A node's answer to a request without `Upgrade`, which this one had.
+  if (error.code !== "BODY_MALFORMED") return error;
+  const message = `a proxy on the way to ${url} removed the WebSocket upgrade; have it pass the Upgrade and Connection headers. In nginx, set "proxy_http_version 1.1", "proxy_set_header Upgrade $http_upgrade" and "proxy_set_header Connection upgrade".`;
+  return new BlanketError(error.code, message, { url, reason: "UPGRADE_REMOVED" });
 }
 
 interface Reading extends Patience {

@@ -1,6 +1,6 @@
 /**
  * The CLI and REST work through a real nginx with the configuration from docs/security.md, and a
- * proxy's own responses are explained.
+ * proxy's own responses are explained. Streams also work through a real forward proxy.
  *
  * @module-tag smoke
  */
@@ -13,11 +13,15 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
+import { createClient } from "../../../src/client/client.ts";
 import { createCli, short } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
+import { needs } from "../../support/needs.ts";
 import { freePort, startTestNode, type TestNode } from "../../support/node.ts";
 import { bashTask } from "../../support/tasks.ts";
 import { testTool } from "../../support/test-tools.ts";
+import { startTinyproxy } from "../../support/tinyproxy.ts";
+import { readAll } from "../streams/pair.ts";
 
 let node: TestNode;
 let nginx: ChildProcess;
@@ -181,4 +185,35 @@ test("a password in the URL logs in to nginx and is never printed", async () => 
   ]);
   expect(results.slice(1).map(({ code }) => code)).not.toContain(0);
   expect(JSON.stringify(results)).not.toContain("s3cret");
+});
+
+async function endedTask(): Promise<string> {
+  return (await node.reaches((await node.submit(bashTask("true"))).id, "SUCCESS")).id;
+}
+
+// hashicorp/nomad#6545.
+test("`exec` works as documented, and names a proxy that removes the upgrade", async () => {
+  const exec = ["exec", await endedTask(), "--", "echo hello"];
+  expect(await start(...exec).ended).toMatchObject({ code: 0, out: "hello\n" });
+  const { err } = await createCli(`${origin}/default`).blanket(...exec);
+  expect(err).toMatch(/a proxy .*proxy_set_header Upgrade/s);
+});
+
+// tinyproxy/tinyproxy#211. The CLI uses no proxy for loopback, so this calls the client.
+test("a stream asks tinyproxy for a tunnel, and its refusals are named", async () => {
+  needs("tinyproxy");
+  const [id, port] = await Promise.all([endedTask(), freePort()]);
+  const rules = ["BasicAuth ada s3cret", `ConnectPort ${node.port}`];
+  await startTinyproxy(["Listen 127.0.0.1", `Port ${port}`, ...rules]);
+  const exec = (url: string, login: string) =>
+    createClient({ url, token, proxy: `http://${login}127.0.0.1:${port}` })
+      .openStream("exec", id, { command: "echo hello" })
+      .then(readAll);
+  expect(await exec(node.url, "ada:s3%63ret@")).toEqual({ code: 0, out: "hello\n" });
+  for (const login of ["", "ada:wrong@"])
+    await expect(exec(node.url, login)).rejects.toThrow(/your proxy wants a login/);
+  await expect(exec(origin, "ada:s3cret@")).rejects.toMatchObject({
+    code: "CALLER_FOREIGN",
+    message: expect.stringMatching(/^the proxy http:\/\/127.*ConnectPort/),
+  });
 });
