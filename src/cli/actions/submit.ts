@@ -74,7 +74,11 @@ export async function submitAndReport(
   if (flags.interactive ?? flags.here) {
     const { runAttached } = await import("../enter/run-attached.ts");
     return runAttached(client, flags, {
-      submit: async (fields) => (await submit({ ...fields, ...task }, [])).task,
+      submit: (fields) => submit({ ...fields, ...task }, []),
+      async warn(submitted, isExplained) {
+        tellWarnings(submitted, isExplained);
+        await checkUploads(client, submitted.task, tell);
+      },
       download: (ended) => download(client, ended, tell),
     });
   }
@@ -121,7 +125,7 @@ export async function reportSubmitted(
   submitted: SubmittedTask,
   tell: Tell & UploadFlags,
 ): Promise<void> {
-  tellWarnings(submitted);
+  tellWarnings(submitted, true);
   await checkUploads(client, submitted.task, tell);
   if (tell.follow === true) await follow(client, submitted, tell);
   else if (tell.wait === true || tell.get !== undefined) await wait(client, submitted, tell);
@@ -183,8 +187,10 @@ async function download(client: Client, task: TaskView, tell: Tell): Promise<voi
   });
 }
 
-function tellWarnings({ task, warnings }: SubmittedTask): void {
-  for (const warning of warningsBeside(task, warnings)) say(`blanket: warning: ${warning}`);
+/** `isExplained` means that the caller is also told why the task waits. */
+function tellWarnings({ task, warnings }: SubmittedTask, isExplained: boolean): void {
+  const shown = isExplained ? warningsBeside(task, warnings) : warnings;
+  for (const warning of shown) say(`blanket: warning: ${warning}`);
 }
 
 export function asJson(value: unknown): string {

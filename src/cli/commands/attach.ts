@@ -14,7 +14,7 @@ import { stopSignal } from "../terminal/terminal.ts";
 
 export class Attach extends Command {
   static override summary = "Connect to the terminal of a running task.";
-  static override description = `The task must have been started with -i or --tty. The command shows its recent screen, and exits with its exit code. Press ${detachKeys} to detach and leave it running. After a lost connection, it attaches again by itself.`;
+  static override description = `The task must have been started with -i or --tty. If it waits, the command says why and waits too. It shows the recent screen, and exits with its exit code. Press ${detachKeys} to detach and leave it running. After a lost connection, it attaches again by itself.`;
   static override examples = ["blanket attach last", "blanket attach notebook"];
   static override args = { id: taskArgument };
   static override flags = oclifFlags(connectionFlags);
@@ -28,8 +28,10 @@ export class Attach extends Command {
       const message = `${id} has ended; use \`blanket logs ${id}\`, or \`blanket shell ${id}\` for its directory.`;
       throw new BlanketError("TRANSITION_ILLEGAL", message, { id: task.id });
     }
-    const ended = await attachTo(client, task, { signal: stopSignal() });
-    if (ended !== undefined) exitAs(ended);
-    else if (task.tty) sayDetached(task);
+    const outcome = await attachTo(client, task, { signal: stopSignal() });
+    // A request into a silent network would keep the process alive.
+    client.close();
+    if (outcome.kind === "ended") exitAs(outcome.task);
+    else if (task.tty) sayDetached(task, outcome.hasStarted);
   }
 }

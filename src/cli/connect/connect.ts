@@ -1,5 +1,6 @@
 import { createClient, type Client } from "../../client/client.ts";
 import type { BlanketError } from "../../core/errors.ts";
+import { noteSilence } from "../enter/notices.ts";
 import type { connectionFlags, GivenFlags } from "../flags/flag-table.ts";
 import { say } from "../terminal/terminal.ts";
 import { clientOptions } from "./client-options.ts";
@@ -12,7 +13,12 @@ export function connect(
   environment = process.env,
 ): Client {
   const options = clientOptions(readConnection(flags, environment, configuredUrl));
-  return createClient({ ...options, onRetry: reportOverloadOnce() });
+  return createClient({ ...options, onRetry: reportOverloadOnce(), onSilence });
+}
+
+/** A function of its own, so that a command without streams does not load the notices. */
+function onSilence(isSilent: boolean): void {
+  noteSilence(isSilent);
 }
 
 function reportOverloadOnce(): (refusal: BlanketError) => void {

@@ -9,19 +9,20 @@ import { BlanketError, errnoOf } from "../../core/errors.ts";
 import type { Frame, Link, OpenFrame, TerminalSize } from "../../core/stream/frames.ts";
 import { defaultSize } from "../../core/stream/request.ts";
 import { createTerminalModes } from "../../core/stream/terminal-modes.ts";
-import { failWithoutReaders, say } from "../terminal/terminal.ts";
+import { failWithoutReaders } from "../terminal/terminal.ts";
 import { createKeyFilter } from "./detach-keys.ts";
+import { setRawNotices } from "./notices.ts";
 
 export interface Console {
   /** Aborts with an error if the input cannot be read, and otherwise when the user detaches. */
   readonly left: AbortSignal;
+  /** Reads a terminal's keys before the first link, so that the user can detach from a wait. */
+  readKeys(): void;
   /** Sends the input to this link from now on. Without one, input waits. */
   connect(link: Link | undefined): void;
   /** Makes a full-screen program draw itself again. */
   redraw(): Promise<void>;
   show(frame: Extract<Frame, { bytes: unknown }>): Promise<void>;
-  /** Writes a line of Blanket's own. */
-  note(text: string): void;
   /** Restores the terminal. */
   close(): void;
 }
@@ -50,30 +51,40 @@ interface ConsoleOptions {
   readonly atEnd: Frame;
 }
 
-/** It takes over the input at the first link, so that Ctrl-C works until then. */
+const ctrlC = 3;
+
+/** Ctrl-C interrupts this command until the first link, and the task's after it. */
 export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
   const { stdin, stdout } = process;
   const isRaw = isTerminal && hasTerminal();
   const left = new AbortController();
   let current = Promise.withResolvers<Link>();
-  let [isStarted, isConnected] = [false, false];
+  let [isReading, isStarted, isConnected] = [false, false, false];
   const modes = createTerminalModes();
   const send = async (frame: Frame): Promise<void> => (await current.promise).send(frame);
   const resize = (): void => void send({ kind: "resize", ...ownSize() });
 
-  function start(): void {
-    isStarted = true;
-    failWithoutReaders();
-    if (isRaw) makeRaw();
-    if (isRaw) stdout.on("resize", resize);
-    void sendInput(send, isRaw ? left : undefined).then(
+  function read(): void {
+    if (isReading) return;
+    isReading = true;
+    if (isRaw) stdin.setRawMode(true);
+    void sendInput(send, isRaw ? keyFilter(left, () => isStarted) : undefined).then(
       () => send(atEnd),
       (error: unknown) => left.abort(unreadable(error)),
     );
   }
 
+  function start(): void {
+    isStarted = true;
+    failWithoutReaders();
+    read();
+    if (isRaw) makeOutputRaw();
+    if (isRaw) stdout.on("resize", resize);
+  }
+
   return {
     left: left.signal,
+    readKeys: () => void (isRaw && read()),
     connect(link) {
       if (isConnected) current = Promise.withResolvers();
       isConnected = link !== undefined;
@@ -94,29 +105,37 @@ export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
       freeBuffers(bytes);
       if (!to.write(bytes)) await once(to, "drain").catch(() => undefined);
     },
-    note: (text) =>
-      isRaw && isStarted
-        ? void stdout.write(`\r\n[blanket: ${text}]\r\n`)
-        : say(`blanket: ${text}.`),
     close() {
       if (isRaw && isStarted) {
         stdout.off("resize", resize).write(modes.tearDown() + resetModes);
-        stdin.setRawMode(false);
       }
+      if (isRaw && isReading) stdin.setRawMode(false);
+      setRawNotices(false);
       stdin.destroy();
     },
   };
 }
 
 /** Node.js leaves output processing on, which turns a program's cursor movements into new lines. */
-function makeRaw(): void {
-  process.stdin.setRawMode(true);
+function makeOutputRaw(): void {
+  setRawNotices(true);
   spawnSync("stty", ["-opost"], { stdio: ["inherit", "ignore", "ignore"] });
 }
 
+type KeyFilter = (keys: Uint8Array) => Uint8Array;
+
+function keyFilter(left: AbortController, isStarted: () => boolean): KeyFilter {
+  const filter = createKeyFilter(() => left.abort());
+  return (keys) => {
+    if (isStarted() || !keys.includes(ctrlC)) return filter(keys);
+    // To the whole job, as the terminal would send it.
+    process.kill(0, "SIGINT");
+    return new Uint8Array();
+  };
+}
+
 /** Keys never wait for the link, so that the user can always detach. */
-async function sendInput(send: (frame: Frame) => Promise<void>, left?: AbortController) {
-  const filter = left && createKeyFilter(() => left.abort());
+async function sendInput(send: (frame: Frame) => Promise<void>, filter?: KeyFilter) {
   for await (const chunk of process.stdin) {
     freeBuffers(chunk);
     const sent = send({ kind: "data", bytes: filter?.(chunk) ?? chunk });

@@ -14,6 +14,7 @@ import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { print, say, stopSignal } from "../terminal/terminal.ts";
+import { notingSilence } from "./notices.ts";
 
 const checkEveryMs = 2_000;
 
@@ -43,7 +44,7 @@ export async function forward(client: Client, found: TaskView, given?: string, l
     if (next === undefined) over.resolve(now);
     else ({ id } = next);
   }
-  const timer = setInterval(() => void check().catch(failed), checkEveryMs);
+  const timer = setInterval(notingSilence(check, failed), checkEveryMs);
   try {
     if (isFinal(task.state)) over.resolve(task);
     else {
@@ -60,6 +61,7 @@ export async function forward(client: Client, found: TaskView, given?: string, l
     clearInterval(timer);
     server.close();
     stop.abort();
+    client.close();
   }
 }
 

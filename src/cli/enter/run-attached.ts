@@ -1,21 +1,27 @@
 // `run -i` and `run --here`, and how `attach` ends.
 
+import { setTimeout as sleep } from "node:timers/promises";
+
 import type { Client } from "../../client/client.ts";
+import { mayPass } from "../../client/failures.ts";
 import { policies, withRetries } from "../../client/retry.ts";
-import type { NewTask } from "../../client/submit.ts";
+import type { NewTask, SubmittedTask } from "../../client/submit.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { reportEnd } from "../actions/wait-for-task.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
-import { say, stopSignal } from "../terminal/terminal.ts";
+import { interruptedExitCode, say, stopSignal } from "../terminal/terminal.ts";
 import { attachTo } from "./attach.ts";
 import { hasTerminal } from "./console.ts";
-import { detachKeys } from "./detach-keys.ts";
+import { isConnectionSilent } from "./notices.ts";
 import { ownEnvironment } from "./own-environment.ts";
+import { explainsWait } from "./waiting.ts";
 
 interface Steps {
-  submit(fields: Partial<NewTask>): Promise<TaskView>;
+  submit(fields: Partial<NewTask>): Promise<SubmittedTask>;
+  /** `isExplained` means that the caller will be told why the task waits. */
+  warn(submitted: SubmittedTask, isExplained: boolean): Promise<void>;
   download(ended: TaskView): Promise<void>;
 }
 
@@ -25,60 +31,97 @@ export async function runAttached(
   flags: Partial<
     Record<"interactive" | "here" | "file" | "each" | "json" | "key" | "wait" | "follow", unknown>
   >,
-  { submit, download }: Steps,
+  { submit, warn, download }: Steps,
 ): Promise<void> {
   refuseFlags(flags, ["each", "json", "key", "wait", "follow"], "cannot be used with -i or --here");
   const early = flags.file === undefined ? stopSignal() : undefined;
-  const task = await submit({
+  const submitted = await submit({
     interactive: true,
     ...(flags.interactive === true && hasTerminal() && { tty: true }),
     ...(flags.here === true && { here: true, cwd: process.cwd() }),
   });
-  const ended = await attachOwn(client, task, early ?? stopSignal());
-  if (ended === undefined) return;
-  await download(ended);
-  exitAs(ended);
+  const signal = early ?? stopSignal();
+  try {
+    await warn(submitted, explainsWait(submitted.task));
+    const ended = await attachOwn(client, submitted.task, signal);
+    if (ended === undefined) return;
+    await download(ended);
+    exitAs(ended);
+  } finally {
+    // A request into a silent network would keep the process alive.
+    client.close();
+  }
 }
 
 /** Returns the task once it has ended. Undefined if the caller has left it. */
 async function attachOwn(client: Client, task: TaskView, signal: AbortSignal) {
   const { id, here, tty } = task;
   const environment = here ? ownEnvironment() : undefined;
-  if (tty && !here) say(`${shortId(id)} is starting; press ${detachKeys} to detach from it.`);
-  const ended = await attachTo(client, task, { signal, isOwn: true, environment }).catch(
+  const outcome = await attachTo(client, task, { signal, isOwn: true, environment }).catch(
     async (error: unknown) => {
-      await client.cancelTask(id).catch(() => undefined);
+      await cancel(client, id).catch(() => undefined);
       throw error;
     },
   );
-  if (ended !== undefined) return ended;
-  // A shell survives the terminal that it was opened in.
-  const isKept = tty && (!signal.aborted || (!here && (await hasStarted(client, id))));
-  if (isKept) sayDetached(task);
-  else await cancel(client, id);
+  if (outcome.kind === "ended") return outcome.task;
+  const { hasStarted } = outcome;
+  // A shell survives the terminal that it was opened in. `--here` cannot start without its caller.
+  const isKept = signal.aborted ? hasStarted && !here : hasStarted || !here;
+  if (tty && isKept) {
+    sayDetached(task, hasStarted);
+    return undefined;
+  }
+  await cancel(client, id);
+  process.exitCode ??= interruptedExitCode;
+  if (tty && !hasStarted) say(`${shortId(id)} was cancelled.`);
   return undefined;
 }
 
-function hasStarted(client: Client, id: string): Promise<boolean> {
-  return client.task(id).then(
-    ({ startedAt }) => startedAt !== null,
-    () => true,
-  );
+/** The request waits for the task to stop, so it has no timeout of its own. */
+async function cancel(client: Client, id: string): Promise<void> {
+  const over = new AbortController();
+  try {
+    const sent = sendCancel(client, id, over.signal).then(() => true);
+    if (await Promise.race([sent, untilSilent(client, id, over.signal)])) return;
+  } catch (error) {
+    if (!mayPass(error)) throw error;
+  } finally {
+    over.abort();
+  }
+  const message = `cannot reach ${client.url} to cancel ${shortId(id)}; once you can, run \`blanket cancel ${shortId(id)}\`.`;
+  throw new BlanketError("NODE_UNREACHABLE", message, { id });
 }
 
-async function cancel(client: Client, id: string): Promise<void> {
+const probeMs = { pause: 2_000, timeout: 10_000 };
+
+async function untilSilent(client: Client, id: string, signal: AbortSignal): Promise<false> {
+  for (;;) {
+    await sleep(probeMs.pause, undefined, { signal });
+    const answered = client.task(id).then(
+      () => true,
+      (error: unknown) => !mayPass(error),
+    );
+    const timeoutMs = isConnectionSilent() ? probeMs.pause : probeMs.timeout;
+    if (!(await Promise.race([answered, sleep(timeoutMs, false, { signal })]))) return false;
+  }
+}
+
+async function sendCancel(client: Client, id: string, signal: AbortSignal): Promise<void> {
   const send = () => client.cancelTask(id);
   // The signal may also have ended the ssh that carried the connection.
   const again = (error: unknown) => {
     const reason = error instanceof BlanketError && error.details["reason"];
-    if (reason !== "ECONNRESET" && reason !== "EPIPE") throw error;
-    return withRetries(policies.submission, send);
+    if (signal.aborted || (reason !== "ECONNRESET" && reason !== "EPIPE")) throw error;
+    return withRetries(policies.submission, send, { signal });
   };
   await send().catch(again).catch(undefinedIf("TRANSITION_ILLEGAL"));
 }
 
-export function sayDetached({ id }: TaskView): void {
-  say(`\n${shortId(id)} goes on; return to it with \`blanket attach ${shortId(id)}\`.`);
+export function sayDetached(task: TaskView, hasStarted: boolean): void {
+  const id = shortId(task.id);
+  if (hasStarted) return say(`\n${id} goes on; return to it with \`blanket attach ${id}\`.`);
+  say(`${id} keeps its place, and starts in its turn even if nobody is attached.`);
+  say(`Return to it with \`blanket attach ${id}\`, or give it up with \`blanket cancel ${id}\`.`);
 }
 
 /** A command's own exit code needs no comment. */

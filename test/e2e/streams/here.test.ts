@@ -116,6 +116,14 @@ test("it keeps the caller's history, but is not inside the caller's tmux or scre
   expect((await ended).out).toMatch(/^no no mine chosen \/tmp\/blanket-\S+\n$/);
 });
 
+test("off a terminal, it still warns if no node can run it", async () => {
+  const { child, ended } = start(`exec '${launcher}' run --here -t nobody -- true`);
+  await once(child.stderr, "readable");
+  child.kill("SIGINT");
+  const err = expect.stringMatching(/^blanket: warning: .*tag nobody.*\n$/);
+  expect(await ended).toEqual({ out: "", err, code: 130 });
+});
+
 test("`| head -1` ends it quietly, with the code of SIGPIPE", async () => {
   const { sleep, areGone } = markedSleep();
   const { ended } = start(`{ ${here} -- yes '${sleep}'; echo $? >&2; } | head -1`);

@@ -20,7 +20,7 @@ needs("tmux");
 
 const bash = "env PS1=far: HISTFILE= bash --norc";
 const patient = `tty = true\nkill_grace = "10m"\ncommand = "${bash}"`;
-const { pair, running, log, exec: inTask } = usePair({ patient });
+const { pair, submit, running, log, exec: inTask } = usePair({ patient });
 
 const numberIn = (file: string, pattern: RegExp) =>
   Number(pattern.exec(readFileSync(`/proc/${file}`, "utf8"))?.[1]);
@@ -178,6 +178,40 @@ test("a detached shell goes on, and `attach` shows its recent screen", async () 
   await endsWith(4);
   await blanket(`attach ${id}`, /^a frog\nfar:$/m);
   await enter("echo same $kept", /^same frog$/m);
+});
+
+test("a wait says why, and its keys work", async () => {
+  const busy = { ports: ["web=18123"] };
+  const { id: holder } = await running(undefined, busy);
+  const ahead = await submit("true", busy);
+  const { blanket, shows, press, enter, endsWith } = openTerminal();
+  const flags = "-t node:otter --expose web=18123";
+  const waiting = /(\w+) is waiting: .*18123[^]*number 2 in the queue.*$/;
+  const [, id = ""] = await blanket(`run -i ${flags} -- '${bash}'`, waiting);
+  onTestFinished(async () => void (await pair.client.cancelTask(id).catch(() => undefined)));
+  press("C-]", "d");
+  await shows(/Ctrl-C to cancel\.\n\w+ keeps its place/);
+  await endsWith(0);
+
+  const [, other = ""] = await blanket(`run -it --gpus 9 -- bash`, /(\w+) is waiting: .*GPU/i);
+  press("C-c");
+  // As after any Ctrl-C, the local shell may drop the rest of its line.
+  await shows(/was cancelled\.\n[^]*near:$/);
+  expect((await pair.client.task(other)).state).toBe("STOPPED");
+
+  await blanket(`attach ${id}`, waiting);
+  await pair.client.cancelTask(ahead);
+  await shows(/first in the queue\.$/);
+  await pair.client.cancelTask(holder);
+  await shows(/is starting.*\nfar:$/);
+  await enter("echo got $PORT_WEB", /^got 18123$/m);
+});
+
+test("`run --here` says on a terminal why it waits", async () => {
+  const { blanket, client, endsWith } = openTerminal();
+  await blanket("run --here -t nobody -- true", /is waiting: no live node has tag nobody/);
+  process.kill(client(), "SIGINT");
+  await endsWith(130);
 });
 
 test("Docker's -it works for `run` and `exec`, also after a connection flag", async () => {
