@@ -49,7 +49,10 @@ const OpenCommand = Type.Object(
       description: "The program's name without arguments, `shell`, or empty if it is not known.",
       examples: ["python3"],
     }),
-    by: Type.String({ description: "The caller, or empty if it is not known.", examples: ["ana"] }),
+    by: Type.String({
+      description: "The person who opened it, or empty if it is not known.",
+      examples: ["ana"],
+    }),
     startedAt: Rfc3339,
     endsWithTask: Type.Boolean({ description: "It uses resources that the task has reserved." }),
   },

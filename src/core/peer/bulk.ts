@@ -83,8 +83,12 @@ function readStreamRequest(id: TaskId, fields: Fields): BulkRequest | undefined 
   const verb = streamVerbs.find((each) => each === fields["verb"]);
   const isAdmin = fields["isAdmin"] === true;
   const limits = fields["limits"] ? readLimits(fields["limits"]) : undefined;
-  const { by } = fields;
-  const caller = { isAdmin, ...(typeof by === "string" && { by }), ...(limits && { limits }) };
+  const { owner } = fields;
+  const caller = {
+    isAdmin,
+    ...(typeof owner === "string" && { owner }),
+    ...(limits && { limits }),
+  };
   return verb && { kind: "stream", verb, id, ...caller };
 }
 

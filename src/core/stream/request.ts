@@ -12,8 +12,8 @@ export interface StreamRequest {
   readonly isAdmin: boolean;
   /** Set if the caller has any. */
   readonly limits?: CallerLimits | undefined;
-  /** The caller's name. An older node does not send it. */
-  readonly by?: string;
+  /** The person who calls, as the owner of their tasks. An older node does not send it. */
+  readonly owner?: string;
 }
 
 /** The standard streams of a run that clients can reach. */

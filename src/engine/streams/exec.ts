@@ -9,20 +9,28 @@ import { execPrefix, type StreamRequest } from "../../core/stream/request.ts";
 import { type ShellPlaces, withoutVariables } from "../../core/stream/shell-variables.ts";
 import { readSignal, signalScript } from "../../core/stream/signals.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
+import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import { takesFunctions } from "../../core/task/sealed-environment.ts";
 import type { Driver, DriverRequest } from "../../ports/driver.ts";
 import type { RunStream } from "../../ports/runner.ts";
 import type { Secrets } from "../access/secrets.ts";
 import { entrantVariables, type TaskCredentialDeps } from "../access/task-credential.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
+import {
+  callerVariables,
+  type UnsealDeps,
+  unsealEnvironment,
+} from "../execution/caller-environment.ts";
 import { planRun, type ReadyPlan } from "../execution/run-plan.ts";
 import type { Run } from "../execution/runs.ts";
 import { knownTerm } from "./known-term.ts";
 import { refused } from "./refusals.ts";
 import type { Shells } from "./shells.ts";
 
-export interface ExecDeps extends TaskCredentialDeps {
+export interface ExecDeps extends TaskCredentialDeps, UnsealDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -37,6 +45,8 @@ export interface Target extends Pick<StreamRequest, "limits"> {
   /** Undefined if it has ended. */
   readonly run: Run | undefined;
   readonly open: OpenFrame;
+  /** The caller is the task's owner. */
+  readonly isOwner: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -56,23 +66,34 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
   const execId = newExecId(deps);
   const places = await deps.shells.enter(target, execId, signal);
   const { request: own, unset = [] } = planExec(deps, target, execId, places);
-  const { cwd } = decided.spec;
+  const { spec } = decided;
+  const sealed = target.isOwner ? await unsealEnvironment(deps, target.record) : {};
+  const entrant = entrantVariables(deps, target.record, target.limits);
   const variables = {
     ...own.environment,
-    ...entrantVariables(deps, target.record, target.limits),
-    // The keeper adds these too, but it cannot for a container.
+    ...entrant,
+    // The keeper adds these too, but it cannot for a container or an ended task.
     ...run?.clientEnvironment,
+    ...callerVariables(deps.options, spec, own.environment, sealed),
   };
-  const term = terminal && { TERM: await knownTerm(files, decided.spec, TERM, variables) };
-  const stream = await entered(target, {
+  const term = terminal && { TERM: await knownTerm(files, spec, TERM, variables) };
+  const place = { ...(spec.cwd && { cwd: spec.cwd }), interactive: true };
+  const request: DriverRequest = {
     ...own,
-    argv: withStdinAndCwd(argvOf("bash", command), { ...(cwd && { cwd }), interactive: true }),
+    argv: withStdinAndCwd(argvOf("bash", command), place, takesFunctions(spec)),
     environment: withoutVariables({ ...variables, ...term }, unset),
     ...(terminal && own.limits && { limits: { ...own.limits, oomPolicy: "continue" } }),
     io: { isInteractive: true, ...(terminal && { terminal }) },
-  });
+  };
+  const stream = await entered(target, request, mayInherit(target, entrant));
   if (run === undefined || !reservesAny(run.journal.reserved)) return stream;
   return { ...stream, endsWith: { id, attempt: run.attempt } };
+}
+
+/** Whether the caller may have all variables of the running attempt, which include credentials. */
+function mayInherit({ record, isOwner }: Target, entrant: Environment): boolean {
+  if (Object.keys(entrant).length > 0) return false;
+  return isOwner || sealedEnvironmentOf(record.decided.spec) === undefined;
 }
 
 export async function signalStream(deps: ExecDeps, target: Target): Promise<RunStream> {
@@ -133,11 +154,13 @@ function planExec(
   };
 }
 
+/** The keeper adds the variables of the attempt that the stream names. */
 async function entered(
   { driver, run, signal }: Target,
   request: DriverRequest,
+  inherits = false,
 ): Promise<RunStream> {
-  const { id, attempt } = run ?? request;
+  const { id, attempt } = run && inherits ? run : request;
   if (driver.enter === undefined) return { id, attempt, start: request };
   const start = await driver.enter(request, run, signal).catch((error: unknown) => {
     throw refused(`cannot enter the container: ${errorMessage(error)}`);

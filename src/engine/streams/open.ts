@@ -46,14 +46,14 @@ export function createStreamApi(deps: StreamApiDeps): StreamControl {
   }
 
   async function route(call: StreamCall) {
-    const { verb, isAdmin, by, signal } = call;
+    const { verb, isAdmin, owner, signal } = call;
     assertAllowed(options);
     const record = await lookup.record(await lookup.id(call.idOrPrefix));
     const request: StreamRequest = {
       verb,
       id: record.id,
       isAdmin,
-      by,
+      owner,
       ...(call.limits && { limits: call.limits }),
     };
     const node = nodeOf(record, verb);

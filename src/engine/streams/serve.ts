@@ -103,8 +103,10 @@ async function findTarget(
     assertLocal(driver, verb);
     assertPermitted(state, request, record);
     if (verb === "attach" && arrive(state, record, run, open)) hasStartedIt = true;
-    if (value.phase === "CLOSED" || (run && record.started[run.attempt]))
-      return { record, driver, run, open, signal, limits: request.limits };
+    if (value.phase === "CLOSED" || (run && record.started[run.attempt])) {
+      const isOwner = request.owner === state.replica.rows.ownerOf(record);
+      return { record, driver, run, open, signal, isOwner, limits: request.limits };
+    }
     await sleep(ports.clock, pauseMs);
   }
 }
@@ -157,7 +159,7 @@ function arrive(state: State, { id, decided }: TaskRecord, run: Run | undefined,
 }
 
 async function linkTo(state: State, request: StreamRequest, target: Target): Promise<Link> {
-  const { verb, id, by = "" } = request;
+  const { verb, id, owner = "" } = request;
   if (verb === "forward") return forward(state, target);
   const { record, open, signal } = target;
   const stream =
@@ -166,7 +168,7 @@ async function linkTo(state: State, request: StreamRequest, target: Target): Pro
       : await (verb === "exec" ? execStream : signalStream)(state, target);
   const link = await state.ports.runner.open?.(stream, signal);
   if (link === undefined) throw refused(`${verb} is not supported on ${state.options.name}.`);
-  return verb === "exec" ? state.openCommands.track(target, stream, link, by) : link;
+  return verb === "exec" ? state.openCommands.track(target, stream, link, owner) : link;
 }
 
 async function forward({ ports }: State, { record, driver, open, signal }: Target): Promise<Link> {

@@ -8,6 +8,8 @@ export interface StreamCall {
   readonly idOrPrefix: string;
   /** The caller's name, by which its streams are counted. */
   readonly by: string;
+  /** The person who calls, as the owner of their tasks. */
+  readonly owner: string;
   readonly isAdmin: boolean;
   readonly limits?: CallerLimits | undefined;
   readonly signal: AbortSignal;

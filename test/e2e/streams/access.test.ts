@@ -153,3 +153,26 @@ test("a stream works over TLS for a client that has the CA", async () => {
     message: expect.stringContaining("--ca"),
   });
 });
+
+test("only the owner's exec gets a sealed environment, while the task runs and after", async () => {
+  const { id } = await running(undefined, { cwd: pair.directory, sealedEnvironment: { KEY: "k" } });
+  const other = await holder({ scope: "admin", user: "eve" });
+  const seen = () =>
+    Promise.all([pair.client, other].map(async (by) => (await exec(id, "echo $KEY", by)).out));
+  expect(await seen()).toEqual(["k\n", "\n"]);
+  await pair.client.cancelTask(id);
+  await pair.entry.reaches(id, "STOPPED");
+  expect(await seen()).toEqual(["k\n", "\n"]);
+});
+
+test("a caller with tighter limits does not get the credential of a running task", async () => {
+  const high = await holder({ scope: "submit", maxPriority: 5 });
+  const low = await holder({ scope: "submit", maxPriority: 0 });
+  const environment = { DEFAULT_COMMAND: "exec sleep 600" };
+  const { task } = await high.submit({ type: "bash_task", environment });
+  onTestFinished(async () => void (await pair.client.cancelTask(task.id)));
+  await pair.entry.reaches(task.id, "RUNNING");
+  const print = 'echo "$BLANKET_SUBMITTER_TOKEN"';
+  expect((await exec(task.id, print, high)).out).toMatch(/^blanket_submitter_/);
+  expect((await exec(task.id, print, low)).out).toMatch(/^blanket_task_/);
+});

@@ -149,7 +149,7 @@ describe("in a task with reserved resources", () => {
       /^exec +echo, opened .*; ends with the task$/m,
     );
     expect(JSON.parse(await pair.cli.output("show", plain.id, "--json")).commands).toMatchObject([
-      { task: plain.id, node: "otter", program: "sh", by: "local", endsWithTask: false },
+      { task: plain.id, node: "otter", program: "sh", by: plain.owner, endsWithTask: false },
     ]);
     await pair.client.cancelTask(id);
     expect((await tied.ended).code).toBe(143);

@@ -86,6 +86,7 @@ function callOf(request: FastifyRequest<{ Params: { id: string } }>, { signal }:
   return {
     idOrPrefix: request.params.id,
     by: submitterOf(request),
+    owner: request.actor.owner,
     isAdmin: isAdmin(request),
     limits: limitsOf(request),
     signal,
