@@ -4,7 +4,7 @@
  */
 
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, assert, beforeAll, describe, it } from "vitest";
@@ -12,7 +12,7 @@ import { afterAll, assert, beforeAll, describe, it } from "vitest";
 import { createCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { skipUnless } from "../support/needs.ts";
-import { canRun, useSystem } from "../support/systems/box.ts";
+import { canRun, systemDirectory, useSystem } from "../support/systems/box.ts";
 import { type LoginNode, startLoginNode } from "../support/systems/login-node.ts";
 import { canRunSlurm, startSlurm } from "../support/systems/slurm.ts";
 
@@ -21,6 +21,11 @@ const settings = {
   PartitionName:
     "hour Nodes=n1 Default=YES MaxTime=01:00:00\nPartitionName=maint Nodes=n1 State=DRAIN",
 };
+const profile = `quota_of() { echo "quota $1"; }
+activate() { echo "in $SITE_NAME"; }
+export SITE_NAME=north SITE_QUEUE=short
+[ -z "$BASH" ] || export -f quota_of
+`;
 
 describe("Slurm at a site", { concurrent: true }, () => {
   skipUnless(canRunSlurm() && canRun("modulecmd"), "needs the box, Slurm and Environment Modules");
@@ -32,6 +37,10 @@ describe("Slurm at a site", { concurrent: true }, () => {
     mkdirSync(join(modules, ".bin"));
     writeFileSync(join(modules, "tool"), `#%Module\nprepend-path PATH ${modules}/.bin\n`);
     writeFileSync(join(modules, ".bin/tool"), "#!/bin/sh\necho tool ran\n", { mode: 0o755 });
+    const profiles = systemDirectory("profiles");
+    cpSync("/etc/profile.d", profiles, { recursive: true, dereference: true });
+    writeFileSync(join(profiles, "site.sh"), profile);
+    execFileSync("mount", ["--bind", profiles, "/etc/profile.d"]);
     return startSlurm(settings);
   });
   let own: LoginNode;
@@ -43,16 +52,17 @@ describe("Slurm at a site", { concurrent: true }, () => {
   afterAll(() => own.node.dispose());
   const limitOf = ({ job }) => slurm().run("squeue", "-htall", `-j${job.id}`, "-o%l");
 
-  it("loads a module, with no further flags", smoke, async ({ expect }) => {
+  it("has the modules, functions and variables of a login", smoke, async ({ expect }) => {
     const ran = await cli.blanket(
       "run",
       "--follow",
       "--driver",
       "slurm",
+      "--env=SITE_QUEUE=own",
       "--",
-      "module load tool && tool",
+      "module load tool && tool && ml -tool && activate && bash -c 'quota_of $SITE_QUEUE'",
     );
-    expect(ran).toMatchObject({ code: 0, out: "tool ran\n" });
+    expect(ran).toMatchObject({ code: 0, out: "tool ran\nin north\nquota own\n" });
     expect(await limitOf(await own.ended(await own.submit("true", { timeout: "59m" })))).toBe(
       "1:00:00",
     );

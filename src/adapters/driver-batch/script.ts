@@ -3,6 +3,7 @@ import { quoteWord } from "../../core/task-type/template.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import type { Dialect } from "./dialect.ts";
+import { enterScript, loginScript } from "./login.ts";
 import type { Plan } from "./state-files.ts";
 
 /** The files that the job's script and the driver exchange are listed in state-files.ts. */
@@ -22,6 +23,8 @@ export function jobScript(
     name: job.name,
     timeout: String(Math.ceil(timeoutMs)),
     grace: String(Math.ceil(killGraceMs)),
+    login: loginScript,
+    enter: enterScript,
   };
   const lines = Object.entries(values).map(([name, value]) => assignment(`b_${name}`, value));
   return ["#!/bin/sh", `b_job=\${${jobIdVariable}-}`, ...lines, supervisor].join("\n");
@@ -35,7 +38,10 @@ function assignment(name: string, value: string): string {
 /** These describe the login host, so the job keeps its own. */
 const hostVariables = new Set(["PATH", "TMPDIR"]);
 
-/** The private script that sets the task's variables and becomes its command. */
+/**
+ * The private script that sets the task's variables and becomes its command. Its arguments, if any,
+ * are an `env` command that adds the variables which a shell would drop.
+ */
 export function commandScript({ jobEnvironment }: Dialect, request: DriverRequest): string {
   const inherited = new Set(request.input?.inherited);
   const lines = Object.entries({ ...jobEnvironment, ...request.environment })
@@ -44,7 +50,9 @@ export function commandScript({ jobEnvironment }: Dialect, request: DriverReques
       const exported = `export ${name}=${quoteWord(value)}`;
       return inherited.has(name) ? `[ -n "\${${name}+set}" ] || ${exported}` : exported;
     });
-  return [...lines, `exec ${request.argv.map(quoteWord).join(" ")}\n`].join("\n");
+  // `env` would take such a program for a variable.
+  const prefix = request.argv[0]?.includes("=") ? "" : '"$@" ';
+  return [...lines, `exec ${prefix}${request.argv.map(quoteWord).join(" ")}\n`].join("\n");
 }
 
 /** Why the request cannot be written as a script. */
@@ -198,14 +206,13 @@ after_gap() {
   has_lapsed || signal_all CONT
 }
 
-# \`module\` is a shell function, which /bin/sh does not pass on. So the command's bash defines it.
-offer_modules() {
-  for b_each in "\${MODULESHOME-/usr/share/modules}/init/bash" /etc/profile.d/modules.sh /etc/profile.d/lmod.sh; do
-    [ -z "\${BASH_ENV-}" ] && [ -f "$b_each" ] || continue
-    printf 'unset BASH_ENV; . "%s" >/dev/null\\n' "$b_each" >"$b_local/modules"
-    export BASH_ENV="$b_local/modules"
-  done
-}
+# A profile may do nothing in a job, or when it sees its own variables, so it gets a bare start.
+log_in() (
+  cd "\${HOME:-/}"
+  timeout -s KILL 60 env -i PATH="$PATH" \${HOME+"HOME=$HOME"} \${USER+"USER=$USER"} \\
+    \${LOGNAME+"LOGNAME=$LOGNAME"} \${SHELL+"SHELL=$SHELL"} bash -l -c \\
+    "$b_login" "$b_local/bash"
+) </dev/null >/dev/null 2>&1
 
 forward() {
   [ -z "$b_pid" ] || kill -s "$1" "$b_pid" 2>/dev/null
@@ -230,6 +237,8 @@ fi
 true <"$b_state/command" || exit 1
 
 b_local=$(mktemp -d) || finish unstartable 1 "cannot create a temporary directory on $(uname -n)"
+# Before the start, so that a slow profile does not count against the timeout.
+log_in
 read -r b_lease <"$b_state/lease" || finish unstartable 1 "cannot read $b_state/lease"
 
 # A lease of 0 waits for the driver, which turns this host's time into a deadline.
@@ -256,8 +265,9 @@ count_ticks
 (
   cd "$b_directory" || exit 126
   export BLANKET_JOB_NAME="$b_name"
-  offer_modules
-  exec $b_reset /bin/sh "$b_state/command" >>"$b_stdout" 2>>"$b_stderr" </dev/null
+  set -- /bin/sh "$b_state/command"
+  ! command -v bash >/dev/null || set -- bash -p -c "$b_enter" "$b_local/bash" "$@"
+  exec $b_reset "$@" >>"$b_stdout" 2>>"$b_stderr" </dev/null
 ) &
 b_pid=$!
 relay &

@@ -31,6 +31,11 @@ set_up_host() {
   hostname box
   echo "127.0.0.1 box localhost" >/run/hosts
   mount --bind /run/hosts /etc/hosts
+  # Each batch job logs in. A developer's profile can take seconds, as pyenv's does behind a lock.
+  : >/run/profile
+  for file in ~root/.bash_profile ~root/.bash_login ~root/.profile; do
+    [ ! -f "$file" ] || mount --bind /run/profile "$file"
+  done
 }
 
 # Prints the box's cgroup in one hierarchy: a child of the caller's.
