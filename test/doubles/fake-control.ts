@@ -126,6 +126,8 @@ export function createFakeControl(): FakeControl {
     restrictedTo: () => fake,
     actingAs: (_actor, api) => api,
     ownerOf: () => undefined,
+    isSharedName: () => false,
+    idFor: async (_actor, reference) => reference,
     owners: () => [],
     schedules: async () => [],
     channels: () => [],

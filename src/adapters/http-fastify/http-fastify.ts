@@ -16,6 +16,7 @@ import { createHolds } from "./hold.ts";
 import { closeAnswered, guardRequests, timeAnswers } from "./hooks.ts";
 import { identifyActors } from "./incoming/actor.ts";
 import { deferContinue } from "./incoming/expect-continue.ts";
+import { preferOwnTasks } from "./incoming/own-names.ts";
 import { prefixLinks } from "./incoming/path-prefix.ts";
 import { checkAttemptRevisions } from "./incoming/preconditions.ts";
 import { enforceRestrictions } from "./incoming/restriction.ts";
@@ -168,6 +169,7 @@ async function build(
   if (options.isOnlyForHooks) return withOnlyHooks(app, deps, options, stopping);
   guardRequests(app, createGuard(hostNames), stopping);
   admitCallers(app, deps, options);
+  preferOwnTasks(app, deps.control);
   enforceRestrictions(app, deps.control);
   identifyActors(app, deps.control);
   deferContinue(app, deps.control);

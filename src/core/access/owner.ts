@@ -44,6 +44,11 @@ export function namesOf({ owner, isLocal }: Actor): readonly string[] {
   return isLocal ? [owner, "local"] : [owner];
 }
 
+/** Like `namesOf`, for a caller who is known only from what they submit. */
+export function submitterNames(owner: string | undefined, submittedBy: string): readonly string[] {
+  return namesOf({ owner: owner ?? submittedBy, isLocal: submittedBy === "local" });
+}
+
 /** @throws SCOPE_EXCEEDED */
 export function assertMayChange(actor: Actor, what: string, owner: string): void {
   if (!actor.own || owner === actor.owner) return;

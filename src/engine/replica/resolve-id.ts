@@ -11,8 +11,16 @@ import { limits } from "../../core/limits.ts";
 import { comparePositions } from "../../core/task/filter.ts";
 import type { TaskIndex } from "./task-index.ts";
 
+/** How the caller affects which task a reference means. */
+export interface Viewpoint {
+  /** Tasks of other types are treated as if they did not exist. */
+  readonly types?: readonly string[] | undefined;
+  /** Among tasks of the same name, those of these owners win. */
+  readonly owners?: readonly string[];
+}
+
 /** The possible meanings of a string with which a user refers to a task. */
-export interface TaskReference {
+export interface TaskReference extends Viewpoint {
   /** As the user gave it. */
   readonly text: string;
   /** An id or the start of one, in lower case. */
@@ -20,8 +28,6 @@ export interface TaskReference {
   readonly name?: string;
   /** The id of the task that has the string as its idempotency key. */
   readonly keyId?: TaskId;
-  /** Tasks of other types are treated as if they did not exist. */
-  readonly types?: readonly string[];
 }
 
 /**
@@ -52,8 +58,9 @@ export function resolveId(
   const rows = types === undefined ? index : rowsOfTypes(index, types);
   if (prefix !== undefined && isTaskId(prefix) && rows.get(prefix) !== undefined) return prefix;
   const byPrefix = prefix === undefined ? [] : rows.byPrefix(prefix, 3);
-  const exact = new Set(candidates(rows, reference, byPrefix));
-  if (exact.size > 1) throw ambiguous(rows, reference, exact);
+  const matches = new Set(candidates(rows, reference, byPrefix));
+  const exact = ownAmong(rows, reference, matches) ?? matches;
+  if (exact.size > 1) throw ambiguous(rows, reference, exact, exact.size < matches.size);
   const [only] = exact;
   if (only !== undefined) return only;
   if (byPrefix.length > 1) {
@@ -101,13 +108,30 @@ function candidates(
   return keyId === undefined || rows.get(keyId) === undefined ? byName : [...byName, keyId];
 }
 
+function areAllNamed(rows: Rows, { name }: TaskReference, ids: ReadonlySet<TaskId>): boolean {
+  const named = new Set(name === undefined ? [] : rows.byName(name));
+  return [...ids].every((id) => named.has(id));
+}
+
+/** Undefined if the caller has none. An owner does not settle a clash with a key or an id. */
+function ownAmong(rows: Rows, reference: TaskReference, ids: ReadonlySet<TaskId>) {
+  const { owners } = reference;
+  if (owners === undefined || ids.size < 2 || !areAllNamed(rows, reference, ids)) return undefined;
+  const own = [...ids].filter((id) => {
+    const row = rows.get(id);
+    return row !== undefined && owners.includes(rows.ownerOf(row));
+  });
+  return own.length === 0 ? undefined : new Set(own);
+}
+
 function ambiguous(
   rows: Rows,
-  { text, name }: TaskReference,
+  reference: TaskReference,
   ids: ReadonlySet<TaskId>,
+  areOnlyOwn: boolean,
 ): BlanketError {
-  const named = new Set(name === undefined ? [] : rows.byName(name));
-  const isName = [...ids].every((id) => named.has(id));
+  const { text } = reference;
+  const isName = areAllNamed(rows, reference, ids);
   const newest = [...ids]
     .flatMap((id) => rows.get(id) ?? [])
     .toSorted((a, b) => comparePositions(b, a))
@@ -120,7 +144,7 @@ function ambiguous(
   const more = ids.size > newest.length ? " …" : "";
   return new BlanketError(
     "ID_AMBIGUOUS",
-    `${JSON.stringify(text)} matches ${ids.size} tasks (newest first: ${listed.join(", ")}${more}); use an id.`,
+    `${JSON.stringify(text)} matches ${ids.size} ${areOnlyOwn ? "of your " : ""}tasks (newest first: ${listed.join(", ")}${more}); use an id.`,
     { id: text, candidates: newest.map(({ id }) => id), ...(isName && { newest: newest[0]?.id }) },
   );
 }

@@ -9,7 +9,7 @@ import type { Following } from "../membership/following.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import type { Replica } from "../replica/replica.ts";
-import { parseTaskReference, type TaskReference } from "../replica/resolve-id.ts";
+import { parseTaskReference, type TaskReference, type Viewpoint } from "../replica/resolve-id.ts";
 import type { Merger } from "./merge-records.ts";
 
 interface LookupDeps {
@@ -32,30 +32,30 @@ export interface Lookup {
    * just accepted may not have arrived yet.
    * @throws TASK_UNKNOWN, ID_AMBIGUOUS, NODE_SYNCING, STORE_UNAVAILABLE
    */
-  id(idOrPrefix: string): Promise<TaskId>;
+  id(idOrPrefix: string, viewpoint?: Viewpoint): Promise<TaskId>;
   /**
    * With `types`, tasks of other types are treated as if they did not exist.
    * @throws the same errors as `id`, and RECORD_DAMAGED
    */
   record(idOrPrefix: string, types?: readonly string[]): Promise<TaskRecord>;
   /** Like `record`, but a name means the newest task of that name on any reachable node. */
-  dependency(reference: string, types?: readonly string[]): Promise<TaskRecord>;
+  dependency(reference: string, viewpoint: Viewpoint): Promise<TaskRecord>;
 }
 
 export function createLookup(deps: LookupDeps): Lookup {
   return {
-    id: (idOrPrefix) => lookUp(deps, idOrPrefix),
-    record: (idOrPrefix, types) => findRecord(deps, idOrPrefix, types),
-    dependency: (reference, types) => findNewest(deps, reference, types),
+    id: (idOrPrefix, viewpoint = {}) => lookUp(deps, idOrPrefix, viewpoint),
+    record: (idOrPrefix, types) => findRecord(deps, idOrPrefix, { types }),
+    dependency: (reference, viewpoint) => findNewest(deps, reference, viewpoint),
   };
 }
 
 async function findNewest(
   deps: LookupDeps,
   text: string,
-  types?: readonly string[],
+  viewpoint: Viewpoint,
 ): Promise<TaskRecord> {
-  const find = () => findDependency(text, (one) => findRecord(deps, one, types));
+  const find = () => findDependency(text, (one) => findRecord(deps, one, viewpoint));
   const known = await find();
   const reference = parseTaskReference(deps.ports.hash, text);
   const { name } = known.decided.spec;
@@ -66,9 +66,9 @@ async function findNewest(
 }
 
 /** Does not wait for a batch: a client that saw the task end elsewhere may read its log here. */
-async function lookUp(deps: LookupDeps, text: string, types?: readonly string[]): Promise<TaskId> {
+async function lookUp(deps: LookupDeps, text: string, viewpoint: Viewpoint): Promise<TaskId> {
   const { replica, following, members, merger, ports } = deps;
-  const id = await resolve(deps, text, types);
+  const id = await resolve(deps, text, viewpoint);
   const record = replica.live(id)?.published;
   if (record === undefined || !following.touch(record)) return id;
   const [voter] = members.quickestFirst(votersOf(record).filter(members.isAlive));
@@ -83,11 +83,11 @@ async function lookUp(deps: LookupDeps, text: string, types?: readonly string[])
 async function resolve(
   deps: LookupDeps,
   idOrPrefix: string,
-  types?: readonly string[],
+  viewpoint: Viewpoint,
 ): Promise<TaskId> {
   assertLoaded(deps);
   const { replica, session, options, members } = deps;
-  const reference = { ...parseTaskReference(deps.ports.hash, idOrPrefix), ...(types && { types }) };
+  const reference = { ...parseTaskReference(deps.ports.hash, idOrPrefix), ...viewpoint };
   // While a key's task is being written to replace a pending submission, neither is indexed.
   const task = replica.live(reference.keyId ?? (idOrPrefix as TaskId));
   if (task !== undefined && task.published === undefined) await task.committed;
@@ -120,9 +120,9 @@ function isUnknown(error: unknown): boolean {
 async function findRecord(
   deps: LookupDeps,
   idOrPrefix: string,
-  types?: readonly string[],
+  viewpoint: Viewpoint,
 ): Promise<TaskRecord> {
-  const record = await deps.replica.fetch(await lookUp(deps, idOrPrefix, types));
+  const record = await deps.replica.fetch(await lookUp(deps, idOrPrefix, viewpoint));
   if (record !== undefined) return record;
   throw new BlanketError("TASK_UNKNOWN", `task ${idOrPrefix} no longer exists.`, {
     id: idOrPrefix,

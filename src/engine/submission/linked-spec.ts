@@ -1,3 +1,4 @@
+import { submitterNames } from "../../core/access/owner.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { packsFeature } from "../../core/features.ts";
 import type { ArrayRequest, ArraySpec } from "../../core/group/array.ts";
@@ -72,12 +73,13 @@ export async function linkedSpec(
   deps: LinkedSpecDeps,
   submission: Submission,
   submittedBy: string,
+  owner: string | undefined,
 ): Promise<TaskSpec> {
   const { after: wanted = [], array, key, environment } = submission;
   if (wanted.length === 0 && array === undefined) {
     return checkedGroup(submission, await checkedSpec(deps, submission, submittedBy));
   }
-  const after = await findDependencies(deps, wanted);
+  const after = await findDependencies(deps, wanted, submitterNames(owner, submittedBy));
   const source = array && (await readSource(deps, array, submission.files));
   const deferred = [...after.map(({ name }) => variablePrefix(name)), ...deferredIn(source)];
   const checked = await checkedSpec(deps, firstMember(submission, source), submittedBy, {
@@ -155,10 +157,11 @@ function checkedGroup({ files, array, inherits }: Submission, checked: TaskSpec)
 async function findDependencies(
   { lookup, pendingSubmissions }: LinkedSpecDeps,
   wanted: readonly DependencyRequest[],
+  owners: readonly string[],
 ): Promise<readonly Dependency[]> {
   const found: Dependency[] = [];
   for (const { task, on } of wanted) {
-    const record = await lookup.dependency(task).catch((error: unknown) => {
+    const record = await lookup.dependency(task, { owners }).catch((error: unknown) => {
       if (!(error instanceof BlanketError)) throw error;
       throw new BlanketError(
         error.code,

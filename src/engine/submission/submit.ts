@@ -106,7 +106,8 @@ async function submit(
   assertQueueNotFull(deps);
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
-  const plain = { ...(await linkedSpec(deps, submission, submittedBy)), ...(owner && { owner }) };
+  const checked = await linkedSpec(deps, submission, submittedBy, owner);
+  const plain = { ...checked, ...(owner && { owner }) };
   const linked = sealed ? withSealedEnvironment(plain, sealed) : plain;
   const asked =
     publishTo === undefined

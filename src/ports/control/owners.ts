@@ -15,7 +15,15 @@ export type ActorControl = Pick<SubmitControl, "submit"> &
   Pick<ApplyControl, "applyType"> &
   Omit<ScheduleControl, "schedule" | "previewSchedule" | "upcomingTicks">;
 
-export interface OwnerControl {
+/** Among tasks of the same name, a caller means their own. */
+export interface OwnNameControl {
+  /** Whether tasks of several owners have this name on this node. */
+  isSharedName(reference: string): boolean;
+  /** The id of the task that the actor means. @throws TASK_UNKNOWN, ID_AMBIGUOUS */
+  idFor(actor: Actor, reference: string): Promise<string>;
+}
+
+export interface OwnerControl extends OwnNameControl {
   /**
    * Wraps `api`, so that new work belongs to the actor, `mine` means theirs, and tasks record their
    * changes. The methods throw SCOPE_EXCEEDED for a change beyond the actor's limits.

@@ -138,7 +138,9 @@ describe("routes", () => {
   });
 
   it("resolve a name or prefix among the token's own tasks", async () => {
-    expect((await admin("GET", "/task/shared")).body.code).toBe("ID_AMBIGUOUS");
+    const stranger = caller(await createToken({ scope: "read" }));
+    expect((await stranger("GET", "/task/shared")).body.code).toBe("ID_AMBIGUOUS");
+    expect((await admin("GET", "/task/shared")).body.id).toBe(other.id);
     expect((await render("GET", "/task/shared/why")).body.task.id).toBe(mine.id);
     const many = Array.from({ length: 100 }, () => ({ type: "gpu" }));
     await admin("POST", "/task/", many);

@@ -51,6 +51,38 @@ it("keeps `last` to the caller's tasks, and says whose tasks `all` takes", async
   expect(await cli.output("show", theirs)).toMatch(/owner +two\n[^]*cancelled .* by one /);
 });
 
+it("gives a name that several people use to the caller's own task", async () => {
+  const named = { ...waiting, name: "notebook" };
+  const ann = await person("ann", "--own");
+  const bob = await person("bob", "--types", "echo_task");
+  const local = createClient({ url: node.url });
+  const group = await node.submit({ ...named, array: { items: ["x"] } });
+  const [anns, bobs] = [await ann.submit(named), await bob.submit(named)];
+  for (const [client, id] of [
+    [local, group.id],
+    [ann.client, anns],
+    [bob.client, bobs],
+  ]) {
+    expect((await client.task("notebook")).id).toBe(id);
+    const next = { ...waiting, after: ["notebook"] };
+    const [{ task: listed }] = await client.submitAll([next]);
+    for (const task of [listed, (await client.submit(next)).task])
+      expect(task.after).toMatchObject([{ id }]);
+  }
+  const members = () => local.tasks({ parent: "notebook" });
+  expect(await eventually("it has a member", async () => (await members())[0])).toMatchObject({
+    parent: group.id,
+  });
+  const bulk = { action: "cancel", filter: { parent: "notebook" }, dryRun: true };
+  expect(await (await node.request("POST", "/task/bulk", bulk)).json()).toMatchObject({
+    matched: 1,
+  });
+  expect((await ann.blanket("cancel", "notebook", "-q")).out).toBe(`${anns}\n`);
+  await ann.client.removeTask(anns, true);
+  await expect(ann.client.cancelTask("notebook")).rejects.toMatchObject({ code: "ID_AMBIGUOUS" });
+  expect((await bob.client.task("notebook")).state).toBe("WAITING");
+});
+
 it("keeps an --own token from the tasks and schedules of others", async () => {
   const { client, token, submit } = await person("student", "--own", "--max-priority", "0");
   const { id } = await node.submit({ ...waiting, labels: { set: "own" } });

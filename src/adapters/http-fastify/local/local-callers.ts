@@ -12,6 +12,8 @@ declare module "fastify" {
   interface FastifyRequest {
     /** The owner of a local caller's socket, if it was looked up and found. */
     unixUser: UnixUser | undefined;
+    /** Looks up `unixUser` for a request that turns out to need its owner. */
+    identifyLocalCaller(): Promise<void>;
   }
 }
 
@@ -40,6 +42,10 @@ export function identifyUnixUsers(app: FastifyInstance, policy: LocalPolicy): vo
   }
 
   app.decorateRequest("unixUser");
+  app.decorateRequest("identifyLocalCaller", async function (this: FastifyRequest) {
+    if (this.caller?.kind === "local" && this.unixUser === undefined)
+      await identify(this, () => undefined);
+  });
   app.addHook("onRequest", (request, _reply, done) => {
     if (!needsUser(policy, request) || !originOf(request.raw).isLocal) return done();
     // Drop the request if its connection is gone: another user's socket may have taken the port,

@@ -17,19 +17,25 @@ import {
 import type { TaskFilter, TaskPage } from "../../../core/task/filter.ts";
 import { hasFailed, taskStates } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { OwnNameControl } from "../../../ports/control/owners.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
+import { preferOwn } from "../incoming/own-names.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 type Failure = AnswerOf<typeof changeTasks>["failures"][number];
 
-export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): void {
+export function serveBulk(
+  app: FastifyInstance,
+  deps: RouteDeps<TaskControl & OwnNameControl>,
+): void {
   serve(app, changeTasks, async (request) => {
     const control = controlFor(request, deps.control);
     const { action, filter: given, dryRun = false, fresh } = request.body;
-    const { filter: asked, page } = readFilter(action, given);
+    const parent = given.parent && (await preferOwn(control, request, given.parent));
+    const { filter: asked, page } = readFilter(action, { ...given, ...(parent && { parent }) });
     const skipsRetried = action === "retry" && asked.retried === undefined;
     const filter = skipsRetried ? { ...asked, retried: false } : asked;
     const skipped = skipsRetried ? await control.count({ ...asked, retried: true }) : 0;

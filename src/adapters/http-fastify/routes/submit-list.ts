@@ -1,4 +1,4 @@
-import type { FastifyReply } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
 
 import type { AnswerOf, Sent } from "../../../contract/rest/route.ts";
 import { parseSubmission } from "../../../contract/rest/submission.ts";
@@ -15,16 +15,18 @@ import {
 import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { OwnNameControl } from "../../../ports/control/owners.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import type { Pace } from "../admission/pacer.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
+import { preferOwn } from "../incoming/own-names.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import type { RequestOf, RouteDeps } from "../serve.ts";
 import { allUploads } from "./blobs.ts";
 
-type Control = SubmitControl & Pick<TaskControl, "find">;
+type Control = SubmitControl & OwnNameControl & Pick<TaskControl, "find">;
 
 type Outcome = Sent<AnswerOf<typeof submitTask, 207>[number]>;
 
@@ -45,7 +47,7 @@ export async function submitList(
   const submittedBy = submitterOf(request);
   const items = bodies.map((body, index) => listItemOf(`item ${index + 1}`, body));
   const plan = planList(items);
-  const outside = await findOutside(control, plan);
+  const outside = await findOutside(control, request, plan);
   const started = new Map<number, Promise<Outcome>>();
 
   async function pinned(
@@ -90,15 +92,18 @@ export async function submitList(
 }
 
 /** Resolves references before the list adds tasks that could also match them. */
-async function findOutside(control: Control, plan: ListPlan): Promise<ReadonlyMap<string, string>> {
+async function findOutside(
+  control: Control,
+  request: FastifyRequest,
+  plan: ListPlan,
+): Promise<ReadonlyMap<string, string>> {
   const ids = new Map<string, string>();
+  const find = async (one: string) => control.find(await preferOwn(control, request, one));
   // One at a time, so that the first unknown reference ends the search of the peers.
   for (const [reference, item] of plan.outside) {
-    const { id } = await findDependency(reference, (one) => control.find(one)).catch(
-      (error: unknown) => {
-        throw outsideError(item, reference, error);
-      },
-    );
+    const { id } = await findDependency(reference, find).catch((error: unknown) => {
+      throw outsideError(item, reference, error);
+    });
     ids.set(reference, id);
   }
   return ids;

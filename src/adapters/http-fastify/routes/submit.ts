@@ -8,6 +8,7 @@ import { limits } from "../../../core/limits.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { Submission } from "../../../core/task/submission.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { OwnNameControl } from "../../../ports/control/owners.ts";
 import type { StatusControl } from "../../../ports/control/status.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
@@ -23,7 +24,9 @@ import { parseWait, type Waits } from "../wait.ts";
 import { allUploads } from "./blobs.ts";
 import { submitList, submittedStatus } from "./submit-list.ts";
 
-type Deps = RouteDeps<SubmitControl & Pick<TaskControl, "find"> & Pick<StatusControl, "peerCount">>;
+type Deps = RouteDeps<
+  SubmitControl & OwnNameControl & Pick<TaskControl, "find"> & Pick<StatusControl, "peerCount">
+>;
 
 const example = '{"type": "bash_task"}';
 

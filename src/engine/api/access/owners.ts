@@ -22,10 +22,11 @@ import type { TypeControl } from "../../../ports/control/task-types.ts";
 import type { EnginePorts } from "../../base/ports.ts";
 import type { NamedIndex } from "../../replica/named-index.ts";
 import type { Replica } from "../../replica/replica.ts";
+import { parseTaskReference } from "../../replica/resolve-id.ts";
 import type { Lookup } from "../../replication/lookup.ts";
 
 interface OwnerApiDeps {
-  readonly ports: Pick<EnginePorts, "clock" | "log" | "types">;
+  readonly ports: Pick<EnginePorts, "clock" | "hash" | "log" | "types">;
   readonly replica: Replica;
   readonly named: NamedIndex;
   readonly lookup: Lookup;
@@ -52,6 +53,13 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
       ...changingTasks(deps, actor, api),
       ...changingSchedules(deps, actor, api),
     }),
+    isSharedName(reference) {
+      const { name } = parseTaskReference(deps.ports.hash, reference);
+      const named = name === undefined ? [] : rows.byName(name).flatMap((id) => rows.get(id) ?? []);
+      return new Set(named.map(rows.ownerOf)).size > 1;
+    },
+    idFor: (actor, reference) =>
+      deps.lookup.id(reference, { types: actor.types, owners: namesOf(actor) }),
     ownerOf(id) {
       const row = isTaskId(id) ? rows.get(id) : undefined;
       return row && rows.ownerOf(row);

@@ -1,3 +1,4 @@
+import { submitterNames } from "../../../core/access/owner.ts";
 import {
   assertAnyUploadAllowed,
   assertInputAllowed,
@@ -155,8 +156,10 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
       assertInputAllowed(rules, { ...submission, files: placedFiles(submission) });
       await assertTreesAllowed(deps, submission.files);
       await assertArrayAllowed(restriction, rules, submission);
+      const owners = submitterNames(submission.owner, submittedBy);
       const after =
-        submission.after && (await visibleDependencies(restriction, rules, submission.after));
+        submission.after &&
+        (await visibleDependencies(restriction, rules, submission.after, owners));
       const inherits = settable(rules);
       return api
         .submit({ ...submission, ...(after && { after }), inherits }, submittedBy)
@@ -184,7 +187,7 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
       const awaited = (spec.after ?? []).flatMap(({ id: task, on, ended }) =>
         ended ? [] : { task, on },
       );
-      await visibleDependencies(restriction, rules, awaited);
+      await visibleDependencies(restriction, rules, awaited, []);
       const inherits = (awaited.length > 0 || spec.workflow?.given) && {
         inherits: settable(rules),
       };
@@ -256,11 +259,12 @@ async function visibleDependencies(
   restriction: Restriction,
   rules: InputRules,
   requests: readonly DependencyRequest[],
+  owners: readonly string[],
 ): Promise<readonly DependencyRequest[]> {
   const { deps, types } = restriction;
   const visible: DependencyRequest[] = [];
   for (const { task, on } of requests) {
-    const { id, decided } = await deps.lookup.dependency(task, types);
+    const { id, decided } = await deps.lookup.dependency(task, { types, owners });
     const { outputs = [], workflow } = decided.spec;
     if (outputs.length > 0 || workflow !== undefined) assertOutputsAccepted(rules, id);
     if (await hasHiddenOutputs(restriction, decided.spec)) throw hiddenOutputs(id);

@@ -103,6 +103,28 @@ it("says whose task a key or an ambiguous name has found", async () => {
   await expect(find({ id: "a" })).rejects.toThrow(/of two .* of one /);
 });
 
+it("gives a name to the caller's own task, and a dependency to their newest", async () => {
+  const { as, at, job, pass } = await start();
+  const idFor = (owner, name = "nb") => at((control) => control.idFor({ owner }, name));
+  const dependencyOf = async (owner) => {
+    const after = [{ task: "nb", on: "always" }];
+    return (await as({ owner }, (api) => api.submit({ ...plain, after }, owner))).task.after[0].id;
+  };
+  const ids = [];
+  for (const owner of ["one", "two", "two", "three"]) {
+    ids.push((await job("nb", { owner })).id);
+    await pass(1_000);
+  }
+  expect([await idFor("one"), await idFor("one", "name:nb")]).toEqual([ids[0], ids[0]]);
+  const own = { code: "ID_AMBIGUOUS", details: { candidates: [ids[2], ids[1]] } };
+  await expect(idFor("two")).rejects.toMatchObject(own);
+  await expect(idFor("four")).rejects.toMatchObject({ details: { candidates: ids.toReversed() } });
+  for (const [owner, place] of Object.entries({ one: 0, two: 2, four: 3 }))
+    expect(await dependencyOf(owner)).toBe(ids[place]);
+  await job("other", { owner: "two", key: "nb" });
+  await expect(idFor("one")).rejects.toMatchObject({ code: "ID_AMBIGUOUS" });
+});
+
 it("sums up what each owner runs, has waiting and has used", async () => {
   const { at, job, script, ended, pass, restartAll } = await start();
   script.a = { runMs: 18_000, exits: [1, 0] };
