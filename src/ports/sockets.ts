@@ -13,11 +13,15 @@ export interface TaskPort {
 
 /** The TCP sockets of this machine. */
 export interface Sockets {
+  readonly hostName: string;
   /** The ports on which some process listens. */
   listening(): readonly number[];
+  /** Whether a connection to the port would reach the task's own processes, and no others. */
+  reaches(port: TaskPort): Promise<boolean>;
+  /** Whether some process of the task is in another network namespace than the node. */
+  hasOwnNetwork(port: TaskPort): Promise<boolean>;
   /**
-   * The link stays open until `signal` aborts. Undefined unless the task's own processes, and no
-   * others, listen on the port.
+   * The link stays open until `signal` aborts. Undefined unless the port `reaches` the task.
    * @throws STREAM_REFUSED if they listen, but the connection fails
    */
   connect(port: TaskPort, signal: AbortSignal): Promise<Link | undefined>;

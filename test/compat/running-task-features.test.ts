@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { createCli } from "../support/cli.ts";
 import { joinTestCluster } from "../support/cluster.ts";
@@ -68,4 +68,16 @@ test("after an upgrade, the old keeper refuses a timeout, but exec and signal wo
   await eventually("the task has the signal", async () =>
     (await getText(rabbit, `/task/${id}/log/raw`)).includes("signalled"),
   );
+});
+
+test("a node of 0.3.0 forwards a port by its name, and asks for an upgrade for a number", async () => {
+  const node = await startNode(releasesSince("0.3.0")[0] as Build);
+  onTestFinished(() => node.dispose());
+  const task = await node.submit({ ...script("exec sleep 600"), ports: ["web"] });
+  await node.reaches(task.id, "RUNNING");
+  const refusal = { code: 5, out: "", err: expect.stringContaining("older version") };
+  expect(await blanket(node, "forward", task.id, "8787", "0")).toMatchObject(refusal);
+  const { child, out } = createCli(node.url).start(["forward", task.id, "0"]);
+  onTestFinished(() => void child.kill());
+  await eventually("it listens", () => out().includes("leads to the port web"));
 });

@@ -14,7 +14,7 @@ import { createCli, launcher } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { openScreen } from "../support/hosts/screen.ts";
 import { needs, skipUnless } from "../support/needs.ts";
-import { canRun, isInstalled, useSystem } from "../support/systems/box.ts";
+import { canRun, isInstalled, reservePorts, useSystem } from "../support/systems/box.ts";
 import {
   type Account,
   asRoot,
@@ -132,12 +132,20 @@ function hasTerminalAndExec(tags: string[]): void {
 }
 
 async function expectForward(network: string): Promise<void> {
-  const command = "echo hello >index.html; httpd -p $PORT_WEB; : >ready; sleep 600";
+  const other = String(reservePorts());
+  const command = `echo hello >index.html; httpd -p $PORT_WEB; httpd -p ${other}; : >ready; sleep 600`;
   const id = await start(command, { ports: ["web"], driverOptions: { network } });
-  const forward = cli().start(["forward", id]);
+  expect(await pageThrough(id)).toBe("hello\n");
+  if (network === "host") return expect(await pageThrough(id, other, "0")).toBe("hello\n");
+  const refusal = { code: 5, out: "", err: expect.stringContaining(`--expose NAME=${other}`) };
+  expect(await cli().blanket("forward", id, other, "0")).toMatchObject(refusal);
+}
+
+async function pageThrough(...args: readonly string[]): Promise<string> {
+  const forward = cli().start(["forward", ...args]);
   onTestFinished(() => void forward.child.kill());
   const url = await eventually("it listens", () => /http:\S+/.exec(forward.out())?.[0]);
-  expect(await (await fetch(url)).text()).toBe("hello\n");
+  return (await fetch(url)).text();
 }
 
 describe("podman", () => {

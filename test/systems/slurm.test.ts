@@ -96,10 +96,12 @@ describe("Slurm", () => {
       expect(await own.ended(id)).toMatchObject({ state: "ERROR", exitCode: 5 });
     });
 
-    it("refuses exec into a job", async ({ expect }) => {
+    it("refuses exec and forward into a job", async ({ expect }) => {
       const { id } = await own.start("sleep 600");
       const { err } = await createCli(own.node.url).blanket("exec", id, "--", "true");
+      const forward = await createCli(own.node.url).blanket("forward", id, "8787");
       await cancel(id);
+      expect(forward).toMatchObject({ out: "", err: expect.stringContaining("not supported") });
       expect(err).toContain("not supported");
     });
 

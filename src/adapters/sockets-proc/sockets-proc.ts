@@ -1,12 +1,21 @@
 import { once } from "node:events";
 import { createConnection, type Socket } from "node:net";
+import { hostname } from "node:os";
 
 import { freeBuffers } from "../../archive/free-buffers.ts";
 import type { TcpSocket } from "../../contract/proc/tcp-table.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import type { Frame, Link } from "../../core/stream/frames.ts";
 import type { Sockets, TaskPort } from "../../ports/sockets.ts";
-import { heldBy, hostOf, isMarked, listenersOf, listeningPorts, processesOf } from "./listeners.ts";
+import {
+  heldBy,
+  listenersOf,
+  listeningPorts,
+  markOf,
+  networkOf,
+  ownHost,
+  processesOf,
+} from "./listeners.ts";
 
 /** The result of a search, which holds while the same sockets listen. */
 interface Finding {
@@ -35,7 +44,14 @@ export function createProcSockets(): Sockets {
   }
 
   return {
+    hostName: hostname(),
     listening: listeningPorts,
+    reaches: async (target) => (await find(target)).host !== undefined,
+    async hasOwnNetwork(target) {
+      const { networks } = await processesOf(target);
+      const [own, ...others] = await Promise.all([process.pid, ...networks].map(networkOf));
+      return others.some((network) => network !== "" && network !== own);
+    },
     async connect(target, signal) {
       const { id, port } = target;
       try {
@@ -65,8 +81,8 @@ async function refresh(target: TaskPort, last: Finding): Promise<Finding> {
   const inside = await listenersOf(networks, port);
   if (last.host !== undefined && last.inodes === inodesOf(here, inside)) return last;
   if (!isPublished) return here.length === 0 ? nothing : search(target);
-  const marks = await Promise.all(networks.map((pid) => isMarked(pid, id)));
-  const isSameContainer = marks.length > 0 && !marks.includes(false);
+  const marks = await Promise.all(networks.map(markOf));
+  const isSameContainer = marks.length > 0 && marks.every((mark) => mark === id);
   return isSameContainer && inside.length === 0 ? { networks } : search(target);
 }
 
@@ -78,7 +94,8 @@ async function search(target: TaskPort): Promise<Finding> {
   const here = await listenersOf([process.pid], target.port);
   const inside = await listenersOf(networks, target.port);
   const found = { networks, inodes: inodesOf(here, inside) };
-  if (here[0] && here.every(isTasks)) return { ...found, host: hostOf(here[0]) };
+  const host = await ownHost(here, isTasks);
+  if (host !== undefined) return { ...found, host };
   const isInside = inside.some(
     (one) => isTasks(one) && !here.some(({ inode }) => inode === one.inode),
   );

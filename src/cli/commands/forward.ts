@@ -1,21 +1,28 @@
 import { resolveId } from "../actions/task-ids.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
+import { choosePort } from "../enter/forward-port.ts";
 import { forward } from "../enter/forward.ts";
 import { taskArgument } from "../enter/task-argument.ts";
 import { connectionFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { readWholeNumber } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 
 export class Forward extends Command {
   static override summary = "Reach a task's port from this machine.";
   static override description =
-    "Listens on 127.0.0.1, and passes each connection through the cluster to a port that the task has declared with --expose. It runs until you stop it, or the task ends; it follows the restarts of an @always schedule. Every user of this machine can connect.";
-  static override examples = ["blanket forward notebook", "blanket forward last web 8888"];
+    "Listens on 127.0.0.1, and passes each connection through the cluster to a port on which the task's own processes listen. A container with its own network offers only the ports of --expose. It runs until you stop it, or the task ends; it follows the restarts of an @always schedule. Every user of this machine can connect.";
+  static override examples = [
+    "blanket forward notebook",
+    "blanket forward train 6006",
+    "blanket forward last web 8888",
+  ];
   static override args = {
     id: taskArgument,
-    name: wordArgument({ description: "The port's name. Default: the task's only port." }),
+    port: wordArgument({
+      description:
+        "The port's number, or its name from --expose. If the task has exactly one name, that is the default, and a number alone is LOCAL_PORT.",
+    }),
     local_port: wordArgument({
       description: "The port on this machine. Default: the task's own number if it is free.",
     }),
@@ -24,11 +31,8 @@ export class Forward extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Forward);
-    // The name of a port starts with a letter.
-    const isNumber = args.local_port === undefined && /^\d/.test(args.name ?? "");
-    const [name, given] = isNumber ? [undefined, args.name] : [args.name, args.local_port];
-    const port = given === undefined ? undefined : readWholeNumber("LOCAL_PORT", given, 0, 65_535);
     const client = connect(flags);
-    await forward(client, await client.task(await resolveId(client, args.id)), name, port);
+    const task = await client.task(await resolveId(client, args.id));
+    await forward(client, task, choosePort(task, args.port, args.local_port));
   }
 }

@@ -1,11 +1,14 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { hostname } from "node:os";
 
 import { freeBuffers } from "../../archive/free-buffers.ts";
 import type { Client } from "../../client/client.ts";
-import { BlanketError, errnoOf, errorKinds } from "../../core/errors.ts";
+import { isBatchDriver } from "../../core/driver/choice.ts";
+import { BlanketError, errnoOf, undefinedIf } from "../../core/errors.ts";
 import { alwaysFeature } from "../../core/features.ts";
-import type { Link } from "../../core/stream/frames.ts";
+import type { ExitFrame, Link } from "../../core/stream/frames.ts";
+import { portNumberOf } from "../../core/stream/ports.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -14,29 +17,29 @@ import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { print, say, stopSignal } from "../terminal/terminal.ts";
+import { isForGood, type PortChoice, probePort } from "./forward-port.ts";
 import { notingSilence } from "./notices.ts";
 
 const checkEveryMs = 2_000;
 
 /** Serves a task's port on this machine's loopback, until the task has ended for good. */
-export async function forward(client: Client, found: TaskView, given?: string, localPort?: number) {
-  const name = portOf(found, given);
+export async function forward(client: Client, found: TaskView, choice: PortChoice) {
+  const { port } = choice;
   let { id } = found;
-  const isUp = ({ addresses }: TaskView): boolean => Object.hasOwn(addresses, name);
-  if (!isUp(found) && !isFinal(found.state)) say(taskSentence(found, Date.now()));
-  const task = await waitForTask(client, id, isUp, { progress: createProgress() });
+  const task = await untilStarted(client, found, port);
+  const answer = isFinal(task.state) ? undefined : await probePort(client, id, port);
+  if (answer !== undefined && choice.isLocalPortAlone) await warnOfSameNumber(client, task, choice);
   const over = Promise.withResolvers<TaskView | undefined>();
   stopSignal().addEventListener("abort", () => over.resolve(undefined));
   const stop = new AbortController();
   let said = "";
   function failed(error: unknown): void {
     if (!(error instanceof BlanketError) || stop.signal.aborted) return;
-    if (["forbidden", "unauthenticated", "unknown"].includes(errorKinds[error.code]))
-      over.reject(error);
+    if (isForGood(error)) over.reject(error);
     else if (error.message !== said) say(`blanket: ${harmless((said = error.message))}`);
   }
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
-    carry(client, { id, port: name }, socket, stop.signal).then(() => (said = ""), failed);
+    carry(client, { id, port }, socket, stop.signal).then(() => (said = ""), failed);
   });
   async function check(): Promise<void> {
     const now = await client.task(id);
@@ -48,10 +51,11 @@ export async function forward(client: Client, found: TaskView, given?: string, l
   try {
     if (isFinal(task.state)) over.resolve(task);
     else {
-      const port = await listen(server, localPort, Number(task.addresses[name]?.split(":").at(-1)));
+      const local = await listen(server, choice.localPort, preferredPort(task, port, answer));
       await print(
-        `http://127.0.0.1:${port} leads to the port ${name} of ${shortId(id)}; press Ctrl-C to stop.\n`,
+        `http://127.0.0.1:${local} leads to the port ${port} of ${shortId(id)}; press Ctrl-C to stop.\n`,
       );
+      if (answer?.reason) say(`blanket: ${harmless((said = answer.reason))}`);
     }
     const ended = await over.promise;
     if (ended === undefined) return;
@@ -72,21 +76,43 @@ async function successorOf(client: Client, { schedule, requires }: TaskView) {
   return (await client.tasks({ schedule, limit: 1, reverseSort: true }))[0];
 }
 
-function portOf(
-  { id, ports = [] }: Partial<TaskView> & Pick<TaskView, "id">,
-  given?: string,
-): string {
-  const names = ports.map((port) => port.split("=")[0] ?? "");
-  const name = given ?? (names.length === 1 ? names[0] : undefined);
-  if (name !== undefined && names.includes(name)) return name;
-  const message =
-    names.length === 0
-      ? `${shortId(id)} has no ports; start it with --expose NAME.`
-      : `name one of the ports of ${shortId(id)}: ${names.join(", ")}.`;
-  throw new BlanketError("COMMAND_INVALID", message);
+/** A caller who may not enter the task does not wait for it. */
+async function untilStarted(client: Client, task: TaskView, port: string): Promise<TaskView> {
+  if (isBatchDriver(task.driver ?? undefined)) {
+    const message = `forward is not supported with the driver ${task.driver}, whose tasks do not run on the node.`;
+    throw new BlanketError("FEATURE_UNSUPPORTED", message);
+  }
+  const isUp = ({ state, addresses }: TaskView): boolean =>
+    portNumberOf(port) === undefined ? Object.hasOwn(addresses, port) : state === "RUNNING";
+  if (isFinal(task.state) || isUp(task)) return task;
+  say(taskSentence(task, Date.now()));
+  await probePort(client, task.id, port);
+  return waitForTask(client, task.id, isUp, { progress: createProgress() });
 }
 
-/** Prefers the task's own number, because servers print links with it. */
+/** Warns if the task also listens on the number that was read as the local port. */
+async function warnOfSameNumber(client: Client, task: TaskView, { port, localPort }: PortChoice) {
+  const { id, addresses } = task;
+  if (!localPort || addresses[port]?.endsWith(`:${localPort}`)) return;
+  // A refusal here says only that the task's port of that number is out of reach.
+  const answer = await probePort(client, id, String(localPort)).catch(
+    undefinedIf("STREAM_REFUSED", "FEATURE_UNSUPPORTED"),
+  );
+  if (answer?.exitCode !== 0) return;
+  say(
+    `blanket: warning: ${localPort} is taken as the local port for ${port}; to reach the task's own port ${localPort}, run \`blanket forward ${shortId(id)} ${localPort} 0\`.`,
+  );
+}
+
+/**
+ * The task's own number, because servers print links with it. On the task's machine, though, taking
+ * that number would keep its server from starting.
+ */
+function preferredPort({ addresses }: TaskView, port: string, answer: ExitFrame | undefined) {
+  if (answer?.exitCode === 1 && answer.host === hostname()) return 0;
+  return portNumberOf(port) ?? Number(addresses[port]?.split(":").at(-1));
+}
+
 async function listen(server: Server, wanted: number | undefined, own: number): Promise<number> {
   try {
     await once(server.listen(wanted ?? own, "127.0.0.1"), "listening");

@@ -21,8 +21,10 @@ export interface OpenFrame {
   readonly offset?: number | undefined;
   /** For `exec`: a shell command line. */
   readonly command?: string;
-  /** For `forward`: the name of a port. */
+  /** For `forward`: the name or the number of a port. */
   readonly port?: string;
+  /** For `forward`, instead of `port`: only ask whether the task listens on this port. */
+  readonly probe?: string;
   readonly signal?: string;
 }
 
@@ -31,6 +33,8 @@ export interface ExitFrame {
   readonly exitCode?: number | undefined;
   readonly signal?: string | undefined;
   readonly reason?: string | undefined;
+  /** In the answer to a probe: the host name of the task's machine. */
+  readonly host?: string;
 }
 
 export type Frame =
@@ -97,6 +101,7 @@ const checksByKind = new Map<unknown, Checks>(
       offset: maybe(isCount),
       command: maybe(isText),
       port: maybe(isText),
+      probe: maybe(isText),
       signal: maybe(isText),
     },
     ready: { offset: isCount },

@@ -24,6 +24,11 @@ export function portsProblem(ports: readonly string[]): string | undefined {
   return undefined;
 }
 
+/** Undefined for any other text, such as a port's name, which starts with a letter. */
+export function portNumberOf(text: string): number | undefined {
+  return /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 0xff_ff ? Number(text) : undefined;
+}
+
 function partsOf(port: string): readonly [name: string, fixed: number] {
   const [name = "", fixed = 0] = port.split("=");
   return [name, Number(fixed)];

@@ -16,6 +16,7 @@ import type { Run } from "../execution/runs.ts";
 import type { Replica } from "../replica/replica.ts";
 import { type ArrivalsDeps, awaitClients } from "./arrivals.ts";
 import { type ExecDeps, execStream, signalStream, type Target } from "./exec.ts";
+import { forwardLink } from "./forward.ts";
 import type { OpenCommands } from "./open-commands.ts";
 import { assertAllowed, refused } from "./refusals.ts";
 
@@ -160,7 +161,7 @@ function arrive(state: State, { id, decided }: TaskRecord, run: Run | undefined,
 
 async function linkTo(state: State, request: StreamRequest, target: Target): Promise<Link> {
   const { verb, id, owner = "" } = request;
-  if (verb === "forward") return forward(state, target);
+  if (verb === "forward") return forwardLink(state, target);
   const { record, open, signal } = target;
   const stream =
     verb === "attach"
@@ -169,21 +170,4 @@ async function linkTo(state: State, request: StreamRequest, target: Target): Pro
   const link = await state.ports.runner.open?.(stream, signal);
   if (link === undefined) throw refused(`${verb} is not supported on ${state.options.name}.`);
   return verb === "exec" ? state.openCommands.track(target, stream, link, owner) : link;
-}
-
-async function forward({ ports }: State, { record, driver, open, signal }: Target): Promise<Link> {
-  const { id, started, decided } = record;
-  const { pid = 0, ports: declared = {} } = started[decided.value.n] ?? {};
-  const port = Object.entries(declared).find(([name]) => name === open.port)?.[1];
-  if (port === undefined) {
-    const names =
-      Object.keys(declared).join(", ") || "none, because it was started without --expose";
-    throw new BlanketError("FIELD_INVALID", `${id} has no such port; it has ${names}.`);
-  }
-  const isPublished = driver.isIsolated === true;
-  const link = await ports.sockets?.connect({ id, pid, port, isPublished }, signal);
-  if (link !== undefined) return link;
-  throw refused(
-    `no process of ${id} listens on its port ${open.port} (${port}); start the server there.`,
-  );
 }

@@ -22,11 +22,15 @@ const { pair, running, log, logs, exec } = usePair({
   strict: `strict_environment = true\ncommand = "exec sleep 600"`,
 });
 
-async function holder(options: Readonly<Record<string, unknown>>): Promise<Client> {
+async function tokenOf(options: Readonly<Record<string, unknown>>): Promise<string> {
   const answer = await pair.entry.request("POST", "/token/", options);
   const { token } = (await answer.json()) as { token: string };
   expect(token).toMatch(/^blanket/);
-  return createClient({ url: pair.entry.url, token });
+  return token;
+}
+
+async function holder(options: Readonly<Record<string, unknown>>): Promise<Client> {
+  return createClient({ url: pair.entry.url, token: await tokenOf(options) });
 }
 
 /** The error codes of attach, exec, forward and signal. */
@@ -65,6 +69,29 @@ test.each(["vault", "strict"])("a task of the type %s needs admin", async (type)
   await pair.client.cancelTask(id);
   await pair.entry.reaches(id, "STOPPED");
   await expect(exec(id, "true", submitter)).rejects.toMatchObject({ code: "SCOPE_EXCEEDED" });
+});
+
+test("forward is refused before it prints an address, or waits for the task", async () => {
+  const { id } = await running();
+  const waiting = await pair.entry.submit({ type: "echo_task", tags: ["nowhere"] });
+  const vault = await pair.entry.submit({ type: "vault", tags: ["node:otter"] });
+  await pair.entry.reaches(vault.id, "RUNNING");
+  for (const [task, options, cause] of [
+    [id, { scope: "submit", user: "bob", own: true }, "belongs to"],
+    [waiting.id, { scope: "read" }, "needs scope submit"],
+    [vault.id, { scope: "submit" }, "needs scope admin"],
+  ] as const) {
+    const ended = await pair.cli.blanket(
+      "forward",
+      task,
+      "8787",
+      "--token",
+      await tokenOf(options),
+    );
+    expect(ended).toMatchObject({ out: "", err: expect.stringContaining(cause) });
+  }
+  for (const task of [waiting, vault]) await pair.client.cancelTask(task.id);
+  expect(await pair.cli.blanket("forward", waiting.id, "8787")).toMatchObject({ code: 5, out: "" });
 });
 
 test("each use is audited, and a stream ends when its token is revoked", async () => {
@@ -128,6 +155,7 @@ test("allow_exec = false works on either node, and --read-only on the first", as
   const client = createClient({ url: closed.url });
   expect(await refusals(pair.client, inside.id)).toEqual(all("STREAM_REFUSED"));
   expect(await refusals(client, outside.id)).toEqual(all("STREAM_REFUSED"));
+  expect(await pair.cli.blanket("forward", inside.id, "8787")).toMatchObject({ code: 5, out: "" });
   await closed.kill("SIGKILL");
   closed = await closed.restart(["--read-only"], [launcher]);
   expect(await refusals(client, outside.id)).toEqual(all("API_READ_ONLY"));

@@ -124,8 +124,8 @@ describe("forward", () => {
     serve = `'${process.execPath}' '${pair.directory}/server.cjs'`;
   });
 
-  async function through(id: string) {
-    const link = await pair.client.openStream("forward", id, { port: "web" });
+  async function through(id: string, port = "web") {
+    const link = await pair.client.openStream("forward", id, { port });
     await link.send({ kind: "data", bytes: Buffer.from("hello") });
     await link.send({ kind: "end" });
     return (await readAll(link)).out;
@@ -180,14 +180,63 @@ describe("forward", () => {
     expect(await eventually("it answers", () => through(id))).toBe("hello");
   });
 
-  test("refuses a declared port on which another process listens", async () => {
+  function startForward(...args: readonly string[]) {
+    const { child, out } = pair.cli.start(["forward", ...args]);
+    onTestFinished(() => void child.kill("SIGKILL"));
+    let err = "";
+    child.stderr?.on("data", (text: string) => (err += text));
+    return {
+      port: async () =>
+        Number(await eventually("it listens", () => /:(\d+) leads/.exec(out())?.[1])),
+      out,
+      says: (text: string) => eventually(`it says ${text}`, () => err.includes(text)),
+    };
+  }
+  const echoOf = async (port: number) =>
+    String(await buffer(connect({ host: "127.0.0.1", port, allowHalfOpen: true }).end("x")));
+
+  // kubernetes/kubectl#1169: one refused connection ends the whole forward.
+  test("reaches a port without --expose, once its server is up", async () => {
+    const [port, gate] = [await freePort(), join(pair.directory, "gate")];
+    const { id } = await running(
+      `until [ -e '${gate}' ]; do sleep 0.05; done; PORT_WEB=${port} ${serve}`,
+    );
+    const forward = startForward(id, String(port));
+    await forward.says(`listens on its port ${port}`);
+    const early = connect({ host: "127.0.0.1", port: await forward.port() });
+    await expect(buffer(early)).rejects.toMatchObject({ code: "ECONNRESET" });
+    // The server can start only if `forward` has left it the port, since they share a machine.
+    writeFileSync(gate, "");
+    await logs(id, "up");
+    expect(await echoOf(await forward.port())).toBe("x");
+    const other = await running();
+    await expect(through(other.id, String(port))).rejects.toMatchObject({ code: "STREAM_REFUSED" });
+    for (const wrong of ["0", "65536", "constructor"])
+      await expect(through(id, wrong)).rejects.toMatchObject({ code: "FIELD_INVALID" });
+  });
+
+  test("reads one number as the local port if the task has one named port", async () => {
+    const [local, second] = [await freePort(), await freePort()];
+    const { id } = await running(`PORT_WEB=${second} ${serve}`, { ports: ["web"] });
+    await logs(id, "up");
+    const named = startForward(id, String(local));
+    expect(await named.port()).toBe(local);
+    expect(named.out()).toContain("the port web");
+    await startForward(id, String(second)).says(`${second} 0`);
+    expect(await echoOf(await startForward(id, String(second), "0").port())).toBe("x");
+  });
+
+  test("refuses a port on which another process listens", async () => {
     let connections = 0;
     const other = createServer((socket) => socket.end(String((connections += 1))));
     onTestFinished(() => void other.close());
     await once(other.listen(0, "127.0.0.1"), "listening");
+    const plain = await running();
     for (const port of [(other.address() as AddressInfo).port, pair.host.port, pair.entry.port]) {
       const { id } = await running(undefined, { ports: [`web=${port}`] });
       await expect(through(id)).rejects.toMatchObject({ code: "STREAM_REFUSED" });
+      const number = String(port);
+      await expect(through(plain.id, number)).rejects.toMatchObject({ code: "STREAM_REFUSED" });
     }
     expect(connections).toBe(0);
   });

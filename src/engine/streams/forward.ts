@@ -1,0 +1,61 @@
+// Connects a stream to a port of a task, or answers a probe of that port.
+
+import { BlanketError } from "../../core/errors.ts";
+import { shortIdDigits } from "../../core/ids.ts";
+import type { Frame, Link } from "../../core/stream/frames.ts";
+import { portNumberOf } from "../../core/stream/ports.ts";
+import type { TaskPort } from "../../ports/sockets.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import type { Target } from "./exec.ts";
+import { refused } from "./refusals.ts";
+
+interface ForwardDeps {
+  readonly ports: Pick<EnginePorts, "sockets">;
+  readonly options: EngineOptions;
+}
+
+export async function forwardLink({ ports, options }: ForwardDeps, target: Target): Promise<Link> {
+  const { sockets } = ports;
+  if (sockets === undefined) throw refused(`forward is not supported on ${options.name}.`);
+  const { record, driver, open, signal } = target;
+  const given = open.probe ?? open.port ?? "";
+  const port = findPort(target, given);
+  if (open.probe === undefined) {
+    const link = await sockets.connect(port, signal);
+    if (link !== undefined) return link;
+  } else if (await sockets.reaches(port)) {
+    return only({ kind: "exit", exitCode: 0, host: sockets.hostName });
+  }
+  const id = record.id.slice(0, shortIdDigits);
+  if (driver.isIsolated && !port.isPublished && (await sockets.hasOwnNetwork(port))) {
+    throw refused(
+      `${id} runs in a container that does not publish port ${given}; start it with --expose NAME=${given}.`,
+    );
+  }
+  const named = portNumberOf(given) === undefined ? `${given} (${port.port})` : given;
+  const where = port.isPublished ? ", on the address 0.0.0.0" : "";
+  const reason = `no process of ${id} listens on its port ${named}; start the server there${where}.`;
+  if (open.probe === undefined) throw refused(reason);
+  return only({ kind: "exit", exitCode: 1, reason, host: sockets.hostName });
+}
+
+function findPort({ record, driver }: Target, given: string): TaskPort {
+  const { id, started, decided } = record;
+  const { pid = 0, ports: declared = {} } = started[decided.value.n] ?? {};
+  const port = Object.hasOwn(declared, given) ? declared[given] : portNumberOf(given);
+  if (port === undefined) {
+    const names = Object.keys(declared).join(", ");
+    const message = `${id} has no such port; give a number from 1 to 65535${names && `, or one of ${names}`}.`;
+    throw new BlanketError("FIELD_INVALID", message);
+  }
+  // On the node, a port that the container does not publish may belong to any program.
+  const isPublished = driver.isIsolated === true && Object.values(declared).includes(port);
+  return { id, pid, port, isPublished };
+}
+
+function only(frame: Frame): Link {
+  async function* frames(): AsyncGenerator<Frame> {
+    yield frame;
+  }
+  return { frames: frames(), send: async () => undefined };
+}
