@@ -1,5 +1,5 @@
 #!/bin/sh
-# Usage: test-tools.sh cron|docker|mcp|nginx|pbs|promtool|pytest|python|rocksdb|sshd|typescript...
+# Usage: test-tools.sh cron|docker|jupyter|mcp|nginx|pbs|promtool|pytest|python|rocksdb|sshd|typescript...
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
@@ -53,6 +53,7 @@ for name; do
   cron) debian usr/sbin/cron cron ;;
   docker) unpack docker.io containerd runc tini docker-registry ;;
   sshd) unpack openssh-server libwrap0 ;;
+  jupyter) venv jupyterlab==4.7.0 jupyter-server==2.21.3 ipykernel==7.4.0 ;;
   mcp) venv mcp==2.4.1 ;;
   nginx) debian usr/sbin/nginx nginx ;;
   pbs)

@@ -9,6 +9,7 @@ export async function testTool(
   name:
     | "cron"
     | "docker"
+    | "jupyter"
     | "mcp"
     | "nginx"
     | "promtool"

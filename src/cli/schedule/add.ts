@@ -52,7 +52,7 @@ export class ScheduleAdd extends Command {
     'blanket schedule add ping "@every 30s" -- curl -fsS localhost:9000/health',
     'blanket schedule add backup "30 2 * * *" --tz Europe/Berlin --type backup -e TARGET=/srv',
     "blanket schedule add tidy @daily --on-every-node -f tidy.sh -- ./tidy.sh",
-    "blanket schedule add jupyter @always -- jupyter lab",
+    "blanket schedule add board @always -- tensorboard --logdir /srv/runs",
   ];
   static override args = {
     name: wordArgument({ required: true, description: "A name of letters, digits and _ . -." }),
