@@ -1,11 +1,13 @@
 import type { TaskId } from "../core/ids.ts";
-import type { Link } from "../core/stream/frames.ts";
+import type { Link, ProcessName } from "../core/stream/frames.ts";
 
 /** A port of a running task. */
 export interface TaskPort {
   readonly id: TaskId;
   /** The task's first process. */
   readonly pid: number;
+  /** The first processes of its `exec` commands. */
+  readonly commands?: readonly ProcessName[];
   readonly port: number;
   /** The task has a network of its own, and its driver passes the port on. */
   readonly isPublished: boolean;

@@ -74,11 +74,11 @@ export function networkOf(pid: number): Promise<string> {
 }
 
 /**
- * Reads every process. `all` has the task's first process and the marked ones, their descendants,
- * and the members of their process groups. `networks` has one marked process for each network
- * namespace.
+ * Reads every process. `all` has the first processes of the task and its commands, the marked ones,
+ * their descendants, and the members of their process groups. `networks` has one marked process for
+ * each network namespace.
  */
-export async function processesOf({ id, pid: first }: TaskPort) {
+export async function processesOf({ id, pid: first, commands = [] }: TaskPort) {
   const candidates: ProcessStat[] = [];
   const networks = new Map<string, number>();
   const found = new Set([first].filter((pid) => pid > 0));
@@ -88,6 +88,8 @@ export async function processesOf({ id, pid: first }: TaskPort) {
     // A task can start a node. Neither this node nor the tasks of any node belong to that task.
     if (stat === undefined || pid === process.pid || (mark ?? id) !== id) continue;
     candidates.push(stat);
+    if (commands.some((one) => one.pid === pid && one.startTicks === stat.startTicks))
+      found.add(pid);
     if (mark === undefined) continue;
     found.add(pid);
     const network = await networkOf(pid);

@@ -37,11 +37,19 @@ export interface ExitFrame {
   readonly host?: string;
 }
 
+/** With its start time, a pid names one process even after it has been reused. */
+export interface ProcessName {
+  readonly pid: number;
+  readonly startTicks: number;
+}
+
 export type Frame =
   | { readonly kind: "data" | "stderr"; readonly bytes: Uint8Array }
   | OpenFrame
   /** The stream is connected. It comes again if a slow client has missed output. */
   | { readonly kind: "ready"; readonly offset: number }
+  /** The first process of an `exec`. The keeper tells its daemon, which does not pass it on. */
+  | ({ readonly kind: "process" } & ProcessName)
   | ({ readonly kind: "resize" } & TerminalSize)
   /** `end` follows the sender's last data. */
   | { readonly kind: "end" | "ping" }
@@ -105,6 +113,7 @@ const checksByKind = new Map<unknown, Checks>(
       signal: maybe(isText),
     },
     ready: { offset: isCount },
+    process: { pid: isCount, startTicks: isCount },
     resize: size,
     end: {},
     exit: { exitCode: maybe(isCount), signal: maybe(isText), reason: maybe(isText) },

@@ -7,19 +7,22 @@ import { portNumberOf } from "../../core/stream/ports.ts";
 import type { TaskPort } from "../../ports/sockets.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Target } from "./exec.ts";
+import type { OpenCommands } from "./open-commands.ts";
 import { refused } from "./refusals.ts";
 
 interface ForwardDeps {
   readonly ports: Pick<EnginePorts, "sockets">;
   readonly options: EngineOptions;
+  readonly openCommands: OpenCommands;
 }
 
-export async function forwardLink({ ports, options }: ForwardDeps, target: Target): Promise<Link> {
+export async function forwardLink(deps: ForwardDeps, target: Target): Promise<Link> {
+  const { ports, options, openCommands } = deps;
   const { sockets } = ports;
   if (sockets === undefined) throw refused(`forward is not supported on ${options.name}.`);
   const { record, driver, open, signal } = target;
   const given = open.probe ?? open.port ?? "";
-  const port = findPort(target, given);
+  const port = { ...findPort(target, given), commands: openCommands.processesIn(record.id) };
   if (open.probe === undefined) {
     const link = await sockets.connect(port, signal);
     if (link !== undefined) return link;

@@ -3,7 +3,7 @@
 
 import type { TaskId } from "../../core/ids.ts";
 import { endedWithTask, type OpenCommand, programOf } from "../../core/stream/commands.ts";
-import type { ExitFrame, Frame, Link } from "../../core/stream/frames.ts";
+import type { ExitFrame, Frame, Link, ProcessName } from "../../core/stream/frames.ts";
 import type { RunStream } from "../../ports/runner.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Runs } from "../execution/runs.ts";
@@ -19,6 +19,8 @@ export interface OpenCommands {
   track(target: Target, stream: RunStream, link: Link, by: string): Link;
   /** In one task, or in all. Oldest first. */
   list(id?: TaskId): readonly OpenCommand[];
+  /** The first process of each command in a task. An older keeper does not name them. */
+  processesIn(id: TaskId): readonly ProcessName[];
 }
 
 interface Entry {
@@ -27,6 +29,7 @@ interface Entry {
   /** Resolves when the attempt that it ends with has finished, or the wait for that is over. */
   readonly taskEnd: PromiseWithResolvers<void>;
   hasTaskEnded: boolean;
+  process?: ProcessName;
 }
 
 /** How a runtime's client reports SIGHUP, SIGKILL and SIGTERM. */
@@ -72,7 +75,8 @@ export function createOpenCommands({ ports, runs }: OpenCommandsDeps): OpenComma
       signal.addEventListener("abort", () => entries.delete(entry));
       async function* frames(): AsyncGenerator<Frame> {
         for await (const frame of link.frames) {
-          if (frame.kind !== "exit") yield frame;
+          if (frame.kind === "process") entry.process = frame;
+          else if (frame.kind !== "exit") yield frame;
           else {
             const last = await explained(entry, frame, driver.isIsolated);
             entries.delete(entry);
@@ -82,6 +86,8 @@ export function createOpenCommands({ ports, runs }: OpenCommandsDeps): OpenComma
       }
       return { send: link.send, frames: frames() };
     },
+    processesIn: (id) =>
+      [...entries].flatMap(({ command, process }) => (command.task === id && process) || []),
     list: (id) =>
       [...entries]
         .map(({ command }) => command)

@@ -7,7 +7,7 @@ import { addGuest, canHost } from "../guests.ts";
 import { runKey } from "../journal-lines.ts";
 import type { KeeperState } from "../keeper-state.ts";
 import { forget } from "../report.ts";
-import type { Run } from "../run.ts";
+import { type Run, startTicksOf } from "../run.ts";
 import { start } from "../start.ts";
 import { nothing } from "../timer.ts";
 
@@ -52,7 +52,15 @@ function open(state: KeeperState, socket: Socket, line: StreamLine): (frame: Fra
   if (host && run?.phase === "running") addGuest(host, run);
   const take = run?.output?.tap?.join(socket, line.offset);
   if (take === undefined) socket.end(withLength(refusalOf(run, line.start !== undefined)));
+  else if (line.start && run) tellProcess(socket, run);
   return take ?? nothing;
+}
+
+/** `forward` finds a command by this if it overwrites its environment, as Redis does. */
+function tellProcess(socket: Socket, run: Run): void {
+  const startTicks = startTicksOf(run);
+  if (startTicks !== undefined && socket.writable)
+    socket.write(withLength({ kind: "process", pid: run.pid, startTicks }));
 }
 
 function startExec(

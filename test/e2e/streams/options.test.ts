@@ -178,6 +178,11 @@ describe("forward", () => {
     onTestFinished(() => stop.abort());
     await pair.client.openStream("exec", id, { command: serve }, stop.signal);
     expect(await eventually("it answers", () => through(id))).toBe("hello");
+    // A server that sets its title has no readable variables either.
+    const port = String(await freePort());
+    const command = `exec env -i PORT_WEB=${port} ${serve}`;
+    await pair.client.openStream("exec", id, { command }, stop.signal);
+    expect(await eventually("that answers too", () => through(id, port))).toBe("hello");
   });
 
   function startForward(...args: readonly string[]) {
