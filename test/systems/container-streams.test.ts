@@ -230,6 +230,13 @@ describe("podman", () => {
 
     it("forward reaches a server on the host's network", smoke, () => expectForward("host"));
 
+    it("forward refuses a port that the container does not publish", async () => {
+      const command = "httpd -p 8787; : >ready; sleep 600";
+      const id = await start(command, { driverOptions: { network: "none" } });
+      const refusal = { code: 5, out: "", err: expect.stringContaining("does not publish") };
+      expect(await cli().blanket("forward", id, "8787")).toMatchObject(refusal);
+    });
+
     it("forward reaches a published port", async () => {
       skipUnless(isInstalled("iptables"), "needs iptables");
       await expectForward("bridge");
