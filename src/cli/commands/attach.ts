@@ -5,7 +5,7 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { attachTo } from "../enter/attach.ts";
 import { detachKeys } from "../enter/detach-keys.ts";
-import { exitAs, sayDetached } from "../enter/run-attached.ts";
+import { detach, exitAs } from "../enter/run-attached.ts";
 import { taskArgument } from "../enter/task-argument.ts";
 import { connectionFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -29,9 +29,12 @@ export class Attach extends Command {
       throw new BlanketError("TRANSITION_ILLEGAL", message, { id: task.id });
     }
     const outcome = await attachTo(client, task, { signal: stopSignal() });
-    // A request into a silent network would keep the process alive.
-    client.close();
-    if (outcome.kind === "ended") exitAs(outcome.task);
-    else if (task.tty) sayDetached(task, outcome.hasStarted);
+    try {
+      if (outcome.kind === "ended") exitAs(outcome.task);
+      else if (task.tty) await detach(client, task, outcome.hasStarted);
+    } finally {
+      // A request into a silent network would keep the process alive.
+      client.close();
+    }
   }
 }

@@ -7,6 +7,7 @@ import { mayPass } from "../../client/failures.ts";
 import { policies, withRetries } from "../../client/retry.ts";
 import type { NewTask, SubmittedTask } from "../../client/submit.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { detachedLabel } from "../../core/stream/request.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { reportEnd } from "../actions/wait-for-task.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -68,7 +69,7 @@ async function attachOwn(client: Client, task: TaskView, signal: AbortSignal) {
   // A shell survives the terminal that it was opened in. `--here` cannot start without its caller.
   const isKept = signal.aborted ? hasStarted && !here : hasStarted || !here;
   if (tty && isKept) {
-    sayDetached(task, hasStarted);
+    await detach(client, task, hasStarted);
     return undefined;
   }
   await cancel(client, id);
@@ -117,9 +118,11 @@ async function sendCancel(client: Client, id: string, signal: AbortSignal): Prom
   await send().catch(again).catch(undefinedIf("TRANSITION_ILLEGAL"));
 }
 
-export function sayDetached(task: TaskView, hasStarted: boolean): void {
+export async function detach(client: Client, task: TaskView, hasStarted: boolean): Promise<void> {
   const id = shortId(task.id);
   if (hasStarted) return say(`\n${id} goes on; return to it with \`blanket attach ${id}\`.`);
+  if (task.here) return say(`${id} goes on waiting for the command that submitted it.`);
+  if (task.interactive) await client.editTask(task.id, { labels: { [detachedLabel]: true } });
   say(`${id} keeps its place, and starts in its turn even if nobody is attached.`);
   say(`Return to it with \`blanket attach ${id}\`, or give it up with \`blanket cancel ${id}\`.`);
 }

@@ -28,3 +28,9 @@ export interface RunIo {
 export const execPrefix = "exec-";
 
 export const defaultSize: TerminalSize = { columns: 80, rows: 24 };
+
+/**
+ * The label of a shell whose user has detached while it waited. It starts in its turn without a
+ * client. Any other would hold its resources for a client that may be gone for good.
+ */
+export const detachedLabel = "detached";

@@ -3,6 +3,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
+import { detachedLabel } from "../../core/stream/request.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callerVariables } from "../execution/caller-environment.ts";
 import type { Run, Runs } from "../execution/runs.ts";
@@ -35,10 +36,11 @@ export function awaitClients(deps: ArrivalsDeps): (run: Run, open: OpenFrame) =>
     const { promise, resolve } = arrivalOf(run);
     const giveUp = (): void => resolve(undefined);
     signal.addEventListener("abort", giveUp);
-    // A shell can be entered later, so it need not lose the turn that it has waited for.
-    const { tty, here } = starting.task.working.decided.spec;
-    const withoutClient = tty && !here ? ({ kind: "open" } as const) : undefined;
-    const cancel = deps.ports.clock.after(limits.attachWithinMs, () => resolve(withoutClient));
+    const cancel = deps.ports.clock.after(limits.attachWithinMs, () => {
+      const { tty, here, labels = {} } = starting.task.working.decided.spec;
+      const startsAlone = tty === true && !here && Object.hasOwn(labels, detachedLabel);
+      resolve(startsAlone ? { kind: "open" } : undefined);
+    });
     const open = await promise.finally(cancel);
     arrivals.delete(run);
     if (open !== undefined) {

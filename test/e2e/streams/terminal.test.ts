@@ -192,6 +192,7 @@ test("a wait says why, and its keys work", async () => {
   press("C-]", "d");
   await shows(/Ctrl-C to cancel\.\n\w+ keeps its place/);
   await endsWith(0);
+  expect((await pair.client.task(id)).labels).toEqual({ detached: "true" });
 
   const [, other = ""] = await blanket(`run -it --gpus 9 -- bash`, /(\w+) is waiting: .*GPU/i);
   press("C-c");

@@ -1,15 +1,16 @@
-/**
- * Goal: a shell whose turn comes with nobody attached starts, and a task that needs its client fails.
- */
+/** Goal: without a client, only a shell whose user has detached starts in its turn. */
 import { expect, onTestFinished, test } from "vitest";
 
 import { limits } from "../../../../src/core/limits.ts";
 import { createEngineWorld } from "../../../support/engine-world.ts";
 
+const labels = { detached: "true" };
+
 test.each([
-  [{ interactive: true, tty: true }, "RUNNING"],
-  [{ interactive: true }, "ERROR"],
-  [{ here: true, tty: true }, "ERROR"],
+  [{ interactive: true, tty: true, labels }, "RUNNING"],
+  [{ interactive: true, tty: true }, "ERROR"],
+  [{ interactive: true, labels }, "ERROR"],
+  [{ here: true, tty: true, labels }, "ERROR"],
 ] as const)("%o is %s after a minute without a client", async (fields, state) => {
   const world = await createEngineWorld();
   onTestFinished(() => world.dispose());
