@@ -1,6 +1,6 @@
 // The environment of `run --here`: from its client, or from a sealed upload if it is detached.
 
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { isVariableName } from "../../core/task-type/variable.ts";
@@ -86,9 +86,18 @@ export async function unsealEnvironment(
   const { key: name, ...encrypted } = JSON.parse(new TextDecoder().decode(bytes)) as Envelope;
   const key = deps.secrets.valueOf(name) ?? (await fetchKey(deps, name));
   const text = key && ports.cipher.withKey(key).decrypt(envelopeLabel, encrypted);
-  if (text) return JSON.parse(text) as Environment;
+  if (text) return withoutEndedLogin(ports, JSON.parse(text) as Environment);
   const message = `the task's environment is sealed with the secret ${name}, which was removed, belongs to another cluster, or was restored without its passphrase; ${resubmit}.`;
   throw new BlanketError("SECRET_MISSING", message, { secrets: [name] });
+}
+
+/** The last logout removes this directory. Programs have a fallback only if it is not named. */
+async function withoutEndedLogin({ files }: EnginePorts, given: Environment): Promise<Environment> {
+  const { XDG_RUNTIME_DIR: directory, ...others } = given;
+  if (directory === undefined) return given;
+  return (await files.pathExists(directory).catch(undefinedIf("STORE_UNAVAILABLE")))
+    ? given
+    : others;
 }
 
 const resubmit = "submit it again with `blanket run --here --detach`";

@@ -13,7 +13,8 @@ const paused = { notBefore: 4_000_000_000_000 };
 async function start(names: readonly string[] = trio, holders = new Set(names)) {
   const cluster = await startGroupCluster(names);
   for (const name of names)
-    cluster.machines[name].files().pathExists = async () => holders.has(name);
+    cluster.machines[name].files().pathExists = async (path) =>
+      holders.has(name) && !path.includes("gone");
   await cluster.restartAll();
   const as = (owner: string, act) =>
     cluster.at((control) => act(control.actingAs({ owner }, control)));
@@ -33,6 +34,16 @@ describe("the command", () => {
     await expect(
       cluster.at((control) => control.taskFile(task.id, ".blanket/environment")),
     ).rejects.toMatchObject({ code: "FILE_UNKNOWN" });
+  });
+
+  // systemd/systemd#3355 and jupyter/notebook#1411.
+  it.each([
+    ["/run/user/1000", "/run/user/1000"],
+    ["/run/user/gone", undefined],
+  ])("has XDG_RUNTIME_DIR=%s only if the logout has left it", async (XDG_RUNTIME_DIR, expected) => {
+    const cluster = await start(["rabbit"]);
+    await cluster.job("train", { ...sealed, sealedEnvironment: { XDG_RUNTIME_DIR } });
+    expect((await cluster.started("train")).environment["XDG_RUNTIME_DIR"]).toBe(expected);
   });
 
   it("has them in every member, attempt and retry, from one upload", async () => {
