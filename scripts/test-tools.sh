@@ -1,5 +1,6 @@
 #!/bin/sh
-# Usage: test-tools.sh cron|docker|jupyter|mcp|nginx|pbs|promtool|pytest|python|rocksdb|sshd|typescript...
+# Usage: test-tools.sh NAME...
+# Names: cron docker jupyter mcp nginx pbs promtool pytest python rocksdb sshd typescript
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu

@@ -40,7 +40,7 @@ export function isConnectionSilent(): boolean {
 
 const silentReasons: readonly unknown[] = ["TIMEOUT", "ETIMEDOUT", "EHOSTUNREACH", "ENETUNREACH"];
 
-/** Makes a poll whose unanswered requests count as silence. It skips a turn while one is pending. */
+/** Makes a poll whose unanswered requests count as silence. Only one is pending at a time. */
 export function notingSilence(poll: () => Promise<void>, failed: (error: unknown) => void) {
   let isPending = false;
   async function run(): Promise<void> {

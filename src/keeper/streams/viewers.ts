@@ -128,7 +128,7 @@ function createRecent() {
       const count = Math.max(0, Math.min(end - offset, filled, bytesMax));
       return buffer.subarray(filled - count, filled);
     },
-    /** What a client at `offset`, or a new one, needs before the recent bytes. Call it before `since`. */
+    /** What a client needs before the recent bytes. Call it before `since`. */
     skippedModes(offset: number | undefined): string {
       dropOld();
       if (offset === undefined) return modes.setUp();
