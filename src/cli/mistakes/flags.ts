@@ -107,7 +107,7 @@ const otherNames: readonly (readonly [theirs: RegExp, ours: string])[] = [
 
 /** Flags of other tools that have no counterpart. Each pattern matches `COMMAND FLAG`. */
 const otherHabits: readonly (readonly [theirs: RegExp, advice: string])[] = [
-  [/^(?:run|submit) (?:-d|--detach)$/, "leave it out, because tasks run in the background."],
+  [/^submit (?:-d|--detach)$/, "leave it out, because tasks run in the background."],
   [/^(?:run|submit) --rm$/, "leave it out, and remove the ended task with `blanket rm ID`."],
   [/^(?:run|submit) (?:-v|--volume)$/, "upload files with -f PATH, or use --cwd DIR."],
   [/^(?:run|submit) --node(?:list)?$/, "choose a node with --tags node:NAME."],

@@ -70,7 +70,7 @@ test.each([
   ["run --mem 4G -- make", "did you mean --memory?"],
   ["run --gres=gpu:1 -- make", "did you mean --gpus?"],
   ["run --node=otter -- make", "--tags node:NAME"],
-  ["run -d -- make", "leave it out"],
+  ["submit -d build", "leave it out"],
   ["run -it bash", "blanket run -it -- bash"],
   ["run --each jobs.txt", "`-- {}`"],
   ["submit -- make test", "blanket run -- COMMAND"],

@@ -3,7 +3,8 @@ import { expect, test } from "vitest";
 import { withStreamOptions } from "../../../../src/core/stream/options.ts";
 
 type Spec = Parameters<typeof withStreamOptions>[0];
-const applied = (fields: Partial<Spec>) => withStreamOptions({ retry: { attempts: 3 }, ...fields });
+const applied = (fields: Partial<Spec>) =>
+  withStreamOptions({ retry: { attempts: 3 }, files: [], ...fields });
 
 test.each<[string, Partial<Spec>]>([
   ["retries", { interactive: true, retries: 1 }],
