@@ -19,12 +19,13 @@ export function controlFieldOf(line: Fields): { readonly control?: RunControl } 
 /** The same for `io`. */
 export function ioFieldOf(line: Fields): { readonly io?: RunIo } {
   if (line["io"] === undefined) return {};
-  const { terminal, isInteractive } = objectOf(line["io"], "io");
+  const { terminal, isInteractive, isUnattended } = objectOf(line["io"], "io");
   const size = terminal === undefined ? undefined : objectOf(terminal, "terminal");
   return {
     io: {
       ...(size && { terminal: { columns: countOf(size, "columns"), rows: countOf(size, "rows") } }),
       ...(isInteractive === true && { isInteractive }),
+      ...(isUnattended === true && { isUnattended }),
     },
   };
 }

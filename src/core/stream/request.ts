@@ -22,6 +22,8 @@ export interface RunIo {
   readonly terminal?: TerminalSize;
   /** Its output waits for the first client. With pipes, it stops when that client leaves. */
   readonly isInteractive?: true;
+  /** No client is on its way, so the output does not wait for one. */
+  readonly isUnattended?: true;
 }
 
 /** A run of `exec` belongs to no task in the keeper. It has no logs and takes no slot. */

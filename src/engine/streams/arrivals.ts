@@ -3,7 +3,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
-import { detachedLabel } from "../../core/stream/request.ts";
+import { defaultSize, detachedLabel } from "../../core/stream/request.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callerVariables } from "../execution/caller-environment.ts";
 import type { Run, Runs } from "../execution/runs.ts";
@@ -36,11 +36,7 @@ export function awaitClients(deps: ArrivalsDeps): (run: Run, open: OpenFrame) =>
     const { promise, resolve } = arrivalOf(run);
     const giveUp = (): void => resolve(undefined);
     signal.addEventListener("abort", giveUp);
-    const cancel = deps.ports.clock.after(limits.attachWithinMs, () => {
-      const { tty, here, labels = {} } = starting.task.working.decided.spec;
-      const startsAlone = tty === true && !here && Object.hasOwn(labels, detachedLabel);
-      resolve(startsAlone ? { kind: "open" } : undefined);
-    });
+    const cancel = deps.ports.clock.after(limits.attachWithinMs, giveUp);
     const open = await promise.finally(cancel);
     arrivals.delete(run);
     if (open !== undefined) {
@@ -48,14 +44,27 @@ export function awaitClients(deps: ArrivalsDeps): (run: Run, open: OpenFrame) =>
       run.clientEnvironment = ready.environment ?? {};
       return ready;
     }
+    // The user may have detached just after the claim.
+    if (isDetached(starting) && !signal.aborted) return unattended;
     const reason = `it is interactive, and no client attached within ${formatDuration(limits.attachWithinMs)}`;
     return signal.aborted ? { kind: "unstarted" } : { kind: "failed", reason };
   }
 
-  deps.startHooks.add((starting) =>
-    starting.task.working.decided.spec.interactive ? wait(starting) : undefined,
-  );
+  deps.startHooks.add((starting) => {
+    if (!starting.task.working.decided.spec.interactive) return undefined;
+    return isDetached(starting) ? Promise.resolve(unattended) : wait(starting);
+  });
   return (run, open) => arrivalOf(run).resolve(open);
+}
+
+const unattended: Prepared = {
+  kind: "ready",
+  io: { terminal: defaultSize, isInteractive: true, isUnattended: true },
+};
+
+function isDetached({ task }: StartingAttempt): boolean {
+  const { tty, here, labels = {} } = task.working.decided.spec;
+  return tty === true && !here && Object.hasOwn(labels, detachedLabel);
 }
 
 function readyFor(

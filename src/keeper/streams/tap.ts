@@ -107,7 +107,8 @@ function tapOf(calls: PipeCalls, state: State, opening: TapOpening, canReturn: b
     input: ends.child.input,
     needsHangup: io.terminal !== undefined && io.isInteractive === true,
     began() {
-      if (io.isInteractive) state.waiting = setTimeout(giveUp, limits.attachWithinMs);
+      if (io.isInteractive && !io.isUnattended)
+        state.waiting = setTimeout(giveUp, limits.attachWithinMs);
       adjust(state);
     },
     join(socket, offset) {

@@ -6,19 +6,26 @@ import { createEngineWorld } from "../../../support/engine-world.ts";
 
 const labels = { detached: "true" };
 
-test.each([
-  [{ interactive: true, tty: true, labels }, "RUNNING"],
-  [{ interactive: true, tty: true }, "ERROR"],
-  [{ interactive: true, labels }, "ERROR"],
-  [{ here: true, tty: true, labels }, "ERROR"],
-] as const)("%o is %s after a minute without a client", async (fields, state) => {
+async function submitted(fields) {
   const world = await createEngineWorld();
   onTestFinished(() => world.dispose());
-  const { id } = await world.submit(fields);
+  return { world, id: (await world.submit(fields)).id };
+}
+
+test("a detached shell starts at once, and its output waits for nobody", async () => {
+  const { world, id } = await submitted({ interactive: true, tty: true, labels });
+  await world.clock.run(1_000);
+  expect(world.runner.launched).toMatchObject([{ id, io: { isUnattended: true } }]);
+});
+
+test.each([
+  { interactive: true, tty: true },
+  { interactive: true, labels },
+  { here: true, tty: true, labels },
+])("%o fails after a minute without a client", async (fields) => {
+  const { world, id } = await submitted(fields);
   await world.reaches(id, "CLAIMED");
-  await world.clock.run(limits.attachWithinMs - 1_000);
+  await world.clock.run(limits.attachWithinMs + 1_000);
+  await world.reaches(id, "ERROR");
   expect(world.runner.launched).toEqual([]);
-  await world.clock.run(limits.attachWithinMs);
-  await world.reaches(id, state);
-  expect(world.runner.launched).toHaveLength(state === "RUNNING" ? 1 : 0);
 });
