@@ -2,7 +2,7 @@ import { BlanketError } from "../errors.ts";
 import { missingFeatures } from "../features.ts";
 import { isGang } from "../gang/gang.ts";
 import { limits } from "../limits.ts";
-import type { FileReference } from "./file-reference.ts";
+import { type FileReference, sealedEnvironmentOf } from "./file-reference.ts";
 import {
   featuresOfFiles,
   pathBelow,
@@ -46,6 +46,7 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
       { field: edit.expires === undefined ? "notBefore" : "expires" },
     );
   }
+  assertNoneSealed(spec, edit);
   const edited = {
     ...changed,
     environment: changedEnvironment(spec.environment, edit.environment ?? {}),
@@ -56,6 +57,17 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
   const others = missingFeatures(spec, featuresOf(spec));
   const applied = withOptionsApplied(edited);
   return withRequirements(applied, [...others, ...featuresOf(applied)]);
+}
+
+/** Removing a variable that the spec lacks does nothing, but the sealed upload may have it. */
+function assertNoneSealed(spec: TaskSpec, { environment = {} }: TaskEdit): void {
+  if (sealedEnvironmentOf(spec) === undefined) return;
+  const name = Object.keys(environment).find(
+    (each) => environment[each] === null && !Object.hasOwn(spec.environment, each),
+  );
+  if (name === undefined) return;
+  const message = `${name} cannot be removed from a sealed environment; set it to another value, or remove the task and submit it again.`;
+  throw new BlanketError("FIELD_INVALID", message, { field: "environment", name });
 }
 
 export const groupEditable = ["name", "labels", "notBefore", "expires", "notify"];

@@ -75,6 +75,16 @@ describe("the command", () => {
     expect(await cluster.keys()).toHaveLength(2);
   });
 
+  it("cannot lose one by an edit, but can get another value", async () => {
+    const cluster = await start(["rabbit"]);
+    const { id } = await cluster.job("late", { ...sealed, ...paused });
+    const edit = (PASSWORD) =>
+      cluster.at((control) => control.edit(id, { environment: { PASSWORD }, notBefore: null }));
+    await expect(edit(null)).rejects.toMatchObject({ code: "FIELD_INVALID" });
+    await edit("");
+    expect((await cluster.started("late")).environment["PASSWORD"]).toBe("");
+  });
+
   it("is the same task under one key, whatever the second shell has", async () => {
     const cluster = await start(["rabbit"]);
     const { id } = await cluster.job("once", { ...sealed, key: "k" });
