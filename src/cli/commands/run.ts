@@ -142,8 +142,8 @@ async function detachedFields(
   if (flags.detach) refuseFlags(flags, ["interactive"], "cannot be used with --detach");
   if (!flags.here) return {};
   if (flags.detach) {
-    const { ownEnvironment } = await import("../enter/own-environment.ts");
-    return { cwd: process.cwd(), sealedEnvironment: ownEnvironment() };
+    const { environmentToSeal } = await import("../enter/own-environment.ts");
+    return { cwd: process.cwd(), sealedEnvironment: environmentToSeal() };
   }
   if (!(array ?? gang ?? retries)) return {};
   throw new BlanketError(

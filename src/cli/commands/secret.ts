@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { secretNameFault, type SecretView } from "../../core/named/secret.ts";
+import { isSealingKey } from "../../core/task/sealed-environment.ts";
 import { age } from "../../present/times.ts";
 import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
@@ -67,6 +68,8 @@ async function setSecret(client: Client, words: readonly string[], isJson: boole
   if (secret.usedBy.length === 0) say(`To use it, add secrets = ["${name}"] to a task type.`);
 }
 
+const sealedTasks = "tasks of run --here --detach";
+
 async function listSecrets(client: Client, isJson: boolean): Promise<void> {
   const secrets = await client.secrets();
   if (isJson) return print(asJson(secrets));
@@ -74,7 +77,7 @@ async function listSecrets(client: Client, isJson: boolean): Promise<void> {
   const rows = secrets.map(({ name, updatedAt, updatedBy, usedBy }: SecretView) => [
     name,
     `${age(updatedAt, Date.now())} ago by ${updatedBy}`,
-    usedBy.join(",") || "-",
+    isSealingKey(name) ? sealedTasks : usedBy.join(",") || "-",
   ]);
   return print(renderTable(["NAME", "UPDATED", "USED BY"], rows, readScreen(process.env)));
 }
@@ -84,6 +87,7 @@ async function remove(client: Client, names: readonly string[], isJson: boolean)
     const removed = await client.removeSecret(name);
     const types = removed.usedBy.join(", ");
     if (types !== "") say(`Tasks of ${types} cannot start until ${name} is set again.`);
+    if (isSealingKey(name)) say(`The ${sealedTasks} that used ${name} cannot start any more.`);
     return isJson ? asJson(removed) : `${name} was removed\n`;
   });
 }

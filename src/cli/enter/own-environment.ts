@@ -1,5 +1,8 @@
 import { readFileSync } from "node:fs";
 
+import { bytesText } from "../../core/bytes.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
 
 /** The variables that `run --here` sends. */
@@ -10,6 +13,19 @@ export function ownEnvironment(): Record<string, string> {
   const changed = own.filter(([, value]) => value.includes("\uFFFD"));
   sayWarnings(changed.map(([name]) => `${name} is not UTF-8, so the task gets a changed value`));
   return Object.fromEntries(own);
+}
+
+/** The same for `--detach`, which sends them in its submission. @throws BODY_TOO_LARGE */
+export function environmentToSeal(): Record<string, string> {
+  const environment = ownEnvironment();
+  const bytes = Buffer.byteLength(JSON.stringify(environment));
+  const bytesMax = limits.bodyBytesMax - limits.specBytesMax;
+  if (bytes <= bytesMax) return environment;
+  const [[largest] = []] = Object.entries(environment).toSorted(
+    (a, b) => b[1].length - a[1].length,
+  );
+  const message = `your environment has ${bytesText(bytes)}, but the limit is ${bytesText(bytesMax)}; unset large variables, such as ${largest}.`;
+  throw new BlanketError("BODY_TOO_LARGE", message, { bytes, bytesMax });
 }
 
 /** dash drops exported functions, so `bin/blanket` passes on the environment that it was given. */

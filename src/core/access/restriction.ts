@@ -205,7 +205,7 @@ export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free
   onLost: "free",
   retries: "free",
   oomPolicy: "free",
-  cwd: never("the directory can decide what the command runs", ""),
+  cwd: never("the directory can decide what the command runs", ", and leave out --here"),
   pool: never("other task types share its permits", ", or set [concurrency] in the type's file"),
   tty: ofStreams,
   interactive: ofStreams,

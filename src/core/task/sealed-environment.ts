@@ -17,9 +17,15 @@ export interface Envelope {
 
 export const envelopeLabel = "environment";
 
+const keyPrefix = "BLANKET_SEALED_";
+
+export function isSealingKey(secretName: string): boolean {
+  return secretName.startsWith(keyPrefix);
+}
+
 /** Each cluster secret gets a key of its own, so a node that was locked out reads no later one. */
 export function sealingKeyName(clusterKeyId: string): string {
-  return `BLANKET_SEALED_${clusterKeyId}`;
+  return keyPrefix + clusterKeyId;
 }
 
 /** @throws FIELD_INVALID */
@@ -30,6 +36,12 @@ export function withSealedEnvironment(before: TaskSpec, upload: FileReference): 
   }
   const spec = withOptionsApplied({ ...before, files: [...before.files, upload] });
   return requiring(spec, ...featuresOfFields(spec), ...featuresOfFiles([upload]));
+}
+
+export const sealAgain = "submit it again with `blanket run --here --detach`";
+
+export function environmentGone(): BlanketError {
+  return new BlanketError("FILES_GONE", `no node has the task's sealed environment; ${sealAgain}.`);
 }
 
 /** Only nodes that have this directory take the task. With another task, its attempt fails. */
@@ -64,6 +76,6 @@ const placementFields: ReadonlySet<string> = new Set<keyof TaskEdit>([
 export function assertOthersMayEdit(spec: TaskSpec, owner: string, edit: TaskEdit): void {
   const field = changedFields(edit).find((name) => !placementFields.has(name));
   if (field === undefined || sealedEnvironmentOf(spec) === undefined) return;
-  const message = `the task runs with the environment of ${owner}, so only ${owner} can change ${field}; submit a task of your own.`;
+  const message = `the task runs with the environment of ${owner}, so only ${owner} can change what it runs; submit a task of your own.`;
   throw new BlanketError("SCOPE_EXCEEDED", message, { field, owner });
 }

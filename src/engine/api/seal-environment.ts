@@ -65,7 +65,7 @@ async function sealEnvironment(
 async function createKey({ ports, namedRecords }: SealDeps, name: string): Promise<string> {
   const { cipher, random, clock } = ports;
   const value = cipher.encrypt(name, hexOf(random.bytes(keyBytes)));
-  const own = { value, updatedAt: clock.now(), updatedBy: "run --here --detach" };
+  const own = { value, updatedAt: clock.now(), updatedBy: "blanket" };
   const { after } = await namedRecords.update("secret", name, (before) => before ?? own);
   const key = after && cipher.decrypt(name, after.value);
   if (key !== undefined) return key;

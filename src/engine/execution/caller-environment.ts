@@ -9,6 +9,8 @@ import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import {
   type Envelope,
   envelopeLabel,
+  environmentGone,
+  sealAgain,
   takesFunctions,
 } from "../../core/task/sealed-environment.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -80,14 +82,13 @@ export async function unsealEnvironment(
   if (upload === undefined) return {};
   const unreachable = await fetchBlobs(deps, [upload], [record.origin, ...votersOf(record)]);
   if (unreachable.length > 0) throw away(unreachable.map(members.nameOf).join(" or "));
-  if (!(await ports.files.hasBlob(upload.sha256)))
-    throw new BlanketError("FILES_GONE", `no node has the task's sealed environment; ${resubmit}.`);
+  if (!(await ports.files.hasBlob(upload.sha256))) throw environmentGone();
   const bytes = await readWholeBlob(ports, upload.sha256);
   const { key: name, ...encrypted } = JSON.parse(new TextDecoder().decode(bytes)) as Envelope;
   const key = deps.secrets.valueOf(name) ?? (await fetchKey(deps, name));
   const text = key && ports.cipher.withKey(key).decrypt(envelopeLabel, encrypted);
   if (text) return withoutEndedLogin(ports, JSON.parse(text) as Environment);
-  const message = `the task's environment is sealed with the secret ${name}, which was removed, belongs to another cluster, or was restored without its passphrase; ${resubmit}.`;
+  const message = `the task's environment is sealed with the secret ${name}, which was removed, belongs to another cluster, or was restored without its passphrase; ${sealAgain}.`;
   throw new BlanketError("SECRET_MISSING", message, { secrets: [name] });
 }
 
@@ -99,8 +100,6 @@ async function withoutEndedLogin({ files }: EnginePorts, given: Environment): Pr
     ? given
     : others;
 }
-
-const resubmit = "submit it again with `blanket run --here --detach`";
 
 /** A node that was away can learn of a task before it learns of the key. */
 async function fetchKey({ ports, members }: UnsealDeps, name: string): Promise<string | undefined> {

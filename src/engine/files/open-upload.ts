@@ -6,6 +6,7 @@ import type { NodeId } from "../../core/ids.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { environmentGone } from "../../core/task/sealed-environment.ts";
 import { pathBelow } from "../../core/task/spec.ts";
 import type { ResultNode, TreeFile } from "../../ports/files.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -83,6 +84,7 @@ export async function fetchUploads(
   for (const upload of uploads) {
     const { path, sha256 } = upload;
     if (await deps.ports.files.hasBlob(sha256)) continue;
+    if (unreachable.length === 0 && upload.isEnvironment) throw environmentGone();
     if (unreachable.length === 0 && isGoneForGood(deps, record)) {
       throw new BlanketError(
         "FILES_GONE",

@@ -104,8 +104,13 @@ test("with -d it returns at once, and the environment is stored only sealed", as
 test.each([
   ["-d -i", "--detach"],
   ["--array 1-2", "add --detach"],
-])("%s is refused", async (flags, hint) => {
-  const { code, err } = await start(`${here} ${flags} -- true`).ended;
+  [
+    "-d",
+    "such as LARGE",
+    Object.fromEntries([..."ABCDE"].map((n) => [`LARGE${n}`, "x".repeat(1e5)])),
+  ],
+])("%s is refused with `%s`", async (flags, hint, variables = {}) => {
+  const { code, err } = await start(`${here} ${flags} -- true`, variables).ended;
   expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining(hint) });
 });
 
