@@ -21,6 +21,10 @@ function toBlanketError(error: unknown): BlanketError {
     const sentence = "the connection closed before the response was complete; try again.";
     return new BlanketError("DOWNLOAD_FAILED", sentence, {}, error);
   }
+  if (error instanceof Error && "syscall" in error && error.syscall === "uv_cwd") {
+    const sentence = "the current directory has been removed; change to another, and try again.";
+    return new BlanketError("COMMAND_INVALID", sentence, {}, error);
+  }
   const message = error instanceof Error ? error.message : String(error);
   return new BlanketError(
     "INTERNAL",

@@ -129,6 +129,11 @@ test("off a terminal, it still warns if no node can run it", async () => {
   expect(await ended).toEqual({ out: "", err, code: 130 });
 });
 
+test("a directory that was removed is named as the cause", async () => {
+  const { code, err } = await start(`mkdir gone; cd gone; rmdir ../gone; ${here} -d -- true`).ended;
+  expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining("current directory") });
+});
+
 test("`| head -1` ends it quietly, with the code of SIGPIPE", async () => {
   const { sleep, areGone } = markedSleep();
   const { ended } = start(`{ ${here} -- yes '${sleep}'; echo $? >&2; } | head -1`);
