@@ -21,7 +21,7 @@ test.each<[string, Partial<Spec>]>([
 
 test("options that are off leave no trace", () => {
   const off = { tty: false, interactive: false, here: false, ports: [], driver: "slurm" };
-  expect(applied(off)).toEqual({ retry: { attempts: 3 }, driver: "slurm" });
+  expect(applied(off)).toEqual({ retry: { attempts: 3 }, files: [], driver: "slurm" });
 });
 
 test("an interactive task has one attempt, and no timeout unless it is given one", () => {
