@@ -134,7 +134,7 @@ describe("every field that REST takes has a flag", () => {
     expect(await taskOf("edit", id, "--json", ...flags)).toMatchObject({ ...expected, labels });
 
     const clear = ["--name", "", "--cwd", "", "--unlabel", "old", "--rm-file", "blanket.stdin"];
-    clear.push("--cpus", "", "--memory", "", "--pids", "");
+    clear.push("--cpus", "", "--memory", "", "--pids", "", "--oom-policy", "");
     clear.push("--pool", "", "--driver", "", "--image", "", "--driver-option", "pull=");
     const cleared = await taskOf("edit", id, "--json", ...clear, "--notify", "", "--output", "");
     expect(cleared).toMatchObject({ name: null, cwd: null, stdin: null, requires: [], files: [] });
