@@ -244,11 +244,11 @@ const table = {
     choices: ["hold", "rerun", "skip"],
   },
   oomPolicy: {
-    label: "If out of memory",
+    label: "OOM policy",
     flag: "oom-policy",
     kind: "text",
     choices: ["kill", "continue"],
-    hint: "With continue, only the largest process is killed.",
+    hint: "At the memory limit with continue, only the largest process is killed.",
   },
   outputs: {
     label: "Outputs",
