@@ -20,6 +20,7 @@ export function fakeNodes(nodes: Map<string, NodeView>): FakeNodes {
       nodes.set(node.id, node);
       return node;
     },
+    commandsOnNode: async () => ({ commands: [], missingNodes: [] }),
     drain: (nameOrId) => fake.cordon(nameOrId, true),
     async removeNode(nameOrId) {
       const node = await fake.node(nameOrId);
