@@ -107,7 +107,7 @@ test.each([
   [
     "-d",
     "such as LARGE",
-    Object.fromEntries([..."ABCDE"].map((n) => [`LARGE${n}`, "x".repeat(1e5)])),
+    Object.fromEntries([1, 2, 3, 4, 5].map((n) => [`LARGE${n}`, "x".repeat(1e5)])),
   ],
 ])("%s is refused with `%s`", async (flags, hint, variables = {}) => {
   const { code, err } = await start(`${here} ${flags} -- true`, variables).ended;
