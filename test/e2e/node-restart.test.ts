@@ -66,7 +66,10 @@ describe("tasks of a daemon that is", () => {
       node = first;
       const tasks = await submitAll(first, files);
       const talker = await first.submit(bashTask(talk));
-      const heard = follow(first.url, talker.id);
+      const heard: string[] = [];
+      const following = follow(first.url, talker.id, heard);
+      // A follower resumes a stream, but does not repeat its first request.
+      await eventually("the follower has a line", () => heard.length > 0);
       await eventually("all tasks run", async () => {
         const answer = await first.request("GET", "/task/?states=RUNNING&count=true");
         return Number(await answer.text()) === count + 1;
@@ -100,7 +103,8 @@ describe("tasks of a daemon that is", () => {
         })),
       );
       expect(lines(began).toSorted()).toEqual(before.map(({ id }) => id).toSorted());
-      expect(await heard).toEqual([...saidLines, "end SUCCESS"]);
+      await following;
+      expect(heard).toEqual([...saidLines, "end SUCCESS"]);
       expect(keeperPid(second.dataDirectory)).toBe(keeper);
     },
   );
@@ -143,12 +147,10 @@ function submitAll(to: TestNode, files: Witness): Promise<readonly TaskView[]> {
   return Promise.all(commands.map((command) => to.submit(bashTask(command))));
 }
 
-async function follow(url: string, id: string): Promise<readonly string[]> {
+async function follow(url: string, id: string, heard: string[]): Promise<void> {
   const client = createClient({ url });
-  const heard: string[] = [];
   for await (const item of client.followLog(id, { stream: "both" })) heard.push(textOf(item));
   client.close();
-  return heard;
 }
 
 function textOf(item: LogItem): string {
