@@ -1,4 +1,4 @@
-// Where ncurses looks for the description of a terminal (terminfo(5), "Fetching Compiled
+// The files in which ncurses looks for a terminal's description (terminfo(5), "Fetching Compiled
 // Descriptions"). Without one, `clear`, `tput` and full-screen programs fail.
 
 import type { Environment } from "../task-type/environment.ts";
