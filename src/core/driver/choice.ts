@@ -101,3 +101,7 @@ export function pickTaskDriver({ driver, image, driverOptions }: TaskDriver): Ta
     ...(driverOptions && { driverOptions }),
   };
 }
+
+export function isInContainer({ driver }: TaskDriver): boolean {
+  return tableOf(driver) === "container";
+}

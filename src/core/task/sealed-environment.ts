@@ -1,7 +1,7 @@
 // The environment of `run --here --detach`. It holds credentials, and every node stores every task,
 // so it is an encrypted upload, whose key is a secret (docs/security.md#sealed-environments).
 
-import { tableOf } from "../driver/choice.ts";
+import { isInContainer } from "../driver/choice.ts";
 import { BlanketError } from "../errors.ts";
 import { changedFields, type TaskEdit } from "./edit.ts";
 import { type FileReference, sealedEnvironmentOf } from "./file-reference.ts";
@@ -49,11 +49,15 @@ export function requiredDirectory(spec: Pick<TaskSpec, "cwd" | "files">): string
   return spec.cwd !== undefined && sealedEnvironmentOf(spec) ? spec.cwd : undefined;
 }
 
+/** Whether the task comes from `run --here`, with or without `--detach`. */
+export function hasCallersEnvironment(spec: TaskSpec): boolean {
+  return spec.here === true || sealedEnvironmentOf(spec) !== undefined;
+}
+
 /** Whether the command gets the functions that its caller's shell has exported. */
 export function takesFunctions(spec: TaskSpec): boolean {
-  const isHere = spec.here === true || sealedEnvironmentOf(spec) !== undefined;
   // A container's entry script cannot set their names.
-  return isHere && tableOf(spec.driver) !== "container";
+  return hasCallersEnvironment(spec) && !isInContainer(spec);
 }
 
 /** These change when and where a task runs, but not what runs. */

@@ -1,4 +1,4 @@
-import { optionsFor, tableOf } from "../../core/driver/choice.ts";
+import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
 import { isPack } from "../../core/group/plan.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
@@ -244,7 +244,7 @@ function planDirectory(
   type: TaskType,
 ): DirectoryPlan {
   const { spec } = record.decided;
-  const isHostPath = traits.usesDirectory && tableOf(spec.driver) !== "container";
+  const isHostPath = traits.usesDirectory && !isInContainer(spec);
   const uploads = startingFiles(record).filter(({ isEnvironment }) => !isEnvironment);
   // A start hook checks a required directory, and leaves the task to other nodes without it.
   const checksCwd = isHostPath && requiredDirectory(spec) === undefined;

@@ -1,10 +1,10 @@
-import { tableOf } from "../../core/driver/choice.ts";
+import { isInContainer } from "../../core/driver/choice.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { attemptKey } from "../../core/journal.ts";
 import { type Reservation, reservesAny } from "../../core/resources/ledger.ts";
 import type { ShellPlaces } from "../../core/stream/shell-variables.ts";
-import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import { hasCallersEnvironment } from "../../core/task/sealed-environment.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 
@@ -18,21 +18,13 @@ export function placesOfAttempt(
   reserved: Reservation | undefined,
 ): ShellPlaces | undefined {
   const hasServers = spec.interactive === true || reservesAny(reserved);
+  // A container has a /tmp and a home directory of its own.
   if ((!hasServers && !spec.tty) || isInContainer(spec)) return undefined;
   return {
     sockets: hasServers ? socketsOf(ports, id, attempt) : undefined,
-    history: hasCallersHistory(spec) ? undefined : historyOf(ports, spec),
+    // The caller's own variables and home directory say where their history is.
+    history: hasCallersEnvironment(spec) ? undefined : historyOf(ports, spec),
   };
-}
-
-/** With `--here`, the caller's own variables and home directory say where the history is. */
-export function hasCallersHistory(spec: TaskSpec): boolean {
-  return spec.here === true || sealedEnvironmentOf(spec) !== undefined;
-}
-
-/** A container has a /tmp and a home directory of its own. */
-export function isInContainer({ driver }: TaskSpec): boolean {
-  return tableOf(driver) === "container";
 }
 
 export function socketsOf(ports: Ports, id: TaskId, attempt: number): string | undefined {

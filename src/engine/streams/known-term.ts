@@ -1,4 +1,4 @@
-import { tableOf, type TaskDriver } from "../../core/driver/choice.ts";
+import { isInContainer, type TaskDriver } from "../../core/driver/choice.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import { fallbackTerm, hasInlineTerminfo, terminfoPaths } from "../../core/stream/terminfo.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
@@ -10,7 +10,7 @@ import type { Files } from "../../ports/files.ts";
  */
 export async function knownTerm(
   files: Pick<Files, "pathExists">,
-  { driver }: TaskDriver,
+  task: TaskDriver,
   term: string | undefined,
   environment: Environment,
 ): Promise<string> {
@@ -23,6 +23,6 @@ export async function knownTerm(
 
   if (term === undefined || term === fallbackTerm) return fallbackTerm;
   // A container's entry script looks in its image.
-  if (tableOf(driver) === "container" || hasInlineTerminfo(environment)) return term;
+  if (isInContainer(task) || hasInlineTerminfo(environment)) return term;
   return (await isDescribed(term)) || !(await isDescribed(fallbackTerm)) ? term : fallbackTerm;
 }

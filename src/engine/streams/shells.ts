@@ -1,19 +1,16 @@
 // Makes the directories that keep the shells of tasks apart, and removes those for sockets.
 
+import { isInContainer } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { ShellPlaces } from "../../core/stream/shell-variables.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import { hasCallersEnvironment } from "../../core/task/sealed-environment.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
 import type { Run, Runs } from "../execution/runs.ts";
-import {
-  hasCallersHistory,
-  historyOf,
-  isInContainer,
-  socketsOf,
-} from "../execution/shell-places.ts";
+import { historyOf, socketsOf } from "../execution/shell-places.ts";
 import type { Prepared, StartHooks } from "../execution/start-hooks.ts";
 
 interface ShellsDeps {
@@ -70,7 +67,7 @@ export function createShells(deps: ShellsDeps): Shells {
       // In an ended task, the shared server could lend the command the GPUs of another task.
       const own = run ? socketsOf(ports, run.id, run.attempt) : socketsOf(ports, execId, 1);
       const sockets = own !== undefined && (!run || state.ofAttempts.has(own)) ? own : undefined;
-      const history = run && hasCallersHistory(spec) ? undefined : historyOf(ports, spec);
+      const history = run && hasCallersEnvironment(spec) ? undefined : historyOf(ports, spec);
       const places = { sockets, history };
       if (sockets !== undefined) use(state, sockets);
       await make(state, places).finally(() => {

@@ -1,4 +1,4 @@
-import { pickTaskDriver, tableOf } from "../../core/driver/choice.ts";
+import { isInContainer, pickTaskDriver } from "../../core/driver/choice.ts";
 import { isGroup, variablePrefix } from "../../core/group/plan.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -29,7 +29,7 @@ export async function withDriverChosen(
 ): Promise<TaskEdit> {
   if (isGroup(before) || !changesDriver(edit)) return edit;
   // The driver may have come from the image that the edit removes.
-  const isImplied = edit.image === null && tableOf(before.driver) === "container";
+  const isImplied = edit.image === null && isInContainer(before);
   const spec = changeUserFields(before, { ...(isImplied && { driver: null }), ...edit });
   const { driver = null } = await resubmitted(deps, spec, [""]);
   return { ...edit, driver };
