@@ -2,7 +2,14 @@
  * An entry to pack. Paths are relative, separated by `/`, and contain no `.` or `..`. See
  * `core/file-name.ts` for names that are not UTF-8. `closedBits` are left out of the entry's mode.
  */
-export type ArchiveEntry =
+export type ArchiveEntry = Content & Dated;
+
+export interface Dated {
+  /** In Unix milliseconds. The parts of an upload have none, so that their hashes last. */
+  readonly modifiedAt?: number | undefined;
+}
+
+type Content =
   | { readonly kind: "directory"; readonly path: string; readonly closedBits?: number }
   | {
       readonly kind: "file";

@@ -7,8 +7,8 @@ import { omissionsFile, type Omissions } from "./omissions.ts";
 import { blockBytes, padding, tarHeader } from "./tar-header.ts";
 
 /**
- * Streams the entries as a tar.gz, in their order. The bytes are reproducible: times are fixed,
- * owners are 0, and modes keep only what the entries state. Packing starts at the first read, holds
+ * Streams the entries as a tar.gz, in their order. The bytes are reproducible: owners are 0, and
+ * times and modes are only what the entries state. Packing starts at the first read, holds
  * only a few chunks in memory, and stops when the reader does. `omissions` is called after the last
  * entry, and its result is appended after the end-of-archive marker.
  */

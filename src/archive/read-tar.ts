@@ -4,7 +4,9 @@ import { createGunzip } from "node:zlib";
 import { BlanketError, errnoOf } from "../core/errors.ts";
 import { shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
-import { accessOf, closedBitsOf } from "./entry.ts";
+import { parseSeconds } from "../core/output/file-times.ts";
+import { isZero, type Piece } from "../core/output/holes.ts";
+import { accessOf, closedBitsOf, type Dated } from "./entry.ts";
 import { omissionsFile, parseOmissions, type Omissions } from "./omissions.ts";
 import { oldGnuLayout, paxLayout, type Layout } from "./sparse-map.ts";
 import { createTaker, type Taker } from "./taker.ts";
@@ -16,10 +18,12 @@ import {
   textIn,
   type PaxRecord,
 } from "./tar-fields.ts";
-import { blockBytes, padding } from "./tar-header.ts";
+import { blockBytes, checksumOf, padding, undatedSeconds } from "./tar-header.ts";
 
 /** A raw tar entry. Its name and link target have not been validated. */
-export type TarEntry =
+export type TarEntry = Content & Dated;
+
+type Content =
   | TarFile
   | { readonly kind: "directory"; readonly name: string; readonly closedBits?: number }
   | { readonly kind: "link" | "hard-link"; readonly name: string; readonly target: string }
@@ -33,7 +37,7 @@ export type TarEntry =
   /** The packer's own list of what it left out. */
   | { readonly kind: "omissions"; readonly omissions: Omissions };
 
-export interface TarFile {
+export interface TarFile extends Dated {
   readonly kind: "file";
   readonly name: string;
   readonly isExecutable: boolean;
@@ -41,7 +45,7 @@ export interface TarFile {
   readonly closedBits?: number;
   readonly sizeBytes: number;
   /** Gaps between pieces are holes. Pieces that are unread at the next entry are skipped. */
-  readonly pieces: AsyncIterable<{ readonly offset: number; readonly bytes: Uint8Array }>;
+  readonly pieces: AsyncIterable<Piece>;
 }
 
 /** Type flags of entries that have no content, regardless of their size field. */
@@ -93,15 +97,10 @@ export async function* unzipped(archive: AsyncIterable<Uint8Array>): AsyncGenera
   }
 }
 
-function isZero(block: Uint8Array): boolean {
-  return block.every((byte) => byte === 0);
-}
-
 /** Verifies the checksum and returns the type flag. */
 function typeOf(header: Buffer): string {
-  const sum = header.reduce((all, byte, at) => all + (at >= 148 && at < 156 ? 32 : byte), 0);
   const stored = Number.parseInt(header.toString("latin1", 148, 156), 8);
-  if (sum !== stored) throw invalidArchive("invalid header checksum");
+  if (checksumOf(header) !== stored) throw invalidArchive("invalid header checksum");
   return String.fromCharCode(header[156] || 48);
 }
 
@@ -157,16 +156,25 @@ async function* readEntry(
   );
   const content = contentOf(taker, layout ?? plainLayout(storedBytes));
   const target = fields.get("linkpath") ?? textIn(header, 157, 100);
-  if (!"07S".includes(typeFlag)) yield otherEntry(typeFlag, name, target, header);
+  const modifiedAt = parseSeconds(fields.get("mtime") ?? "") ?? timeIn(header);
+  if (!"07S".includes(typeFlag))
+    yield { ...otherEntry(typeFlag, name, target, header), modifiedAt };
   else if (layout === undefined) {
     yield { kind: "unknown", name, what: "a sparse or multi-volume file in an unsupported format" };
-  } else if (name.endsWith("/") && storedBytes === 0) yield { kind: "directory", name };
+  } else if (name.endsWith("/") && storedBytes === 0) yield { kind: "directory", name, modifiedAt };
   else {
     const access = accessOf(numberIn(header, 100, 8));
-    yield { kind: "file", name, ...access, sizeBytes: layout.sizeBytes, pieces: content.pieces };
+    const { sizeBytes } = layout;
+    yield { kind: "file", name, ...access, sizeBytes, modifiedAt, pieces: content.pieces };
   }
   await content.skip();
   await taker.exactly(padding(storedBytes).length);
+}
+
+/** Packers that leave out times write 0 or 1980. An unreadable time is no reason to fail. */
+function timeIn(header: Buffer): number | undefined {
+  const seconds = Number.parseInt(header.toString("latin1", 136, 148), 8);
+  return seconds > 0 && seconds !== undatedSeconds ? seconds * 1_000 : undefined;
 }
 
 function inEntry(name: string, error: unknown): unknown {

@@ -49,7 +49,7 @@ export function paxRecords(content: Buffer): readonly PaxRecord[] {
     const key = record.toString("utf8", digits.length + 1, equals);
     const value = record.subarray(equals + 1, -1);
     at += record.length;
-    // Times, owners and extended attributes are not restored.
+    // Other times, owners and extended attributes are not restored.
     if (!usedKeys.test(key)) continue;
     if (value.includes(0)) throw invalidArchive(`NUL in the extended header field ${key}`);
     records.push([key, nameOf(value)]);
@@ -58,4 +58,4 @@ export function paxRecords(content: Buffer): readonly PaxRecord[] {
 }
 
 const usedKeys =
-  /^(?:path|linkpath|size|GNU\.sparse\.\w+|GNU\.volume\.offset|SCHILY\.realsize|SUN\.holesdata)$/;
+  /^(?:path|linkpath|size|mtime|GNU\.sparse\.\w+|GNU\.volume\.offset|SCHILY\.realsize|SUN\.holesdata)$/;

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 
+import { formatSeconds } from "../core/output/file-times.ts";
 import type { ArchiveEntry } from "./entry.ts";
 import { bytesOf } from "./name-bytes.ts";
 
@@ -8,10 +9,10 @@ export const blockBytes = 512;
 
 /** The limits of a ustar header. Larger values go into an extended header. */
 const nameBytesMax = 100;
-const sizeBytesMax = 0o77777777777;
+const numberMax = 0o77777777777;
 
-/** Fixed, so that equal files make equal archives. Some tools treat 0 as missing, so it is 1980. */
-const modifiedAtSeconds = 315_532_800;
+/** Stands for an entry without a time. Some tools treat 0 as missing, so it is 1980. */
+export const undatedSeconds = 315_532_800;
 
 /** POSIX leaves the capital letters to implementations. */
 const typeFlags = { file: "0", link: "2", directory: "5", upload: "U" } as const;
@@ -22,6 +23,7 @@ interface Fields {
   readonly sizeBytes: number;
   readonly typeFlag: string;
   readonly linkName: Uint8Array;
+  readonly modifiedAt?: number | undefined;
 }
 
 /**
@@ -33,13 +35,17 @@ export function tarHeader(entry: ArchiveEntry): Uint8Array {
   const linkName = bytesOf("target" in entry ? entry.target : "");
   const sizeBytes = entry.kind === "file" ? entry.sizeBytes : 0;
   const isPlainFile = "isExecutable" in entry && !entry.isExecutable;
-  const fields = { name, linkName, sizeBytes, typeFlag: typeFlags[entry.kind] };
+  const { modifiedAt } = entry;
+  const fields = { name, linkName, sizeBytes, modifiedAt, typeFlag: typeFlags[entry.kind] };
   const closedBits = entry.kind === "link" ? 0 : (entry.closedBits ?? 0);
   const header = block({ ...fields, mode: (isPlainFile ? 0o644 : 0o755) & ~closedBits });
   const extended = Buffer.concat([
     ...(isLong(name) && isUtf8(name) ? [extendedRecord("path", name)] : []),
     ...(isLong(linkName) && isUtf8(linkName) ? [extendedRecord("linkpath", linkName)] : []),
-    ...(sizeBytes > sizeBytesMax ? [extendedRecord("size", Buffer.from(String(sizeBytes)))] : []),
+    ...(sizeBytes > numberMax ? [extendedRecord("size", Buffer.from(String(sizeBytes)))] : []),
+    ...(modifiedAt === undefined
+      ? []
+      : [extendedRecord("mtime", Buffer.from(formatSeconds(modifiedAt)))]),
   ]);
   return Buffer.concat([
     ...gnuLongName("L", name),
@@ -82,27 +88,27 @@ function extendedRecord(key: string, value: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from(String(length)), rest]);
 }
 
-function block({ name, mode, sizeBytes, typeFlag, linkName }: Fields): Uint8Array {
-  const header = Buffer.alloc(blockBytes);
+function block({ name, mode, sizeBytes, typeFlag, linkName, modifiedAt }: Fields): Uint8Array {
+  const seconds = modifiedAt === undefined ? undatedSeconds : Math.floor(modifiedAt / 1_000);
+  const header = Buffer.allocUnsafe(blockBytes).fill(0);
   header.set(name.subarray(0, nameBytesMax), 0);
   header.write(octal(mode, 7), 100);
   header.write(octal(0, 7), 108);
   header.write(octal(0, 7), 116);
-  header.write(octal(Math.min(sizeBytes, sizeBytesMax), 11), 124);
-  header.write(octal(modifiedAtSeconds, 11), 136);
-  // The checksum is computed with its own field set to spaces.
-  header.write(" ".repeat(8), 148);
+  header.write(octal(Math.min(sizeBytes, numberMax), 11), 124);
+  header.write(octal(Math.min(seconds, numberMax), 11), 136);
   header.write(typeFlag, 156);
   header.set(linkName.subarray(0, nameBytesMax), 157);
   header.write("ustar\u000000", 257);
-  header.write(
-    `${octal(
-      header.reduce((sum, byte) => sum + byte, 0),
-      6,
-    )}\0 `,
-    148,
-  );
+  header.write(`${octal(checksumOf(header), 6)}\0 `, 148);
   return header;
+}
+
+/** The checksum's own field counts as spaces. */
+export function checksumOf(header: Uint8Array): number {
+  let sum = 0;
+  for (let at = 0; at < blockBytes; at += 1) sum += at >= 148 && at < 156 ? 32 : (header[at] ?? 0);
+  return sum;
 }
 
 function octal(value: number, digits: number): string {

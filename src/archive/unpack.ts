@@ -1,13 +1,26 @@
-import { chmod, link, lstat, mkdir, open, symlink, type FileHandle } from "node:fs/promises";
+import {
+  chmodSync,
+  closeSync,
+  futimesSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  symlinkSync,
+} from "node:fs";
 import { join, posix, resolve } from "node:path";
 
-import { BlanketError, errnoOf } from "../core/errors.ts";
+import { BlanketError, errnoOf, orUndefined } from "../core/errors.ts";
 import { hasNul, shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
+import { utimeOf } from "../core/output/file-times.ts";
+import type { Dated } from "./entry.ts";
 import { innerLinkTarget, outerLink } from "./inner-link.ts";
 import { bytesOf } from "./name-bytes.ts";
 import { createOmissionList, type Omission, type Omissions } from "./omissions.ts";
+import { createPace } from "./pace.ts";
 import { readTarball, type TarEntry, type TarFile } from "./read-tar.ts";
+import { setModifiedAt, writePieces } from "./write-file.ts";
 
 export interface Unpacked {
   readonly files: number;
@@ -21,13 +34,17 @@ export interface Unpacked {
 interface State {
   /** Absolute. */
   readonly directory: string;
-  /** Links and their targets. They are created last, so that nothing is written through one. */
-  readonly links: Map<string, string>;
+  /** Links are created last, so that nothing is written through one. */
+  readonly links: Map<string, Link>;
+  /** The times of directories. They are set last, because each new entry changes them. */
+  readonly times: Map<string, number>;
   /** The directory that was made last. Most files follow one in the same directory. */
   made: string;
   files: number;
   bytes: number;
 }
+
+type Link = Dated & { readonly target: string };
 
 /** Why an entry was not unpacked, or undefined if it was. */
 type Problem = Omit<Omission, "path"> | undefined;
@@ -56,25 +73,32 @@ export async function unpackEntries(
   const state: State = {
     directory: resolve(directory),
     links: new Map(),
+    times: new Map(),
     made: ".",
     files: 0,
     bytes: 0,
   };
   const omitted = createOmissionList();
+  const pace = createPace();
 
   async function attempt(path: string, placed: Promise<Problem>): Promise<void> {
     const problem = await placed.catch(problemOf);
+    await pace();
     if (problem === undefined) return;
     if (isStrict) throw refused(path, problem.reason);
     omitted.add({ path, ...problem });
   }
 
-  await mkdir(directory, { recursive: true });
+  mkdirSync(directory, { recursive: true });
   for await (const entry of entries) {
     if (entry.kind === "omissions") omitted.addAll(entry.omissions);
     else await attempt(entry.name, place(state, entry));
   }
-  for (const [path, target] of state.links) await attempt(path, makeLink(state, path, target));
+  for (const [path, link] of state.links) await attempt(path, makeLink(state, path, link));
+  for (const [path, modifiedAt] of state.times) {
+    setModifiedAt(placeOf(state, path), modifiedAt);
+    await pace();
+  }
   const { files, bytes } = state;
   const omissions = omitted.result();
   return { files, bytes, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
@@ -116,12 +140,12 @@ async function place(
   }
   switch (entry.kind) {
     case "directory":
-      await makeDirectory(state, path, entry);
+      makeDirectory(state, path, entry);
       return undefined;
     case "file":
       return writeFile(state, path, entry);
     case "link":
-      return deferLink(state, path, entry.target);
+      return deferLink(state, path, entry);
     case "hard-link":
       return makeHardLink(state, path, entry.target);
     case "special":
@@ -143,23 +167,26 @@ function placeOf({ directory }: State, path: string): Buffer {
 }
 
 /** Creates the directories above `path`, and returns its place on disk. */
-async function prepare(state: State, path: string): Promise<Buffer> {
+function prepare(state: State, path: string): Buffer {
   const parent = posix.dirname(path);
-  if (parent !== state.made) await mkdir(placeOf(state, parent), { recursive: true });
+  if (parent !== state.made) mkdirSync(placeOf(state, parent), { recursive: true });
   state.made = parent;
   return placeOf(state, path);
 }
 
 /** The directory may exist already, because a file in it came first. */
-async function makeDirectory(
+function makeDirectory(
   state: State,
   path: string,
-  entry: Pick<TarFile, "closedBits">,
-): Promise<void> {
-  const target = await prepare(state, path);
-  const isNew = await mkdir(target, { recursive: true, mode: modeOf(0o777, entry) });
-  if (isNew === undefined && entry.closedBits && path !== "")
-    await chmod(target, modeOf((await lstat(target)).mode, entry));
+  entry: Pick<TarFile, "closedBits" | "modifiedAt">,
+): void {
+  if (path === "") return;
+  const target = prepare(state, path);
+  const isNew = mkdirSync(target, { recursive: true, mode: modeOf(0o777, entry) });
+  if (isNew === undefined && entry.closedBits)
+    chmodSync(target, modeOf(lstatSync(target).mode, entry));
+  if (entry.modifiedAt !== undefined && !state.times.has(path))
+    state.times.set(path, entry.modifiedAt);
 }
 
 function modeOf(widest: number, { closedBits = 0 }: Pick<TarFile, "closedBits">): number {
@@ -168,55 +195,37 @@ function modeOf(widest: number, { closedBits = 0 }: Pick<TarFile, "closedBits">)
 
 async function writeFile(state: State, path: string, file: TarFile): Promise<Problem> {
   const mode = modeOf(file.isExecutable ? 0o777 : 0o666, file);
-  const handle = await open(await prepare(state, path), "wx", mode);
+  const descriptor = openSync(prepare(state, path), "wx", mode);
   try {
-    let end = 0;
-    for await (const { offset, bytes } of file.pieces) {
-      // Skip all-zero chunks, so that sparse files stay sparse.
-      if (isZero(bytes)) continue;
-      await writeAt(handle, bytes, offset);
-      end = offset + bytes.length;
-    }
-    if (end !== file.sizeBytes) await handle.truncate(file.sizeBytes);
+    await writePieces(descriptor, file.pieces, file.sizeBytes);
+    const time = file.modifiedAt === undefined ? undefined : utimeOf(file.modifiedAt);
+    if (time !== undefined) futimesSync(descriptor, time, time);
   } finally {
-    await handle.close();
+    closeSync(descriptor);
   }
   state.bytes += file.sizeBytes;
   state.files += 1;
   return undefined;
 }
 
-const zeros = Buffer.alloc(256 * 1024);
-
-function isZero(chunk: Uint8Array): boolean {
-  return chunk.length <= zeros.length && zeros.subarray(0, chunk.length).equals(chunk);
-}
-
-async function writeAt(handle: FileHandle, chunk: Uint8Array, position: number): Promise<void> {
-  for (let done = 0; done < chunk.length;) {
-    const left = chunk.length - done;
-    done += (await handle.write(chunk, done, left, position + done)).bytesWritten;
-  }
-}
-
 /** No symbolic link exists on disk yet, so the source cannot resolve to a file outside. */
-async function makeHardLink(state: State, path: string, target: string): Promise<Problem> {
+function makeHardLink(state: State, path: string, target: string): Problem {
   const missing = loss(`it is a hard link to ${target}, which is not a file in the archive`);
   const source = innerPath(target);
   if (source === undefined) return missing;
-  const linkTarget = state.links.get(source);
-  const found = await lstat(placeOf(state, source)).catch(() => undefined);
-  if (linkTarget === undefined && found?.isFile() !== true) return missing;
+  const link = state.links.get(source);
+  const found = orUndefined(() => lstatSync(placeOf(state, source)));
+  if (link === undefined && found?.isFile() !== true) return missing;
   // GNU tar stores a file that was named twice as a link to itself.
   if (source === path) return undefined;
-  if (linkTarget !== undefined) return deferLink(state, path, linkTarget);
-  await link(placeOf(state, source), await prepare(state, path));
+  if (link !== undefined) return deferLink(state, path, link);
+  linkSync(placeOf(state, source), prepare(state, path));
   state.bytes += found?.size ?? 0;
   state.files += 1;
   return undefined;
 }
 
-function deferLink({ links }: State, path: string, target: string): Problem {
+function deferLink({ links }: State, path: string, { target, modifiedAt }: Link): Problem {
   if (links.has(path)) return conflict;
   if (Math.max(path.length, target.length) > limits.archiveLinkCharsMax) {
     return loss("the link's name or target is too long");
@@ -224,17 +233,18 @@ function deferLink({ links }: State, path: string, target: string): Problem {
   if (links.size >= limits.archiveLinksMax) {
     return loss(`the archive has more than ${limits.archiveLinksMax} symbolic links`);
   }
-  links.set(path, target);
+  links.set(path, { target, modifiedAt });
   return undefined;
 }
 
 /** Refuses a link below another link, because its target could then resolve outside. */
-async function makeLink(state: State, path: string, given: string): Promise<Problem> {
-  const target = innerLinkTarget(state.directory, path, given);
-  if (target === undefined) return outerLink(given);
+async function makeLink(state: State, path: string, link: Link): Promise<Problem> {
+  const target = innerLinkTarget(state.directory, path, link.target);
+  if (target === undefined) return outerLink(link.target);
   for (let above = posix.dirname(path); above !== "."; above = posix.dirname(above)) {
     if (state.links.has(above)) return conflict;
   }
-  await symlink(bytesOf(target), await prepare(state, path));
+  symlinkSync(bytesOf(target), prepare(state, path));
+  if (link.modifiedAt !== undefined) setModifiedAt(placeOf(state, path), link.modifiedAt);
   return undefined;
 }

@@ -2,12 +2,10 @@
 // inputs are unchanged without reading them. It is only a cache: without it, all count as changed.
 
 import type { Stats } from "node:fs";
-import { lstat, lutimes, open, readdir, rename, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { open, rename, writeFile } from "node:fs/promises";
 
-import { bytesOf, nameOf } from "../../../archive/name-bytes.ts";
+import { backdateTree } from "../../../archive/backdate.ts";
 import { errnoOf } from "../../../core/errors.ts";
-import { mapConcurrent } from "../../../core/map-concurrent.ts";
 import { diskFault, ifExists } from "../fault.ts";
 import { inputListPath } from "../live-files.ts";
 
@@ -30,36 +28,23 @@ export interface InputList {
   unchanged(path: string, found: Stats): Input | undefined;
 }
 
-/** File times are coarse, so the command's first write could otherwise leave them as they are. */
-const backdateMs = 1_000;
-const looksAtOnce = 8;
-
-export function stampOf(found: Stats, mtimeMs = found.mtimeMs): string {
+export function stampOf(found: Stats): string {
   if (found.isDirectory()) return "directory";
-  return [found.ino, found.size, found.mode, Math.round(mtimeMs)].join(" ");
+  return [found.ino, found.size, found.mode, Math.round(found.mtimeMs)].join(" ");
 }
 
-/** Lists a directory that has just been filled. `uploads` names the upload of each file. */
-export async function listInputs(
+/**
+ * Lists a directory that has just been filled. `uploads` names the upload of each file. All times
+ * end up in the past, so even the command's first write changes a stamp.
+ */
+export function listInputs(
   directory: string,
   uploads: ReadonlyMap<string, string>,
 ): Promise<ReadonlyMap<string, Input>> {
-  const inputs = new Map<string, Input>();
-  const prefixes = [""];
-  for (const prefix of prefixes) {
-    const names = await readdir(bytesOf(join(directory, prefix)), "buffer");
-    await mapConcurrent(names, looksAtOnce, async (name) => {
-      const path = prefix + nameOf(name);
-      const place = bytesOf(join(directory, path));
-      const found = await lstat(place);
-      // All files move by the same amount, so `make` sees them in the same order.
-      const time = new Date(found.mtimeMs - backdateMs);
-      if (found.isDirectory()) prefixes.push(`${path}/`);
-      else await lutimes(place, time, time);
-      inputs.set(path, { upload: uploads.get(path) ?? "", stamp: stampOf(found, time.getTime()) });
-    });
-  }
-  return inputs;
+  return backdateTree(directory, (found, path) => ({
+    upload: uploads.get(path) ?? "",
+    stamp: stampOf(found),
+  }));
 }
 
 export async function saveInputs(
