@@ -4,7 +4,7 @@ import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
 import type { Observer } from "../api/observer.ts";
-import type { CopyPlan, NewBlob, BlobRequests } from "../blobs.ts";
+import type { BlobRequests, CopyPlan, MissingBlobs, NewBlob } from "../blobs.ts";
 import { hasCode } from "../failures.ts";
 import { createPatience } from "../files/patience.ts";
 
@@ -14,30 +14,51 @@ const pollMs = 100;
 /** After that, the submission itself finds nodes for the copies. */
 const failedCopiesMax = 3;
 
-/** Sends these blobs unless the cluster has them. `task` says which node should get a copy. */
+/** Sends the blobs that the node has reported as missing. */
+export async function sendMissing(
+  client: BlobRequests,
+  blobs: readonly NewBlob[],
+  { missing, received }: MissingBlobs,
+  observer: Observer,
+): Promise<void> {
+  const wanted = blobs.filter(({ sha256 }) => missing.includes(sha256));
+  const total = bytesOfAll(wanted);
+  const patient = { ...observer, onNotice: firstOnly(observer.onNotice) };
+  let done = 0;
+  await mapConcurrent(wanted, sendsAtOnce, (blob) => {
+    let last = 0;
+    return sendBlob(client, blob, received && (received[blob.sha256] ?? 0), patient, (position) => {
+      done += position - last;
+      last = position;
+      observer.onProgress?.({ phase: "sending", done, total });
+    });
+  });
+}
+
+/** One outage breaks all transfers that are under way. */
+function firstOnly(onNotice: Observer["onNotice"]): Observer["onNotice"] {
+  let isSaid = false;
+  return (notice) => {
+    if (!isSaid) onNotice?.(notice);
+    isSaid = true;
+  };
+}
+
+/** Like `sendMissing`, and has the node copy them ahead. `task` says which node should get them. */
 export async function sendLargeBlobs(
   client: BlobRequests,
   blobs: readonly NewBlob[],
   task: Omit<CopyPlan, "blobs">,
   observer: Observer,
 ): Promise<void> {
-  const { missing, received } = await client.missingBlobs(blobs.map(({ sha256 }) => sha256));
+  const lacked = await client.missingBlobs(blobs.map(({ sha256 }) => sha256));
   const plan = { ...task, blobs: blobs.map(({ sha256, sizeBytes }) => ({ sha256, sizeBytes })) };
   // This refuses what would not fit.
   let copy = await client.copyBlobs(plan);
-  const wanted = blobs.filter(({ sha256 }) => missing.includes(sha256));
-  const positions = new Map<NewBlob, number>();
-  const total = bytesOfAll(wanted);
   const over = new AbortController();
-  const sent = mapConcurrent(wanted, sendsAtOnce, (blob) =>
-    sendBlob(client, blob, received?.[blob.sha256] ?? 0, observer, (position) => {
-      positions.set(blob, position);
-      const done = [...positions.values()].reduce((sum, bytes) => sum + bytes);
-      observer.onProgress?.({ phase: "sending", done, total });
-    }),
-  ).finally(() => over.abort());
+  const sent = sendMissing(client, blobs, lacked, observer).finally(() => over.abort());
   sent.catch(() => undefined);
-  while (copy.state !== "done" && wanted.length > 0) {
+  while (copy.state !== "done" && lacked.missing.length > 0) {
     await sleep(pollMs, undefined, over).catch(() => undefined);
     if (over.signal.aborted) break;
     // The upload reports what is wrong.
@@ -62,11 +83,14 @@ async function awaitCopy(client: BlobRequests, plan: CopyPlan, observer: Observe
   }
 }
 
-/** Sends one blob from `offset`, and continues it after a broken connection. */
+/**
+ * Sends one blob from `offset`, and continues it after a broken connection. Without an offset, the
+ * node is too old to continue a blob, and gets all of it again.
+ */
 export async function sendBlob(
   client: BlobRequests,
   blob: NewBlob,
-  offset: number,
+  offset: number | undefined,
   observer: Observer,
   onPosition: (position: number) => void = () => undefined,
 ): Promise<void> {
@@ -79,17 +103,15 @@ export async function sendBlob(
       yield chunk;
     }
   }
-  for (let start = offset, isKnown = true, mayRestart = true; ; isKnown = false) {
+  const isResumable = offset !== undefined && blob.sizeBytes >= limits.largeBytes;
+  for (let start = offset ?? 0, isKnown = true, mayRestart = true; ; isKnown = false) {
     try {
       if (!isKnown) {
         const { missing, received } = await client.missingBlobs([sha256]);
         if (missing.length === 0) return;
         start = received?.[sha256] ?? 0;
       }
-      return await client.putBlob(
-        { ...blob, read },
-        blob.sizeBytes < limits.largeBytes ? undefined : start,
-      );
+      return await client.putBlob({ ...blob, read }, isResumable ? start : undefined);
     } catch (error) {
       // The node drops a beginning that turns out to be damaged.
       if (start > 0 && mayRestart && hasCode(error, "UPLOAD_INVALID")) mayRestart = false;

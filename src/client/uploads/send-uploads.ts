@@ -6,14 +6,14 @@ import { privateFilesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
 import type { Observer } from "../api/observer.ts";
-import type { CopyPlan, NewBlob, Upload, BlobRequests } from "../blobs.ts";
+import type { CopyPlan, Upload, BlobRequests } from "../blobs.ts";
 import { hasCode } from "../failures.ts";
 import type { Http } from "../http.ts";
 import type { UploadFile } from "../multipart.ts";
 import { policies, withRetries } from "../retry.ts";
 import { cached } from "./file-cache.ts";
 import type { SentFile } from "./local-file.ts";
-import { sendLargeBlobs } from "./send-blobs.ts";
+import { sendLargeBlobs, sendMissing } from "./send-blobs.ts";
 import {
   contentsOf,
   readSources,
@@ -71,8 +71,10 @@ export async function sendUploads<T>(
   const isOld = node.received === undefined;
   const contents = await hashAll(contentsOf(sources, node.bytesMax), options);
   const blobs = [...new Map(contents.map((content) => [content.sha256, content])).values()];
-  if (isOld || bytesOfAll(blobs) < limits.largeBytes) await sendAll(client, blobs, repeat, options);
-  else await sendLargeBlobs(client, blobs, options.task ?? {}, options);
+  if (isOld || bytesOfAll(blobs) < limits.largeBytes) {
+    const lacked = await repeat(() => client.missingBlobs(blobs.map(({ sha256 }) => sha256)));
+    await sendMissing(client, blobs, lacked, options);
+  } else await sendLargeBlobs(client, blobs, options.task ?? {}, options);
   for (const { files, sha256 } of contents) {
     for (const [path, file] of files) options.sent?.set(path, { ...file, upload: sha256 });
   }
@@ -112,27 +114,6 @@ async function hashAll(
     hashed.push({ ...content, sha256 });
   }
   return hashed;
-}
-
-async function sendAll(
-  client: BlobTarget,
-  blobs: readonly NewBlob[],
-  repeat: Repeat,
-  { onProgress }: Observer,
-): Promise<void> {
-  const { missing } = await repeat(() => client.missingBlobs(blobs.map(({ sha256 }) => sha256)));
-  const wanted = blobs.filter(({ sha256 }) => missing.includes(sha256));
-  const total = bytesOfAll(wanted);
-  let done = 0;
-  async function* read(blob: NewBlob): AsyncGenerator<Uint8Array> {
-    for await (const chunk of blob.read()) {
-      done += chunk.length;
-      onProgress?.({ phase: "sending", done, total });
-      yield chunk;
-    }
-  }
-  for (const blob of wanted)
-    await repeat(() => client.putBlob({ ...blob, read: () => read(blob) }));
 }
 
 /** A 0.1.0 node takes only single files, as multipart parts. */
