@@ -65,18 +65,52 @@ async function fetchBlob(
   return fetched;
 }
 
-async function fetchFromAny(
+function fetchFromAny(
   deps: FetchBlobsDeps,
   file: Wanted,
   nodes: readonly NodeId[],
 ): Promise<readonly NodeId[]> {
-  const { ports, members } = deps;
+  return askInTurn(deps, nodes, file, async (ask) => {
+    const offset = deps.ports.files.heldBytes(file.sha256);
+    const result = await fetchFrom(deps, ask, file, offset);
+    // The damage may be in the part that was already here.
+    return result === "damaged" && offset > 0 ? fetchFrom(deps, ask, file, 0) : result;
+  });
+}
+
+/** Requests bytes from one node. Undefined if it does not have them. */
+type Ask = (request: BulkRequest) => Promise<AsyncIterable<Uint8Array> | undefined>;
+
+/** `unknown` means that the node may still have the file. */
+type Fetched = "stored" | "absent" | "damaged" | "unknown";
+
+/**
+ * Calls `fetch` for one node after another, until it has stored the file. Otherwise returns the
+ * nodes that might have the file, because they were unreachable or the transfer failed.
+ */
+export async function askInTurn(
+  { ports, members }: FetchBlobsDeps,
+  nodes: readonly NodeId[],
+  { sha256 }: Wanted,
+  fetch: (ask: Ask) => Promise<Fetched>,
+): Promise<readonly NodeId[]> {
+  async function fetchOn(node: NodeId): Promise<Fetched> {
+    const reader = new AbortController();
+    try {
+      return await fetch(async (request) => {
+        const { head, body } = await requestBulk(ports, node, request, reader);
+        return head === ("bytes" satisfies BulkAnswer) ? body : undefined;
+      });
+    } catch (error) {
+      ports.log.info("failed to fetch an upload", { node, sha256, error });
+      return "unknown";
+    } finally {
+      reader.abort();
+    }
+  }
   const unreachable: NodeId[] = [];
   for (const node of nodes) {
-    const offset = ports.files.heldBytes(file.sha256);
-    let result = members.isAlive(node) ? await fetchFrom(deps, node, file, offset) : "unknown";
-    // The damage may be in the part that was already here.
-    if (result === "damaged" && offset > 0) result = await fetchFrom(deps, node, file, 0);
+    const result = members.isAlive(node) ? await fetchOn(node) : "unknown";
     if (result === "stored") return [];
     if (result === "unknown" && !members.isRetired(node)) unreachable.push(node);
   }
@@ -85,30 +119,18 @@ async function fetchFromAny(
 
 async function fetchFrom(
   { ports, options }: FetchBlobsDeps,
-  node: NodeId,
+  ask: Ask,
   { sha256, sizeBytes }: Wanted,
   offset: number,
-): Promise<"stored" | "absent" | "damaged" | "unknown"> {
-  const reader = new AbortController();
+): Promise<Fetched> {
   const bytesMax = sizeBytes ?? options.uploadBytesMax;
-  async function ask(request: BulkRequest): Promise<AsyncIterable<Uint8Array> | undefined> {
-    const { head, body } = await requestBulk(ports, node, request, reader);
-    return head === ("bytes" satisfies BulkAnswer) ? body : undefined;
-  }
-  try {
-    // A node of version 0.2.0 has no slices.
-    const rest = offset > 0 && (await ask({ kind: "slice", sha256, start: offset, end: bytesMax }));
-    const body = rest || (await ask({ kind: "blob", sha256 }));
-    if (body === undefined) return "absent";
-    const isLarge = bytesMax >= (options.largeBytes ?? limits.largeBytes);
-    const expected = isLarge ? { sha256, sizeBytes, offset } : undefined;
-    const chunks = rest || !expected || offset === 0 ? body : skipBytes(body, offset);
-    const stored = await ports.files.storeBlob(chunks, bytesMax, expected);
-    return stored.sha256 === sha256 ? "stored" : "damaged";
-  } catch (error) {
-    ports.log.info("failed to fetch an upload", { node, sha256, error });
-    return "unknown";
-  } finally {
-    reader.abort();
-  }
+  // A node of version 0.2.0 has no slices.
+  const rest = offset > 0 && (await ask({ kind: "slice", sha256, start: offset, end: bytesMax }));
+  const body = rest || (await ask({ kind: "blob", sha256 }));
+  if (body === undefined) return "absent";
+  const isLarge = bytesMax >= (options.largeBytes ?? limits.largeBytes);
+  const expected = isLarge ? { sha256, sizeBytes, offset } : undefined;
+  const chunks = rest || !expected || offset === 0 ? body : skipBytes(body, offset);
+  const stored = await ports.files.storeBlob(chunks, bytesMax, expected);
+  return stored.sha256 === sha256 ? "stored" : "damaged";
 }

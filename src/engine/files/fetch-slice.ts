@@ -1,9 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { NodeId } from "../../core/ids.ts";
-import type { BulkAnswer } from "../../core/peer/bulk.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
-import { requestBulk } from "../membership/request-bulk.ts";
-import { everyNode, type FetchBlobsDeps } from "./fetch-blobs.ts";
+import { askInTurn, everyNode, type FetchBlobsDeps } from "./fetch-blobs.ts";
 
 /** A tar file ends with two blocks of zeros. */
 export const tarEndBytes = 1_024;
@@ -17,7 +14,7 @@ export async function fetchSlice(
   deps: FetchBlobsDeps,
   { slice, ...whole }: FileReference,
 ): Promise<FileReference | undefined> {
-  const { ports, options, members } = deps;
+  const { ports, options } = deps;
   if (slice === undefined) return whole;
   const [{ sha256, path }, [start, end]] = [whole, slice];
   async function store(chunks: AsyncIterable<Uint8Array>): Promise<FileReference | undefined> {
@@ -26,27 +23,16 @@ export async function fetchSlice(
     await ports.files.releaseBlob(blob.sha256);
     return blob.sizeBytes === sizeBytes ? { ...whole, ...blob } : undefined;
   }
-  async function fetchFrom(node: NodeId): Promise<FileReference | "absent" | undefined> {
-    const reader = new AbortController();
-    try {
-      const request = { kind: "slice", sha256, start, end } as const;
-      const { head, body } = await requestBulk(ports, node, request, reader);
-      return head === ("bytes" satisfies BulkAnswer) ? await store(body) : "absent";
-    } catch (error) {
-      ports.log.info("failed to fetch a part of an output", { node, sha256, error });
-      return undefined;
-    } finally {
-      reader.abort();
-    }
-  }
   if (await ports.files.checkBlob(sha256)) return store(ports.files.readBlob(sha256, slice));
-  let isGone = true;
-  for (const node of everyNode(deps).filter((id) => id !== options.nodeId)) {
-    const found = members.isAlive(node) ? await fetchFrom(node) : undefined;
-    if (typeof found === "object") return found;
-    isGone &&= found === "absent" || members.isRetired(node);
-  }
-  if (!isGone) return undefined;
+  let stored: FileReference | undefined;
+  const others = everyNode(deps).filter((id) => id !== options.nodeId);
+  const unreachable = await askInTurn(deps, others, whole, async (ask) => {
+    const body = await ask({ kind: "slice", sha256, start, end });
+    if (body === undefined) return "absent";
+    stored = await store(body);
+    return stored === undefined ? "unknown" : "stored";
+  });
+  if (stored !== undefined || unreachable.length > 0) return stored;
   const message = `no node has the files for ${path} any more; submit the task again.`;
   throw new BlanketError("FILE_UNKNOWN", message, { path });
 }
