@@ -35,6 +35,9 @@ export interface DirectoryPlan {
   readonly dropsPrevious?: true;
 }
 
+/** Releases up to 0.3.0 packed outputs `undated`: without times, and with normalized links. */
+export type OutputsFormat = "dated" | "undated";
+
 export type PackedOutputs =
   | { readonly kind: "packed"; readonly blob: StoredBlob }
   /** These patterns match nothing, so nothing was stored. */
@@ -183,8 +186,8 @@ export interface Files extends BlobFiles {
    */
   open(id: TaskId, path: string, attempt?: number): Promise<ResultNode | undefined>;
   /**
-   * Streams the task's directory as a tar.gz; equal files give equal bytes. Undefined if there is
-   * no directory. @throws STORE_UNAVAILABLE during iteration
+   * Streams the task's directory as a tar.gz; equal files and times give equal bytes. Undefined if
+   * there is no directory. @throws STORE_UNAVAILABLE during iteration
    */
   pack(
     id: TaskId,
@@ -204,7 +207,7 @@ export interface Files extends BlobFiles {
   unpack(id: TaskId, archive: AsyncIterable<Uint8Array>, quota: UnpackQuota): Promise<void>;
   /**
    * Stores the files that `patterns` select (`core/output/select.ts`) as an uncompressed tar blob.
-   * Equal files give equal bytes. Never follows a symbolic link out of the directory.
+   * Equal files and times give equal bytes. Never follows a symbolic link out of the directory.
    * @throws FILE_UNKNOWN if a selected file cannot be packed, UPLOAD_TOO_LARGE, STORE_UNAVAILABLE
    */
   packOutputs(
@@ -212,6 +215,7 @@ export interface Files extends BlobFiles {
     attempt: number,
     patterns: readonly string[],
     bytesMax: number,
+    format?: OutputsFormat,
   ): Promise<PackedOutputs>;
   /**
    * Whether the attempt's directory may have an entry `blanket.output`. Synchronous, so that an

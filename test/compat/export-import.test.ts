@@ -7,6 +7,7 @@ import {
   current,
   firstRelease,
   releases,
+  releasesSince,
   runCli,
   runCliJson,
   startNode,
@@ -55,6 +56,22 @@ describe.each(releases)("$version", (release) => {
     expect(await getText(target, `/task/${error.id}/log/raw`)).toBe("broken\n");
   });
 });
+
+test.each(releasesSince("0.2.0"))(
+  "a dependent gets the outputs of a task that $version exported",
+  async (release) => {
+    const [source, target] = await Promise.all([start(release), start(current)]);
+    const command = "mkdir out; echo frogs > out/a; ln -s ./a out/link";
+    const { id } = await source.submit(script(command, { name: "maker", outputs: ["out"] }));
+    await source.reaches(id, "SUCCESS");
+    const backup = join(await tempDirectory(), "backup");
+    await runCliJson(release, ["export", backup, "--url", source.url]);
+    await runCliJson(current, ["import", backup, "--url", target.url]);
+    const dependent = await target.submit(script("cat inputs/maker/out/link", { after: [id] }));
+    await target.reaches(dependent.id, "SUCCESS");
+    expect(await getText(target, `/task/${dependent.id}/log/raw`)).toBe("frogs\n");
+  },
+);
 
 test("0.1.0 refuses unfinished tasks, as a CLI and as a node", async () => {
   const [source, oldNode, newNode] = await Promise.all([current, firstRelease, current].map(start));

@@ -121,17 +121,13 @@ export function describePacking(name: string, open: () => Promise<FilesHarness>)
       expect(await keptIn(files)).toStrictEqual(tasks);
     });
 
-    it("is packed whole, and the same files make the same bytes", async () => {
+    it("is packed whole and sorted, and always into the same bytes", async () => {
       const { files, write } = await open();
-      for (const [task, first] of [
-        [id, "b.txt"],
-        [other, "a/deep/x"],
-      ] as const) {
-        await files.prepare(plan({ id: task }));
-        for (const path of [first, "b.txt", "a/deep/x"]) await write(task, path, `in ${path}`);
-      }
+      await files.prepare(plan());
+      for (const path of ["b.txt", "a/deep/x"]) await write(id, path, `in ${path}`);
       const packed = await packedBytes(await files.pack(id));
-      expect(await packedBytes(await files.pack(other))).toEqual(packed);
+      expect(await packedBytes(await files.pack(id))).toEqual(packed);
+      expect(gunzipSync(packed).toString()).toMatch(/in a\/deep\/x.*in b\.txt/s);
       const directory = await tempDirectory();
       const unpacked = await unpackArchive(chunksOf(packed), directory);
       expect(unpacked).toEqual({ files: 2, bytes: 19, leftOut: 0 });

@@ -11,6 +11,7 @@ import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { logOrderName } from "../../core/log/order.ts";
 import { logRest } from "../../core/log/rest.ts";
+import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 import { hasHole, holeAt, isHoleMark } from "./log-holes.ts";
 import { openResult } from "./open-result.ts";
@@ -25,6 +26,8 @@ interface Walk {
   readonly root: string;
   readonly omit: OnOmission;
   readonly select?: Selection | undefined;
+  /** The time of a shared input, which is not that of its inode. */
+  readonly ownTime?: (path: string, found: Stats) => number | undefined;
 }
 
 /**
@@ -38,7 +41,8 @@ export async function* archiveEntries(walk: Walk, below = ""): AsyncGenerator<Ar
   for (let next = 0; next < names.length; next += looksAtOnce) {
     const paths = names.slice(next, next + looksAtOnce).map((name) => join(below, name));
     for (const look of await Promise.all(paths.map((path) => lookAt(walk, path)))) {
-      const { entry, isWanted, omitted } = look;
+      const { isWanted, omitted, modifiedAt } = look;
+      const entry = look.entry && { ...look.entry, modifiedAt };
       omitted.forEach((omission) => walk.omit(omission));
       if (entry?.kind === "directory")
         yield* withParent(entry, archiveEntries(walk, entry.path), isWanted);
@@ -54,16 +58,18 @@ const smallBytesMax = 64 * 1024;
 interface Look {
   readonly entry: ArchiveEntry | undefined;
   readonly isWanted: boolean;
+  readonly modifiedAt: number | undefined;
   /** Reported later, to keep their order. */
   readonly omitted: readonly Omission[];
 }
 
-async function lookAt({ root, select }: Walk, path: string): Promise<Look> {
+async function lookAt({ root, select, ownTime }: Walk, path: string): Promise<Look> {
   const omitted: Omission[] = [];
   const walk: Walk = { root, omit: (omission) => omitted.push(omission) };
   const found = await readable(walk, path, lstatBelow(root, join(root, path)));
   const choice = found && select?.(path, found);
-  const look = { entry: undefined, isWanted: choice !== "unwanted", omitted };
+  const modifiedAt = found && (ownTime?.(path, found) ?? modifiedAtOf(found));
+  const look = { entry: undefined, isWanted: choice !== "unwanted", modifiedAt, omitted };
   if (found?.isDirectory() === true)
     return { ...look, entry: { kind: "directory", path, closedBits: closedBitsOf(found.mode) } };
   if (found === undefined || choice === "unwanted") return look;

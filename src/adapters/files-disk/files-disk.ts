@@ -124,9 +124,9 @@ function outputAccess(
   { pathOf }: TaskDirectories,
 ): Pick<Files, "packOutputs" | "hasResultFile" | "pathExists"> {
   return {
-    async packOutputs(id, attempt, patterns, bytesMax) {
+    async packOutputs(id, attempt, patterns, bytesMax, format) {
       const { packOutputs } = await import("./outputs.ts");
-      return packOutputs(blobs, pathOf(id, attempt), patterns, bytesMax);
+      return packOutputs(blobs, pathOf(id, attempt), patterns, bytesMax, format);
     },
     hasResultFile(id, attempt) {
       try {

@@ -46,7 +46,7 @@ export async function* withLiveEntries(
     const hole = holeAt(directory, path);
     const isCut = hole !== undefined && hole.to <= file.sizeBytes;
     const { sizeBytes, read } = isCut ? logRest(file, 0, hole) : file;
-    yield { kind: "file", path, sizeBytes, isExecutable: false, read };
+    yield { kind: "file", path, sizeBytes, isExecutable: false, modifiedAt: file.modifiedAt, read };
   }
   for await (const entry of entries) {
     if (!live.has(entry.path.split("/", 1)[0] ?? "")) yield entry;

@@ -6,8 +6,9 @@ import { tarOf } from "../../archive/pack.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
+import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { selectOutputs, type SelectedEntry } from "../../core/output/select.ts";
-import type { PackedOutputs } from "../../ports/files.ts";
+import type { OutputsFormat, PackedOutputs } from "../../ports/files.ts";
 import { namesIn } from "./archive-entries.ts";
 import type { Blobs } from "./blobs/blobs.ts";
 import { diskFault, ifAccessible } from "./fault.ts";
@@ -21,6 +22,7 @@ export async function packOutputs(
   root: string,
   patterns: readonly string[],
   bytesMax: number,
+  format: OutputsFormat = "dated",
 ): Promise<PackedOutputs> {
   // A task may have deleted its directory, or replaced it with a link.
   if (!exists(root) || !(await lstatBelow(root, root)).isDirectory()) {
@@ -32,15 +34,29 @@ export async function packOutputs(
       (await reading(root, path, lstatBelow(root, join(root, path)))).isDirectory(),
   });
   if (unmatched.length > 0) return { kind: "unmatched", patterns: unmatched };
-  return { kind: "packed", blob: await blobs.storeBlob(tarOf(entriesOf(root, entries)), bytesMax) };
+  const tar = tarOf(entriesOf(root, entries, format));
+  return { kind: "packed", blob: await blobs.storeBlob(tar, bytesMax) };
 }
 
 async function* entriesOf(
   root: string,
   selected: readonly SelectedEntry[],
+  format: OutputsFormat,
 ): AsyncGenerator<ArchiveEntry> {
   const paths = new Set(selected.map(({ path }) => path));
-  for (const path of paths) yield await reading(root, path, entryAt(root, path, paths));
+  for (const { path, isSelected } of selected) {
+    const entry = await reading(root, path, entryAt(root, path, paths));
+    if (format === "undated") yield undated(entry);
+    // The time of a mere parent depends on other files, which must not change the hash.
+    else yield isSelected ? entry : { ...entry, modifiedAt: undefined };
+  }
+}
+
+function undated(entry: ArchiveEntry): ArchiveEntry {
+  if (entry.kind !== "link") return { ...entry, modifiedAt: undefined };
+  const from = posix.dirname(`/${entry.path}`);
+  const target = posix.relative(from, posix.resolve(from, entry.target)) || ".";
+  return { kind: "link", path: entry.path, target };
 }
 
 /** A link stays a link if its target is packed too. Otherwise it becomes the file it points to. */
@@ -50,13 +66,15 @@ async function entryAt(
   packed: ReadonlySet<string>,
 ): Promise<ArchiveEntry> {
   const found = await lstatBelow(root, join(root, path));
-  if (found.isDirectory()) return { kind: "directory", path, closedBits: closedBitsOf(found.mode) };
+  const modifiedAt = modifiedAtOf(found);
+  if (found.isDirectory())
+    return { kind: "directory", path, closedBits: closedBitsOf(found.mode), modifiedAt };
   if (found.isFile()) return fileAt(root, path, found.mode, "changed while it was being packed");
   if (!found.isSymbolicLink()) throw refused(path, "is a pipe, a socket or a device");
   const target = innerLinkTarget(root, path, await atEntry(root, join(root, path), linkTarget));
   if (target === undefined) throw refused(path, "is a link that leaves the task's directory");
   const destination = posix.join(posix.dirname(path), target);
-  if (packed.has(destination)) return { kind: "link", path, target };
+  if (packed.has(destination)) return { kind: "link", path, target, modifiedAt };
   const behind = await ifAccessible(root, lstatBelow(root, join(root, destination)));
   const why = "is a link that does not lead to a file in the task's directory";
   return fileAt(root, path, behind?.isFile() === true ? behind.mode : 0, why);
@@ -72,7 +90,8 @@ async function fileAt(
   const file = await openResult(root, path);
   if (file?.kind !== "file") throw refused(path, whyNot);
   const { sizeBytes, read } = file;
-  return { kind: "file", path, sizeBytes, ...accessOf(mode), read };
+  const modifiedAt = modifiedAtOf({ mtimeMs: file.modifiedAt });
+  return { kind: "file", path, sizeBytes, ...accessOf(mode), modifiedAt, read };
 }
 
 async function reading<T>(root: string, path: string, read: Promise<T>): Promise<T> {

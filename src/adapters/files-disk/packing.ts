@@ -1,3 +1,4 @@
+import type { Stats } from "node:fs";
 import { lstat, readFile } from "node:fs/promises";
 
 import { createOmissionList, parseOmissions, type Omissions } from "../../archive/omissions.ts";
@@ -10,7 +11,7 @@ import type { Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { archiveEntries, type Selection } from "./archive-entries.ts";
 import { diskFault, guarded, ifAccessible, ifExists } from "./fault.ts";
-import { readInputs } from "./inputs/input-list.ts";
+import { readInputs, type InputList } from "./inputs/input-list.ts";
 import type { Donors } from "./inputs/share-inputs.ts";
 import { exists, hasLiveLog, inputListPath, omissionsPath } from "./live-files.ts";
 import { withLiveEntries } from "./live-results.ts";
@@ -37,7 +38,13 @@ export function createPacking(
       const note = omissionsPath(path);
       const notCopied = parseOmissions((await ifExists(note, readFile(note, "utf8"))) ?? "");
       if (notCopied !== undefined) omitted.addAll(notCopied);
-      const walk = { root: path, omit: omitted.add, select: await selectionOf(path, part) };
+      const list = await readInputs(path);
+      const walk = {
+        root: path,
+        omit: omitted.add,
+        select: selectionOf(list, part),
+        ownTime: (entry: string, found: Stats) => list?.unchanged(entry, found)?.modifiedAt,
+      };
       const entries = withLiveEntries(path, archiveEntries(walk));
       yield* skipBytes(
         packArchive(entries, () => logged(log, id, omitted.result())),
@@ -56,7 +63,7 @@ export function createPacking(
     async tarBytes(id, attempt, part = {}) {
       const path = directories.pathOf(id, attempt);
       const until = clock.monotonic() + limits.archiveMeasureMsMax;
-      const select = await selectionOf(path, part);
+      const select = selectionOf(await readInputs(path), part);
       if (part.changed && select === undefined) throw changesUnknown();
       // Packing reports read errors.
       return tarBytesOf(path, () => clock.monotonic() >= until, select).catch(() => undefined);
@@ -102,12 +109,11 @@ function createTurns() {
   return { sharing, inTurn };
 }
 
-async function selectionOf(
-  directory: string,
+function selectionOf(
+  list: InputList | undefined,
   { changed = false, have = [] }: ArchivePart,
-): Promise<Selection | undefined> {
-  const list = changed || have.length > 0 ? await readInputs(directory) : undefined;
-  if (list === undefined) return undefined;
+): Selection | undefined {
+  if (list === undefined || (!changed && have.length === 0)) return undefined;
   const had = new Set(have);
   return (path, found) => {
     const upload = list.unchanged(path, found)?.upload.slice(0, uploadPrefixChars);

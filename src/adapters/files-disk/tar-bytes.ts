@@ -11,6 +11,8 @@ import { logSize } from "./logs.ts";
 import { lstatBelow } from "./owner-access.ts";
 
 const looksAtOnce = 32;
+/** An entry's header, and the extended header with its time. */
+const headerBytes = 3 * blockBytes;
 
 /**
  * Estimates the size of a directory's tar, or returns undefined once `isLate`. It opens no files,
@@ -29,7 +31,7 @@ export async function tarBytesOf(
       if (isLate()) return;
       const path = join(directory, name);
       const found = await lstatBelow(root, path).catch(() => undefined);
-      bytes += blockBytes;
+      bytes += headerBytes;
       if (found?.isFile() === true && !select?.(relative(root, path), found)) {
         const packed = leftBytes(found.size, holeAt(root, relative(root, path)));
         bytes += packed + padding(packed).length;
@@ -44,5 +46,5 @@ export async function tarBytesOf(
 function liveLogBytes(root: string): number {
   if (!hasLiveLog(root)) return 0;
   const sizes = logStreams.map((each) => leftBytes(logSize(root, each), readHole(root, each)));
-  return sizes.reduce((sum, size) => sum + blockBytes + size + padding(size).length, 0);
+  return sizes.reduce((sum, size) => sum + headerBytes + size + padding(size).length, 0);
 }

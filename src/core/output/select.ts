@@ -18,6 +18,8 @@ export interface SelectedEntry {
   readonly isDirectory: boolean;
   /** A pattern matches it, and none of the directories above it. */
   readonly isMatch: boolean;
+  /** False for a directory that is there only because something in it is selected. */
+  readonly isSelected: boolean;
 }
 
 export interface Selection {
@@ -130,7 +132,7 @@ async function visit(
     const isSelected = isInside || ended.length > 0;
     const path = directory === "" ? name : `${directory}/${name}`;
     const isDirectory = await source.isDirectory(path);
-    const count = entries.push({ path, isDirectory, isMatch: isSelected && !isInside });
+    const count = entries.push({ path, isDirectory, isSelected, isMatch: isSelected && !isInside });
     if (count > limits.treeEntriesMax) throw tooMany();
     if (isDirectory) await visit(walk, path, next, isSelected);
     // A directory that is not selected stays only as the parent of something that is.

@@ -5,6 +5,7 @@ import type { ImportedTaskBody } from "../../core/task/exported-task.ts";
 import { holderOf, withoutHoldings } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { PackedAttempt } from "../../ports/control/export-import.ts";
+import type { OutputsFormat } from "../../ports/files.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { inSuccesses, readReport, storeResults } from "../execution/collect-pack.ts";
 import { storeText } from "../files/blob-text.ts";
@@ -60,7 +61,10 @@ export function importTask(
   });
 }
 
-/** Equal files give an equal blob, so the tarball supplies the inputs of new dependents. */
+/**
+ * Equal files and times give an equal blob, so the tarball supplies the inputs of new dependents.
+ * The record does not say which release packed the outputs, so both formats are tried.
+ */
 async function repackOutputs({ ports }: ImportTaskDeps, record: TaskRecord) {
   const [{ files }, { id, decided }] = [ports, record];
   const { member, outputs: declared = [] } = decided.spec;
@@ -70,15 +74,17 @@ async function repackOutputs({ ports }: ImportTaskDeps, record: TaskRecord) {
   if (report) await storeResults(ports, report);
   if (blob === undefined) return;
   const outputs = report ? inSuccesses(report, declared) : declared;
-  const pack = (patterns: readonly string[]) =>
-    files.packOutputs(id, attempt, patterns, blob.sizeBytes).catch((error: unknown) => {
+  const pack = (patterns: readonly string[], format: OutputsFormat) =>
+    files.packOutputs(id, attempt, patterns, blob.sizeBytes, format).catch((error: unknown) => {
       // The tarball was replaced with one that has other files.
       if (error instanceof BlanketError && error.code !== "STORE_UNAVAILABLE") return undefined;
       throw error;
     });
-  const packed = await pack(outputs);
-  if (packed?.kind === "unmatched")
-    await pack(outputs.filter((each) => !packed.patterns.includes(each)));
+  const first = await pack(outputs, "dated");
+  const absent = first?.kind === "unmatched" ? first.patterns : [];
+  const present = outputs.filter((each) => !absent.includes(each));
+  const dated = absent.length === 0 ? first : await pack(present, "dated");
+  if (dated?.kind !== "packed" || dated.blob.sha256 !== blob.sha256) await pack(present, "undated");
 }
 
 async function storePlan(

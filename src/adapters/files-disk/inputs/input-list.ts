@@ -13,6 +13,8 @@ export interface Input {
   /** The hash of the upload that provided it. Empty for an include or a directory. */
   readonly upload: string;
   readonly stamp: string;
+  /** Its own time, if it is now a hard link to another task's file. */
+  readonly modifiedAt?: number;
 }
 
 /**

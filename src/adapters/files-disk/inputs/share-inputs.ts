@@ -1,10 +1,12 @@
 // Ended attempts share their unchanged inputs by hard links, so that a job that is run again and
 // again keeps one copy of them. Blobs are never linked, because later tasks are filled from them.
 
-import { constants, type Stats } from "node:fs";
-import { chown, copyFile, link, lstat, rename, rm, utimes } from "node:fs/promises";
-import { join } from "node:path";
+import type { Stats } from "node:fs";
+import { chown, link, lstat, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
 
+import { copyWithHoles, setModifiedAt } from "../../../archive/write-file.ts";
+import { modifiedAtOf } from "../../../core/output/file-times.ts";
 import { ifAccessible } from "../fault.ts";
 import { inputListPath } from "../live-files.ts";
 import { isRoot, systemError } from "../other-user.ts";
@@ -32,7 +34,8 @@ export async function shareInputs(directory: string, donors: Donors): Promise<vo
     if (found === undefined || input === undefined) continue;
     const donor = found.isFile() && found.nlink === 1 ? await donorOf(input.upload) : undefined;
     const stamp = donor && (await replace(directory, path, { ...input, found }, donor));
-    unchanged.set(path, { ...input, stamp: stamp ?? input.stamp });
+    const modifiedAt = input.modifiedAt ?? modifiedAtOf(found);
+    unchanged.set(path, stamp === undefined ? input : { ...input, stamp, modifiedAt });
   }
   await saveInputs(directory, unchanged, "shared");
   for (const { upload } of unchanged.values()) {
@@ -51,27 +54,42 @@ export async function unshareInputs(directory: string): Promise<void> {
     const input = found && list.unchanged(path, found);
     if (found === undefined || input === undefined) continue;
     const isShared = list.stage === "shared" && found.isFile() && found.nlink > 1;
-    const stamp = isShared ? await separate(directory, path, found) : input.stamp;
-    unchanged.set(path, { ...input, stamp });
+    const { upload, modifiedAt = modifiedAtOf(found) } = input;
+    const isOwn = !isShared && modifiedAt === modifiedAtOf(found);
+    const stamp = isOwn ? input.stamp : await separate(directory, path, found, modifiedAt);
+    unchanged.set(path, { upload, stamp });
   }
   await saveInputs(directory, unchanged, "entered");
 }
 
 /** Replaces a file with a copy, and returns its stamp. */
-async function separate(directory: string, path: string, found: Stats): Promise<string> {
+async function separate(
+  directory: string,
+  path: string,
+  found: Stats,
+  modifiedAt: number,
+): Promise<string> {
   const [spare, copy] = [`${inputListPath(directory)}.new`, `${inputListPath(directory)}.copy`];
   try {
     await atEntry(directory, join(directory, path), (from) => link(from, spare));
     if ((await lstat(spare)).ino !== found.ino) throw systemError("EAGAIN");
-    await copyFile(spare, copy, constants.COPYFILE_FICLONE);
+    await copyWithHoles(spare, copy);
     if (isRoot()) await chown(copy, found.uid, found.gid);
-    await utimes(copy, found.atime, found.mtime);
+    setModifiedAt(copy, modifiedAt);
     const stamp = stampOf(await lstat(copy));
-    await atEntry(directory, join(directory, path), (to) => rename(copy, to));
+    await moveOver(directory, path, copy);
     return stamp;
   } finally {
     await Promise.all([spare, copy].map((each) => rm(each, { force: true })));
   }
+}
+
+/** Replaces the file at `path` with `from`, and keeps the time of its directory. */
+async function moveOver(directory: string, path: string, from: string): Promise<void> {
+  const parent = dirname(join(directory, path));
+  const modifiedAt = modifiedAtOf(await lstatBelow(directory, parent));
+  await atEntry(directory, join(directory, path), (to) => rename(from, to));
+  await atEntry(directory, parent, async (place) => setModifiedAt(place, modifiedAt));
 }
 
 function donorReader(own: string, donors: Donors) {
@@ -100,7 +118,7 @@ async function replace(
     const twin = await lstat(spare);
     if (!donor.list.unchanged(path, twin) || twin.mode !== found.mode || twin.uid !== found.uid)
       throw new Error("the files differ");
-    await atEntry(directory, join(directory, path), (to) => rename(spare, to));
+    await moveOver(directory, path, spare);
     return stampOf(twin);
   } catch {
     // The file system may have no hard links, or either directory may be gone.

@@ -1,6 +1,7 @@
 /** A real disk: unchanged inputs are shared between ended attempts, and left out of archives. */
+import { execFileSync } from "node:child_process";
 import { appendFileSync, chmodSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 
@@ -9,9 +10,11 @@ import { describe, expect, it } from "vitest";
 import { createDiskFiles } from "../../../../src/adapters/files-disk/files-disk.ts";
 import { tarOf } from "../../../../src/archive/pack.ts";
 import { readTarball } from "../../../../src/archive/read-tar.ts";
+import { modifiedAtOf } from "../../../../src/core/output/file-times.ts";
 import { type ArchivePart, uploadPrefixChars } from "../../../../src/core/task/results.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
 import { createSilentLog } from "../../../doubles/silent-log.ts";
+import { eventually } from "../../../support/eventually.ts";
 import { blobPath, changeInPlace } from "../../../support/large-files.ts";
 import { taskIdAt } from "../../../support/stored.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";
@@ -40,6 +43,7 @@ async function open() {
       pack,
       inode: (path: string) => statSync(at(path)).ino,
       read: (path: string) => readFileSync(at(path), "utf8"),
+      times: () => ["single", "tree", "tree/a"].map((path) => modifiedAtOf(statSync(at(path)))),
       share: () => files.shareInputs(id, 1),
       async packed(part: ArchivePart) {
         const kinds: Record<string, string> = {};
@@ -57,6 +61,10 @@ async function open() {
 const changes: Record<string, (path: string) => unknown> = {
   "appended to": (path) => appendFileSync(path, "!"),
   "changed with the same size and time": changeInPlace,
+  "overwritten by cp -p": (path) =>
+    execFileSync("sh", ["-c", "printf toads > ../t; touch -r a ../t; cp -p ../t a; rm ../t"], {
+      cwd: dirname(path),
+    }),
   "made private": (path) => chmodSync(path, 0o400),
   replaced(path) {
     rmSync(path);
@@ -90,6 +98,25 @@ describe("sharing", () => {
     const contents = [before, changer, after].map((task) => task.read("tree/a"));
     expect(contents).toEqual(["frogs", content, "frogs"]);
     expect(changer.inode("tree/b")).toBe(before.inode("tree/b"));
+  });
+
+  it("keeps each task's own times in its tarball, and restores them for a shell", async () => {
+    const { files, start } = await open();
+    const first = await start();
+    await first.share();
+    // File times are coarse.
+    await eventually("the clock moves", () => Date.now() > Math.max(...first.times()) + 20);
+    const second = await start();
+    const times = second.times();
+    const tarball = await buffer(await second.pack({}));
+    await second.share();
+    expect(second.inode("tree/a")).toBe(first.inode("tree/a"));
+    expect(await buffer(await second.pack({}))).toEqual(tarball);
+    await files.remove(first.id);
+    await files.unshareInputs(second.id, 1);
+    expect(second.times()).toEqual(times);
+    expect(await buffer(await second.pack({}))).toEqual(tarball);
+    expect(await second.packed({ changed: true })).toEqual({});
   });
 
   it("waits until a download of the directory has ended", async () => {

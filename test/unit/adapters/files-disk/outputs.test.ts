@@ -10,6 +10,9 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 
 import { createDiskFiles } from "../../../../src/adapters/files-disk/files-disk.ts";
+import { tarOf } from "../../../../src/archive/pack.ts";
+import { setModifiedAt } from "../../../../src/archive/write-file.ts";
+import { modifiedAtOf } from "../../../../src/core/output/file-times.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
 import { createSilentLog } from "../../../doubles/silent-log.ts";
 import { taskIdAt } from "../../../support/stored.ts";
@@ -55,6 +58,49 @@ it("a link that leaves the directory is refused, directly or through another lin
   await rm(root, { recursive: true });
   await symlink(outside, root);
   expect(await pack("private")).toMatchObject({ kind: "unmatched" });
+});
+
+it("a dependent gets the times, and an unpacked tarball gives the same blob", async () => {
+  const { files, plan, root, pack } = await start();
+  await writeFile(join(root, "out/a"), "a");
+  await symlink("a", join(root, "out/link"));
+  const times = {
+    "out/a": 1_600_000_000_001,
+    "out/link": 1_500_000_000_999,
+    out: 1_400_000_000_000,
+  };
+  for (const [path, time] of Object.entries(times)) setModifiedAt(join(root, path), time);
+  const packed = await pack("out");
+  if (packed.kind !== "packed") throw new Error("nothing was packed");
+  const [dependent, imported] = [taskIdAt(2), taskIdAt(3)];
+  const upload = { path: ".", ...packed.blob, unpack: true } as const;
+  await files.prepare({ ...plan, id: dependent, files: [upload] });
+  for (const [path, time] of Object.entries(times))
+    expect(modifiedAtOf(await lstat(join(files.directoryOf(dependent), path))), path).toBe(time);
+  await files.prepare({ ...plan, id: imported });
+  const quota = { bytesMax: Infinity, usedBytes: 0 };
+  await files.unpack(imported, (await files.pack(plan.id)) ?? tarOf([]), quota);
+  expect(await files.packOutputs(imported, 1, ["out"], 100_000)).toStrictEqual(packed);
+});
+
+it("a file next to a checkpoint's file does not change the blob", async () => {
+  const { root, pack } = await start();
+  await writeFile(join(root, "out/model"), "weights");
+  setModifiedAt(join(root, "out"), 1_400_000_000_000);
+  const packed = await pack("out/model");
+  await writeFile(join(root, "out/scratch"), "");
+  expect(await pack("out/model")).toStrictEqual(packed);
+});
+
+it("the undated format has no times, and normalizes links", async () => {
+  const { files, plan, root } = await start();
+  await symlink("./../out/", join(root, "out/self"));
+  const directory = { kind: "directory", path: "out" } as const;
+  const tar = tarOf([directory, { kind: "link", path: "out/self", target: "." }]);
+  expect(await files.packOutputs(plan.id, 1, ["out"], 100_000, "undated")).toStrictEqual({
+    kind: "packed",
+    blob: await files.storeBlob(tar, Infinity),
+  });
 });
 
 it("a pipe is refused instead of left out", async () => {
