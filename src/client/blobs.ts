@@ -11,6 +11,10 @@ export interface Upload {
   readonly unpack?: boolean;
   readonly executable?: boolean;
   readonly private?: boolean;
+  /** Of a single file, in Unix milliseconds. */
+  readonly modifiedAt?: number;
+  /** The hash of the list of a tree's modification times. */
+  readonly times?: string;
 }
 
 export interface MissingBlobs {
@@ -19,6 +23,8 @@ export interface MissingBlobs {
   readonly bytesMax: number;
   /** The bytes that the node has of broken uploads. Absent if it is too old to continue them. */
   readonly received?: Readonly<Record<string, number>>;
+  /** Absent if the node is too old for `modifiedAt` and `times`. */
+  readonly keepsTimes?: boolean;
 }
 
 /** The blobs of a task that is about to be submitted, and what decides where it can run. */

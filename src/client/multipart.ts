@@ -11,6 +11,8 @@ export interface UploadFile {
   readonly path: string;
   /** Relative path with `/` separators. */
   readonly destination: string;
+  /** A temporary file, whose modification time means nothing. */
+  readonly isUndated?: boolean;
 }
 
 export interface Multipart {

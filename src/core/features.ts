@@ -23,6 +23,9 @@ export const commandsFeature = "commands";
 /** The node compares member lists by digest, and reads probes in their compact form. */
 export const compactProbesFeature = "compact-probes";
 
+/** Uploads with their modification times. The node also keeps the text of their links. */
+export const fileTimesFeature = "file-times";
+
 /** A fraction in `gpus`. */
 export const gpuSharesFeature = "gpu-shares";
 
@@ -118,6 +121,7 @@ export const supportedFeatures: readonly string[] = [
   rightsFeature,
   oomPolicyFeature,
   commandsFeature,
+  fileTimesFeature,
 ];
 
 /** A spec, or anything else that may require features. */

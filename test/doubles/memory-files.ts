@@ -82,12 +82,12 @@ export function createMemoryFiles(
   async function place(plan: DirectoryPlan): Promise<void> {
     if (plan.manifest) write(plan.id, plan.manifest.name, plan.manifest.text);
     for (const [glob, destination] of plan.include) include(plan, glob, destination);
-    for (const { path, sha256, unpack } of plan.files) {
+    for (const { path, sha256, unpack, isTimes } of plan.files) {
       const blob = blobs.get(sha256);
       if (blob === undefined) {
         throw new BlanketError("FILE_UNKNOWN", `the upload ${sha256} is not here.`, { sha256 });
       }
-      if (!unpack) write(plan.id, path, blob.bytes);
+      if (!unpack && !isTimes) write(plan.id, path, blob.bytes);
       for (const [inner, { bytes }] of unpack ? await untarred(blob.bytes, 0) : []) {
         write(plan.id, posix.join(path, inner), bytes);
       }

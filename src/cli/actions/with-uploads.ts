@@ -49,7 +49,7 @@ export async function withUploads<T>(
   try {
     const path = join(directory, "stdin");
     await pipeline(process.stdin, createWriteStream(path));
-    return await upload([...files, { path, destination: stdinFile }]);
+    return await upload([...files, { path, destination: stdinFile, isUndated: true }]);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }

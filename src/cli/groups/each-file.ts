@@ -84,7 +84,7 @@ export async function withEachFile<T>(
     const path = join(directory, "items");
     await writeFile(path, content, { mode });
     const items = isUploads ? { uploads: destination } : { each: destination };
-    return await submit(items, { path, destination });
+    return await submit(items, { path, destination, isUndated: true });
   } catch (error) {
     // The node knows the file only by the name of the upload.
     if (!(error instanceof BlanketError) || error.code !== "FIELD_INVALID") throw error;

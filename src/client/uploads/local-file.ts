@@ -17,7 +17,11 @@ export interface LocalFile {
 }
 
 /** An entry of a directory to upload. A file says where it is. */
-export type TreeEntry = ArchiveEntry & { readonly local?: LocalFile };
+export type TreeEntry = ArchiveEntry & {
+  readonly local?: LocalFile;
+  /** Its modification time. As `modifiedAt`, it would become part of the content. */
+  readonly time?: number;
+};
 
 /** A copy, so that the whole `Stats` is not kept for each file of a tree. */
 export function seenOf({ size, mtimeMs, ctimeMs, ino }: Stats): Seen {

@@ -7,6 +7,7 @@ import {
   readFileSync,
   readlinkSync,
   realpathSync,
+  type Stats,
 } from "node:fs";
 import { join, resolve } from "node:path";
 
@@ -19,6 +20,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
+import { modifiedAtOf } from "../../core/output/file-times.ts";
 import type { Observer } from "../api/observer.ts";
 import { ignoredByGit } from "./git-ignore.ts";
 import {
@@ -114,9 +116,9 @@ function scanEntry(scan: Scan, path: string, rules: readonly Rules[]): void {
   } else if (join(scan.realRoot, path) === scan.results) {
     scan.skipped.push(`${local}, because it holds the results of an earlier --get`);
   } else if (stats.isDirectory()) {
-    scanSubdirectory(scan, path, stats.mode, rules);
+    scanSubdirectory(scan, path, stats, rules);
   } else if (stats.isSymbolicLink()) {
-    scanLink(scan, path, nameOf(readlinkSync(bytesOf(local), "buffer")));
+    scanLink(scan, path, nameOf(readlinkSync(bytesOf(local), "buffer")), modifiedAtOf(stats));
   } else if (stats.isFile()) {
     accessSync(bytesOf(local), constants.R_OK);
     scan.entries.push(fileEntry({ path: local, seen: seenOf(stats) }, path, stats.mode));
@@ -129,17 +131,23 @@ function scanEntry(scan: Scan, path: string, rules: readonly Rules[]): void {
 /** A function of its own, so that the entry's closure does not keep the whole `Stats` alive. */
 function fileEntry(local: LocalFile, path: string, mode: number): TreeEntry {
   const read = (start?: number) => readUnchanged(local.path, local.seen, start);
-  return { kind: "file", path, sizeBytes: local.seen.size, ...accessOf(mode), read, local };
+  const time = modifiedAtOf(local.seen);
+  return { kind: "file", path, sizeBytes: local.seen.size, ...accessOf(mode), read, local, time };
 }
 
 /** A virtual environment links to the interpreter of the machine that made it. */
-function scanSubdirectory(scan: Scan, path: string, mode: number, rules: readonly Rules[]): void {
+function scanSubdirectory(scan: Scan, path: string, stats: Stats, rules: readonly Rules[]): void {
   const { entries, skipped, problems } = scan;
   const [local, counts] = [
     join(scan.root, path),
     [entries.length, skipped.length, problems.length],
   ];
-  entries.push({ kind: "directory", path, closedBits: closedBitsOf(mode) });
+  entries.push({
+    kind: "directory",
+    path,
+    closedBits: closedBitsOf(stats.mode),
+    time: modifiedAtOf(stats),
+  });
   scanDirectory(scan, `${path}/`, rules);
   if (problems.length === counts[2] || !existsSync(bytesOf(join(local, "pyvenv.cfg")))) return;
   for (const [index, list] of [entries, skipped, problems].entries())
@@ -147,13 +155,13 @@ function scanSubdirectory(scan: Scan, path: string, mode: number, rules: readonl
   skipped.push(`${local}, because a virtual environment works only on the machine that made it`);
 }
 
-function scanLink(scan: Scan, path: string, written: string): void {
+function scanLink(scan: Scan, path: string, written: string, time: number): void {
   // An absolute link may spell the root either way.
   const target =
     innerLinkTarget(scan.realRoot, path, written) ??
     innerLinkTarget(resolve(scan.root), path, written);
   if (target === undefined) report(scan, path, `a link to ${written}, outside the directory`);
-  else scan.entries.push({ kind: "link", path, target });
+  else scan.entries.push({ kind: "link", path, target, time });
 }
 
 /** Asks git about the tree and about each repository in it. Without git, reads `.gitignore`. */

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 
 import { BlanketError } from "../../core/errors.ts";
-import { privateFilesFeature } from "../../core/features.ts";
+import { fileTimesFeature, privateFilesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
 import type { Observer } from "../api/observer.ts";
@@ -21,6 +21,7 @@ import {
   type SourceOptions,
   type Sources,
 } from "./sources.ts";
+import { timeListsOf, withTimeLists } from "./tree-times.ts";
 
 /** Submits or edits the task, with `fields` in its body and `files` as multipart parts. */
 export type Send<T> = (
@@ -48,10 +49,26 @@ type Hashed = Content & { readonly sha256: string };
 /** The reads block, so hashing lets the rest of the program run after this much. */
 const blockingBytesMax = 4 * 1024 * 1024;
 
-/** The flags of an upload that an older node may lack, and what the user loses without them. */
-const optionalFlags = [
-  { flag: "executable", feature: "executable", loss: "will not be executable", mode: "+x" },
-  { flag: "private", feature: privateFilesFeature, loss: "will not stay private", mode: "go=" },
+/** The fields of an upload that an older node may lack, and what the user loses without them. */
+const optionalFields = [
+  {
+    fields: ["executable"],
+    feature: "executable",
+    loss: "will not be executable",
+    remedy: "chmod +x",
+  },
+  {
+    fields: ["private"],
+    feature: privateFilesFeature,
+    loss: "will not stay private",
+    remedy: "chmod go=",
+  },
+  {
+    fields: ["modifiedAt", "times"],
+    feature: fileTimesFeature,
+    loss: "will get new modification times",
+    remedy: "touch",
+  },
 ] as const;
 
 /** Sends the content that the cluster lacks, then calls `send` with references to all of it. */
@@ -70,7 +87,9 @@ export async function sendUploads<T>(
   if (node === undefined) return sendToOldNode(client, sources, options, send);
   const isOld = node.received === undefined;
   const contents = await hashAll(contentsOf(sources, node.bytesMax), options);
-  const blobs = [...new Map(contents.map((content) => [content.sha256, content])).values()];
+  const lists = timeListsOf(sources, contents.length, options);
+  const wanted = [...contents, ...(node.keepsTimes ? lists.values() : [])];
+  const blobs = [...new Map(wanted.map((blob) => [blob.sha256, blob])).values()];
   if (isOld || bytesOfAll(blobs) < limits.largeBytes) {
     const lacked = await repeat(() => client.missingBlobs(blobs.map(({ sha256 }) => sha256)));
     await sendMissing(client, blobs, lacked, options);
@@ -79,12 +98,16 @@ export async function sendUploads<T>(
     for (const [path, file] of files) options.sent?.set(path, { ...file, upload: sha256 });
   }
   const all = contents.map(({ upload, sha256 }) => ({ ...upload, sha256 }));
-  const uploads = isOld ? without([privateFilesFeature], all, options) : all;
+  const unknown = [
+    ...(isOld ? [privateFilesFeature] : []),
+    ...(node.keepsTimes ? [] : [fileTimesFeature]),
+  ];
+  const uploads = without(unknown, withTimeLists(all, lists), options);
   return send({ uploads }, []).catch((error: unknown) => {
     const lacked = hasCode(error, "FEATURE_UNSUPPORTED")
       ? String(error.details["features"]).split(",")
       : [""];
-    if (!lacked.every((one) => optionalFlags.some(({ feature }) => feature === one))) throw error;
+    if (!lacked.every((one) => optionalFields.some(({ feature }) => feature === one))) throw error;
     return send({ uploads: without(lacked, uploads, options) }, []);
   });
 }
@@ -132,27 +155,29 @@ function sendToOldNode<T>(
     );
   }
   without(
-    ["executable", privateFilesFeature],
+    optionalFields.map(({ feature }) => feature),
     contentsOf(sources, Infinity).map(({ upload }) => upload),
     observer,
   );
   return send({}, sources.files);
 }
 
-/** Removes the flags that need these features, with a warning. */
+/** Removes the fields that need these features, with a warning. */
 function without<T extends Omit<Upload, "sha256">>(
   features: readonly string[],
   uploads: readonly T[],
   { onNotice }: Observer,
 ): readonly T[] {
-  const lost = optionalFlags.filter(({ feature }) => features.includes(feature));
-  for (const { flag, loss, mode } of lost) {
-    const flagged = uploads.filter((upload) => upload[flag]);
+  const lost = optionalFields.filter(({ feature }) => features.includes(feature));
+  for (const { fields, loss, remedy } of lost) {
+    const flagged = uploads.filter((upload) => fields.some((field) => upload[field]));
     const names = new Set(flagged.map(({ path, unpack }) => (unpack ? `files in ${path}` : path)));
     if (names.size === 0) continue;
-    const message = `${[...names].join(", ")} ${loss}, because a node runs an older version; upgrade it, or use chmod ${mode} in the task.`;
+    const message = `${[...names].join(", ")} ${loss}, because a node runs an older version; upgrade it, or use ${remedy} in the task.`;
     onNotice?.({ kind: "warning", message });
   }
-  const removed = Object.fromEntries(lost.map(({ flag }) => [flag, undefined]));
+  const removed = Object.fromEntries(
+    lost.flatMap(({ fields }) => fields.map((field) => [field, undefined])),
+  );
   return uploads.map((upload) => ({ ...upload, ...removed }));
 }

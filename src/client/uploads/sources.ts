@@ -7,6 +7,7 @@ import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { createUploadPaths } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
+import { modifiedAtOf } from "../../core/output/file-times.ts";
 import type { Observer } from "../api/observer.ts";
 import type { Upload } from "../blobs.ts";
 import type { UploadFile } from "../multipart.ts";
@@ -24,7 +25,10 @@ import { splitTree } from "./split-tree.ts";
 /** What the user asked to upload, checked and listed. */
 export interface Sources {
   readonly files: readonly (UploadFile & { readonly stats: Stats })[];
-  readonly trees: readonly (UploadFile & { readonly entries: readonly TreeEntry[] })[];
+  readonly trees: readonly (UploadFile & {
+    readonly entries: readonly TreeEntry[];
+    readonly time: number;
+  })[];
 }
 
 /** One blob to hash and send: a single file, or a part of a tree. */
@@ -61,7 +65,7 @@ export async function readSources(
     const stats = statOf(path);
     if (stats.isFile()) {
       const name = paths.add(destination === "." ? basename(path) : destination);
-      files.push({ path, destination: name, stats });
+      files.push({ ...source, destination: name, stats });
       continue;
     }
     if (!stats.isDirectory()) throw cannotUpload(path, "it is not a regular file");
@@ -74,7 +78,11 @@ export async function readSources(
     // The task's own directory keeps its mode.
     const closedBits = options.isAtTop ? 0 : closedBitsOf(stats.mode);
     const root = { kind: "directory", path: ".", closedBits } as const;
-    trees.push({ ...source, entries: closedBits === 0 ? entries : [root, ...entries] });
+    trees.push({
+      ...source,
+      entries: closedBits === 0 ? entries : [root, ...entries],
+      time: modifiedAtOf(stats),
+    });
   }
   return { files, trees };
 }
@@ -113,12 +121,13 @@ export function contentsOf({ files, trees }: Sources, bytesMax: number): readonl
         return { ...partOf(destination, entries), sizeBytes };
       }),
     );
-  const singles = files.map(({ path, destination, stats }): Content => {
+  const singles = files.map(({ path, destination, stats, isUndated }): Content => {
     if (stats.size > bytesMax) throw tooLarge(path, bytesMax);
     const upload = {
       path: destination,
       ...(isExecutable(stats) && { executable: true }),
       ...(closedBitsOf(stats.mode) !== 0 && { private: true }),
+      ...(!isUndated && { modifiedAt: modifiedAtOf(stats) }),
     };
     const seen = seenOf(stats);
     const read = (start?: number) => readUnchanged(path, seen, start);
@@ -142,7 +151,7 @@ function partOf(path: string, entries: readonly TreeEntry[]): Omit<Content, "siz
     files: new Map(
       entries.flatMap(({ path: inner, local }) => (local ? [[join(path, inner), local]] : [])),
     ),
-    layout: `tar ${JSON.stringify(entries, (key, value: unknown) => (key === "local" ? undefined : value))}`,
+    layout: `tar ${JSON.stringify(entries, (key, value: unknown) => (key === "local" || key === "time" ? undefined : value))}`,
     read: (start) => tarFrom(entries, start),
   };
 }

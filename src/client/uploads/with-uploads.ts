@@ -23,8 +23,8 @@ export async function withFiles<T>(
 
 function uploadOf(file: Partial<UploadFile> | string | null): UploadFile {
   if (typeof file === "string") return readUpload(file);
-  const { path, destination } = file ?? {};
-  if (path && destination) return { path, destination: withoutSlashes(destination) };
+  const { path, destination, ...rest } = file ?? {};
+  if (path && destination) return { ...rest, path, destination: withoutSlashes(destination) };
   const message = `cannot upload ${JSON.stringify(file)}; pass a path, or { path, destination }.`;
   throw new BlanketError("UPLOAD_INVALID", message);
 }

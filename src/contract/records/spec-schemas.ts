@@ -34,6 +34,8 @@ export const fileReference = Type.Object({
   unpack: Type.Optional(Type.Literal(true)),
   executable: Type.Optional(Type.Literal(true)),
   private: Type.Optional(Type.Literal(true)),
+  modifiedAt: Type.Optional(milliseconds),
+  isTimes: Type.Optional(Type.Literal(true)),
   isList: Type.Optional(Type.Literal(true)),
   slice: Type.Optional(Type.Immutable(Type.Tuple([count, count]))),
   isEnvironment: Type.Optional(Type.Literal(true)),

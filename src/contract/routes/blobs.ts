@@ -33,6 +33,20 @@ export const Uploads = Type.Array(
             "Let only the file's owner read it. With `unpack`, require nodes that keep the modes in the tar file.",
         }),
       ),
+      modifiedAt: Type.Optional(
+        Type.Integer({
+          minimum: 0,
+          maximum: 1e15 - 1,
+          description: "The modification time of a single file, in Unix milliseconds.",
+        }),
+      ),
+      times: Type.Optional(
+        Type.String({
+          pattern: "^[0-9a-f]{64}$",
+          description:
+            "With `unpack`: the SHA-256 of a blob with the modification times for all parts at `path`, as `find -printf '%T@ %P\\0' | gzip` writes them. It counts as one upload.",
+        }),
+      ),
     },
     { additionalProperties: false, title: "Upload" },
   ),
@@ -65,6 +79,9 @@ export const findMissingBlobs = {
       received: Type.Record(Type.String(), Type.Integer(), {
         description: "The bytes that the node has of each missing blob whose upload broke off.",
         examples: [{}],
+      }),
+      keepsTimes: Type.Boolean({
+        description: "The node accepts `modifiedAt` and `times` in uploads.",
       }),
     }),
   },

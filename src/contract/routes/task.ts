@@ -62,6 +62,12 @@ const File = Type.Object({
   ),
   executable: Type.Optional(Type.Literal(true, { description: "Set for an executable file." })),
   private: Type.Optional(Type.Literal(true, { description: "Set if only the owner may read it." })),
+  modifiedAt: Type.Optional(
+    Type.Integer({ description: "Of a single file, in Unix milliseconds." }),
+  ),
+  times: Type.Optional(
+    Type.String({ description: "The hash of a directory's modification times." }),
+  ),
   isList: Type.Optional(
     Type.Literal(true, { description: "Set if the content is a list of further uploads." }),
   ),

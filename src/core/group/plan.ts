@@ -1,6 +1,6 @@
 import { pickTaskDriver } from "../driver/choice.ts";
 import type { Environment } from "../task-type/environment.ts";
-import type { FileReference } from "../task/file-reference.ts";
+import { type FileReference, type ListedUpload, listedUploads } from "../task/file-reference.ts";
 import { noRetry, type TaskSpec } from "../task/spec.ts";
 import type { ArrayLimits, ArraySpec, StepItems } from "./array.ts";
 import type { Condition } from "./dependency.ts";
@@ -77,8 +77,10 @@ export function isPack({ member }: TaskSpec): boolean {
 }
 
 /** A task's files, without its sealed environment and those that a group keeps for itself. */
-export function uploadsOf(spec: TaskSpec): readonly FileReference[] {
-  return spec.files.filter((file) => !file.isEnvironment && !(isGroup(spec) && isGroupFile(file)));
+export function uploadsOf(spec: TaskSpec): readonly ListedUpload[] {
+  return listedUploads(
+    spec.files.filter((file) => !file.isEnvironment && !(isGroup(spec) && isGroupFile(file))),
+  );
 }
 
 /** An array is a plan of one step, whose members are copies of the group. */

@@ -12,6 +12,8 @@ export const fileLimits = {
   uploadFilesMax: 100,
   /** Files, directories and links in a task's uploaded trees. Their names are held in memory. */
   treeEntriesMax: 500_000,
+  /** The list of a tree's modification times, compressed or not. It is read whole. */
+  timeListBytesMax: 256 * 1024 * 1024,
   /** A tree up to this size is one part. Smaller parts would save little time on any network. */
   treePartBytes: 1024 * 1024,
   /** The parts that a task's trees aim for. It leaves room for other uploads and later edits. */

@@ -2,7 +2,7 @@ import { type NotifyView, toNotifyView } from "../notify/rule.ts";
 import { type ResourcesView, toResourcesView } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { maskSecrets } from "../task-type/mask.ts";
-import type { FileReference } from "../task/file-reference.ts";
+import { type ListedUpload, listedUploads } from "../task/file-reference.ts";
 import type { TaskView } from "../task/task-view.ts";
 import {
   type Schedule,
@@ -21,7 +21,7 @@ export type TemplateView = Omit<TaskTemplate, "timeoutMs" | "files" | "notify" |
   readonly resources?: ResourcesView;
   /** In seconds. */
   readonly timeout?: number;
-  readonly uploads?: readonly Omit<FileReference, "sizeBytes">[];
+  readonly uploads?: readonly Omit<ListedUpload, "sizeBytes">[];
 };
 
 /** A definition as `PUT /schedule/:name` takes it. Durations are in seconds. */
@@ -125,7 +125,7 @@ export function toScheduleView(
 export function toDefinitionView(definition: ScheduleDefinition): DefinitionView {
   const { when, timezone, overlap, catchUp, keepRuns, startAt, endAt } = definition;
   const { timeoutMs, files, notify, resources, ...task } = definition.task;
-  const uploads = files.map(({ sizeBytes: _size, ...upload }) => upload);
+  const uploads = listedUploads(files).map(({ sizeBytes: _size, ...upload }) => upload);
   return {
     when,
     timezone,

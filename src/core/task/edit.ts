@@ -2,7 +2,7 @@ import { BlanketError } from "../errors.ts";
 import { missingFeatures } from "../features.ts";
 import { isGang } from "../gang/gang.ts";
 import { limits } from "../limits.ts";
-import { type FileReference, sealedEnvironmentOf } from "./file-reference.ts";
+import { type FileReference, undated, sealedEnvironmentOf } from "./file-reference.ts";
 import {
   featuresOfFiles,
   pathBelow,
@@ -123,12 +123,14 @@ function changedFiles(
 }
 
 function isInsideFile({ path }: FileReference, outer: FileReference): boolean {
-  return !outer.unpack && pathBelow(outer.path, path) !== undefined;
+  return !outer.unpack && !outer.isTimes && pathBelow(outer.path, path) !== undefined;
 }
 
 export function fileUnknown(path: string, files: readonly FileReference[]): BlanketError {
   const names = [
-    ...new Set(files.map((file) => (file.unpack ? `the directory ${file.path}` : file.path))),
+    ...new Set(
+      undated(files).map((file) => (file.unpack ? `the directory ${file.path}` : file.path)),
+    ),
   ];
   const available = names.length === 0 ? "it has none" : `it has ${names.slice(0, 5).join(", ")}`;
   return new BlanketError("FILE_UNKNOWN", `the task has no uploaded file ${path}; ${available}.`, {

@@ -17,6 +17,10 @@ export type FileReference = {
    * Only its owner may read the file. A tar file has its own modes, and this says that some are.
    */
   readonly private?: true;
+  /** The modification time of a single file, in Unix milliseconds. */
+  readonly modifiedAt?: number;
+  /** The content is the list of modification times for the earlier parts of the tree at `path`. */
+  readonly isTimes?: true;
   /** The content is a list of further references, which take this one's place. */
   readonly isList?: true;
   /** Only the entries of the tar file between these two byte offsets are fetched and unpacked. */
@@ -24,6 +28,30 @@ export type FileReference = {
   /** The task's sealed environment. It is in no view, and is never placed in a directory. */
   readonly isEnvironment?: true;
 };
+
+/** An upload as REST has it: a part of a tree names the list of times, which is not a file. */
+export type ListedUpload = Omit<FileReference, "isTimes"> & { readonly times?: string };
+
+export function listedUploads(files: readonly FileReference[]): readonly ListedUpload[] {
+  if (!files.some(({ isTimes }) => isTimes)) return files;
+  const lists = new Map(
+    files.flatMap(({ isTimes, path, sha256 }) => (isTimes ? [[path, sha256]] : [])),
+  );
+  return files.flatMap((file) => {
+    if (file.isTimes) return [];
+    const times = file.unpack && lists.get(file.path);
+    return times === undefined ? file : { ...file, times };
+  });
+}
+
+export function hasTimes(files: readonly FileReference[]): boolean {
+  return files.some(({ isTimes, modifiedAt }) => isTimes ?? modifiedAt !== undefined);
+}
+
+/** For comparisons: files that were only touched are the same files. */
+export function undated(files: readonly FileReference[]): readonly FileReference[] {
+  return files.flatMap(({ modifiedAt: _time, ...file }) => (file.isTimes ? [] : file));
+}
 
 export function sealedEnvironmentOf(task: {
   readonly files: readonly FileReference[];

@@ -6,6 +6,7 @@ import {
   type Requirements,
   userTags,
   featureTag,
+  fileTimesFeature,
   pipelinesFeature,
   privateFilesFeature,
   sealedFeature,
@@ -18,7 +19,7 @@ import { limits } from "../limits.ts";
 import type { Needs } from "../placement/eligible.ts";
 import type { PoolRule } from "../pool/rule.ts";
 import { withStreamOptions } from "../stream/options.ts";
-import type { FileReference } from "./file-reference.ts";
+import { type FileReference, hasTimes, undated } from "./file-reference.ts";
 import type { Retention } from "./retention.ts";
 import { changeUserFields, type UserFields } from "./user-fields.ts";
 
@@ -64,6 +65,7 @@ export function featuresOfFiles(files: readonly FileReference[]): readonly strin
     ...(files.some(({ unpack }) => unpack) ? ["trees"] : []),
     ...(files.some(({ executable }) => executable) ? ["executable"] : []),
     ...(files.some((file) => file.private) ? [privateFilesFeature] : []),
+    ...(hasTimes(files) ? [fileTimesFeature] : []),
     ...(files.some(({ slice }) => slice) ? [pipelinesFeature] : []),
     ...(files.some(({ isEnvironment }) => isEnvironment) ? [sealedFeature] : []),
   ];
@@ -177,7 +179,10 @@ export function withOptionsApplied(given: TaskSpec): TaskSpec {
     ...(given.outputs?.length === 0 && { outputs: null }),
   });
   const { retries, retry, stdin, files, labels = {} } = spec;
-  if (stdin !== undefined && !files.some(({ path, unpack }) => path === stdin && !unpack)) {
+  if (
+    stdin !== undefined &&
+    !undated(files).some(({ path, unpack }) => path === stdin && !unpack)
+  ) {
     const message = `stdin is ${JSON.stringify(stdin)}, but the task has no uploaded file with that path; upload the file or leave stdin unset.`;
     throw new BlanketError("FIELD_INVALID", message, { field: "stdin" });
   }

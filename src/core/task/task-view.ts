@@ -4,7 +4,7 @@ import type { GroupFieldsView } from "../group/view.ts";
 import type { NotificationView } from "../notify/view.ts";
 import type { Usage } from "../resources/usage.ts";
 import type { TaskCause } from "./causes.ts";
-import type { FileReference } from "./file-reference.ts";
+import type { ListedUpload } from "./file-reference.ts";
 import type { TaskState } from "./state.ts";
 import type { UserFieldsView } from "./user-fields.ts";
 
@@ -82,7 +82,7 @@ export interface TaskView extends UserFieldsView, GroupFieldsView {
   readonly addresses: Readonly<Record<string, string>>;
   /** Of the last attempt, once it has ended. */
   readonly usage: Usage | null;
-  readonly files: readonly FileReference[];
+  readonly files: readonly ListedUpload[];
   /** It runs with the environment that `run --here --detach` sent. */
   readonly hasSealedEnvironment?: true;
   readonly voters: readonly string[];

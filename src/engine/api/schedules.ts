@@ -29,6 +29,7 @@ import {
   toDefinitionView,
   toScheduleView,
 } from "../../core/schedule/view.ts";
+import { undated } from "../../core/task/file-reference.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -189,9 +190,13 @@ function existing(
   throw new BlanketError("SCHEDULE_UNKNOWN", message, { name });
 }
 
+function compared({ task, ...rest }: Schedule["definition"]) {
+  return toDefinitionView({ ...rest, task: { ...task, files: undated(task.files) } });
+}
+
 function assertSame(name: string, before: Schedule, { definition }: ScheduleSettings): void {
-  const old = new Map(Object.entries(toDefinitionView(before.definition)));
-  const fields = Object.entries(toDefinitionView(definition))
+  const old = new Map(Object.entries(compared(before.definition)));
+  const fields = Object.entries(compared(definition))
     .filter(([field, value]) => !sameData(old.get(field), value))
     .map(([field]) => field);
   if (fields.length === 0) return;

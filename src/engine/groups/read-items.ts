@@ -9,7 +9,7 @@ import { assertDefined, filledWhole } from "../../core/group/step-controls.ts";
 import { limits } from "../../core/limits.ts";
 import { matchPaths, slicesOf } from "../../core/output/match-tree.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
-import { type FileReference, parseFileList } from "../../core/task/file-reference.ts";
+import { type FileReference, parseFileList, undated } from "../../core/task/file-reference.ts";
 import { pathBelow, type TaskSpec } from "../../core/task/spec.ts";
 import type { StoredBlob, TreeFile } from "../../ports/files.ts";
 import { readWhole } from "../files/blob-text.ts";
@@ -141,7 +141,7 @@ async function splitOutputs(
 
 /** The files that the step's members get from the run. The last one with a path wins. */
 async function filesOf(deps: PlansDeps, { group, step }: StepOf) {
-  const uploads = group.decided.spec.files.filter((file) => !isGroupFile(file));
+  const uploads = undated(group.decided.spec.files).filter((file) => !isGroupFile(file));
   for (const list of uploads.filter(({ isList }) => isList))
     await requireBlob(deps, list, list.path);
   return [...(step.includes ?? []), ...(await expandLists(deps.ports, uploads))];

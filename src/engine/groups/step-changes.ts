@@ -7,6 +7,7 @@ import { accepted } from "../../core/group/member-records.ts";
 import { isGroupFile, type Plan, type PlanStep } from "../../core/group/plan.ts";
 import type { Progress } from "../../core/group/progress.ts";
 import { type Redo, runsAgain, type StepChange, withStaleSteps } from "../../core/group/rounds.ts";
+import { undated } from "../../core/task/file-reference.ts";
 import { type TaskRecord, withSpec } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { InputsDeps } from "./inputs.ts";
@@ -131,7 +132,7 @@ async function packedChange(
 /** All that a step's result depends on, except its items and the steps above it. */
 function inputOf(group: TaskSpec, { digest, declared }: PlanStep): string {
   const { environment, files, cwd, stdin, outputs, image } = group;
-  const uploads = group.workflow ? [] : files.filter((file) => !isGroupFile(file));
+  const uploads = group.workflow ? [] : undated(files).filter((file) => !isGroupFile(file));
   const variables = accepted(declared ? { declared } : {}, environment);
   return canonicalText({ variables, own: digest ?? { uploads, cwd, stdin, outputs, image } });
 }

@@ -11,7 +11,7 @@ import type { NodeId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
-import { type FileReference, formatFileList } from "../../core/task/file-reference.ts";
+import { type FileReference, formatFileList, undated } from "../../core/task/file-reference.ts";
 import { requiring } from "../../core/task/spec.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { storeText } from "../files/blob-text.ts";
@@ -68,7 +68,7 @@ export async function pinPlan(
 ): Promise<Pinned> {
   const { type, submission } = run;
   const includes = await includesOf(deps, run, pins.get(type.name));
-  const files = [...includes, ...submission.files.filter((file) => !isInputFile(file))];
+  const files = [...includes, ...undated(submission.files).filter((file) => !isInputFile(file))];
   const texts = steps.map(([{ step, target }]) => textOf(step, target));
   const variables = mergedEnvironment(type, submission.environment);
   const declared = steps.map(([{ step }]) => step);

@@ -11,6 +11,7 @@ import { checkSubmission, environmentError } from "../../core/task-type/environm
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { noSuchType } from "../../core/task-type/type-name.ts";
+import { undated } from "../../core/task/file-reference.ts";
 import type { RetentionRule } from "../../core/task/retention.ts";
 import {
   featuresOfFiles,
@@ -159,6 +160,8 @@ function specFrom(
       ...(unpack && { unpack }),
       ...(executable && { executable }),
       ...(file.private && { private: true }),
+      ...(file.modifiedAt !== undefined && { modifiedAt: file.modifiedAt }),
+      ...(file.isTimes && { isTimes: true }),
     })),
     submittedBy,
   };
@@ -196,7 +199,11 @@ export function isSameSubmission(
 export function givenHash(hash: EnginePorts["hash"], submission: Submission): string {
   const { files, inherits: _inherits, ...chosen } = withoutTimes(submission);
   // The executable bit is left out, because older clients send the same file without it.
-  const parts = files.map(({ path, sha256, unpack }) => [path, sha256, ...(unpack ? [true] : [])]);
+  const parts = undated(files).map(({ path, sha256, unpack }) => [
+    path,
+    sha256,
+    ...(unpack ? [true] : []),
+  ]);
   return hash(canonicalText({ ...chosen, tags: chosen.tags.toSorted(), files: parts }));
 }
 

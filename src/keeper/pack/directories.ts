@@ -3,6 +3,8 @@ import * as fs from "node:fs";
 
 import { limits } from "../../core/limits.ts";
 import { maskText } from "../../core/log/masker.ts";
+import { modifiedAtOf, utimeOf } from "../../core/output/file-times.ts";
+import { isSparse, withoutZeros } from "../../core/output/holes.ts";
 import { parseResult, resultFileName, secretInResult } from "../../core/output/result.ts";
 import { selectOutputs } from "../../core/output/select.ts";
 import type { Manifest } from "../../core/pack/report.ts";
@@ -21,9 +23,6 @@ interface Copy {
   readonly path: Buffer;
   readonly made: fs.Stats;
 }
-
-/** A copy is dated back, so that a write changes its time even within one tick of the clock. */
-const backdatedMs = 2_000;
 
 export function createDirectories(
   root: string,
@@ -85,20 +84,41 @@ function below(directory: Buffer, name: Buffer): Buffer {
   return Buffer.concat([directory, Buffer.from("/"), name]);
 }
 
-/** Lists each directory after its contents. */
+/**
+ * Lists each directory after its contents. The originals are older than this process, so any write
+ * changes the time of a copy.
+ */
 function copyTree(from: Buffer, to: Buffer): readonly Copy[] {
   return fs.readdirSync(from, "buffer").flatMap((name) => {
     const [source, path] = [below(from, name), below(to, name)];
     const found = fs.lstatSync(source);
     if (found.isDirectory()) fs.mkdirSync(path, found.mode | 0o700);
     else if (found.isSymbolicLink()) fs.symlinkSync(fs.readlinkSync(source, "buffer"), path);
-    else {
-      fs.copyFileSync(source, path, fs.constants.COPYFILE_FICLONE);
-      fs.utimesSync(path, found.atime, new Date(found.mtimeMs - backdatedMs));
-    }
+    else if (isSparse(found)) copyWithHoles(source, path, found);
+    else fs.copyFileSync(source, path, fs.constants.COPYFILE_FICLONE);
     const inside = found.isDirectory() ? copyTree(source, path) : [];
+    fs.lutimesSync(path, found.atime, utimeOf(modifiedAtOf(found)));
     return inside.concat({ path, made: fs.lstatSync(path) });
   });
+}
+
+function copyWithHoles(from: Buffer, to: Buffer, { mode, size }: fs.Stats): void {
+  const source = fs.openSync(from, "r");
+  let copy: number | undefined;
+  try {
+    copy = fs.openSync(to, "wx", mode);
+    const chunk = Buffer.allocUnsafe(256 * 1024);
+    for (let offset = 0, length; (length = fs.readSync(source, chunk)) > 0; offset += length) {
+      for (const piece of withoutZeros({ offset, bytes: chunk.subarray(0, length) })) {
+        for (let done = 0; done < piece.bytes.length;)
+          done += fs.writeSync(copy, piece.bytes, done, undefined, piece.offset + done);
+      }
+    }
+    fs.ftruncateSync(copy, size);
+  } finally {
+    fs.closeSync(source);
+    if (copy !== undefined) fs.closeSync(copy);
+  }
 }
 
 function removeUnchanged({ path, made }: Copy): void {

@@ -1,7 +1,7 @@
-import { constants } from "node:fs";
-import { chmod, copyFile, mkdir, stat, writeFile } from "node:fs/promises";
+import { chmod, mkdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
+import { copyWithHoles, setModifiedAt } from "../../../archive/write-file.ts";
 import {
   contained,
   matchIncludes,
@@ -9,6 +9,7 @@ import {
 } from "../../../config/task-type/match-includes.ts";
 import { BlanketError, errnoOf } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
+import { modifiedAtOf } from "../../../core/output/file-times.ts";
 import { bytesOfAll } from "../../../core/output/large-files.ts";
 import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { DirectoryPlan } from "../../../ports/files.ts";
@@ -37,7 +38,7 @@ export async function placeFiles(
     throw diskFault(systemError("ENOSPC"), directory);
   if (plan.manifest) await writeFile(join(directory, plan.manifest.name), plan.manifest.text);
   const placement = await findIncludes(plan.includeFrom, plan.include);
-  const singles = plan.files.filter(({ unpack }) => !unpack);
+  const singles = plan.files.filter(({ unpack, isTimes }) => !unpack && !isTimes);
   for (const { path, sha256 } of singles) placement.set(contained(path), blobs.pathOf(sha256));
   const entries = [...placement];
   for (let next = 0; next < entries.length; next += copiesAtOnce) {
@@ -47,6 +48,11 @@ export async function placeFiles(
   let providers: ReadonlyMap<string, FileReference> = new Map(
     singles.map((one) => [one.path, one]),
   );
+  for (const [path, source] of entries) {
+    const upload = providers.get(path);
+    const modifiedAt = upload ? upload.modifiedAt : modifiedAtOf(await stat(source));
+    if (modifiedAt !== undefined) setModifiedAt(join(directory, path), modifiedAt);
+  }
   for (const file of providers.values()) await setMode(join(directory, file.path), file);
   if (singles.length < plan.files.length) {
     // Trees come last, because they may contain links.
@@ -78,7 +84,7 @@ async function copy(source: string, directory: string, path: string): Promise<vo
   const target = join(directory, path);
   try {
     if (path.includes("/")) await mkdir(dirname(target), { recursive: true });
-    await copyFile(source, target, constants.COPYFILE_FICLONE);
+    await copyWithHoles(source, target);
   } catch (error) {
     throw copyFault(error, source, path);
   }

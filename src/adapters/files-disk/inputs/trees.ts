@@ -1,7 +1,9 @@
 import { rm } from "node:fs/promises";
 import { join, posix } from "node:path";
+import { buffer } from "node:stream/consumers";
 
 import { readTar, type TarEntry, type TarFile } from "../../../archive/read-tar.ts";
+import { parseTimeList, type TimeList } from "../../../archive/time-list.ts";
 import { innerPath, unpackEntries } from "../../../archive/unpack.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { shownName } from "../../../core/file-name.ts";
@@ -46,12 +48,18 @@ async function* winningEntries(
   blobs: Source,
 ): AsyncGenerator<NamedEntry> {
   let count = 0;
+  const lists = new Map<string, FileReference>();
+  const timesOf = createTimesReader(blobs);
   for (const upload of uploads.toReversed()) {
+    if (upload.isTimes) {
+      lists.set(upload.path, upload);
+      continue;
+    }
     if (!upload.unpack) {
       providers.set(upload.path, upload);
       continue;
     }
-    for await (const entry of entriesOf(upload, blobs)) {
+    for await (const entry of entriesOf(upload, await timesOf(lists.get(upload.path)), blobs)) {
       count += 1;
       if (count > limits.treeEntriesMax + uploads.length) throw tooManyEntries();
       if (entry.kind === "directory") {
@@ -71,14 +79,35 @@ async function* winningEntries(
   }
 }
 
+/** Holds one list at a time, which serves the consecutive parts of its tree. */
+function createTimesReader(blobs: Source) {
+  let last: { readonly list: FileReference; readonly times: TimeList } | undefined;
+  return async (list: FileReference | undefined): Promise<TimeList | undefined> => {
+    if (list === undefined) return undefined;
+    if (last?.list === list) return last.times;
+    await assertIsHere(list, blobs);
+    // A longer one is cut, and so invalid.
+    const blob = await buffer(blobs.readBlob(list.sha256, [0, limits.timeListBytesMax]));
+    last = { list, times: await parseTimeList(blob) };
+    return last.times;
+  };
+}
+
+async function assertIsHere({ path, sha256 }: FileReference, blobs: Source): Promise<void> {
+  if (await blobs.hasBlob(sha256)) return;
+  const message = `the directory ${path} is no longer on this node; submit the task with it again.`;
+  throw new BlanketError("FILE_UNKNOWN", message, { path });
+}
+
 /** A part's entries, named relative to the task's directory. */
-async function* entriesOf(part: FileReference, blobs: Source): AsyncGenerator<NamedEntry> {
-  if (!(await blobs.hasBlob(part.sha256))) {
-    const message = `the directory ${part.path} is no longer on this node; submit the task with it again.`;
-    throw new BlanketError("FILE_UNKNOWN", message, { path: part.path });
-  }
+async function* entriesOf(
+  part: FileReference,
+  times: TimeList | undefined,
+  blobs: Source,
+): AsyncGenerator<NamedEntry> {
+  await assertIsHere(part, blobs);
   // An empty tree has no entry that would create its root.
-  yield { kind: "directory", name: part.path };
+  yield { kind: "directory", name: part.path, modifiedAt: times?.get("") };
   for await (const entry of readPart(blobs.readBlob(part.sha256))) {
     const inner = innerPath(entry.name);
     if (inner === undefined) throw refused(entry.name, "is outside the directory");
@@ -87,7 +116,8 @@ async function* entriesOf(part: FileReference, blobs: Source): AsyncGenerator<Na
     if (entry.kind === "link" && leadsOut(inner, entry.target)) {
       throw refused(name, "is a link that points outside the directory");
     }
-    if (entry.kind !== "hard-link") yield { ...entry, name };
+    const modifiedAt = times?.get(inner) ?? entry.modifiedAt;
+    if (entry.kind !== "hard-link") yield { ...entry, name, modifiedAt };
     else yield { ...entry, name, target: posix.join(part.path, entry.target) };
   }
 }

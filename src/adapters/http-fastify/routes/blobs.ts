@@ -1,5 +1,5 @@
 import type { FastifyInstance } from "fastify";
-import { Type } from "typebox";
+import { type Static, Type } from "typebox";
 
 import { parseUserFields } from "../../../contract/rest/user-fields.ts";
 import { copyBlobs, findMissingBlobs, putBlob, Uploads } from "../../../contract/routes/blobs.ts";
@@ -26,7 +26,7 @@ export async function serveBlobs(app: FastifyInstance, deps: Deps): Promise<void
     const missing = [...new Set(blobs)].filter((sha256) => !sizes.has(sha256));
     const begun = missing.map((sha256) => [sha256, control.receivedBytes(sha256)] as const);
     const received = Object.fromEntries(begun.filter(([, bytes]) => bytes > 0));
-    return { missing, bytesMax: deps.uploadBytesMax, received };
+    return { missing, bytesMax: deps.uploadBytesMax, received, keepsTimes: true };
   });
   serve(app, copyBlobs, (request) => {
     const { blobs, type, tags = [], ...fields } = request.body;
@@ -73,36 +73,55 @@ export async function allUploads(
 ): Promise<readonly FileReference[]> {
   if (!listsUploads(body)) return parts;
   const { uploads = [] } = checkUploads(body);
-  if (uploads.length + parts.length > limits.uploadFilesMax) {
+  const lists = new Map(uploads.flatMap(({ path, times }) => (times ? [[path, times]] : [])));
+  if (uploads.length + lists.size + parts.length > limits.uploadFilesMax) {
     const filesMax = limits.uploadFilesMax;
     const message = `a task can have at most ${filesMax} uploads; upload their directory instead.`;
     throw new BlanketError("UPLOAD_TOO_LARGE", message, { filesMax });
   }
   const paths = createUploadPaths();
   for (const { path } of parts) paths.add(path);
-  for (const { path, unpack } of uploads) {
-    if (unpack === true) paths.addTree(path);
-    else paths.add(path);
+  for (const upload of uploads) {
+    assertFieldsFit(upload);
+    if (upload.unpack === true) paths.addTree(upload.path);
+    else paths.add(upload.path);
   }
-  const sizes = await control.findUploads(uploads.map(({ sha256 }) => sha256));
-  const listed = uploads.map(({ path, sha256, unpack, executable, ...upload }): FileReference => {
-    const sizeBytes = sizes.get(sha256);
-    if (sizeBytes === undefined) {
-      throw invalid(`the content of ${path} has not been uploaded; PUT it to /blob/${sha256}.`);
-    }
-    if (unpack === true && executable === true) {
-      throw invalid(`${path} has both unpack and executable; set the bits inside the tar file.`);
-    }
-    return {
+  const named = [
+    ...uploads.map(({ path, sha256, unpack, executable, modifiedAt, ...upload }): Unsized => ({
       path,
       sha256,
-      sizeBytes,
       ...(unpack && { unpack }),
       ...(executable && { executable }),
       ...(upload.private && { private: true }),
-    };
+      ...(modifiedAt !== undefined && { modifiedAt }),
+    })),
+    ...[...lists].map(([path, sha256]): Unsized => ({ path, sha256, isTimes: true })),
+  ];
+  const sizes = await control.findUploads(named.map(({ sha256 }) => sha256));
+  const listed = named.map(({ path, sha256, ...rest }): FileReference => {
+    const sizeBytes = sizes.get(sha256);
+    if (sizeBytes !== undefined) return { path, sha256, sizeBytes, ...rest };
+    const what = rest.isTimes ? "list of times" : "content";
+    throw invalid(`the ${what} of ${path} has not been uploaded; PUT it to /blob/${sha256}.`);
   });
   return [...listed, ...parts];
+}
+
+type Unsized = Omit<FileReference, "sizeBytes">;
+
+function assertFieldsFit({
+  path,
+  unpack,
+  executable,
+  modifiedAt,
+  times,
+}: Static<typeof Uploads>[number]): void {
+  if (unpack === true && executable === true)
+    throw invalid(`${path} has both unpack and executable; set the bits inside the tar file.`);
+  if (unpack === true && modifiedAt !== undefined)
+    throw invalid(`${path} has both unpack and modifiedAt; use times for a directory.`);
+  if (unpack !== true && times !== undefined)
+    throw invalid(`${path} has times without unpack; use modifiedAt for a single file.`);
 }
 
 function listsUploads(body: unknown): boolean {

@@ -14,6 +14,7 @@ import { BlanketError } from "../../../core/errors.ts";
 import { pluginTypePrefix } from "../../../core/plugin/plugin.ts";
 import { maskTypeDocument } from "../../../core/task-type/mask.ts";
 import { isTypeName, typeNameAdvice } from "../../../core/task-type/type-name.ts";
+import { hasTimes } from "../../../core/task/file-reference.ts";
 import type { PoolControl } from "../../../ports/control/pools.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { ApplyControl, ClusterType, TypeControl } from "../../../ports/control/task-types.ts";
@@ -44,6 +45,11 @@ export function serveTaskTypes(app: FastifyInstance, { control }: Deps): void {
     }
     const { toml, uploads } = parseTypeBody(textOf(request));
     const includes = uploads === undefined ? undefined : await allUploads(control, { uploads });
+    if (hasTimes(includes ?? []))
+      throw invalid(
+        "uploads",
+        "the files of a task type have no times; leave out modifiedAt and times.",
+      );
     const { dryRun: isDryRun, schedules: withSchedules, moving } = request.query;
     const update = { name, toml, includes, isDryRun, withSchedules, moving: moving?.split(",") };
     const mustBeNew = request.headers["if-none-match"]?.trim() === "*";

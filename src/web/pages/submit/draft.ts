@@ -1,5 +1,5 @@
 import { isMasked, masked } from "../../../core/task-type/mask.ts";
-import type { FileReference } from "../../../core/task/file-reference.ts";
+import type { ListedUpload } from "../../../core/task/file-reference.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { shellWord } from "../../../present/shell-word.ts";
 import type { VariableRow } from "../../task-form/changes.ts";
@@ -9,7 +9,7 @@ import { textsOf } from "../../task-form/texts.ts";
 
 /** A file from this device, or one that the cluster has from an earlier task. */
 export type Upload =
-  | FileReference
+  | ListedUpload
   | {
       readonly path: string;
       readonly sizeBytes: number;
@@ -42,7 +42,7 @@ export const emptyDraft: Draft = {
 export function draftOf(
   task: TaskView,
   type: FormType | undefined,
-  uploads: readonly FileReference[],
+  uploads: readonly ListedUpload[],
 ): Draft {
   const [values, hidden] = [new Map<string, string>(), new Set<string>()];
   const extras: VariableRow[] = [];

@@ -87,8 +87,8 @@ export function bodyOf({ type, environment, options: given, uploads }: Submissio
   };
   const stored = uploads.flatMap((upload) => {
     if ("content" in upload) return [];
-    const { path, sha256, unpack, executable } = upload;
-    return { path, sha256, unpack, executable };
+    const { path, sha256, unpack, executable, modifiedAt, times } = upload;
+    return { path, sha256, unpack, executable, private: upload.private, modifiedAt, times };
   });
   return stored.length === 0 ? body : { ...body, uploads: stored };
 }

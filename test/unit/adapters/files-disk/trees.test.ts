@@ -2,7 +2,7 @@
  * Goal: tree parts are unpacked only inside the task's directory, whatever they contain.
  * Method: tar files from our own writer, which accepts any name, on a real disk.
  */
-import { existsSync, readdirSync, readFileSync, utimesSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, readFileSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 
@@ -10,6 +10,7 @@ import { expect, it } from "vitest";
 
 import { createDiskFiles } from "../../../../src/adapters/files-disk/files-disk.ts";
 import { tarOf } from "../../../../src/archive/pack.ts";
+import { formatTimeList } from "../../../../src/archive/time-list.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
 import { createSilentLog } from "../../../doubles/silent-log.ts";
 import { taskIdAt } from "../../../support/stored.ts";
@@ -92,4 +93,46 @@ it("protects a kept blob from pruning, also after a restart", async () => {
   await files.pruneBlobs(() => false);
   expect(await files.hasBlob(kept.sha256)).toBe(true);
   expect(await files.keepBlob(other.sha256)).toBeUndefined();
+});
+
+const timeList = async ({ single }, path, times) => ({
+  ...(await single(path, formatTimeList(new Map(Object.entries(times))))),
+  isTimes: true,
+});
+const timeOf = (...parts) => Math.floor(lstatSync(join(...parts)).mtimeMs);
+
+it("gives each entry the time from its tree's list, and a later tar file its own", async () => {
+  const made = await disk();
+  const entries = [{ kind: "directory", path: "d" }, file("d/a"), link("l", "d"), file("saved")];
+  await made.prepare([
+    await made.part("src", entries),
+    { ...(await made.single("one", "1")), modifiedAt: 6_006 },
+    await timeList(made, "src", { "": 1_001, d: 2_002, "d/a": 0, l: 4_004, saved: 1 }),
+    await made.part("src", [{ ...file("saved"), modifiedAt: 5_005 }]),
+  ]);
+  const paths = ["src", "src/d", "src/d/a", "src/l", "src/saved", "one"];
+  expect(paths.map((path) => timeOf(made.directory, path))).toEqual([
+    1_001, 2_002, 0, 4_004, 5_005, 6_006,
+  ]);
+});
+
+it("moves times in the future to the past, in their order", async () => {
+  const made = await disk();
+  const soon = Date.now() + 3_600_000;
+  await made.prepare([
+    await made.part(".", [file("a"), file("b"), file("c"), file("old")]),
+    await timeList(made, ".", { a: soon + 9, b: soon, c: soon + 9, old: 7_000 }),
+  ]);
+  const [a, b, c, old] = ["a", "b", "c", "old"].map((path) => timeOf(made.directory, path));
+  expect({ c, old }).toEqual({ c: a, old: 7_000 });
+  expect(b).toBeLessThan(a);
+  expect(a).toBeLessThan(Date.now());
+});
+
+it("refuses a list of times that it cannot read", async () => {
+  const made = await disk();
+  const list = { ...(await made.single(".", "1 a\0")), isTimes: true };
+  await expect(made.prepare([await made.part(".", [file("a")]), list])).rejects.toMatchObject({
+    code: "UPLOAD_INVALID",
+  });
 });
