@@ -11,11 +11,12 @@ import {
 import { join, posix, resolve } from "node:path";
 
 import { BlanketError, errnoOf, orUndefined } from "../core/errors.ts";
-import { hasNul, shownName } from "../core/file-name.ts";
+import { shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
 import { utimeOf } from "../core/output/file-times.ts";
 import type { Dated } from "./entry.ts";
-import { innerLinkTarget, outerLink } from "./inner-link.ts";
+import { climbs, type LinkAt, linksAmong, outerLink, resolveLink } from "./inner-link.ts";
+import { innerPath, whyMisnamed, whyUnsavable } from "./local-name.ts";
 import { bytesOf } from "./name-bytes.ts";
 import { createOmissionList, type Omission, type Omissions } from "./omissions.ts";
 import { createPace } from "./pace.ts";
@@ -31,7 +32,16 @@ export interface Unpacked {
   readonly omissions?: Omissions;
 }
 
-interface State {
+interface UnpackOptions {
+  readonly isStrict?: boolean;
+  /** The directory that the link at a path must stay in, if that is not the whole one. */
+  readonly topOf?: ((path: string) => string) | undefined;
+  /** Whose rules for names apply. */
+  readonly platform?: NodeJS.Platform;
+}
+
+interface State extends Pick<UnpackOptions, "topOf"> {
+  readonly platform: NodeJS.Platform;
   /** Absolute. */
   readonly directory: string;
   /** Links are created last, so that nothing is written through one. */
@@ -59,7 +69,7 @@ type Problem = Omit<Omission, "path"> | undefined;
 export function unpackArchive(
   archive: AsyncIterable<Uint8Array>,
   directory: string,
-  options: { readonly isStrict?: boolean } = {},
+  options: UnpackOptions = {},
 ): Promise<Unpacked> {
   return unpackEntries(readTarball(archive), directory, options);
 }
@@ -68,10 +78,12 @@ export function unpackArchive(
 export async function unpackEntries(
   entries: AsyncIterable<TarEntry>,
   directory: string,
-  { isStrict = false }: { readonly isStrict?: boolean } = {},
+  { isStrict = false, topOf, platform = process.platform }: UnpackOptions = {},
 ): Promise<Unpacked> {
   const state: State = {
     directory: resolve(directory),
+    topOf,
+    platform,
     links: new Map(),
     times: new Map(),
     made: ".",
@@ -94,7 +106,7 @@ export async function unpackEntries(
     if (entry.kind === "omissions") omitted.addAll(entry.omissions);
     else await attempt(entry.name, place(state, entry));
   }
-  for (const [path, link] of state.links) await attempt(path, makeLink(state, path, link));
+  await makeLinks(state, attempt);
   for (const [path, modifiedAt] of state.times) {
     setModifiedAt(placeOf(state, path), modifiedAt);
     await pace();
@@ -133,11 +145,9 @@ async function place(
   state: State,
   entry: Exclude<TarEntry, { kind: "omissions" }>,
 ): Promise<Problem> {
-  const path = innerPath(entry.name);
-  if (path === undefined) return loss("the path leads outside the directory");
-  if (hasNul(path) || ("target" in entry && hasNul(entry.target))) {
-    return loss("the name contains a NUL byte");
-  }
+  const why = whyUnsavable(entry.name, state.platform);
+  if (why !== undefined) return loss(why);
+  const path = innerPath(entry.name) ?? "";
   switch (entry.kind) {
     case "directory":
       makeDirectory(state, path, entry);
@@ -153,13 +163,6 @@ async function place(
     case "unknown":
       return loss(`it is ${entry.what}, which Blanket cannot read`);
   }
-}
-
-/** Normalizes an entry name. Returns undefined if it escapes the directory. */
-export function innerPath(name: string): string | undefined {
-  if (name.startsWith("/")) return undefined;
-  const parts = name.split("/").filter((part) => part !== "" && part !== ".");
-  return parts.includes("..") ? undefined : parts.join("/");
 }
 
 function placeOf({ directory }: State, path: string): Buffer {
@@ -211,8 +214,8 @@ async function writeFile(state: State, path: string, file: TarFile): Promise<Pro
 /** No symbolic link exists on disk yet, so the source cannot resolve to a file outside. */
 function makeHardLink(state: State, path: string, target: string): Problem {
   const missing = loss(`it is a hard link to ${target}, which is not a file in the archive`);
-  const source = innerPath(target);
-  if (source === undefined) return missing;
+  if (whyUnsavable(target, state.platform) !== undefined) return missing;
+  const source = innerPath(target) ?? "";
   const link = state.links.get(source);
   const found = orUndefined(() => lstatSync(placeOf(state, source)));
   if (link === undefined && found?.isFile() !== true) return missing;
@@ -225,7 +228,8 @@ function makeHardLink(state: State, path: string, target: string): Problem {
   return undefined;
 }
 
-function deferLink({ links }: State, path: string, { target, modifiedAt }: Link): Problem {
+function deferLink(state: State, path: string, { target, modifiedAt }: Link): Problem {
+  const { links } = state;
   if (links.has(path)) return conflict;
   if (Math.max(path.length, target.length) > limits.archiveLinkCharsMax) {
     return loss("the link's name or target is too long");
@@ -233,18 +237,68 @@ function deferLink({ links }: State, path: string, { target, modifiedAt }: Link)
   if (links.size >= limits.archiveLinksMax) {
     return loss(`the archive has more than ${limits.archiveLinksMax} symbolic links`);
   }
+  const why = whyMisnamed(target, state.platform);
+  if (why !== undefined) return loss(`it is a link to ${target}, and ${why}`);
+  // With its directories in place, no link can end up below another, however that one is spelled.
+  prepare(state, path);
   links.set(path, { target, modifiedAt });
   return undefined;
 }
 
-/** Refuses a link below another link, because its target could then resolve outside. */
-async function makeLink(state: State, path: string, link: Link): Promise<Problem> {
-  const target = innerLinkTarget(state.directory, path, link.target);
-  if (target === undefined) return outerLink(link.target);
-  for (let above = posix.dirname(path); above !== "."; above = posix.dirname(above)) {
-    if (state.links.has(above)) return conflict;
+/**
+ * Creates each link after those that it passes through. If one of those is missing, the link would
+ * lead somewhere else, so it is left out too.
+ */
+async function makeLinks(
+  state: State,
+  attempt: (path: string, placed: Promise<Problem>) => Promise<void>,
+): Promise<void> {
+  const listed = linksAmong(state.links);
+  const pace = createPace();
+  const queue: (Link & { readonly path: string; readonly hops: number })[] = [];
+  for (const [path, link] of state.links) {
+    queue.push({ ...link, path, hops: resolveIn(state, path, link, listed)?.hops ?? 0 });
+    await pace();
   }
-  symlinkSync(bytesOf(target), prepare(state, path));
-  if (link.modifiedAt !== undefined) setModifiedAt(placeOf(state, path), link.modifiedAt);
+  const made = new Map<string, string>();
+  const linkAt: LinkAt = (path) =>
+    listed(path) === undefined ? undefined : (made.get(path) ?? null);
+
+  async function makeLink(path: string, link: Link): Promise<Problem> {
+    const target = resolveIn(state, path, link, linkAt)?.target;
+    if (target === undefined) return outerLink(link.target);
+    const why = writeLink(state, path, { ...link, target });
+    if (why !== undefined) return { reason: `it is a link to ${target}, ${why}`, isLoss: false };
+    made.set(path, target);
+    return undefined;
+  }
+
+  for (const link of queue.toSorted((a, b) => a.hops - b.hops))
+    await attempt(link.path, makeLink(link.path, link));
+}
+
+function resolveIn({ directory, topOf }: State, path: string, { target }: Link, linkAt: LinkAt) {
+  const top = innerPath(topOf?.(path) ?? "");
+  const prefix = top ? `${top}/` : "";
+  const root = `${directory}/${prefix}`;
+  return resolveLink(root, path.slice(prefix.length), target, (inner) => linkAt(prefix + inner));
+}
+
+/** Windows needs a privilege to create links, and FAT has none. */
+const linkRefusals: ReadonlySet<string> = new Set(["EPERM", "ENOTSUP", "ENOSYS"]);
+
+/** Returns why this system cannot have the link, if so. */
+function writeLink(state: State, path: string, { target, modifiedAt }: Link): string | undefined {
+  // Windows resolves `..` as text.
+  if (state.platform === "win32" && climbs(target)) return "which Windows would read differently";
+  try {
+    symlinkSync(bytesOf(target), placeOf(state, path));
+  } catch (error) {
+    if (!linkRefusals.has(errnoOf(error))) throw error;
+    return state.platform === "win32"
+      ? "and Windows allows links only in Developer Mode or to an administrator"
+      : "and this file system does not allow links";
+  }
+  if (modifiedAt !== undefined) setModifiedAt(placeOf(state, path), modifiedAt);
   return undefined;
 }

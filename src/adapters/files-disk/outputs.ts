@@ -1,7 +1,7 @@
 import { join, posix } from "node:path";
 
 import { accessOf, closedBitsOf, type ArchiveEntry } from "../../archive/entry.ts";
-import { innerLinkTarget } from "../../archive/inner-link.ts";
+import { linksBelow, resolveLink } from "../../archive/inner-link.ts";
 import { tarOf } from "../../archive/pack.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
@@ -71,10 +71,13 @@ async function entryAt(
     return { kind: "directory", path, closedBits: closedBitsOf(found.mode), modifiedAt };
   if (found.isFile()) return fileAt(root, path, found.mode, "changed while it was being packed");
   if (!found.isSymbolicLink()) throw refused(path, "is a pipe, a socket or a device");
-  const target = innerLinkTarget(root, path, await atEntry(root, join(root, path), linkTarget));
-  if (target === undefined) throw refused(path, "is a link that leaves the task's directory");
-  const destination = posix.join(posix.dirname(path), target);
-  if (packed.has(destination)) return { kind: "link", path, target, modifiedAt };
+  const written = await atEntry(root, join(root, path), linkTarget);
+  const onDisk = linksBelow(root);
+  const kept = resolveLink(root, path, written, (step) => (packed.has(step) ? onDisk(step) : null));
+  if (kept && packed.has(kept.destination))
+    return { kind: "link", path, target: kept.target, modifiedAt };
+  const destination = resolveLink(root, path, written, onDisk)?.destination;
+  if (destination === undefined) throw refused(path, "is a link that leaves the task's directory");
   const behind = await ifAccessible(root, lstatBelow(root, join(root, destination)));
   const why = "is a link that does not lead to a file in the task's directory";
   return fileAt(root, path, behind?.isFile() === true ? behind.mode : 0, why);

@@ -1,10 +1,12 @@
 import { open, readdir, rename, rm } from "node:fs/promises";
-import { dirname, join, posix } from "node:path";
+import { dirname, join } from "node:path";
 
+import { linksAmong, resolveLink } from "../../archive/inner-link.ts";
 import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
 import { readTarball, type TarEntry } from "../../archive/read-tar.ts";
 import { unpackEntries, type Unpacked } from "../../archive/unpack.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
 import { outputMatcher } from "../../core/output/select.ts";
 import { invalidFlag } from "../../present/invalid-flag.ts";
 
@@ -38,7 +40,7 @@ export async function saveFile(ask: Ask, path: string, flag = "DIR"): Promise<vo
 /**
  * Unpacks into a new or empty directory, so it never overwrites the user's files. Leaves nothing
  * behind on failure. With `outputs`, saves only what they name. `complete` adds content that the
- * tarball lacks.
+ * tarball lacks. `topOf` names the folder that a link must stay in.
  * @throws COMMAND_INVALID, DOWNLOAD_FAILED
  */
 export async function saveDirectory(
@@ -46,32 +48,43 @@ export async function saveDirectory(
   directory: string,
   outputs?: readonly string[],
   complete = (entries: AsyncIterable<TarEntry>) => entries,
+  topOf?: (link: string) => string,
 ): Promise<Unpacked> {
   const isThere = await makeEmptyDirectory(directory);
   try {
     const entries = complete(readTarball(await ask()));
-    return await unpackEntries(outputs ? onlyOutputs(entries, outputs) : entries, directory);
+    const wanted = outputs ? onlyOutputs(entries, outputs) : entries;
+    return await unpackEntries(wanted, directory, { topOf });
   } catch (error) {
     await removeDownload(directory, isThere);
     throw failed(directory, error);
   }
 }
 
+/** Links come last, because where one leads may depend on the others. */
 async function* onlyOutputs(
   entries: AsyncIterable<TarEntry>,
   outputs: readonly string[],
 ): AsyncGenerator<TarEntry> {
   const isOutput = outputMatcher(outputs);
+  const links = new Map<string, Extract<TarEntry, { target: string }>>();
   for await (const entry of entries) {
     if (entry.kind === "omissions") {
       const { count, named } = entry.omissions;
       if (count > named.length || named.some(({ path }) => isOutput(path))) yield entry;
     } else if (isOutput(entry.name)) {
-      const { name } = entry;
-      const target = entry.kind === "link" ? posix.join(posix.dirname(name), entry.target) : name;
-      if (isOutput(target)) yield entry;
-      else yield { kind: "special", name, what: `a link to ${target}, which is not an output` };
+      if (entry.kind !== "link") yield entry;
+      else if (links.size < limits.archiveLinksMax) links.set(entry.name, entry);
+      else yield { kind: "unknown", name: entry.name, what: "one of too many symbolic links" };
     }
+  }
+  const listed = linksAmong(links);
+  for (const [name, link] of links) {
+    const found = resolveLink("/", name, link.target, (step) =>
+      isOutput(step) ? listed(step) : null,
+    );
+    const what = `a link to ${found?.destination || link.target}, which is not an output`;
+    yield found && isOutput(found.destination) ? link : { kind: "special", name, what };
   }
 }
 

@@ -13,6 +13,10 @@ import { fetchArchive } from "./fetch.ts";
 import type { ResultRequests } from "./results.ts";
 import { saveDirectory } from "./save-archive.ts";
 
+function folderOf(path: string): string {
+  return path.split("/", 1)[0] ?? "";
+}
+
 /** Saves items that one pack ran into `directory`, each in a folder with its files and logs. */
 export async function savePack(
   client: ResultRequests,
@@ -24,12 +28,12 @@ export async function savePack(
   const folders = new Map(items.map((item) => [String(item.task.index), item]));
   async function* ofItems(entries: AsyncIterable<TarEntry>): AsyncGenerator<TarEntry> {
     for await (const entry of entries)
-      if (entry.kind === "omissions" || folders.has(entry.name.split("/", 1)[0] ?? "")) yield entry;
+      if (entry.kind === "omissions" || folders.has(folderOf(entry.name))) yield entry;
   }
-  const staging = join(directory, `.${id}`);
+  const staging = join(directory, `.blanket-pack-${crypto.randomUUID()}`);
   const wanted = outputs ? patterns.map((pattern) => `*/${pattern}`) : undefined;
   const ask = () => fetchArchive(client, id, undefined, {}, observer);
-  const saved = { ...(await saveDirectory(ask, staging, wanted, ofItems)) };
+  const saved = { ...(await saveDirectory(ask, staging, wanted, ofItems, folderOf)) };
   for (const entry of await readdir(staging, { withFileTypes: true }))
     if (entry.isDirectory()) await rename(join(staging, entry.name), join(directory, entry.name));
   await rm(staging, { recursive: true });

@@ -30,6 +30,10 @@ export const fileLimits = {
   archiveLinksMax: 100_000,
   /** The name or target of such a link. Linux's PATH_MAX allows no more. */
   archiveLinkCharsMax: 4096,
+  /** Links that are followed to see where one link leads. Linux follows no more. */
+  linkHopsMax: 40,
+  /** Names that are looked up on that way. It bounds the time that a hostile tarball can take. */
+  linkLookupsMax: 256,
   /** Extended headers of one tar entry, or a tarball's list of omissions. Both are read whole. */
   tarMetadataBytesMax: 32 * 1024 * 1024,
   /** Fields of a tarball's global headers that affect unpacking. Real ones have none. */

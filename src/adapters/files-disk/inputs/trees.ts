@@ -2,9 +2,10 @@ import { rm } from "node:fs/promises";
 import { join, posix } from "node:path";
 import { buffer } from "node:stream/consumers";
 
+import { innerPath } from "../../../archive/local-name.ts";
 import { readTar, type TarEntry, type TarFile } from "../../../archive/read-tar.ts";
 import { parseTimeList, type TimeList } from "../../../archive/time-list.ts";
-import { innerPath, unpackEntries } from "../../../archive/unpack.ts";
+import { unpackEntries } from "../../../archive/unpack.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { shownName } from "../../../core/file-name.ts";
 import { isReservedPath } from "../../../core/input/upload-path.ts";
@@ -31,7 +32,8 @@ export async function unpackTrees(
 ): Promise<ReadonlyMap<string, FileReference>> {
   const providers = new Map<string, FileReference>();
   const entries = winningEntries(directory, { uploads, placed, providers }, blobs);
-  await unpackEntries(entries, directory, { isStrict: true });
+  const topOf = (link: string) => providers.get(link)?.path ?? ".";
+  await unpackEntries(entries, directory, { isStrict: true, topOf });
   return providers;
 }
 
@@ -113,18 +115,13 @@ async function* entriesOf(
     if (inner === undefined) throw refused(entry.name, "is outside the directory");
     const name = posix.join(part.path, inner);
     if (isReservedPath(name)) throw refused(name, "is reserved by Blanket");
-    if (entry.kind === "link" && leadsOut(inner, entry.target)) {
+    if (entry.kind === "link" && (inner === "" || entry.target.startsWith("/"))) {
       throw refused(name, "is a link that points outside the directory");
     }
     const modifiedAt = times?.get(inner) ?? entry.modifiedAt;
     if (entry.kind !== "hard-link") yield { ...entry, name, modifiedAt };
     else yield { ...entry, name, target: posix.join(part.path, entry.target) };
   }
-}
-
-function leadsOut(link: string, target: string): boolean {
-  const [first] = posix.join(posix.dirname(link), target).split("/");
-  return target.startsWith("/") || first === "..";
 }
 
 async function* readPart(...args: Parameters<typeof readTar>): AsyncGenerator<NamedEntry> {

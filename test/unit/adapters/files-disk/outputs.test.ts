@@ -38,12 +38,17 @@ it("a link to an output stays a link, and a link to another file becomes that fi
   await writeFile(join(root, "scratch"), "scratch");
   await symlink(join(root, "out/run"), join(root, "out/latest"));
   await symlink("../scratch", join(root, "out/copy"));
+  await symlink("./run", join(root, "out/exact"));
+  await mkdir(join(root, "tmp"));
+  await symlink("../tmp/../out/run", join(root, "out/detour"));
   const packed = await pack("out");
   if (packed.kind !== "packed") throw new Error("nothing was packed");
   const id = taskIdAt(2);
   await files.prepare({ ...plan, id, files: [{ path: "in", ...packed.blob, unpack: true }] });
   const received = join(files.directoryOf(id), "in/out");
   expect(await readlink(join(received, "latest"))).toBe("run");
+  expect(await readlink(join(received, "exact"))).toBe("./run");
+  expect(await readFile(join(received, "detour"), "utf8")).toBe("run");
   expect(await readFile(join(received, "copy"), "utf8")).toBe("scratch");
   expect((await lstat(join(received, "run"))).mode & 0o100).toBe(0o100);
 });

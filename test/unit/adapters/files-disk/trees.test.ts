@@ -53,6 +53,7 @@ it.each([
   ["a path below a reserved name", [[file("blanket.progress/x")]]],
   ["a link with a reserved name", [[link("blanket.stdout.log", "other")]]],
   ["a link to the outside", [[file("up/escaped")], [link("up", "..")]]],
+  ["a link that leaves through another part's", [[link("up", "here/..")], [link("here", ".")]]],
   ["a file below another part's link", [[file("here/blanket.stdout.log")], [link("here", ".")]]],
 ])("refuses %s", async (_what, parts) => {
   const { part, prepare, directory } = await disk();
