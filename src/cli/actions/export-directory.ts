@@ -11,6 +11,7 @@ import { fetchArchive } from "../../client/files/fetch.ts";
 import { makeEmptyDirectory, saveFile } from "../../client/files/save-archive.ts";
 import { archiveNameOf, isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { assert, BlanketError } from "../../core/errors.ts";
+import { isTaskId } from "../../core/ids.ts";
 import {
   importObstacle,
   unfinishedFormat,
@@ -144,6 +145,7 @@ async function saveAttempts(
   let reason: string | undefined;
   for (const { attempt } of attempts) {
     const name = archiveNameOf(id, attempt === newest ? undefined : attempt);
+    assert(isTaskId(id) && Number.isInteger(attempt), `the node named an invalid attempt, ${name}`);
     try {
       const watch = watchOmissions();
       const observer = { ...createObserver(), onProgress: undefined };

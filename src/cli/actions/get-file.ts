@@ -2,6 +2,7 @@ import { lstatSync, statSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join, posix } from "node:path";
 
+import { whyUnsavable } from "../../archive/local-name.ts";
 import type { Client } from "../../client/client.ts";
 import { resuming, withProgress } from "../../client/files/fetch.ts";
 import { saveFile } from "../../client/files/save-archive.ts";
@@ -80,6 +81,8 @@ function withCommandHint(error: unknown, id: string, attempt: number | undefined
 
 function placeOf(name: string, output = "."): string {
   if (!output.endsWith("/") && !existing(statSync, output)?.isDirectory()) return output;
+  const why = whyUnsavable(name);
+  if (why !== undefined) throw invalidFlag("--file", name, `${why}; choose another with -o FILE`);
   const place = join(output, name);
   if (existing(lstatSync, place) === undefined) return place;
   throw invalidFlag("--file", name, `${place} exists; pass -o ${place} to replace it`);

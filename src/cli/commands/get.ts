@@ -3,6 +3,8 @@ import type { Client } from "../../client/client.ts";
 import { findStep } from "../../client/files/download.ts";
 import { fetchArchive } from "../../client/files/fetch.ts";
 import { isArchiveName, saveFile } from "../../client/files/save-archive.ts";
+import { assert } from "../../core/errors.ts";
+import { isTaskId } from "../../core/ids.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { getFile } from "../actions/get-file.ts";
 import { reportOmissions } from "../actions/omissions.ts";
@@ -83,7 +85,7 @@ export class Get extends Command {
     const named = await client.task(await resolveRun(client, args.id));
     const { task, step } = await findStep(client, named, flags.step?.split("/"));
     const { id } = task;
-    const place = args.dir ?? shortId(id);
+    const place = args.dir ?? defaultDirectory(id);
     if (task.group) return getGroup(client, task, place, { ...flags, step });
     if (file !== undefined) {
       const path = await getFile(client, id, { file, output, attempt });
@@ -92,6 +94,11 @@ export class Get extends Command {
     }
     return getTask(client, task, place, attempt, flags);
   }
+}
+
+function defaultDirectory(id: string): string {
+  assert(isTaskId(id), `the node sent the invalid task id ${id}`);
+  return shortId(id);
 }
 
 function checkDestination(dir: string | undefined, flags: GivenFlags<typeof getFlags>): void {

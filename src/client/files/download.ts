@@ -1,8 +1,9 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
+import { whyUnsavable } from "../../archive/local-name.ts";
 import { whyUnusable } from "../../archive/make-directory.ts";
-import { createOmissionList, type Omissions } from "../../archive/omissions.ts";
+import { createOmissionList, type OmissionList, type Omissions } from "../../archive/omissions.ts";
 import type { TarEntry } from "../../archive/read-tar.ts";
 import type { Unpacked } from "../../archive/unpack.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -132,7 +133,8 @@ async function saveGroup(
       if (group.group?.kind === "array" || task.index !== null) rows.push(...leaves.map(itemRow));
       if (wanted.outputs === true && task.outputs.length === 0) continue;
       for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);
-      yield* groupBy(leaves.filter(hasRun), (leaf) => leaf.task.id);
+      const savable = leaves.filter((leaf) => hasRun(leaf) && hasFolder(leaf, omitted));
+      yield* groupBy(savable, (leaf) => leaf.task.id);
     }
   }
 
@@ -170,6 +172,13 @@ async function saveGroup(
   }
   const omissions = omitted.result();
   return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
+}
+
+/** A step may have a name that Windows does not allow, such as `aux`. Its files are then a loss. */
+function hasFolder({ path }: Leaf, omitted: OmissionList): boolean {
+  const reason = whyUnsavable(path.join("/"));
+  if (reason !== undefined) omitted.add({ path: `${path.join("/")}/`, reason, isLoss: true });
+  return reason === undefined;
 }
 
 /** A pack without a report has started no item. */
