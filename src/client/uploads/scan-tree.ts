@@ -4,25 +4,24 @@ import {
   existsSync,
   lstatSync,
   readdirSync,
-  readFileSync,
   readlinkSync,
   realpathSync,
   type Stats,
 } from "node:fs";
-import { join, resolve } from "node:path";
-
-import createIgnore, { type Ignore } from "ignore";
+import { join, posix } from "node:path";
 
 import { accessOf, closedBitsOf } from "../../archive/entry.ts";
-import { innerLinkTarget } from "../../archive/inner-link.ts";
+import { linksAmong, outerLinkText, resolveLink } from "../../archive/inner-link.ts";
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
+import { countText } from "../../present/count.ts";
 import type { Observer } from "../api/observer.ts";
 import { ignoredByGit } from "./git-ignore.ts";
+import { ignoredBy, ignoreFile, readRules, type Rules, rulesAbove } from "./ignore-rules.ts";
 import {
   type LocalFile,
   readUnchanged,
@@ -30,8 +29,7 @@ import {
   type TreeEntry,
   whyUnreadable,
 } from "./local-file.ts";
-
-const ignoreFile = ".blanketignore";
+import { outerLinkAdvice, sentTarget } from "./local-links.ts";
 
 export interface ScanOptions extends Pick<Observer, "onNotice"> {
   /** The tree is unpacked at the top of the task's directory, next to Blanket's own files. */
@@ -40,6 +38,12 @@ export interface ScanOptions extends Pick<Observer, "onNotice"> {
   readonly results?: string | undefined;
   /** Also leaves out `.git`, and what git ignores. */
   readonly gitignore?: boolean | undefined;
+  /** The user's directory, if it is not that of this process. */
+  readonly current?: string;
+  /** The tree's path in the task's directory. */
+  readonly destination?: string;
+  /** The paths of all uploads in the task's directory. Each replaces a link at its path. */
+  readonly replaced?: ReadonlySet<string>;
 }
 
 export interface ScannedTree {
@@ -58,13 +62,16 @@ interface Scan extends ScanOptions {
   readonly repositories: string[];
   readonly unwanted: Set<string>;
   readonly skipped: string[];
-  readonly problems: string[];
+  readonly problems: Problem[];
+  /** Ignore files above the tree, which do not apply, and the one that matches each path. */
+  readonly above: readonly Rules[];
+  readonly matchedAbove: Map<string, string>;
 }
 
-/** The rules of one ignore file. `prefix` is its directory with a trailing slash, or empty. */
-interface Rules {
-  readonly prefix: string;
-  readonly patterns: Ignore;
+interface Problem {
+  readonly path: string;
+  readonly why: string;
+  readonly isLink?: boolean;
 }
 
 /**
@@ -82,16 +89,14 @@ export function scanTree(root: string, options: ScanOptions): ScannedTree {
     entries: [],
     skipped: [],
     problems: [],
+    above: rulesAbove(root, options.current),
+    matchedAbove: new Map(),
   };
   guarded(scan, "", () => scanDirectory(scan, "", []));
-  const { entries, skipped, problems } = scan;
-  if (problems.length === 0) return { entries, skipped };
-  const more = problems.length > 10 ? ` and ${problems.length - 10} more` : "";
-  throw new BlanketError(
-    "UPLOAD_INVALID",
-    `cannot upload ${problems.slice(0, 10).join(", ")}${more}; fix ${problems.length === 1 ? "it" : "them"}, or add a pattern to ${join(root, ignoreFile)}.`,
-    { path: root },
-  );
+  checkSentLinks(scan);
+  if (scan.problems.length > 0) throw cannotSend(scan);
+  warnOfRulesAbove(scan);
+  return { entries: scan.entries, skipped: scan.skipped };
 }
 
 function scanDirectory(scan: Scan, prefix: string, outer: readonly Rules[]): void {
@@ -102,7 +107,9 @@ function scanDirectory(scan: Scan, prefix: string, outer: readonly Rules[]): voi
     const path = prefix + nameOf(entry.name);
     const marked = entry.isDirectory() ? `${path}/` : path;
     const isGit = scan.gitignore && (path === `${prefix}.git` || scan.unwanted.has(marked));
-    if (isGit || isIgnored(rules, marked)) continue;
+    if (isGit || ignoredBy(rules, marked) !== undefined) continue;
+    const file = scan.above.length > 0 && ignoredBy([...rules, ...scan.above], marked);
+    if (file && !entry.isDirectory()) scan.matchedAbove.set(path, file);
     guarded(scan, path, () => scanEntry(scan, path, rules));
     if (scan.entries.length > limits.treeEntriesMax) throw tooManyEntries(scan.root);
   }
@@ -124,7 +131,7 @@ function scanEntry(scan: Scan, path: string, rules: readonly Rules[]): void {
     scan.entries.push(fileEntry({ path: local, seen: seenOf(stats) }, path, stats.mode));
   } else {
     const kind = stats.isSocket() ? "socket" : stats.isFIFO() ? "named pipe" : "device";
-    report(scan, path, `a ${kind}`);
+    scan.problems.push({ path, why: `a ${kind}` });
   }
 }
 
@@ -156,12 +163,32 @@ function scanSubdirectory(scan: Scan, path: string, stats: Stats, rules: readonl
 }
 
 function scanLink(scan: Scan, path: string, written: string, time: number): void {
-  // An absolute link may spell the root either way.
-  const target =
-    innerLinkTarget(scan.realRoot, path, written) ??
-    innerLinkTarget(resolve(scan.root), path, written);
-  if (target === undefined) report(scan, path, `a link to ${written}, outside the directory`);
+  if (scan.replaced?.has(posix.join(scan.destination ?? ".", path))) return;
+  const target = sentTarget(scan, path, written);
+  if (target === undefined) scan.problems.push({ path, why: outerLinkText(written), isLink: true });
   else scan.entries.push({ kind: "link", path, target, time });
+}
+
+/** The node sees only the links that are sent, and would refuse the task when it starts. */
+function checkSentLinks({ entries, problems }: Scan): void {
+  const links = entries.filter((entry) => entry.kind === "link");
+  const linkAt = linksAmong(new Map(links.map((link) => [link.path, link])));
+  for (const { path, target } of links) {
+    if (resolveLink("/", path, target, linkAt) === undefined)
+      problems.push({ path, why: outerLinkText(target), isLink: true });
+  }
+}
+
+function warnOfRulesAbove({ root, entries, matchedAbove, onNotice }: Scan): void {
+  const sent = entries.map(({ path }) => path).filter((path) => matchedAbove.has(path));
+  if (sent.length === 0) return;
+  const files = [...new Set(sent.map((path) => matchedAbove.get(path)))].join(" and ");
+  const names = listed(
+    sent.map((path) => join(root, path)),
+    3,
+  );
+  const message = `sending ${names}, because the patterns in ${files} do not apply to an upload of ${root} alone; copy them to ${join(root, ignoreFile)}.`;
+  onNotice?.({ kind: "warning", message });
 }
 
 /** Asks git about the tree and about each repository in it. Without git, reads `.gitignore`. */
@@ -177,35 +204,13 @@ function gitRulesIn(scan: Scan, prefix: string): readonly Rules[] {
 }
 
 function rulesIn(scan: Scan, prefix: string, name: string): readonly Rules[] {
-  const file = bytesOf(join(scan.root, prefix, name));
-  if (!existsSync(file)) return [];
+  const file = join(scan.root, prefix, name);
+  if (!existsSync(bytesOf(file))) return [];
   const rules: Rules[] = [];
   guarded(scan, prefix + name, () => {
-    const patterns = createIgnore({ ignorecase: false, allowRelativePaths: true });
-    rules.push({ prefix, patterns: patterns.add(decode(readFileSync(file))) });
+    rules.push(readRules(file, (path) => path.slice(prefix.length)));
   });
   return rules;
-}
-
-/** Windows PowerShell writes UTF-16. Misread patterns would upload what they should hide. */
-function decode(bytes: Uint8Array): string {
-  const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
-  return new TextDecoder(encoding).decode(bytes);
-}
-
-/** As in Git, the innermost ignore file with a matching pattern decides. */
-function isIgnored(rules: readonly Rules[], path: string): boolean {
-  for (const [index, { prefix, patterns }] of rules.entries()) {
-    const { ignored, unignored } = patterns.test(path.slice(prefix.length));
-    if (ignored) return true;
-    if (!unignored) continue;
-    // An outer file that ignores this directory would otherwise ignore everything in it.
-    for (const outer of path.endsWith("/") ? rules.slice(index + 1) : []) {
-      outer.patterns.add(`!/${path.slice(outer.prefix.length).replaceAll(/[\\*?[]/g, "\\$&")}`);
-    }
-    return false;
-  }
-  return false;
 }
 
 function guarded(scan: Scan, path: string, act: () => void): void {
@@ -213,12 +218,27 @@ function guarded(scan: Scan, path: string, act: () => void): void {
     act();
   } catch (error) {
     if (error instanceof BlanketError) throw error;
-    report(scan, path, whyUnreadable(error));
+    scan.problems.push({ path, why: whyUnreadable(error) });
   }
 }
 
-function report({ root, problems }: Scan, path: string, why: string): void {
-  problems.push(shownName(`${join(root, path)} (${why})`));
+function cannotSend({ root, destination = ".", problems }: Scan): BlanketError {
+  const names = listed(
+    problems.map(({ path, why }) => `${join(root, path)} (${why})`),
+    10,
+  );
+  const link = problems.find(({ isLink }) => isLink);
+  const advice = link ? ` ${outerLinkAdvice(root, destination, link.path)}` : "";
+  return new BlanketError(
+    "UPLOAD_INVALID",
+    `cannot upload ${names}; fix ${problems.length === 1 ? "it" : "them"}, or add a pattern to ${join(root, ignoreFile)}.${advice}`,
+    { path: root },
+  );
+}
+
+function listed(names: readonly string[], countMax: number): string {
+  const more = names.length > countMax ? ` and ${countText(names.length - countMax)} more` : "";
+  return shownName(names.slice(0, countMax).join(", ")) + more;
 }
 
 function tooManyEntries(root: string): BlanketError {

@@ -60,6 +60,7 @@ export async function readSources(
   const paths = createUploadPaths();
   const files: Sources["files"][number][] = [];
   const trees: Sources["trees"][number][] = [];
+  const replaced = new Set(given.map(({ destination }) => destination));
   for (const source of given) {
     const { path, destination } = source;
     const stats = statOf(path);
@@ -73,7 +74,7 @@ export async function readSources(
     if (trees.some((tree) => tree.destination === destination)) throw sameDestination(destination);
     const { scanTree } = await import("./scan-tree.ts");
     const options = { isAtTop: destination === ".", results: earlierResults(get), gitignore };
-    const { entries, skipped } = scanTree(path, { ...options, onNotice });
+    const { entries, skipped } = scanTree(path, { ...options, destination, replaced, onNotice });
     for (const line of skipped) onNotice?.({ kind: "skipped", message: `not sending ${line}.` });
     // The task's own directory keeps its mode.
     const closedBits = options.isAtTop ? 0 : closedBitsOf(stats.mode);

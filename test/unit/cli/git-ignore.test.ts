@@ -120,3 +120,17 @@ it("reads .gitignore without git, but refuses a subdirectory of a repository", a
   expect(sent()).toBe("app/a");
   expect(() => sent("app")).toThrow(expect.objectContaining({ code: "UPLOAD_INVALID" }));
 });
+
+it.each(["?.txt", "??.txt", "[é].txt", "[!a].txt", "[à-ü]?.txt", "voilà", "*à", "??? !秘"])(
+  "matches the bytes of a name with %s, in both kinds of ignore file",
+  async (patterns) => {
+    const names = "a.txt é.txt ab.txt 秘.txt 秘 鍵 voilà voil";
+    const { at, write, git, sent } = await project(names, { ".": patterns }, []);
+    const byGitignore = sent();
+    git("init");
+    const byGit = sent();
+    for (const name of [".git", ".gitignore"]) rmSync(at(name), { recursive: true });
+    write({ ".blanketignore": `${patterns} .blanketignore`.replaceAll(" ", "\n") });
+    expect([byGitignore, sent()]).toEqual([byGit, byGit]);
+  },
+);

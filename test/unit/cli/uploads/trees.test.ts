@@ -60,6 +60,52 @@ describe("scanning", () => {
     expect(pathsIn(root)).toEqual([".blanketignore", "ok"]);
   });
 
+  it("says how to send a link to a folder elsewhere, and lets that upload replace it", async () => {
+    const [path, elsewhere] = [await tree({ ".blanketignore": "data/" }), await tree({ x: "" })];
+    symlinkSync(elsewhere, join(path, "data"));
+    symlinkSync("./data/x", join(path, "train"));
+    const top = { path, destination: "." };
+    await expect(readSources([top])).rejects.toThrow(/-f \S+\/data:data\..* pattern \/data,/);
+    for (const source of [join(path, "data"), elsewhere]) {
+      const { trees } = await readSources([top, { path: source, destination: "data" }]);
+      expect(trees).toMatchObject([
+        { entries: [{ path: ".blanketignore" }, { path: "train", target: "./data/x" }] },
+        { entries: expect.arrayContaining([expect.objectContaining({ path: "x" })]) },
+      ]);
+    }
+  });
+
+  it("refuses a link that stays inside only through one that is not sent", async () => {
+    const root = await tree({ "a/b/x": "" });
+    symlinkSync("a/b", join(root, "current"));
+    symlinkSync("current/../../conf", join(root, "active"));
+    expect(pathsIn(root)).toContain("active");
+    writeFileSync(join(root, ".blanketignore"), "current");
+    expect(() => pathsIn(root)).toThrow(/active \(a link to current/);
+  });
+
+  it("warns of the files that an ignore file above the directory would leave out", async () => {
+    const current = await tree({
+      ".blanketignore": ".env\n*.log\napp\n",
+      "app/.blanketignore": "/src/cache/\n",
+      "app/src/.blanketignore": "!keep.log\nown.log\n",
+      ...Object.fromEntries(
+        [".env", "cache/x", "keep.log", "main.c", "own.log"].map((name) => [`app/src/${name}`, ""]),
+      ),
+      "app/lib/main.c": "",
+    });
+    function warnings(path) {
+      const messages = [];
+      const onNotice = ({ message }) => messages.push(message.replaceAll(`${current}/`, ""));
+      scanTree(join(current, path), { isAtTop: false, current, onNotice });
+      return messages;
+    }
+    expect(warnings("app/src")).toEqual([
+      expect.stringContaining("sending app/src/.env, app/src/cache/x, because"),
+    ]);
+    expect([warnings("app/lib"), warnings(".")]).toEqual([[], []]);
+  });
+
   it("keeps a name that is not UTF-8", async () => {
     const root = await tree({});
     writeFileSync(Buffer.from(`${root}/caf\u00e9`, "latin1"), "content");
