@@ -18,7 +18,10 @@ export interface Rules {
 
 export function readRules(file: string, pathOf: Rules["pathOf"]): Rules {
   const patterns = createIgnore({ ignorecase: false, allowRelativePaths: true });
-  return { file, pathOf, patterns: patterns.add(decode(readFileSync(bytesOf(file)))) };
+  const text = decode(readFileSync(bytesOf(file)));
+  // Git would read a file whose lines all end in CR as one pattern that matches nothing.
+  const hasOnlyCr = file.endsWith(ignoreFile) && !text.includes("\n");
+  return { file, pathOf, patterns: patterns.add(hasOnlyCr ? text.split("\r") : text) };
 }
 
 /**

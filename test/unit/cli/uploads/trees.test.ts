@@ -51,6 +51,11 @@ describe("scanning", () => {
     ]);
   });
 
+  it("reads lines that end in CR alone", async () => {
+    const root = await tree({ ".blanketignore": ".*\r*.log\r", ".env": "", "a.log": "", b: "" });
+    expect(pathsIn(root)).toEqual(["b"]);
+  });
+
   it("names everything that cannot be sent, unless it is ignored", async () => {
     const root = await tree({ ok: "" });
     symlinkSync("../outside", join(root, "link"));
