@@ -14,12 +14,15 @@ import { unpackEntries } from "../../src/archive/unpack.ts";
 import { orUndefined } from "../../src/core/errors.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 
-const numRuns = Number(process.env["BLANKET_RUNS"] ?? 100);
+const numRuns = Number(process.env["BLANKET_RUNS"] ?? 50);
 const directories = ["a", "a/a", "a/a/a"];
 const paths = ["", "a/", "a/a/"].flatMap((above) => [`${above}x`, `${above}y`]);
-const target = fc
+const anyTarget = fc
   .array(fc.constantFrom("..", "..", "..", "a", "a", "x", "y", ".", ""), { maxLength: 4 })
   .map((names) => names.join("/").replace(/^(?=\/|$)/, "."));
+/** Pairs of these stay inside as text but leave through a link, or the reverse. */
+const deceptive = fc.constantFrom(".", "a/a", "x/..", "y/..", "x/../..", "y/../..");
+const target = fc.oneof(anyTarget, deceptive);
 const trees = fc.tuple(...paths.map((name) => target.map((text) => ({ name, target: text }))));
 
 /** Where the kernel ends up, relative to `root`. Undefined for a loop or a dangling link. */
@@ -65,7 +68,7 @@ it("keeps the text and the meaning of exactly the links that the kernel keeps in
 
 it("leaves no link that leads outside, whichever links cannot be created", async () => {
   const fresh = await sandbox();
-  const inTheWay = fc.subarray(paths, { maxLength: 2 });
+  const inTheWay = fc.subarray(paths);
   const property = fc.asyncProperty(trees, inTheWay, async (links, taken) => {
     const copy = fresh("copy");
     await unpack([...links.map(link), ...[...directories, ...taken].map(directory)], copy);

@@ -8,7 +8,9 @@ import { describe, expect, it } from "vitest";
 
 import { linksAmong, resolveLink } from "../../../src/archive/inner-link.ts";
 import { whyUnsavable } from "../../../src/archive/local-name.ts";
+import { packArchive } from "../../../src/archive/pack.ts";
 import { unpackEntries } from "../../../src/archive/unpack.ts";
+import { saveDirectory } from "../../../src/client/files/save-archive.ts";
 import { sentTarget } from "../../../src/client/uploads/local-links.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
@@ -82,6 +84,17 @@ describe("unpacking", () => {
     const topOf = (path: string) => (path.startsWith("in/") ? "in" : ".");
     expect((await unpack(links, { topOf })).leftOut).toEqual({ "in/a": false, d: false });
   });
+});
+
+it("a download of outputs keeps the links that lead to outputs, wherever they pass", async () => {
+  const links = { a: "z/../../x", b: "../tmp/../out/x", c: "../tmp", d: "./x", z: "deep/er" };
+  const entries = Object.entries(links).map(([name, target]) => {
+    return { kind: "link", path: `out/${name}`, target };
+  });
+  const root = await tempDirectory();
+  const ask = async () => packArchive(Readable.from(entries), () => undefined);
+  expect(await saveDirectory(ask, root, ["out"])).toMatchObject({ leftOut: 2 });
+  expect(readdirSync(join(root, "out")).toSorted()).toEqual(["a", "d", "z"]);
 });
 
 describe("on Windows", () => {
