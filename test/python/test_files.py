@@ -72,7 +72,8 @@ def test_memory_is_flat(client):
 def test_patterns_mean_what_they_do_in_git():
     chance = random.Random(1)
     pieces = [*"ab//*?!# ", "/**/", "[a-b]", "[!a]", "[]a]", "[[:alpha:]]", "\\ ", "\\!", "["]
-    files = ["a/a/b", "a/b", "a/ab/a", "b", "ab", "a ", "!a", "#", "]"]
+    pieces += ["é", "??", "[é]", "[!é]"]
+    files = ["a/a/b", "a/b", "a/ab/a", "b", "ab", "a ", "!a", "#", "]", "é", "aé", "à"]
     for case in range(300):
         lines = ["".join(chance.choices(pieces, k=chance.randint(1, 3))) for _ in range(5)]
         write({f"tree/{case}/{name}": "" for name in files})

@@ -1,5 +1,6 @@
 """The patterns of `.blanketignore`, which are those of `.gitignore`."""
 
+import os
 import re
 import string
 from collections.abc import Sequence
@@ -34,24 +35,30 @@ class Rule:
 def parse_rules(text: str, prefix: str = "") -> list[Rule]:
     """`prefix` is the directory of the file with a trailing slash, or empty."""
     rules = []
-    for line in re.split(r"\r\n?|\n", text):
+    for line in re.split(r"\r\n?|\n", _bytewise(text)):
         tokens = TOKEN.findall(line.removeprefix("!"))
         while tokens[-1:] == [" "]:
             tokens.pop()
         if is_for_directories := tokens[-1:] == ["/"]:
             tokens.pop()
         if tokens and not line.startswith("#"):
-            pattern = re.compile(re.escape(prefix) + _translate(tokens), re.DOTALL)
+            pattern = re.compile(re.escape(_bytewise(prefix)) + _translate(tokens), re.S | re.A)
             rules.append(Rule(pattern, line.startswith("!"), is_for_directories))
     return rules
 
 
 def is_ignored(rules: Sequence[Rule], path: str, is_directory: bool) -> bool:
     """The last rule that matches decides."""
+    path = _bytewise(path)
     for rule in reversed(rules):
         if (is_directory or not rule.is_for_directories) and rule.pattern.fullmatch(path):
             return not rule.is_negated
     return False
+
+
+def _bytewise(text: str) -> str:
+    """One character for each byte, because `?` and classes match bytes in git."""
+    return os.fsencode(text).decode("latin-1")
 
 
 def _translate(tokens: list[str]) -> str:
@@ -61,7 +68,7 @@ def _translate(tokens: list[str]) -> str:
             segments.append([])
         else:
             segments[-1].append(token)
-    pattern = "" if "/" in tokens else "(?:.*/)?"
+    pattern = "" if "/" in "".join(tokens) else "(?:.*/)?"
     for segment in segments:
         is_last = segment is segments[-1]
         if len(segment) == 1 and segment[0].startswith("**"):
