@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 from blanket_client import BlanketError, Client
-from blanket_client._download import unpack
+from blanket_client._download import report, unpack
+from blanket_client._merge import Merge
 from blanket_client._uploads import Scan, uploads_of
 from support import BLANKET, write
 
@@ -81,7 +82,7 @@ def test_patterns_mean_what_they_do_in_git():
         write({f"tree/{case}/a/.blanketignore": f"{lines[3]}\n!{lines[4]}"})
     subprocess.run(["git", "init", "-q"], check=True)
     git = ["git", "-C", "tree", "ls-files", "-oz", "--exclude-per-directory=.blanketignore"]
-    paths = {entry.path for entry in Scan("tree", False).run([])}
+    paths = {entry.path for entry in Scan("tree", "tree").run([])}
     kept = {path for path in paths if Path("tree", path).is_file()}
     assert kept == set(subprocess.check_output(git, text=True).split("\0")[:-1])
 
@@ -113,5 +114,5 @@ def test_a_bad_archive_is_refused(tmp_path):
     links = [archive("a", tarfile.SYMTYPE), archive("a", tarfile.LNKTYPE)]
     for content in (*outside, *links, archive("cut")[:-4], b""):
         with pytest.raises(BlanketError):
-            unpack(io.BytesIO(content), Path("out"))
+            report([unpack(io.BytesIO(content), Merge(Path("out")))])
     assert os.listdir() == ["out"]

@@ -49,18 +49,19 @@ def template(
     files: Files,
 ) -> Submission:
     """The part that all submissions of one executor share."""
-    sources = sources_of(files) + list(dict.fromkeys(_module_sources(modules)))
+    undated = list(dict.fromkeys(_module_sources(modules)))
     program = _shell_path(os.fspath(python)) if python else ""
     if requirements is not None:
         if isinstance(requirements, str | os.PathLike):
-            sources.append((os.fspath(requirements), REQUIREMENTS_FILE))
+            undated.append((os.fspath(requirements), REQUIREMENTS_FILE))
             wanted = f"--with-requirements {HOME}/{REQUIREMENTS_FILE}"
         else:
             wanted = shlex.join(f"--with={one}" for one in requirements)
         program = f"uv run --quiet --no-project --python {program or VERSION} {wanted} python"
     program = program or f'"$(command -v python{VERSION} || echo python3)"'
     command = f'exec {program} {HOME}/{RUNNER_FILE} {VERSION} "$PICKLED_CALL" "${{BLANKET_ITEM-}}"'
-    shared = Submission(fields, uploads_of(sources, parse_rules("__pycache__/")))
+    uploads = uploads_of(sources_of(files), parse_rules("__pycache__/"), undated)
+    shared = Submission(fields, uploads)
     return shared.adding(Upload(RUNNER_FILE, _runner_zip()), DEFAULT_COMMAND=command)
 
 

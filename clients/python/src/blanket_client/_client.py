@@ -16,19 +16,19 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from functools import partial
-from io import BytesIO
 from pathlib import Path
 from typing import Any, Literal
 from urllib.parse import quote, unquote
 
 from ._blobs import Blob, send_missing, timeout_for
 from ._connection import Node
-from ._download import make_directory, unpack, write_file
+from ._download import report, save, unpack
 from ._errors import BlanketError, Json, TaskFailed, failure_of, log, refusal
 from ._http import NODE_FAILURES, PAUSE_SECONDS, Cluster, ask, request, with_query
+from ._merge import NOTHING_SENT, Merge, Sent, make_directory, sent_of
 from ._packs import STREAMS, Piece, bytes_of, codes_of, split_log
 from ._settings import resolve
-from ._uploads import Files, LocalPath, Upload, sources_of, uploads_of
+from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, sources_of, uploads_of
 
 Stream = Literal["both", "stdout", "stderr"]
 
@@ -40,6 +40,7 @@ IDS_PER_REQUEST = 200
 # A cancel is answered once the processes have exited.
 CANCEL_TIMEOUT_SECONDS = 300
 WARNINGS_REMEMBERED_MAX = 100
+OLDER_NODE = "a node runs an older version; upgrade it"
 
 
 @dataclass(frozen=True)
@@ -54,7 +55,10 @@ class Submission:
         return self.fields | ({"uploads": uploads} if uploads else {})
 
     def blobs(self) -> list[Blob]:
-        return [*(upload.blob for upload in self.uploads), *self.item_blobs]
+        return [*(upload.blob for upload in self.uploads), *self.time_lists(), *self.item_blobs]
+
+    def time_lists(self) -> list[Blob]:
+        return [upload.times for upload in self.uploads if upload.times]
 
     def adding(self, *uploads: Upload, **variables: str) -> Submission:
         fields = self.fields | {"environment": self.fields.get("environment", {}) | variables}
@@ -114,6 +118,7 @@ class Client:
         text = url if url is None or isinstance(url, str) else ",".join(url)
         self._cluster = Cluster(resolve(text, token, os.fspath(ca) if ca else None, context))
         self._warnings: set[str] = set()
+        self._last_sent = NOTHING_SENT
 
     @property
     def urls(self) -> list[str]:
@@ -134,10 +139,15 @@ class Client:
         in snake case, such as `name`, `tags`, `timeout`, `retries`, `on_lost` and `after`.
         """
         fields = fields_of({"type": type, **options})
-        [result] = self._submit([Submission(fields, uploads_of(sources_of(files)))])
+        started_at = time.time_ns() // 1_000_000
+        uploads = uploads_of(sources_of(files))
+        sent = self._last_sent = sent_of(uploads, started_at, self._last_sent)
+        [result] = self._submit([Submission(fields, uploads)])
         if isinstance(result, BlanketError):
             raise result
-        return Task(self, result)
+        task = Task(self, result)
+        task._sent = sent
+        return task
 
     def task(self, reference: str) -> Task:
         """Finds a task by its id, a prefix of that, its name or its key."""
@@ -191,14 +201,46 @@ class Client:
             query.pop("offset", None)
 
     def _submit(self, submissions: Sequence[Submission]) -> list[Json | BlanketError]:
-        bodies = [submission.to_json() for submission in submissions]
+        """Submits with modification times, or without them if the cluster cannot keep them."""
+        crowded = f"they need more than a task's {UPLOADS_MAX} uploads; pass fewer paths in files="
+        fitting = [
+            self._undated(one, crowded)
+            if len(one.uploads) + len(one.time_lists()) > UPLOADS_MAX
+            else one
+            for one in submissions
+        ]
+        results = self._post(fitting)
+        if refused := [at for at, result in enumerate(results) if _refuses_times(result)]:
+            again = self._post([self._undated(fitting[at], OLDER_NODE) for at in refused])
+            for at, result in zip(refused, again, strict=True):
+                results[at] = result
+        return results
+
+    def _undated(self, submission: Submission, cause: str) -> Submission:
+        if any(upload.is_dated for upload in submission.uploads):
+            self._warn_once(f"the files' modification times are not kept, because {cause}.")
+        return replace(submission, uploads=[upload.undated() for upload in submission.uploads])
+
+    def _warn_once(self, warning: str, prefix: str = "") -> None:
+        if len(self._warnings) > WARNINGS_REMEMBERED_MAX:
+            self._warnings.clear()
+        if warning not in self._warnings:
+            self._warnings.add(warning)
+            log.warning("%s%s", prefix, warning)
+
+    def _post(self, submissions: Sequence[Submission]) -> list[Json | BlanketError]:
         if len(self._cluster.nodes) > 1:
-            bodies = [{"key": f"auto-{uuid.uuid4()}"} | body for body in bodies]
-        is_keyed = all("key" in body for body in bodies)
+            submissions = [
+                replace(one, fields={"key": f"auto-{uuid.uuid4()}"} | one.fields)
+                for one in submissions
+            ]
+        is_keyed = all("key" in one.fields for one in submissions)
         blobs = [blob for submission in submissions for blob in submission.blobs()]
 
         def upload(node: Node) -> Node:
-            send_missing(node, blobs)
+            nonlocal submissions
+            if not send_missing(node, blobs):
+                submissions = [self._undated(one, OLDER_NODE) for one in submissions]
             return node
 
         holder = self._cluster.through(upload) if blobs else None
@@ -209,6 +251,7 @@ class Client:
             if node is not holder:
                 upload(node)
             was_sent = True
+            bodies = [submission.to_json() for submission in submissions]
             if len(bodies) == 1:
                 return [{"task": ask(node, "POST", "/task/", bodies[0], timeout_for(blobs))}]
             results: list[Json] = ask(node, "POST", "/task/", bodies, timeout_for(blobs))
@@ -220,16 +263,22 @@ class Client:
         try:
             results = self._cluster.through(post, is_keyed)
         except BlanketError as error:
+            if _refuses_times(error):
+                return [error] * len(submissions)
             if is_keyed and was_sent and error.code in NODE_FAILURES:
-                error.args = (f"{error}; a node may have accepted the task {bodies[0]['key']}.",)
+                key = submissions[0].fields["key"]
+                error.args = (f"{error}; a node may have accepted the task {key}.",)
             raise
-        if len(self._warnings) > WARNINGS_REMEMBERED_MAX:
-            self._warnings.clear()
         for result in results:
-            for warning in set(result.get("task", {}).get("warnings", ())) - self._warnings:
-                self._warnings.add(warning)
-                log.warning("task %s: %s", result["task"]["id"][:8], warning)
+            for warning in result.get("task", {}).get("warnings", ()):
+                self._warn_once(warning, f"task {result['task']['id'][:8]}: ")
         return [result.get("task") or refusal(result) for result in results]
+
+
+def _refuses_times(result: Json | BlanketError) -> bool:
+    if not isinstance(result, BlanketError) or result.code != "FEATURE_UNSUPPORTED":
+        return False
+    return "file-times" in result.details.get("features", ())
 
 
 class Task:
@@ -240,6 +289,7 @@ class Task:
         self.fields = fields
         self._client = client
         self._cluster = client._cluster
+        self._sent: Sent = NOTHING_SENT
 
     def __repr__(self) -> str:
         return f"<Task {self.id[:8]} {self.state}>"
@@ -321,11 +371,20 @@ class Task:
         return self._cluster.read(f"/results/{self.id}/{quote(os.fsencode(path))}")
 
     def download(self, directory: LocalPath, *, changed: bool = False) -> Path:
-        """Copies the task's directory. A local file that differs is kept as NAME.~1~."""
+        """Copies the task's directory. A local file that differs is kept as NAME.~1~.
+
+        If this object came from `run` or `submit`, your later changes to its inputs stay in place.
+        """
         root = Path(directory)
+        omissions = list(self._download(root, changed))
+        report(omissions)
+        return root
+
+    def _download(self, root: Path, changed: bool) -> Iterator[Json]:
+        """Yields what was left out of each archive."""
         if not self.fields.get("group"):
-            self._unpack(root, changed)
-            return root
+            yield self._unpack(root, changed)
+            return
         root.mkdir(parents=True, exist_ok=True)
         for member in self._started_members():
             folder, is_pack = root, "pack" in member.fields
@@ -333,19 +392,19 @@ class Task:
                 if part not in (None, ""):
                     folder = make_directory(folder / re.sub(r"^\.|/", "_", str(part)))
             if is_pack:
-                member._download_items(folder)
+                yield from member._download_items(folder)
             else:
-                member.download(folder, changed=changed)
-        return root
+                yield from member._download(folder, changed)
 
-    def _unpack(self, root: Path, changed: bool, folders: Container[str] | None = None) -> None:
+    def _unpack(self, root: Path, changed: bool, folders: Container[str] | None = None) -> Json:
         path = with_query(f"/task/{self.id}/archive.tar.gz", {"changed": changed or None})
+        merge = Merge(root, self._sent, changed)
 
-        def fetch(node: Node) -> None:
+        def fetch(node: Node) -> Json:
             with request(node, "GET", path) as response:
-                unpack(response, root, folders)
+                return unpack(response, merge, folders)
 
-        self._cluster.through(fetch)
+        return self._cluster.through(fetch)
 
     def _started_members(self) -> list[Task]:
         # A pack that has not started may have kept items.
@@ -358,14 +417,14 @@ class Task:
         logs = {index: log for _, items in self._items(stream) for index, log in items.items()}
         return "".join(text for index in sorted(logs) for text in _decode(logs[index]))
 
-    def _download_items(self, root: Path) -> None:
+    def _download_items(self, root: Path) -> Iterator[Json]:
         for pack, items in self._items("both"):
-            pack._unpack(root, False, set(map(str, items)))
+            yield pack._unpack(root, False, set(map(str, items)))
             for index, pieces in items.items():
                 folder = make_directory(root / str(index))
                 for stream in STREAMS:
                     content = b"".join(bytes_of(data) for name, data in pieces if name == stream)
-                    write_file(folder / f"blanket.{stream}.log", 0o666, BytesIO(content))
+                    save(folder / f"blanket.{stream}.log", content)
 
     def _items(self, stream: Stream) -> Iterator[tuple[Task, dict[int, list[Piece]]]]:
         """This pack and those that ran its kept items, each with its items' logs by index."""

@@ -1,27 +1,85 @@
-"""Unpacks a task's directory. It follows no link, and deletes nothing."""
+"""Unpacks a task's directory beside the user's files, and merges it only once it is complete."""
 
-import filecmp
+import errno
 import gzip
+import io
 import itertools
 import json
 import os
+import re
 import shutil
 import tarfile
+import time
 import uuid
 import zlib
-from collections.abc import Container
+from collections.abc import Container, Iterable, Sequence
+from contextlib import suppress
+from decimal import Decimal
 from pathlib import Path
 from typing import IO, Any, cast
 
 from ._errors import BlanketError, Json, log
 from ._http import CHUNK_BYTES
-from ._uploads import inner_target
+from ._links import inner_text, names_of, read_link, stays_inside
+from ._merge import Merge, replace
+
+# The block size of common file systems. A smaller hole would save nothing.
+ZEROS = bytes(4096)
+# Older nodes put one of these into every header.
+UNDATED_SECONDS = (0, 315_532_800)
+NAMED_MAX = 20
+# GIT~1 is the short name of .git.
+NOT_ON_WINDOWS = re.compile(
+    r'[\\:<>"|?*\x00-\x1f]|[. ]\Z|\A(CON|PRN|AUX|NUL|CONIN\$|CONOUT\$|(COM|LPT)[0-9¹²³]|GIT~\d) *(\.|\Z)',
+    re.IGNORECASE,
+)
+CONFLICT = "another entry has the same name, or the name of one of its directories"
+NAME_PROBLEMS = {
+    errno.EEXIST: CONFLICT,
+    errno.ENOTDIR: CONFLICT,
+    errno.EISDIR: CONFLICT,
+    errno.ENAMETOOLONG: "the name is too long for this file system",
+    errno.EILSEQ: "this file system does not accept the name",
+    errno.EINVAL: "this file system does not accept the name",
+}
+WINDOWS_LACKS_PRIVILEGE = 1314
 
 
-def unpack(stream: Any, directory: Path, folders: Container[str] | None = None) -> None:
-    directory.mkdir(parents=True, exist_ok=True)
-    root, end = directory.resolve(), 0
+def unpack(
+    stream: Any,
+    merge: Merge,
+    folders: Container[str] | None = None,
+    is_windows: bool = os.name == "nt",
+) -> Json:
+    """Returns what was left out. `folders` selects the items of a pack."""
+    stage = Stage(merge, folders, is_windows)
+    stage.root.mkdir(parents=True)
     try:
+        stage.read(stream)
+        stage.make_links()
+        stage.finish()
+        merge.is_partial |= stage.omissions["lost"] > 0
+        merge.run(stage.root)
+    except (EOFError, tarfile.TarError, gzip.BadGzipFile, zlib.error) as error:
+        raise BlanketError(f"the download is damaged: {error}", "DOWNLOAD_FAILED") from error
+    finally:
+        shutil.rmtree(stage.root, ignore_errors=True)
+    return stage.omissions
+
+
+class Stage:
+    """A new directory. It gets its links last, so that nothing is written through one."""
+
+    def __init__(self, merge: Merge, folders: Container[str] | None, is_windows: bool) -> None:
+        self.root = _temporary_name(merge.root)
+        self.omissions: Json = {"count": 0, "lost": 0, "named": []}
+        self._merge, self._folders, self._is_windows = merge, folders, is_windows
+        self._links: dict[str, str] = {}
+        self._directories: list[str] = []
+        self._times: dict[str, int | None] = {}
+
+    def read(self, stream: Any) -> None:
+        end = 0
         with (
             gzip.GzipFile(fileobj=stream, mode="rb") as plain,
             tarfile.open(fileobj=plain, mode="r|", ignore_zeros=True) as tar,
@@ -30,62 +88,167 @@ def unpack(stream: Any, directory: Path, folders: Container[str] | None = None) 
                 content = cast(IO[bytes], tar.extractfile(member) if member.isfile() else None)
                 # The node lists what it left out after the end-of-archive marker.
                 if member.offset > end and member.name == "blanket.omitted.json":
-                    _report(json.load(content))
-                elif folders is None or member.name.partition("/")[0] in folders:
-                    _extract(root, member, content)
+                    self.omissions = _sum([self.omissions, json.load(content)])
+                elif self._folders is None or member.name.partition("/")[0] in self._folders:
+                    if problem := _problem_of(member, self._is_windows):
+                        self._omit(member.name, problem)
+                    else:
+                        self._add("/".join(names_of(member.name)), member, content)
                 end = tar.offset
-    except (EOFError, tarfile.TarError, gzip.BadGzipFile, zlib.error) as error:
-        raise BlanketError(f"the download is damaged: {error}", "DOWNLOAD_FAILED") from error
+
+    def _add(self, name: str, member: tarfile.TarInfo, content: IO[bytes]) -> None:
+        path, mode = self.root / name, member.mode & 0o777
+        try:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            if member.isdir():
+                path.mkdir(mode | 0o700, exist_ok=True)
+                self._directories.append(name)
+            elif member.issym():
+                self._links[name] = member.linkname
+            else:
+                _write(path, mode, content)
+                if self._merge.is_unwanted(name, path):
+                    return path.unlink()
+            self._times[name] = _time_of(member)
+        except OSError as error:
+            self._omit_for(name, error)
+
+    def make_links(self) -> None:
+        made = {}
+        for name, text in self._links.items():
+            path = self.root / name
+            try:
+                if inner_text(self.root, name, text) != text:
+                    self._omit(name, f"it is a link to {text}, outside the directory")
+                    continue
+                is_for_directory = self._is_windows and (path.parent / text).is_dir()
+                os.symlink(text.replace("/", os.sep), path, is_for_directory)
+                if self._merge.is_unwanted(name, path):
+                    path.unlink()
+                else:
+                    made[name] = text
+            except OSError as error:
+                self._omit_for(name, error)
+        # Removing a link can change where the others lead.
+        while outer := [name for name, text in made.items() if not self._is_inner(name, text)]:
+            for name in outer:
+                (self.root / name).unlink()
+                self._omit(name, f"it is a link to {made.pop(name)}, outside the directory", False)
+
+    def _is_inner(self, name: str, text: str) -> bool:
+        """Judges by the links that the directory will have after the merge."""
+        top = "" if self._folders is None else name.partition("/")[0] + "/"
+
+        def link_at(path: str) -> str | None:
+            new = self.root / top / path
+            is_new = os.path.lexists(new) and not self._merge.is_conflict(new, top + path)
+            return read_link(new if is_new else self._merge.root / top / path)
+
+        return stays_inside(self._merge.root / top, name.removeprefix(top) or name, text, link_at)
+
+    def finish(self) -> None:
+        for name in reversed(self._directories):
+            if self._merge.is_unwanted(name, self.root / name):
+                # It stays if the task has written into it.
+                with suppress(OSError):
+                    (self.root / name).rmdir()
+        # A file system's clock ticks coarsely, and that of a file server may be behind.
+        os.utime(self.root)
+        now = min(time.time_ns(), self.root.stat().st_mtime_ns) // 1_000_000
+        times = {name: now if at is None else at for name, at in self._times.items()}
+        moved = backdated(times.values(), int(min(now, self._merge.latest)) - 1)
+        can_date_links = os.utime in os.supports_follow_symlinks
+        for name, at in times.items():
+            path, ns = self.root / name, moved.get(at, at) * 1_000_000
+            if os.path.lexists(path) and (can_date_links or name not in self._links):
+                os.utime(path, ns=(ns, ns), follow_symlinks=not can_date_links)
+
+    def _omit_for(self, name: str, error: OSError) -> None:
+        is_refused = (
+            error.errno == errno.EPERM or getattr(error, "winerror", 0) == WINDOWS_LACKS_PRIVILEGE
+        )
+        if is_refused and name in self._links:
+            self._omit(name, f"it is a link to {self._links[name]}, and none can be made", False)
+        elif error.errno in NAME_PROBLEMS:
+            self._omit(name, NAME_PROBLEMS[error.errno])
+        else:
+            raise error
+
+    def _omit(self, path: str, reason: str, is_loss: bool = True) -> None:
+        self.omissions["count"] += 1
+        self.omissions["lost"] += is_loss
+        self.omissions["named"].append({"path": path, "reason": reason, "isLoss": is_loss})
 
 
-def _extract(root: Path, member: tarfile.TarInfo, content: IO[bytes]) -> None:
-    name = Path(member.name)
-    target = member.issym() and inner_target(root, member.name, member.linkname)
-    is_inside = name.parts and not name.is_absolute() and ".." not in name.parts
-    if not is_inside or not (member.isfile() or member.isdir() or target):
-        message = f"the download has an entry that is not safe to unpack: {member.name!r}"
-        raise BlanketError(message, "DOWNLOAD_FAILED")
-    for depth in range(1, len(name.parts)):
-        make_directory(root.joinpath(*name.parts[:depth]))
-    path, mode = root / name, member.mode & 0o777
-    if member.isdir():
-        make_directory(path, mode | 0o700)
-    elif not target:
-        write_file(path, mode, content)
-    elif not path.is_symlink() or os.readlink(path) != target:
-        _set_aside(path)
-        path.symlink_to(target)
+def _problem_of(member: tarfile.TarInfo, is_windows: bool) -> str | None:
+    names = names_of(member.name)
+    if not names or member.name.startswith("/") or ".." in names or "\0" in member.name:
+        return "the path leads outside the directory"
+    if not (member.isfile() or member.isdir() or member.issym()):
+        return "it is not a file, a directory or a link"
+    # Windows resolves `..` after a name as text, even if that name is a link.
+    target = itertools.dropwhile("..".__eq__, names_of(member.linkname))
+    if is_windows and any(map(NOT_ON_WINDOWS.search, [*names, *target])):
+        return "Windows does not accept the name" + (" or the target" if member.issym() else "")
+    return None
 
 
-def make_directory(path: Path, mode: int = 0o777) -> Path:
-    if path.is_symlink() or not path.is_dir():
-        _set_aside(path)
-        path.mkdir(mode)
-    return path
+def _time_of(member: tarfile.TarInfo) -> int | None:
+    """In Unix milliseconds. `member.mtime` is a float, which could fall below the time."""
+    exact = member.pax_headers.get("mtime", "")
+    if re.fullmatch(r"-?\d{1,12}(\.\d*)?", exact):
+        return max(0, int(Decimal(exact) * 1000))
+    return None if exact or member.mtime in UNDATED_SECONDS else max(0, int(member.mtime) * 1000)
 
 
-def write_file(path: Path, mode: int, content: IO[bytes]) -> None:
-    partial = path.with_name(f".blanket-{uuid.uuid4().hex}")
+def backdated(times: Iterable[int], latest: int) -> dict[int, int]:
+    """New values for the times after `latest`. They keep their order, because make decides by it."""
+    moved: dict[int, int] = {}
+    for at in sorted(set(times), reverse=True):
+        if at <= latest - len(moved):
+            break
+        moved[at] = latest - len(moved)
+    return moved
+
+
+def _temporary_name(directory: Path) -> Path:
+    return directory / f".blanket-{uuid.uuid4().hex[:16]}"
+
+
+def _write(path: Path, mode: int, content: IO[bytes]) -> None:
+    """Leaves out the blocks of zeros, so that a sparse file stays sparse."""
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as file:
+        while chunk := content.read(CHUNK_BYTES):
+            blocks = (chunk[at : at + len(ZEROS)] for at in range(0, len(chunk), len(ZEROS)))
+            for is_hole, run in itertools.groupby(blocks, ZEROS.startswith):
+                if is_hole:
+                    file.seek(sum(map(len, run)), os.SEEK_CUR)
+                else:
+                    file.write(b"".join(run))
+        file.truncate()
+
+
+def save(path: Path, content: bytes) -> None:
+    partial = _temporary_name(path.parent)
     try:
-        with open(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as file:
-            shutil.copyfileobj(content, file, CHUNK_BYTES)
-        if path.is_symlink() or not (path.is_file() and filecmp.cmp(path, partial, shallow=False)):
-            _set_aside(path)
-        partial.replace(path)
+        _write(partial, 0o666, io.BytesIO(content))
+        replace(partial, path)
     finally:
         partial.unlink(missing_ok=True)
 
 
-def _set_aside(path: Path) -> None:
-    if os.path.lexists(path):
-        names = (f"{path}.~{number}~" for number in itertools.count(1))
-        kept = path.rename(next(name for name in names if not os.path.lexists(name)))
-        log.warning("kept the earlier %s as %s", path, kept.name)
+def _sum(lists: Sequence[Json]) -> Json:
+    counts: Json = {key: sum(one[key] for one in lists) for key in ("count", "lost")}
+    return counts | {"named": [omission for one in lists for omission in one["named"]]}
 
 
-def _report(omissions: Json) -> None:
-    named = "; ".join(f"{one['path']}: {one['reason']}" for one in omissions["named"])
+def report(lists: Sequence[Json]) -> None:
+    """Raises if a download left out something that has content, and warns of the rest."""
+    omissions = _sum(lists)
+    first = sorted(omissions["named"], key=lambda one: not one["isLoss"])[:NAMED_MAX]
+    named = "; ".join(f"{one['path']}: {one['reason']}" for one in first)
     message = f"the download lacks {omissions['count']} of the task's files ({named})"
     if omissions["lost"]:
         raise BlanketError(message, "DOWNLOAD_FAILED", omissions)
-    log.warning("%s", message)
+    if omissions["count"]:
+        log.warning("%s", message)

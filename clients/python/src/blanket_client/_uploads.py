@@ -1,11 +1,14 @@
 """Turns local files and directories into uploads, as `blanket run -f` does."""
 
+import gzip
+import hashlib
+import json
 import os
 import stat
 import tarfile
 import zlib
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -13,18 +16,41 @@ from typing import Any
 from ._blobs import Blob, blob_of, read_unchanged
 from ._errors import BlanketError, Json, log
 from ._ignore import Rule, is_ignored, parse_rules
+from ._links import inner_text, read_link, stays_inside
 from ._settings import decode
 
 LocalPath = str | os.PathLike[str]
 # A mapping leads from the local path to the path in the task's directory.
 Files = LocalPath | Iterable[LocalPath] | Mapping[Any, str]
+# A local path and its destination.
+Source = tuple[str, str]
 
 RESERVED = {"blanket.progress", "blanket.order"} | {
     f"blanket.{stream}.{kind}" for stream in ("stdout", "stderr") for kind in ("log", "hole")
 }
 PART_BYTES = 1 << 20
-# A task has at most 100 uploads. The rest are for an executor's own.
+# A task's limit. Each list of times counts as one.
+UPLOADS_MAX = 100
+# The rest are for an executor's own uploads.
 PARTS_MAX = 64
+
+
+@dataclass
+class Entry:
+    path: str
+    seen: os.stat_result
+    target: str = ""
+    # Of a file, once it has been read.
+    sha256: str = ""
+
+    @property
+    def size(self) -> int:
+        return self.seen.st_size if stat.S_ISREG(self.seen.st_mode) else 0
+
+    @property
+    def modified_at(self) -> int:
+        """In Unix milliseconds."""
+        return max(0, self.seen.st_mtime_ns // 1_000_000)
 
 
 @dataclass(frozen=True)
@@ -32,24 +58,30 @@ class Upload:
     path: str
     blob: Blob
     flags: Sequence[str] = ()
-
-    def to_json(self) -> Json:
-        return {"path": self.path, "sha256": self.blob.sha256, **dict.fromkeys(self.flags, True)}
-
-
-@dataclass(frozen=True)
-class Entry:
-    path: str
-    seen: os.stat_result
-    target: str = ""
+    # A single file has a time, and the last part of a tree has the list of the tree's times.
+    modified_at: int | None = None
+    times: Blob | None = None
+    # The local file or directory, and what was sent of it. The root's entry has an empty path.
+    local: str = ""
+    entries: Sequence[Entry] = ()
 
     @property
-    def size(self) -> int:
-        return self.seen.st_size if stat.S_ISREG(self.seen.st_mode) else 0
+    def is_dated(self) -> bool:
+        return self.modified_at is not None or self.times is not None
+
+    def undated(self) -> "Upload":
+        return replace(self, modified_at=None, times=None)
+
+    def to_json(self) -> Json:
+        fields: Json = {"path": self.path, "sha256": self.blob.sha256}
+        if self.modified_at is not None:
+            fields["modifiedAt"] = self.modified_at
+        if self.times:
+            fields["times"] = self.times.sha256
+        return fields | dict.fromkeys(self.flags, True)
 
 
-def sources_of(files: Files) -> list[tuple[str, str]]:
-    """Pairs of a local path and its destination."""
+def sources_of(files: Files) -> list[Source]:
     if isinstance(files, Mapping):
         return [(os.fspath(local), os.path.normpath(path)) for local, path in files.items()]
     paths = [files] if isinstance(files, str | os.PathLike) else files
@@ -57,18 +89,33 @@ def sources_of(files: Files) -> list[tuple[str, str]]:
     return [(local, "." if name in ("", "..") else name) for local, name in names]
 
 
-def uploads_of(sources: Sequence[tuple[str, str]], rules: Sequence[Rule] = ()) -> list[Upload]:
+def uploads_of(
+    dated: Sequence[Source], rules: Sequence[Rule] = (), undated: Sequence[Source] = ()
+) -> list[Upload]:
+    sources = [*dated, *undated]
     trees = [source for source in sources if os.path.isdir(source[0])]
     singles = [_file_upload(*source) for source in sources if source not in trees]
-    parts = [
-        Upload(path, blob_of(partial(_pack, os.path.realpath(root), part)), ["unpack"])
-        for root, path in trees
-        for part in _split(
-            Scan(root, is_at_top=path == ".").run(rules), (PARTS_MAX - len(singles)) // len(trees)
-        )
-    ]
+    parts = []
+    for root, path in trees:
+        entries = Scan(root, path, {Path(other) for _, other in sources}).run(rules)
+        parts += _tree_uploads(root, path, entries, (PARTS_MAX - len(singles)) // len(trees))
+    named = set(dated)
     # The later upload wins, so a single file overrides the same path in a directory.
-    return parts + singles
+    return [one if (one.local, one.path) in named else one.undated() for one in parts + singles]
+
+
+def _tree_uploads(root: str, path: str, entries: list[Entry], parts_max: int) -> list[Upload]:
+    *parts, last = (
+        Upload(path, blob_of(partial(_pack, os.path.realpath(root), part)), ["unpack"])
+        for part in _split(entries, parts_max)
+    )
+    entries = [Entry("", os.stat(root)), *entries]
+    records = (
+        b"%d.%03d %s\0" % (*divmod(entry.modified_at, 1000), os.fsencode(entry.path))
+        for entry in entries
+    )
+    times = gzip.compress(b"".join(records), compresslevel=6, mtime=0)
+    return [*parts, replace(last, times=blob_of(lambda: [times]), local=root, entries=entries)]
 
 
 def _file_upload(local: str, path: str) -> Upload:
@@ -77,18 +124,28 @@ def _file_upload(local: str, path: str) -> Upload:
         raise BlanketError(f"cannot upload {local}: it is not a regular file.", "UPLOAD_INVALID")
     flags = {"executable": seen.st_mode & 0o100, "private": not seen.st_mode & 0o044}
     blob = blob_of(partial(read_unchanged, os.path.abspath(local), seen))
-    return Upload(path, blob, [flag for flag, is_set in flags.items() if is_set])
+    entry = Entry("", seen, sha256=blob.sha256)
+    set_flags = [flag for flag, is_set in flags.items() if is_set]
+    return Upload(path, blob, set_flags, entry.modified_at, local=local, entries=[entry])
 
 
 @dataclass
 class Scan:
     root: str
-    is_at_top: bool
+    destination: str
+    # The destinations of all sources. Each one takes the place of a link.
+    taken: Container[Path] = ()
     entries: list[Entry] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
 
     def run(self, rules: Sequence[Rule]) -> list[Entry]:
         self._directory("", rules)
+        # Without the links that are left out, the others can lead elsewhere.
+        links = {entry.path: entry.target for entry in self.entries if entry.target}
+        real = Path(self.root).resolve()
+        for path, text in links.items():
+            if not stays_inside(real, path, text, links.get):
+                self._refuse_link(path, text)
         if self.problems:
             more = f" and {len(self.problems) - 10} more" if len(self.problems) > 10 else ""
             raise BlanketError(
@@ -112,7 +169,7 @@ class Scan:
 
     def _entry(self, path: str, local: str, rules: Sequence[Rule]) -> None:
         seen = os.lstat(local)
-        if self.is_at_top and path.lower() in RESERVED:
+        if self.destination == "." and path.lower() in RESERVED:
             log.warning("leaving out %s, because Blanket uses that name", local)
         elif stat.S_ISDIR(seen.st_mode):
             entries, problems = len(self.entries), len(self.problems)
@@ -122,25 +179,33 @@ class Scan:
                 del self.entries[entries:], self.problems[problems:]
                 log.warning("leaving out %s, because a virtual environment cannot move", local)
         elif stat.S_ISLNK(seen.st_mode):
-            self.entries.append(Entry(path, seen, self._target(path, os.readlink(local))))
+            if Path(self.destination, path) not in self.taken:
+                self._link(path, seen)
         elif stat.S_ISREG(seen.st_mode):
             self.entries.append(Entry(path, seen))
         else:
             raise OSError("a socket, pipe or device")
 
-    def _target(self, path: str, written: str) -> str:
+    def _link(self, path: str, seen: os.stat_result) -> None:
+        written = read_link(Path(self.root, path)) or ""
+        real = Path(self.root).resolve()
         # An absolute link may spell the root either way.
-        for root in (os.path.realpath(self.root), os.path.abspath(self.root)):
-            if target := inner_target(root, path, written):
-                return target
-        raise OSError(f"a link to {written}, outside the directory")
+        given = Path(os.path.abspath(self.root)) if os.path.isabs(written) else real
+        text = inner_text(real, path, written) or inner_text(given, path, written)
+        if text and stays_inside(real, path, text, lambda other: read_link(real / other)):
+            self.entries.append(Entry(path, seen, text))
+        else:
+            self._refuse_link(path, written)
 
-
-def inner_target(root: LocalPath, path: str, written: str) -> str | None:
-    """The normalized, relative target of a link below `root`, or None if it leads outside."""
-    start = Path(root, path).parent
-    end = Path(os.path.normpath(start / written))
-    return os.path.relpath(end, start) if end.is_relative_to(root) else None
+    def _refuse_link(self, path: str, text: str) -> None:
+        local = os.path.join(self.root, path)
+        advice = ""
+        if os.path.exists(local):
+            place = Path(self.destination, path).as_posix()
+            files = {self.root: self.destination, os.path.normpath(local): place}
+            is_plain = sources_of(list(files)) == list(files.items())
+            advice = f"; files={json.dumps(list(files) if is_plain else files)} sends its content"
+        self.problems.append(f"{local} (a link to {text}, outside the directory{advice})")
 
 
 def _split(entries: list[Entry], parts_max: int) -> list[list[Entry]]:
@@ -169,6 +234,11 @@ def _pack(root: str, entries: list[Entry]) -> Iterator[bytes]:
             header.type = tarfile.SYMTYPE if entry.target else tarfile.DIRTYPE
         yield header.tobuf(tarfile.GNU_FORMAT)
         if header.isfile():
-            yield from read_unchanged(os.path.join(root, entry.path), entry.seen)
+            digest = hashlib.sha256()
+            for chunk in read_unchanged(os.path.join(root, entry.path), entry.seen):
+                if not entry.sha256:
+                    digest.update(chunk)
+                yield chunk
+            entry.sha256 = entry.sha256 or digest.hexdigest()
             yield bytes(-entry.size % tarfile.BLOCKSIZE)
     yield bytes(2 * tarfile.BLOCKSIZE)
