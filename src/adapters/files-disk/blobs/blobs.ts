@@ -1,5 +1,5 @@
-import { statSync, unlinkSync } from "node:fs";
-import { mkdir, open, readdir, rename, stat, utimes } from "node:fs/promises";
+import { statSync, unlinkSync, utimesSync } from "node:fs";
+import { mkdir, open, readdir, rename, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
 import { syncPath } from "../../../archive/sync-path.ts";
@@ -53,7 +53,7 @@ export function createBlobs({ log, clock }: BlobsDeps, directory: string): Blobs
       recent.set(sha256, clock.monotonic() - ageMs);
       // The modification time carries the protection across a restart.
       const time = new Date(clock.now() - ageMs);
-      await checks.across(sha256, () => utimes(path, time, time));
+      checks.across(sha256, () => utimesSync(path, time, time));
       return sizeBytes;
     });
   }
@@ -61,7 +61,7 @@ export function createBlobs({ log, clock }: BlobsDeps, directory: string): Blobs
   return {
     pathOf,
     storeBlob: arrivals.receive,
-    hasBlob: async (name) => (await ifExists(pathOf(name), stat(pathOf(name)))) !== undefined,
+    hasBlob: (name) => guarded(pathOf(name), async () => sizeOf(pathOf(name)) !== undefined),
     async checkBlob(sha256) {
       // Whoever reads the blob next reports why it cannot be read.
       const isIntact = await checks

@@ -12,8 +12,8 @@ export interface Checks {
   isIntact(sha256: string): Promise<boolean | undefined>;
   /** The blob has just been hashed. */
   trust(sha256: string): void;
-  /** Runs a change that leaves the content alone. */
-  across(sha256: string, change: () => Promise<void>): Promise<void>;
+  /** Runs a change that leaves the content alone. It blocks, so no check can see it half done. */
+  across(sha256: string, change: () => void): void;
   /** Forgets old results, because a disk can damage a file without changing its times. */
   expire(): void;
 }
@@ -45,10 +45,10 @@ export function createChecks(clock: Clock, pathOf: (sha256: string) => string): 
         : remember(sha256, hasHash(pathOf(sha256), sha256));
     },
     trust: (sha256) => void remember(sha256, Promise.resolve(true)),
-    async across(sha256, change) {
+    across(sha256, change) {
       const known = results.get(sha256);
       const isCurrent = known !== undefined && known.stamp === stampOf(sha256);
-      await change();
+      change();
       if (isCurrent) known.stamp = stampOf(sha256) ?? "";
     },
     expire() {

@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 
 import { freeBuffers } from "../../../archive/free-buffers.ts";
 import { errnoOf } from "../../../core/errors.ts";
+import { withoutZeros } from "../../../core/output/holes.ts";
 import type { StoredBlob } from "../../../ports/files.ts";
 import { readChunks } from "./read-chunks.ts";
 
@@ -52,7 +53,7 @@ export async function openIncoming(
   async function writeQueue(): Promise<void> {
     const [chunks, end] = [queue, sizeBytes];
     queue = [];
-    await writeAll(handle, chunks, writtenBytes);
+    await extend(handle, chunks, writtenBytes);
     writtenBytes = end;
     onWrite?.();
     if (end - syncedBytes < syncEveryBytes) return;
@@ -86,6 +87,27 @@ export async function openIncoming(
       await handle.close();
     },
   };
+}
+
+/**
+ * Appends to a file of `start` bytes, and leaves holes for blocks of zeros. The file always gets
+ * its full size, because readers and a later transfer go by that.
+ */
+async function extend(handle: FileHandle, chunks: Uint8Array[], start: number): Promise<void> {
+  const runs: { readonly start: number; end: number; readonly chunks: Uint8Array[] }[] = [];
+  let end = start;
+  for (const chunk of chunks) {
+    for (const { offset, bytes } of withoutZeros({ offset: end, bytes: chunk })) {
+      const last = runs.at(-1);
+      if (last?.end === offset) {
+        last.chunks.push(bytes);
+        last.end += bytes.length;
+      } else runs.push({ start: offset, end: offset + bytes.length, chunks: [bytes] });
+    }
+    end += chunk.length;
+  }
+  for (const run of runs) await writeAll(handle, run.chunks, run.start);
+  if (runs.at(-1)?.end !== end) await handle.truncate(end);
 }
 
 async function writeAll(handle: FileHandle, chunks: Uint8Array[], at: number): Promise<void> {

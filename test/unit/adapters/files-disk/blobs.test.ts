@@ -1,5 +1,6 @@
 /** Blobs on a real disk: broken transfers continue, and damage and lack of space are noticed. */
-import { mkdirSync, readdirSync, symlinkSync } from "node:fs";
+import { hash } from "node:crypto";
+import { mkdirSync, readdirSync, statSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
@@ -28,6 +29,7 @@ async function open() {
   const store = (chunks: AsyncIterable<Uint8Array>, offset = 0, to = files) =>
     to.storeBlob(chunks, Infinity, { sha256, sizeBytes, offset });
   return {
+    dataDirectory,
     files,
     clock,
     start,
@@ -115,6 +117,33 @@ it("fails a reader if the transfer that it follows breaks", async () => {
   const results = Promise.allSettled([buffer(files.readBlob(sha256)), stored]);
   sender.destroy(new Error("the connection broke"));
   expect((await results)[0]).toMatchObject({ reason: { code: "UPLOAD_INVALID" } });
+});
+
+it("keeps holes, also in a blob that is continued in one and read while it arrives", async () => {
+  const { files, start, dataDirectory } = await open();
+  const mib = 1024 * 1024;
+  const image = Buffer.concat([bytes, Buffer.alloc(2 * mib), bytes, Buffer.alloc(2 * mib)]);
+  const blob = { sha256: hash("sha256", image), sizeBytes: image.length };
+  async function* beginning() {
+    yield image.subarray(0, mib);
+    throw new Error("the connection broke");
+  }
+  await expect(files.storeBlob(beginning(), Infinity, { ...blob, offset: 0 })).rejects.toThrow(
+    "broke",
+  );
+  const restarted = start();
+  expect(restarted.heldBytes(blob.sha256)).toBe(mib);
+  const sender = new PassThrough();
+  const stored = restarted.storeBlob(sender, Infinity, { ...blob, offset: mib });
+  sender.write(image.subarray(mib, 3 * mib));
+  await eventually("it arrives", () => restarted.isArriving(blob.sha256));
+  const followed = await buffer(restarted.readBlob(blob.sha256, [0, 3 * mib]));
+  expect(followed.equals(image.subarray(0, 3 * mib))).toBe(true);
+  sender.end(image.subarray(3 * mib));
+  expect(await stored).toEqual(blob);
+  const path = blobPath({ dataDirectory }, blob.sha256);
+  expect(sha256Of(path)).toBe(blob.sha256);
+  expect(statSync(path).blocks * 512).toBeLessThan(mib);
 });
 
 it("deletes a stored blob that was damaged, also if a task has asked to keep it", async () => {
