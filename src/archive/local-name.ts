@@ -6,10 +6,13 @@ import { hasNul } from "../core/file-name.ts";
 // oxlint-disable-next-line no-control-regex -- a byte that is not UTF-8 is written with a NUL too.
 const forbidden = /[\\:<>"|?*\u0000-\u001F]/;
 const device = /^(?:CON|PRN|AUX|NUL|CONIN\$|CONOUT\$|(?:COM|LPT)[\d¹²³]) *(?:\.|$)/i;
+/** A component that is empty, `.` or `..`. */
+const abnormal = /(?:^|\/)\.{0,2}(?:\/|$)/;
 
 /** Normalizes an entry name. Returns undefined if it escapes the directory. */
 export function innerPath(name: string): string | undefined {
   if (name.startsWith("/")) return undefined;
+  if (!abnormal.test(name)) return name;
   const parts = name.split("/").filter((part) => part !== "" && part !== ".");
   return parts.includes("..") ? undefined : parts.join("/");
 }

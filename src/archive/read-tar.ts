@@ -18,7 +18,7 @@ import {
   textIn,
   type PaxRecord,
 } from "./tar-fields.ts";
-import { blockBytes, checksumOf, padding, undatedSeconds } from "./tar-header.ts";
+import { blockBytes, checksumOf, paddingBytes, undatedSeconds } from "./tar-header.ts";
 
 /** A raw tar entry. Its name and link target have not been validated. */
 export type TarEntry = Content & Dated;
@@ -70,14 +70,18 @@ export async function* readTar(
   try {
     const extensions = createExtensions(taker);
     for (;;) {
-      const header = Buffer.from(await taker.exactly(blockBytes));
+      const header = Buffer.from(taker.ready(blockBytes) ?? (await taker.exactly(blockBytes)));
       if (isZero(header)) break;
       const typeFlag = typeOf(header);
-      if ("xgLK".includes(typeFlag)) await extensions.read(header, typeFlag);
-      else {
-        yield* readEntry(taker, header, typeFlag, extensions.take());
-        onEnd?.(taker.position());
+      if ("xgLK".includes(typeFlag)) {
+        await extensions.read(header, typeFlag);
+        continue;
       }
+      const { entry, unreadBytes } = await readEntry(taker, header, typeFlag, extensions.take());
+      yield entry;
+      for (let left = unreadBytes(); left > 0;)
+        left -= (taker.ready(left) ?? (await taker.upTo(left))).length;
+      onEnd?.(taker.position());
     }
     yield* readTrailer(taker);
   } finally {
@@ -136,39 +140,48 @@ async function readSmall(taker: Taker, header: Buffer, bytesMax: number): Promis
   const sizeBytes = numberIn(header, 124, 12);
   if (sizeBytes > bytesMax) throw invalidArchive("extended header is too large");
   const content = Buffer.from(await taker.exactly(sizeBytes));
-  await taker.exactly(padding(sizeBytes).length);
+  await taker.exactly(paddingBytes(sizeBytes));
   return content;
 }
 
-async function* readEntry(
+/** `unreadBytes` is what the stream still has of the entry, with its padding. */
+async function readEntry(
   taker: Taker,
   header: Buffer,
   typeFlag: string,
   records: readonly PaxRecord[],
-): AsyncGenerator<TarEntry> {
-  // In pax, an empty value cancels an earlier one.
-  const fields = new Map([...new Map(records)].filter(([, value]) => value !== ""));
-  const name = fields.get("GNU.sparse.name") ?? fields.get("path") ?? nameIn(header);
+): Promise<{ readonly entry: TarEntry; unreadBytes(): number }> {
+  const name = fieldIn(records, "GNU.sparse.name") ?? fieldIn(records, "path") ?? nameIn(header);
   const { storedBytes, layout } = await readLayout(taker, header, typeFlag, records).catch(
     (error: unknown) => {
       throw inEntry(name, error);
     },
   );
-  const content = contentOf(taker, layout ?? plainLayout(storedBytes));
-  const target = fields.get("linkpath") ?? textIn(header, 157, 100);
-  const modifiedAt = parseSeconds(fields.get("mtime") ?? "") ?? timeIn(header);
-  if (!"07S".includes(typeFlag))
-    yield { ...otherEntry(typeFlag, name, target, header), modifiedAt };
-  else if (layout === undefined) {
-    yield { kind: "unknown", name, what: "a sparse or multi-volume file in an unsupported format" };
-  } else if (name.endsWith("/") && storedBytes === 0) yield { kind: "directory", name, modifiedAt };
-  else {
-    const access = accessOf(numberIn(header, 100, 8));
-    const { sizeBytes } = layout;
-    yield { kind: "file", name, ...access, sizeBytes, modifiedAt, pieces: content.pieces };
+  const end = taker.position() + (layout?.dataBytes ?? storedBytes) + paddingBytes(storedBytes);
+  const unreadBytes = () => end - taker.position();
+  const mtime = fieldIn(records, "mtime");
+  const modifiedAt = (mtime === undefined ? undefined : parseSeconds(mtime)) ?? timeIn(header);
+  let entry: TarEntry;
+  if (!"07S".includes(typeFlag)) {
+    const target = fieldIn(records, "linkpath") ?? textIn(header, 157, 100);
+    entry = { ...otherEntry(typeFlag, name, target, header), modifiedAt };
+  } else if (layout === undefined) {
+    const what = "a sparse or multi-volume file in an unsupported format";
+    entry = { kind: "unknown", name, what };
+  } else if (name.endsWith("/") && storedBytes === 0) {
+    entry = { kind: "directory", name, modifiedAt };
+  } else {
+    const { isExecutable, closedBits } = accessOf(numberIn(header, 100, 8));
+    const { sizeBytes, map } = layout;
+    const pieces = piecesOf(taker, map);
+    entry = { kind: "file", name, isExecutable, closedBits, sizeBytes, modifiedAt, pieces };
   }
-  await content.skip();
-  await taker.exactly(padding(storedBytes).length);
+  return { entry, unreadBytes };
+}
+
+/** In pax, the last value counts, and an empty one cancels those before it. */
+function fieldIn(records: readonly PaxRecord[], key: string): string | undefined {
+  return records.findLast((record) => record[0] === key)?.[1] || undefined;
 }
 
 /** Packers that leave out times write 0 or 1980. An unreadable time is no reason to fail. */
@@ -191,8 +204,8 @@ async function readLayout(
   records: readonly PaxRecord[],
 ): Promise<{ readonly storedBytes: number; readonly layout: Layout | undefined }> {
   if (emptyTypes.includes(typeFlag)) return { storedBytes: 0, layout: plainLayout(0) };
-  const size = new Map(records).get("size") ?? "";
-  const storedBytes = size === "" ? numberIn(header, 124, 12) : decimal(size);
+  const size = fieldIn(records, "size");
+  const storedBytes = size === undefined ? numberIn(header, 124, 12) : decimal(size);
   const has = (keys: RegExp) => records.some(([key]) => keys.test(key));
   let layout: Layout | undefined = plainLayout(storedBytes);
   if (typeFlag === "S") layout = await oldGnuLayout(taker, header, storedBytes);
@@ -206,8 +219,8 @@ function plainLayout(sizeBytes: number): Layout {
 }
 
 function nameIn(header: Buffer): string {
-  const isUstar = textIn(header, 257, 6) === "ustar";
-  const prefix = isUstar ? textIn(header, 345, 155) : "";
+  const hasPrefix = header[345] !== 0 && textIn(header, 257, 6) === "ustar";
+  const prefix = hasPrefix ? textIn(header, 345, 155) : "";
   const name = textIn(header, 0, 100);
   return prefix === "" ? name : `${prefix}/${name}`;
 }
@@ -240,26 +253,16 @@ function otherEntry(typeFlag: string, name: string, target: string, header: Buff
   }
 }
 
-function contentOf(taker: Taker, { map, dataBytes }: Layout) {
-  let unread = dataBytes;
-  async function* pieces() {
-    for (let at = 0; at < map.length; at += 2) {
-      const start = map[at] ?? 0;
-      const end = start + (map[at + 1] ?? 0);
-      for (let offset = start; offset < end;) {
-        const bytes = await taker.upTo(end - offset);
-        unread -= bytes.length;
-        yield { offset, bytes };
-        offset += bytes.length;
-      }
+async function* piecesOf(taker: Taker, map: Layout["map"]): AsyncGenerator<Piece> {
+  for (let at = 0; at < map.length; at += 2) {
+    const start = map[at] ?? 0;
+    const end = start + (map[at + 1] ?? 0);
+    for (let offset = start; offset < end;) {
+      const bytes = taker.ready(end - offset) ?? (await taker.upTo(end - offset));
+      yield { offset, bytes };
+      offset += bytes.length;
     }
   }
-  return {
-    pieces: pieces(),
-    async skip() {
-      while (unread > 0) unread -= (await taker.upTo(unread)).length;
-    },
-  };
 }
 
 /**

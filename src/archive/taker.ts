@@ -3,6 +3,8 @@ import { invalidArchive } from "./tar-fields.ts";
 /** Reads a byte stream in pieces. `exactly` and `upTo` throw if the stream ends early. */
 export interface Taker {
   exactly(bytes: number): Promise<Uint8Array>;
+  /** Like `exactly`, if the bytes have arrived in one chunk. Otherwise it takes nothing. */
+  ready(bytes: number): Uint8Array | undefined;
   /** Returns between 1 and `bytesMax` bytes. */
   upTo(bytesMax: number): Promise<Uint8Array>;
   /** Skips to the next byte that is not zero. Returns false if the stream ends first. */
@@ -14,22 +16,35 @@ export interface Taker {
 
 export function createTaker(source: AsyncIterable<Uint8Array>): Taker {
   const iterator = source[Symbol.asyncIterator]();
-  let there: Uint8Array = new Uint8Array();
+  let chunk: Uint8Array = new Uint8Array();
+  let at = 0;
   let position = 0;
 
-  async function upTo(bytesMax: number): Promise<Uint8Array> {
-    while (there.length === 0) {
-      const next = await iterator.next();
-      if (next.done === true) throw invalidArchive("unexpected end of file");
-      there = next.value;
-    }
-    const taken = there.subarray(0, bytesMax);
-    there = there.subarray(bytesMax);
-    position += taken.length;
+  function take(bytes: number): Uint8Array {
+    const taken = new Uint8Array(chunk.buffer, chunk.byteOffset + at, bytes);
+    at += bytes;
+    position += bytes;
     return taken;
   }
 
+  /** Returns false at the end of the stream. */
+  async function nextChunk(): Promise<boolean> {
+    const next = await iterator.next();
+    if (next.done === true) return false;
+    chunk = next.value;
+    at = 0;
+    return true;
+  }
+
+  async function upTo(bytesMax: number): Promise<Uint8Array> {
+    while (at === chunk.length) {
+      if (!(await nextChunk())) throw invalidArchive("unexpected end of file");
+    }
+    return take(Math.min(bytesMax, chunk.length - at));
+  }
+
   return {
+    ready: (bytes) => (bytes <= chunk.length - at ? take(bytes) : undefined),
     upTo,
     position: () => position,
     async exactly(bytes) {
@@ -42,14 +57,11 @@ export function createTaker(source: AsyncIterable<Uint8Array>): Taker {
       return parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
     },
     async skipZeros() {
-      for (;;) {
-        const at = there.findIndex((byte) => byte !== 0);
-        there = there.subarray(at === -1 ? there.length : at);
-        if (at !== -1) return true;
-        const next = await iterator.next();
-        if (next.done === true) return false;
-        there = next.value;
-      }
+      do {
+        while (at < chunk.length && chunk[at] === 0) at += 1;
+        if (at < chunk.length) return true;
+      } while (await nextChunk());
+      return false;
     },
     async close() {
       await iterator.return?.();

@@ -11,9 +11,12 @@ export function invalidArchive(why: string, cause?: unknown): BlanketError {
 
 /** A text field, which ends at its first NUL. */
 export function textIn(bytes: Buffer, start: number, length: number): string {
-  const field = bytes.subarray(start, start + length);
-  const end = field.indexOf(0);
-  return nameOf(field.subarray(0, end === -1 ? length : end));
+  const last = Math.min(start + length, bytes.length);
+  let end = start;
+  while (end < last && bytes[end] !== 0) end += 1;
+  const text = bytes.toString("utf8", start, end);
+  // Only a name that is not UTF-8, or has this very character, needs the exact decoder.
+  return text.includes("\ufffd") ? nameOf(bytes.subarray(start, end)) : text;
 }
 
 /** A number field: octal, or big-endian base 256 if its highest bit is set (GNU). */

@@ -17,6 +17,12 @@ export const undatedSeconds = 315_532_800;
 /** POSIX leaves the capital letters to implementations. */
 const typeFlags = { file: "0", link: "2", directory: "5", upload: "U" } as const;
 
+const space = 0x20;
+const digitZero = 0x30;
+const zeros = new Uint8Array(blockBytes);
+const noBytes = new Uint8Array(0);
+const magic = Buffer.from("ustar\u000000");
+
 interface Fields {
   readonly name: Uint8Array;
   readonly mode: number;
@@ -32,13 +38,16 @@ interface Fields {
  */
 export function tarHeader(entry: ArchiveEntry): Uint8Array {
   const name = bytesOf(entry.kind === "directory" ? `${entry.path}/` : entry.path);
-  const linkName = bytesOf("target" in entry ? entry.target : "");
+  const linkName = "target" in entry ? bytesOf(entry.target) : noBytes;
   const sizeBytes = entry.kind === "file" ? entry.sizeBytes : 0;
   const isPlainFile = "isExecutable" in entry && !entry.isExecutable;
   const { modifiedAt } = entry;
-  const fields = { name, linkName, sizeBytes, modifiedAt, typeFlag: typeFlags[entry.kind] };
   const closedBits = entry.kind === "link" ? 0 : (entry.closedBits ?? 0);
-  const header = block({ ...fields, mode: (isPlainFile ? 0o644 : 0o755) & ~closedBits });
+  const mode = (isPlainFile ? 0o644 : 0o755) & ~closedBits;
+  const typeFlag = typeFlags[entry.kind];
+  const header = block({ name, linkName, sizeBytes, typeFlag, mode, modifiedAt });
+  const fits = !isLong(name) && !isLong(linkName) && sizeBytes <= numberMax;
+  if (fits && modifiedAt === undefined) return header;
   const extended = Buffer.concat([
     ...(isLong(name) && isUtf8(name) ? [extendedRecord("path", name)] : []),
     ...(isLong(linkName) && isUtf8(linkName) ? [extendedRecord("linkpath", linkName)] : []),
@@ -65,16 +74,19 @@ function gnuLongName(typeFlag: "L" | "K", name: Uint8Array): readonly Uint8Array
   return [extendedHeader(typeFlag, Buffer.concat([name, Buffer.alloc(1)]))];
 }
 
-/** The zeros that fill the last block of an entry. */
+/** The zeros that fill the last block of an entry. They are shared, so do not change them. */
 export function padding(sizeBytes: number): Uint8Array {
-  return new Uint8Array((blockBytes - (sizeBytes % blockBytes)) % blockBytes);
+  return zeros.subarray(0, paddingBytes(sizeBytes));
+}
+
+export function paddingBytes(sizeBytes: number): number {
+  return (blockBytes - (sizeBytes % blockBytes)) % blockBytes;
 }
 
 function extendedHeader(typeFlag: string, content: Uint8Array): Uint8Array {
   const name = Buffer.from(typeFlag === "x" ? "PaxHeader" : "././@LongLink");
-  const linkName = Buffer.alloc(0);
   const sizeBytes = content.length;
-  const header = block({ name, linkName, sizeBytes, typeFlag, mode: 0o644 });
+  const header = block({ name, linkName: noBytes, sizeBytes, typeFlag, mode: 0o644 });
   return Buffer.concat([header, content, padding(content.length)]);
 }
 
@@ -91,26 +103,32 @@ function extendedRecord(key: string, value: Uint8Array): Uint8Array {
 function block({ name, mode, sizeBytes, typeFlag, linkName, modifiedAt }: Fields): Uint8Array {
   const seconds = modifiedAt === undefined ? undatedSeconds : Math.floor(modifiedAt / 1_000);
   const header = Buffer.allocUnsafe(blockBytes).fill(0);
-  header.set(name.subarray(0, nameBytesMax), 0);
-  header.write(octal(mode, 7), 100);
-  header.write(octal(0, 7), 108);
-  header.write(octal(0, 7), 116);
-  header.write(octal(Math.min(sizeBytes, numberMax), 11), 124);
-  header.write(octal(Math.min(seconds, numberMax), 11), 136);
-  header.write(typeFlag, 156);
-  header.set(linkName.subarray(0, nameBytesMax), 157);
-  header.write("ustar\u000000", 257);
-  header.write(`${octal(checksumOf(header), 6)}\0 `, 148);
+  header.set(isLong(name) ? name.subarray(0, nameBytesMax) : name, 0);
+  setOctal(header, 100, 7, mode);
+  setOctal(header, 108, 7, 0);
+  setOctal(header, 116, 7, 0);
+  setOctal(header, 124, 11, Math.min(sizeBytes, numberMax));
+  setOctal(header, 136, 11, Math.min(seconds, numberMax));
+  header[156] = typeFlag.charCodeAt(0);
+  header.set(isLong(linkName) ? linkName.subarray(0, nameBytesMax) : linkName, 157);
+  header.set(magic, 257);
+  setOctal(header, 148, 6, checksumOf(header));
+  header[155] = space;
   return header;
 }
 
 /** The checksum's own field counts as spaces. */
 export function checksumOf(header: Uint8Array): number {
-  let sum = 0;
-  for (let at = 0; at < blockBytes; at += 1) sum += at >= 148 && at < 156 ? 32 : (header[at] ?? 0);
+  let sum = 8 * space;
+  for (let at = 0; at < 148; at += 1) sum += header[at] ?? 0;
+  for (let at = 156; at < blockBytes; at += 1) sum += header[at] ?? 0;
   return sum;
 }
 
-function octal(value: number, digits: number): string {
-  return value.toString(8).padStart(digits, "0");
+/** Avoids strings, because a tree needs six of these numbers for each file. */
+function setOctal(header: Uint8Array, start: number, digits: number, value: number): void {
+  for (let at = start + digits - 1, rest = value; at >= start; at -= 1) {
+    header[at] = digitZero + (rest & 7);
+    rest = Math.floor(rest / 8);
+  }
 }

@@ -48,8 +48,8 @@ interface State extends Pick<UnpackOptions, "topOf"> {
   readonly links: Map<string, Link>;
   /** The times of directories. They are set last, because each new entry changes them. */
   readonly times: Map<string, number>;
-  /** The directory that was made last. Most files follow one in the same directory. */
-  made: string;
+  /** The directories that exist. The parts of an upload visit each of them many times. */
+  readonly made: Set<string>;
   files: number;
   bytes: number;
 }
@@ -86,7 +86,7 @@ export async function unpackEntries(
     platform,
     links: new Map(),
     times: new Map(),
-    made: ".",
+    made: new Set(["."]),
     files: 0,
     bytes: 0,
   };
@@ -172,8 +172,8 @@ function placeOf({ directory }: State, path: string): Buffer {
 /** Creates the directories above `path`, and returns its place on disk. */
 function prepare(state: State, path: string): Buffer {
   const parent = posix.dirname(path);
-  if (parent !== state.made) mkdirSync(placeOf(state, parent), { recursive: true });
-  state.made = parent;
+  if (!state.made.has(parent)) mkdirSync(placeOf(state, parent), { recursive: true });
+  state.made.add(parent);
   return placeOf(state, path);
 }
 

@@ -15,7 +15,7 @@ export function hasRawBytes(name: string): boolean {
 
 /** Whether the string contains a NUL that does not stand for a byte. No file has such a name. */
 export function hasNul(name: string): boolean {
-  return name.replaceAll(rawByte, "").includes("\0");
+  return name.includes("\0") && name.replaceAll(rawByte, "").includes("\0");
 }
 
 /** For messages and listings: `caf\xe9`. */
