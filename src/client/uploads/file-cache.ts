@@ -2,15 +2,18 @@
 // is a symbolic link in the user's cache directory. Any failure only means that they are read
 // again.
 
-import { hash } from "node:crypto";
+import { createHash } from "node:crypto";
 import { lstatSync, mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 
 import { orUndefined } from "../../core/errors.ts";
 import type { LocalFile } from "./local-file.ts";
+import { settle, thisMachine } from "./settle.ts";
 
 /** Less than this is read as fast as it is looked up. */
 const bytesMin = 256 * 1024;
+/** Entries of Blanket 0.3.0 have no version, and may be wrong about a mapped file. */
+const keyVersion = 2;
 const keptMs = 30 * 24 * 3_600_000;
 
 /** Returns the result of `read`, which must depend only on `question` and the files' content. */
@@ -24,20 +27,23 @@ export async function cached(
   const cache = XDG_CACHE_HOME || (HOME ? `${HOME}/.cache` : "");
   const sizeBytes = files.reduce((sum, { seen }) => sum + seen.size, 0);
   if (!cache.startsWith("/") || sizeBytes < bytesMin) return read();
-  const stamps = files.map(({ path, seen }) => [resolve(path), seen]);
   const directory = join(cache, "blanket/files");
-  const entry = join(directory, hash("sha256", JSON.stringify([question, stamps])));
+  const entry = join(directory, keyOf(question, files));
   const known = orUndefined(() => readlinkSync(entry));
   if (known !== undefined) return known;
-  const isSettled = files.every(({ seen }) => Date.now() - seen.ctimeMs > tickMs(seen.ctimeMs));
+  const isSettled = await settle(files, thisMachine()).catch(() => false);
   const answer = await read();
   if (isSettled) orUndefined(() => remember(directory, entry, answer));
   return answer;
 }
 
-/** A file can change again within one tick of its file system's clock, and keep its times. */
-function tickMs(ctimeMs: number): number {
-  return ctimeMs % 1_000 === 0 ? 2_000 : 20;
+function keyOf(question: string, files: readonly LocalFile[]): string {
+  const stamps = new Float64Array(4 * files.length);
+  for (const [index, { seen }] of files.entries())
+    stamps.set([seen.size, seen.mtimeMs, seen.ctimeMs, seen.ino], 4 * index);
+  const paths = files.map(({ path }) => resolve(path));
+  const names = JSON.stringify([keyVersion, question, paths]);
+  return createHash("sha256").update(names).update(stamps).digest("hex");
 }
 
 function remember(directory: string, entry: string, answer: string): void {

@@ -9,7 +9,7 @@ import { shownName } from "../../core/file-name.ts";
 const chunkBytes = 256 * 1024;
 
 /** The state of a file when it was first seen. */
-export type Seen = Pick<Stats, "size" | "mtimeMs" | "ctimeMs" | "ino">;
+export type Seen = Pick<Stats, "size" | "mtimeMs" | "ctimeMs" | "ino" | "dev">;
 
 export interface LocalFile {
   readonly path: string;
@@ -24,8 +24,8 @@ export type TreeEntry = ArchiveEntry & {
 };
 
 /** A copy, so that the whole `Stats` is not kept for each file of a tree. */
-export function seenOf({ size, mtimeMs, ctimeMs, ino }: Stats): Seen {
-  return { size, mtimeMs, ctimeMs, ino };
+export function seenOf({ size, mtimeMs, ctimeMs, ino, dev }: Stats): Seen {
+  return { size, mtimeMs, ctimeMs, ino, dev };
 }
 
 /**

@@ -1,9 +1,10 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 /**
  * Goal: caches and shortcuts never give a task or a user stale, shared or exposed files.
  * Method: the real CLI against one node, with situations from bug reports of similar tools.
  * @module-tag smoke
  */
+import { once } from "node:events";
 import {
   chmodSync,
   mkdirSync,
@@ -16,7 +17,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import { startCuttingProxy } from "../../support/cutting-proxy.ts";
 import { changeInPlace, mib, randomContent, sha256Of } from "../../support/large-files.ts";
@@ -52,8 +53,8 @@ afterAll(() => node?.dispose());
 
 const filesIn = (directory: string) =>
   Object.keys(treeOf(directory)).filter((path) => !/(^|\/)blanket\./.test(path));
-/** Enough for the hash cache. */
-const cachedContent = () => randomContent(300_000).bytes;
+/** Enough for the hash cache to sync a new file. */
+const cachedContent = () => randomContent(2 * mib).bytes;
 
 describe("the hash cache", () => {
   it("sends a rewrite that keeps the size and the modification time", async () => {
@@ -65,6 +66,24 @@ describe("the hash cache", () => {
     const paths = Object.keys(files);
     for (const path of paths) await changeInPlace(at(path));
     expect((await run()).out).toBe(paths.map((one) => `${sha256Of(at(one))}  ${one}\n`).join(""));
+  });
+
+  it("sends what was written to a dirty page of a memory map", async () => {
+    needs("python3");
+    const { at, blanket } = await createProject(node.url, { mapped: cachedContent() });
+    const program = `import mmap, sys
+file = open(sys.argv[1], "r+b")
+view = mmap.mmap(file.fileno(), 0)
+for line in sys.stdin:
+    view[0] = ord(line[0])
+    print(flush=True)`;
+    const writer = spawn("python3", ["-c", program, at("mapped")]);
+    onTestFinished(() => void writer.kill());
+    for (const digit of ["1", "2"]) {
+      writer.stdin.write(`${digit}\n`);
+      await once(writer.stdout, "data");
+      expect((await blanket("run -f mapped --follow", "head -c1 mapped")).out).toBe(digit);
+    }
   });
 
   it("tells apart two projects with equal names, sizes and times", async () => {
