@@ -44,24 +44,51 @@ export async function* readUnchanged(
     file = openSync(bytesOf(path), "r");
     let position = start;
     do {
-      const left = seen.size - position;
-      // One byte more than expected reveals files that report a wrong size, as those in /proc do.
-      const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, left + 1));
-      const bytesRead = readSync(file, buffer, 0, buffer.length, position);
+      const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, seen.size - position + 1));
+      const bytesRead = readChecked(file, { path, seen }, buffer, position);
       position += bytesRead;
-      if (bytesRead > left || (bytesRead === 0 && left > 0)) throw changed(path);
-      if (position === seen.size) {
-        const { size, mtimeMs } = fstatSync(file);
-        if (size !== seen.size || mtimeMs !== seen.mtimeMs) throw changed(path);
-      }
       freeBuffers(buffer);
       yield buffer.subarray(0, bytesRead);
     } while (position < seen.size);
   } catch (error) {
-    throw error instanceof BlanketError ? error : cannotUpload(path, whyUnreadable(error));
+    throw readFault(path, error);
   } finally {
     if (file !== undefined) closeSync(file);
   }
+}
+
+/** Like `readUnchanged`, for a whole file. `target` must have room for one byte more. */
+export function readUnchangedInto(local: LocalFile, target: Uint8Array, at: number): void {
+  const { path, seen } = local;
+  let file: number | undefined;
+  try {
+    file = openSync(bytesOf(path), "r");
+    for (let position = 0; position < seen.size;) {
+      const rest = target.subarray(at + position, at + seen.size + 1);
+      position += readChecked(file, local, rest, position);
+    }
+  } catch (error) {
+    throw readFault(path, error);
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
+
+/** Asking for one byte too many reveals files that report a wrong size, as those in /proc do. */
+function readChecked(file: number, local: LocalFile, into: Uint8Array, position: number): number {
+  const { path, seen } = local;
+  const left = seen.size - position;
+  const bytesRead = readSync(file, into, 0, into.length, position);
+  if (bytesRead > left || (bytesRead === 0 && left > 0)) throw changed(path);
+  if (bytesRead === left) {
+    const { size, mtimeMs } = fstatSync(file);
+    if (size !== seen.size || mtimeMs !== seen.mtimeMs) throw changed(path);
+  }
+  return bytesRead;
+}
+
+function readFault(path: string, error: unknown): BlanketError {
+  return error instanceof BlanketError ? error : cannotUpload(path, whyUnreadable(error));
 }
 
 export function statOf(path: string): Stats {

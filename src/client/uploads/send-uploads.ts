@@ -1,6 +1,3 @@
-import { createHash } from "node:crypto";
-import { setImmediate } from "node:timers/promises";
-
 import { BlanketError } from "../../core/errors.ts";
 import { fileTimesFeature, privateFilesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
@@ -11,16 +8,10 @@ import { hasCode } from "../failures.ts";
 import type { Http } from "../http.ts";
 import type { UploadFile } from "../multipart.ts";
 import { policies, withRetries } from "../retry.ts";
-import { cached } from "./file-cache.ts";
+import { hashAll } from "./hash-contents.ts";
 import type { SentFile } from "./local-file.ts";
 import { sendLargeBlobs, sendMissing } from "./send-blobs.ts";
-import {
-  contentsOf,
-  readSources,
-  type Content,
-  type SourceOptions,
-  type Sources,
-} from "./sources.ts";
+import { contentsOf, readSources, type SourceOptions, type Sources } from "./sources.ts";
 import { timeListsOf, withTimeLists } from "./tree-times.ts";
 
 /** Submits or edits the task, with `fields` in its body and `files` as multipart parts. */
@@ -44,10 +35,6 @@ export type SendOptions = UploadOptions & {
 };
 
 type Repeat = <T>(request: () => Promise<T>) => Promise<T>;
-type Hashed = Content & { readonly sha256: string };
-
-/** The reads block, so hashing lets the rest of the program run after this much. */
-const blockingBytesMax = 4 * 1024 * 1024;
 
 /** The fields of an upload that an older node may lack, and what the user loses without them. */
 const optionalFields = [
@@ -110,33 +97,6 @@ export async function sendUploads<T>(
     if (!lacked.every((one) => optionalFields.some(({ feature }) => feature === one))) throw error;
     return send({ uploads: without(lacked, uploads, options) }, []);
   });
-}
-
-/** New content is read twice, to hash it and to send it, so that no copy of it is needed. */
-async function hashAll(
-  contents: readonly Content[],
-  { onProgress, signal }: Observer,
-): Promise<readonly Hashed[]> {
-  const total = bytesOfAll(contents);
-  let yieldedAt = 0;
-  const hashed: Hashed[] = [];
-  for (const content of contents) {
-    let done = bytesOfAll(hashed);
-    const sha256 = await cached(content.layout, [...content.files.values()], async () => {
-      const hash = createHash("sha256");
-      for await (const chunk of content.read()) {
-        hash.update(chunk);
-        done += chunk.length;
-        onProgress?.({ phase: "reading", done, total });
-        if (done - yieldedAt < blockingBytesMax) continue;
-        yieldedAt = done;
-        await setImmediate(undefined, { signal });
-      }
-      return hash.digest("hex");
-    });
-    hashed.push({ ...content, sha256 });
-  }
-  return hashed;
 }
 
 /** A 0.1.0 node takes only single files, as multipart parts. */

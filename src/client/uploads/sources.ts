@@ -2,7 +2,6 @@ import { existsSync, readdirSync, realpathSync, statSync, type Stats } from "nod
 import { basename, join } from "node:path";
 
 import { closedBitsOf } from "../../archive/entry.ts";
-import { tarFrom } from "../../archive/pack.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { createUploadPaths } from "../../core/input/upload-path.ts";
@@ -20,6 +19,7 @@ import {
   type TreeEntry,
   statOf,
 } from "./local-file.ts";
+import { readPart } from "./read-part.ts";
 import { splitTree } from "./split-tree.ts";
 
 /** What the user asked to upload, checked and listed. */
@@ -147,13 +147,16 @@ export function contentsOf({ files, trees }: Sources, bytesMax: number): readonl
 
 function partOf(path: string, entries: readonly TreeEntry[]): Omit<Content, "sizeBytes"> {
   const isPrivate = entries.some((entry) => "closedBits" in entry && entry.closedBits !== 0);
+  const prefix = path === "." ? "" : join(path, "/");
+  const files = new Map<string, LocalFile>();
+  for (const entry of entries) if (entry.local) files.set(prefix + entry.path, entry.local);
+  // JSON leaves out `read` as well.
+  const headers = entries.map((entry) => ({ ...entry, local: undefined, time: undefined }));
   return {
     upload: { path, unpack: true, ...(isPrivate && { private: true }) },
-    files: new Map(
-      entries.flatMap(({ path: inner, local }) => (local ? [[join(path, inner), local]] : [])),
-    ),
-    layout: `tar ${JSON.stringify(entries, (key, value: unknown) => (key === "local" || key === "time" ? undefined : value))}`,
-    read: (start) => tarFrom(entries, start),
+    files,
+    layout: `tar ${JSON.stringify(headers)}`,
+    read: (start) => readPart(entries, start),
   };
 }
 

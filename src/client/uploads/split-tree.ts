@@ -17,6 +17,8 @@ interface Item {
   readonly tarBytes: number;
   /** 48 bits of the hash of the entry's path. */
   readonly key: number;
+  /** The first component of the path. */
+  readonly top: string;
 }
 
 const keyBits = 48;
@@ -49,7 +51,7 @@ function split(items: readonly Item[], target: number): readonly (readonly Item[
   if (sizeOf(items) <= target) return [items];
   const isLarge = ({ tarBytes }: Item) => tarBytes > target / 2;
   const small = items.filter((item) => !isLarge(item));
-  const folders = groupBy(small, ({ entry }) => entry.path.split("/", 1)[0]);
+  const folders = groupBy(small, ({ top }) => top);
   const isOwn = (folder: readonly Item[]) => sizeOf(folder) > target;
   const groups = [folders.filter((folder) => !isOwn(folder)).flat(), ...folders.filter(isOwn)];
   return [
@@ -65,17 +67,20 @@ function buckets(
 ): readonly (readonly Item[])[] {
   if (items.length === 0) return [];
   if (sizeOf(items) <= target || items.length === 1 || bit === keyBits) return [items];
+  const unit = 2 ** bit;
   return [0, 1].flatMap((side) => {
-    const half = items.filter(({ key }) => Math.floor(key / 2 ** bit) % 2 === side);
+    const half = items.filter(({ key }) => (Math.floor(key / unit) & 1) === side);
     return buckets(half, target, bit + 1);
   });
 }
 
 function itemOf(entry: TreeEntry): Item {
+  const slash = entry.path.indexOf("/");
   return {
     entry,
+    top: slash === -1 ? entry.path : entry.path.slice(0, slash),
     tarBytes: tarBytesOf(entry),
-    key: hash("sha256", entry.path, "buffer").readUIntBE(0, keyBits / 8),
+    key: Number.parseInt(hash("sha256", entry.path).slice(0, keyBits / 4), 16),
   };
 }
 

@@ -6,7 +6,9 @@ import { buffer } from "node:stream/consumers";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
+import { tarOf } from "../../../../src/archive/pack.ts";
 import { missingFilesHint } from "../../../../src/cli/present/missing-files.ts";
+import { readPart } from "../../../../src/client/uploads/read-part.ts";
 import { scanTree } from "../../../../src/client/uploads/scan-tree.ts";
 import { contentsOf, readSources } from "../../../../src/client/uploads/sources.ts";
 import { splitTree } from "../../../../src/client/uploads/split-tree.ts";
@@ -169,6 +171,19 @@ describe("packing", () => {
       code: "UPLOAD_INVALID",
       details: { path: join(root, "file") },
     });
+  });
+});
+
+describe("reading a part", () => {
+  it("gives the bytes of the plain packer, wherever a file meets the end of a chunk", async () => {
+    const edges = fc.constantFrom(0, 511, 512, 130_048, 131_072, 131_073, 262_144);
+    const sizes = fc.array(fc.oneof(edges, fc.nat(150_000)), { maxLength: 8, size: "max" });
+    const property = fc.asyncProperty(sizes, async (all) => {
+      const files = all.map((size, n) => [`${"d/".repeat(9 * n)}f`, Buffer.alloc(size, n + 1)]);
+      const { entries } = scanTree(await tree(Object.fromEntries(files)), { isAtTop: false });
+      expect((await buffer(readPart(entries))).equals(await buffer(tarOf(entries)))).toBe(true);
+    });
+    await fc.assert(property, { numRuns: 12, seed: 18 });
   });
 });
 
