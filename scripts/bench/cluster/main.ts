@@ -2,7 +2,7 @@ import { runBench } from "../run-bench.ts";
 import { badNode } from "./bad-node.ts";
 import { five, serf, ten } from "./crowd.ts";
 import { cutCable } from "./cut-cable.ts";
-import { data, loopbackData } from "./data/data.ts";
+import { data, loopbackData, smallFileData } from "./data/data.ts";
 import { evacuation } from "./evacuation.ts";
 import { pools } from "./pools.ts";
 import { reconcile } from "./reconcile.ts";
@@ -29,6 +29,7 @@ await runBench([
   cutCable,
   data,
   loopbackData,
+  smallFileData,
   streams,
   serf,
   ten,

@@ -18,6 +18,10 @@ interface Job {
   readonly rsync: string;
   /** On loopback, as a multiple of the pipeline's time for the file `big`. */
   readonly pipelines?: number;
+  /** On loopback, as a multiple of rsync's time. */
+  readonly rsyncs?: number;
+  /** On loopback only: `blanket` runs twice with `edit` between, and the second run counts. */
+  readonly again?: { readonly edit: string; readonly shareMax: number };
   readonly networkMb?: number;
   /** Measures how much the disk of n3 grows. */
   readonly isRepeat?: true;
@@ -35,6 +39,35 @@ const newProject = [
   `${clearFar}; mkdir -p project/data; ${random(100)} | split -b $((10 * MB)) - project/data/`,
   `(cd project; ${onFar} -f . --get out -- true; rsync -a data $FAR/b)`,
 ].join("; ");
+
+const manyFiles = `${clearFar}; rm -rf many got a b; mkdir many; ${random(100)} | split -a 3 -b 10000 - many/`;
+
+const smallFileJobs: readonly Job[] = [
+  {
+    what: "send 10,000 files of 10 kB",
+    prepare: manyFiles,
+    blanket: `${onFar} -f many --wait -- true`,
+    scp: "scp -r many $FAR/a",
+    rsync: "rsync -r many $FAR/b",
+    rsyncs: 2.2,
+  },
+  {
+    what: "get 10,000 files of 10 kB",
+    prepare: "rm -rf got a b",
+    blanket: "blanket get last got",
+    scp: "scp -r $FAR/a a",
+    rsync: "rsync -r $FAR/b b",
+    rsyncs: 2,
+  },
+  {
+    what: "run again after one edit, with files older than a minute",
+    prepare: `${manyFiles}; rsync -a many $FAR/b; sleep $((61 * MB / 1000000))`,
+    blanket: `${onFar} -f many --wait -- true`,
+    scp: "scp -r many $FAR/a",
+    rsync: "rsync -a many $FAR/b",
+    again: { edit: "echo $RANDOM >>many/aaa", shareMax: 0.5 },
+  },
+];
 
 const jobs: readonly Job[] = [
   {
@@ -63,20 +96,7 @@ const jobs: readonly Job[] = [
     networkMb: 5,
     isRepeat: true,
   },
-  {
-    what: "send 10,000 files of 10 kB",
-    prepare: `${clearFar}; rm -rf many; mkdir many; ${random(100)} | split -a 3 -b 10000 - many/`,
-    blanket: `${onFar} -f many --wait -- true`,
-    scp: "scp -r many $FAR/a",
-    rsync: "rsync -r many $FAR/b",
-  },
-  {
-    what: "get 10,000 files of 10 kB",
-    prepare: "rm -rf got a b",
-    blanket: "blanket get last got",
-    scp: "scp -r $FAR/a a",
-    rsync: "rsync -r $FAR/b b",
-  },
+  ...smallFileJobs,
   {
     what: "pass 500 MB between two steps",
     prepare: `${clearFar}; rm -rf many got a b; ${random(500)} >big`,
@@ -106,15 +126,13 @@ export const loopbackData: Figure = {
     const lacked = ["rsync", "scp", "openssl", "tc"].find((name) => !isInstalled(name));
     return lacked && `${lacked} is not installed.`;
   },
-  async measure(context) {
-    const { against: checkout } = context;
-    const rows = await withSite({}, (site) => measureAll(site, context, "loopback"));
-    if (checkout === undefined) return rows;
-    return [
-      ...rows,
-      ...(await withSite({ checkout }, (site) => measureAll(site, context, "other"))),
-    ];
-  },
+  measure: (context) => measureOnLoopback(context, jobs),
+};
+
+export const smallFileData: Figure = {
+  ...loopbackData,
+  id: "data-small",
+  measure: (context) => measureOnLoopback(context, smallFileJobs),
 };
 
 export const data: Figure = {
@@ -127,12 +145,25 @@ export const data: Figure = {
   ],
 };
 
-async function measureAll(site: Site, { quick, say }: BenchContext, link: string): Promise<Row[]> {
+async function measureOnLoopback(context: BenchContext, chosen: readonly Job[]): Promise<Row[]> {
+  const { against: checkout } = context;
+  const rows = await withSite({}, (site) => measureAll(site, context, "loopback", chosen));
+  if (checkout === undefined) return rows;
+  const others = await withSite({ checkout }, (site) => measureAll(site, context, "other", chosen));
+  return [...rows, ...others];
+}
+
+async function measureAll(
+  site: Site,
+  { quick, say }: BenchContext,
+  link: string,
+  chosen = jobs.filter(({ again }) => again === undefined),
+): Promise<Row[]> {
   const isSlow = link.endsWith("/s");
   const shell = (script: string) => site.shell(`MB=${quick ? 100_000 : 1_000_000}; ${script}`);
   writeFileSync(join(site.directory, "types/pass.toml"), workflow);
   const rows: Row[] = [];
-  for (const job of jobs) {
+  for (const job of chosen) {
     say(`${link}: ${job.what}`);
     const rounds: Round[] = [];
     while (rounds.length < (quick || isSlow ? 1 : 3))
@@ -147,7 +178,10 @@ async function measureAll(site: Site, { quick, say }: BenchContext, link: string
   return rows;
 }
 
-type Round = Record<"blanket" | "scp" | "rsync" | "pipeline" | "networkMb" | "growthMb", number>;
+type Round = Record<
+  "first" | "blanket" | "scp" | "rsync" | "pipeline" | "networkMb" | "growthMb",
+  number
+>;
 
 async function measureRound({ shell, sentBytes }: Site, job: Job): Promise<Round> {
   async function seconds(script: string): Promise<number> {
@@ -161,13 +195,16 @@ async function measureRound({ shell, sentBytes }: Site, job: Job): Promise<Round
     return Number.parseInt(await shell("du -sB1 ../n3/blobs ../n3/results -c | tail -1"), 10) / 1e6;
   }
   await shell(job.prepare);
+  const first = job.again ? await seconds(job.blanket) : NaN;
+  // The nodes first finish their work on the ended task.
+  if (job.again) await shell(`sleep 10; ${job.again.edit}`);
   const [diskBefore, sentBefore] = [await diskMb(), sentBytes()];
   const blanket = await seconds(job.blanket);
   const networkMb = (sentBytes() - sentBefore) / 1e6;
   const growthMb = (await diskMb()) - diskBefore;
   const piped = job.pipelines ? await seconds(pipeline) : NaN;
   const [scp, rsync] = [await seconds(job.scp), await seconds(job.rsync)];
-  return { blanket, scp, rsync, pipeline: piped, networkMb, growthMb };
+  return { first, blanket, scp, rsync, pipeline: piped, networkMb, growthMb };
 }
 
 function rowsOf(job: Job, rounds: readonly Round[], isSlow: boolean): readonly Row[] {
@@ -175,9 +212,22 @@ function rowsOf(job: Job, rounds: readonly Round[], isSlow: boolean): readonly R
   const times = (key: keyof Round) => median(rounds.map((round) => round.blanket / round[key]));
   const note = (...keys: readonly (keyof Round)[]) =>
     keys.map((key) => `${key} ${of(key).toFixed(2)} s`).join(", ");
+  const rsyncs = isSlow ? 1.2 : job.rsyncs;
   const rows: (Row | false | undefined)[] = [
     { what: "", value: of("blanket"), unit: "s", note: note("scp", "rsync") },
-    isSlow && { what: " : rsync", value: times("rsync"), unit: "×", ...atMost(1.2) },
+    rsyncs !== undefined && {
+      what: " : rsync",
+      value: times("rsync"),
+      unit: "×",
+      ...atMost(rsyncs),
+    },
+    job.again && {
+      what: " : the first run",
+      value: times("first"),
+      unit: "×",
+      note: note("first"),
+      ...atMost(job.again.shareMax),
+    },
     !isSlow &&
       job.pipelines !== undefined && {
         what: " : pipeline",
