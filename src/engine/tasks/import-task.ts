@@ -5,7 +5,7 @@ import type { ImportedTaskBody } from "../../core/task/exported-task.ts";
 import { holderOf, withoutHoldings } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { PackedAttempt } from "../../ports/control/export-import.ts";
-import type { OutputsFormat } from "../../ports/files.ts";
+import type { OutputsFormat, StoredBlob } from "../../ports/files.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { inSuccesses, readReport, storeResults } from "../execution/collect-pack.ts";
 import { storeText } from "../files/blob-text.ts";
@@ -61,10 +61,7 @@ export function importTask(
   });
 }
 
-/**
- * Equal files and times give an equal blob, so the tarball supplies the inputs of new dependents.
- * The record does not say which release packed the outputs, so both formats are tried.
- */
+/** Equal files and times give an equal blob, so the tarball supplies new dependents. */
 async function repackOutputs({ ports }: ImportTaskDeps, record: TaskRecord) {
   const [{ files }, { id, decided }] = [ports, record];
   const { member, outputs: declared = [] } = decided.spec;
@@ -73,13 +70,24 @@ async function repackOutputs({ ports }: ImportTaskDeps, record: TaskRecord) {
   const report = member?.pack && (await readReport(ports, { record, attempt }, member.pack.items));
   if (report) await storeResults(ports, report);
   if (blob === undefined) return;
-  const outputs = report ? inSuccesses(report, declared) : declared;
+  await packAgain(ports, record, report ? inSuccesses(report, declared) : declared, blob);
+}
+
+/** The record does not say which release packed the outputs, so both formats are tried. */
+async function packAgain(
+  { files }: EnginePorts,
+  { id, decided }: TaskRecord,
+  outputs: readonly string[],
+  blob: StoredBlob,
+): Promise<void> {
   const pack = (patterns: readonly string[], format: OutputsFormat) =>
-    files.packOutputs(id, attempt, patterns, blob.sizeBytes, format).catch((error: unknown) => {
-      // The tarball was replaced with one that has other files.
-      if (error instanceof BlanketError && error.code !== "STORE_UNAVAILABLE") return undefined;
-      throw error;
-    });
+    files
+      .packOutputs(id, decided.value.n, patterns, blob.sizeBytes, format)
+      .catch((error: unknown) => {
+        // The tarball was replaced with one that has other files.
+        if (error instanceof BlanketError && error.code !== "STORE_UNAVAILABLE") return undefined;
+        throw error;
+      });
   const first = await pack(outputs, "dated");
   const absent = first?.kind === "unmatched" ? first.patterns : [];
   const present = outputs.filter((each) => !absent.includes(each));
