@@ -1,8 +1,9 @@
 // The list of what was placed in an attempt's directory before its command started. It tells which
 // inputs are unchanged without reading them. It is only a cache: without it, all count as changed.
 
-import type { Stats } from "node:fs";
+import { chmodSync, statSync, type Stats } from "node:fs";
 import { open, rename, writeFile } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { backdateTree } from "../../../archive/backdate.ts";
 import { errnoOf } from "../../../core/errors.ts";
@@ -55,9 +56,25 @@ export async function saveInputs(
   stage: Stage = "placed",
 ): Promise<void> {
   const [path, text] = [inputListPath(directory), JSON.stringify([stage, [...inputs]])];
-  if (stage === "placed") return writeFile(path, text, { mode: 0o600 });
-  await writeFile(`${path}.new`, text, { mode: 0o600 });
-  await rename(`${path}.new`, path);
+  await writeFile(stage === "placed" ? path : `${path}.new`, text, { mode: 0o600 });
+  if (stage !== "placed") await rename(`${path}.new`, path);
+  if (stage !== "shared") await awaitNextTick(path);
+}
+
+/** The longest tick of Linux's coarse clock. */
+const tickMsMax = 10;
+
+/**
+ * Waits until a change gets a later time than the list. Within the same tick, `cp -p` could
+ * overwrite an input unnoticed. Since Linux 6.13, the first `chmod` already moves the clock.
+ */
+async function awaitNextTick(list: string): Promise<void> {
+  const { mtimeMs } = statSync(list);
+  for (let waitedMs = 0; waitedMs < tickMsMax; waitedMs += 1) {
+    chmodSync(list, 0o600);
+    if (statSync(list).ctimeMs > mtimeMs) return;
+    await sleep(1);
+  }
 }
 
 export async function readInputs(directory: string): Promise<InputList | undefined> {

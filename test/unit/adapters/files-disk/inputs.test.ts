@@ -10,6 +10,7 @@ import { describe, expect, it } from "vitest";
 import { createDiskFiles } from "../../../../src/adapters/files-disk/files-disk.ts";
 import { tarOf } from "../../../../src/archive/pack.ts";
 import { readTarball } from "../../../../src/archive/read-tar.ts";
+import { setModifiedAt } from "../../../../src/archive/write-file.ts";
 import { modifiedAtOf } from "../../../../src/core/output/file-times.ts";
 import { type ArchivePart, uploadPrefixChars } from "../../../../src/core/task/results.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
@@ -143,6 +144,14 @@ describe("a part of an archive", () => {
       expect(await task.packed({ have }), when).toEqual({ ...changed, ...rest });
       await task.share();
     }
+  });
+
+  it("has an input that got its old size and time back at once", async () => {
+    const task = await (await open()).start();
+    const [before] = task.times();
+    writeFileSync(task.at("single"), "toads");
+    setModifiedAt(task.at("single"), before ?? 0);
+    expect(await task.packed({ changed: true })).toEqual({ single: "file" });
   });
 
   it("continues from an offset, although the inputs were shared in between", async () => {
