@@ -129,7 +129,7 @@ export function errnoOf(error: unknown, otherwise = "unknown"): string {
 
 /** For `catch`: gives undefined for these codes or errno names, and throws any other error. */
 export function undefinedIf(
-  ...codes: readonly (ErrorCode | "ENOENT" | "ENOTDIR")[]
+  ...codes: readonly (ErrorCode | "ENOENT" | "ENOTDIR" | "EPERM")[]
 ): (error: unknown) => undefined {
   return (error) => {
     if (!codes.some((code) => code === errnoOf(error))) throw error;

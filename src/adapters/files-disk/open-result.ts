@@ -1,21 +1,18 @@
-import { constants, type BigIntStats, type Stats } from "node:fs";
+import type { BigIntStats, Stats } from "node:fs";
 import { open, realpath, type FileHandle } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 
 import { nameOf } from "../../archive/name-bytes.ts";
-import { BlanketError, errnoOf } from "../../core/errors.ts";
+import { BlanketError, errnoOf, orUndefined } from "../../core/errors.ts";
 import { hasNul, isWithin, shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
 import type { DirectoryEntry } from "../../core/task/results.ts";
 import type { ResultNode } from "../../ports/files.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 import { asOwner, atEntry, linkTarget, lstatBelow, namesBelow, procPath } from "./owner-access.ts";
+import { createTaskTree, openFlags, type TaskTree } from "./task-tree.ts";
 
 const chunkBytes = 256 * 1024;
-/** Number of directory entries that are stat-ed concurrently. */
-const looksAtOnce = 64;
-/** Do not follow a link in the last path component, and do not block on a named pipe. */
-const openFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /**
  * Opens `path` under `directory`, following only links that stay inside it. The path is resolved
@@ -31,7 +28,7 @@ export async function openResult(directory: string, path: string): Promise<Resul
     if (!isWithin(target, root)) return undefined;
     const handle = await openBelow(root, target);
     try {
-      return (await isStillWithin(root, handle)) ? await describe(root, target, handle) : undefined;
+      return isStillWithin(root, handle) ? await describe(root, target, handle) : undefined;
     } finally {
       await handle.close();
     }
@@ -40,6 +37,20 @@ export async function openResult(directory: string, path: string): Promise<Resul
     if (isAbsence(error)) return undefined;
     throw diskFault(error, directory);
   }
+}
+
+/** Like `openResult`, for an entry that a walk has found. A small file is read at once. */
+export async function openVisited(tree: TaskTree, path: string): Promise<ResultNode | undefined> {
+  const small = tree.readSmall(path);
+  if (small === undefined) return openResult(tree.root, path);
+  const { found, content } = small;
+  const read = (start = 0) => oneChunk(content.subarray(start));
+  return { kind: "file", sizeBytes: found.size, modifiedAt: Math.trunc(found.mtimeMs), read };
+}
+
+/** Not a closure, because V8 creates a prototype for each generator function. */
+async function* oneChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
 }
 
 function denied(path: string, cause: unknown): BlanketError {
@@ -61,8 +72,8 @@ function openBelow(root: string, path: string): Promise<FileHandle> {
 }
 
 /** Without /proc, the check made before opening has to suffice. */
-async function isStillWithin(root: string, handle: FileHandle): Promise<boolean> {
-  const target = await linkTarget(procPath(handle)).catch(() => undefined);
+function isStillWithin(root: string, handle: FileHandle): boolean {
+  const target = orUndefined(() => linkTarget(procPath(handle)));
   return target === undefined || isWithin(target, root);
 }
 
@@ -101,7 +112,7 @@ async function* readFrom(
   try {
     const now = await handle.stat({ bigint: true });
     const isSame = now.ino === found.ino && now.dev === found.dev;
-    if (!isSame || !(await isStillWithin(root, handle))) throw changed(target);
+    if (!isSame || !isStillWithin(root, handle)) throw changed(target);
     for (let offset = start; offset < end;) {
       const buffer = new Uint8Array(Math.min(chunkBytes, end - offset));
       const { bytesRead } = await handle.read(buffer, 0, buffer.length, offset);
@@ -135,24 +146,25 @@ async function listing(root: string, directory: string): Promise<ResultNode> {
   }
   names.sort();
   const entries: DirectoryEntry[] = [];
-  for (let next = 0; next < names.length; next += looksAtOnce) {
-    const group = names.slice(next, next + looksAtOnce);
-    const looked = await Promise.all(group.map((name) => entryAt(root, directory, name)));
-    for (const entry of looked) if (entry !== undefined) entries.push(entry);
+  const tree = createTaskTree(root);
+  const prefix = relative(root, directory);
+  for (const name of names) {
+    const entry = await entryAt(tree, join(prefix, name), name);
+    if (entry !== undefined) entries.push(entry);
   }
   return { kind: "directory", entries, ...(isCut ? { isCut } : {}) };
 }
 
 /** Returns undefined for entries that `openResult` would refuse. */
 async function entryAt(
-  root: string,
-  directory: string,
+  tree: TaskTree,
+  path: string,
   name: string,
 ): Promise<DirectoryEntry | undefined> {
-  const path = join(directory, name);
+  const { root } = tree;
   try {
-    const own = await lstatBelow(root, path);
-    const found = own.isSymbolicLink() ? await behindLink(root, path) : own;
+    const own = await tree.lstat(path);
+    const found = own.isSymbolicLink() ? await behindLink(root, join(root, path)) : own;
     const kind = kindOf(found);
     if (found === undefined || kind === undefined) return undefined;
     const sizeBytes = kind === "file" ? found.size : 0;

@@ -1,9 +1,10 @@
-import { closeSync, constants, openSync, readlinkSync, realpathSync } from "node:fs";
+import { closeSync, constants, existsSync, openSync, readlinkSync, realpathSync } from "node:fs";
 import { lchown, lstat, open, readdir, rmdir, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
-import { errnoOf } from "../../core/errors.ts";
+import { BlanketError, errnoOf } from "../../core/errors.ts";
+import { isWithin } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
 import { ifAccessible } from "./fault.ts";
 
@@ -45,18 +46,44 @@ export async function withPinned<T>(
   directory: string,
   act: (pinned: string) => Promise<T>,
 ): Promise<T> {
-  const file = openSync(bytesOf(directory), directoryFlags | pathOnly);
+  if (!hasProc()) {
+    const message = `a node that runs as root needs /proc to read ${root} safely; mount it.`;
+    throw new BlanketError("STORE_UNAVAILABLE", message, { path: root });
+  }
+  const file = openDirectory(directory, descriptorCheck(root));
   try {
-    const pinned = `/proc/self/fd/${file}`;
-    const real = `${nameOf(readlinkSync(pinned, "buffer"))}/`;
-    const isInside =
-      real.startsWith(`${root}/`) ||
-      real.startsWith(`${join(realpathSync(dirname(root)), basename(root))}/`);
-    if (!isInside) throw systemError("ENOENT");
-    return await act(pinned);
+    return await act(`/proc/self/fd/${file}`);
   } finally {
     closeSync(file);
   }
+}
+
+let isProcMounted = false;
+
+export function hasProc(): boolean {
+  return (isProcMounted ||= existsSync("/proc/self/fd"));
+}
+
+/** The caller closes the descriptor. @throws ENOENT unless it passes `isInside` */
+export function openDirectory(directory: string, isInside: (file: number) => boolean): number {
+  const file = openSync(bytesOf(directory), directoryFlags | pathOnly);
+  try {
+    if (!isInside(file)) throw systemError("ENOENT");
+    return file;
+  } catch (error) {
+    closeSync(file);
+    throw error;
+  }
+}
+
+/** Makes a test for whether an open file is at or below `root`, whose parents may be links. */
+export function descriptorCheck(root: string): (file: number) => boolean {
+  let realRoot: string | undefined;
+  return (file) => {
+    const real = nameOf(readlinkSync(`/proc/self/fd/${file}`, "buffer"));
+    if (isWithin(real, root)) return true;
+    return isWithin(real, (realRoot ??= join(realpathSync(dirname(root)), basename(root))));
+  };
 }
 
 /** Whether this process is root and the path belongs to another user. */

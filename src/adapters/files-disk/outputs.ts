@@ -9,12 +9,12 @@ import { limits } from "../../core/limits.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { selectOutputs, type SelectedEntry } from "../../core/output/select.ts";
 import type { OutputsFormat, PackedOutputs } from "../../ports/files.ts";
-import { namesIn } from "./archive-entries.ts";
 import type { Blobs } from "./blobs/blobs.ts";
 import { diskFault, ifAccessible } from "./fault.ts";
 import { exists } from "./live-files.ts";
-import { openResult } from "./open-result.ts";
-import { atEntry, linkTarget, lstatBelow } from "./owner-access.ts";
+import { openVisited } from "./open-result.ts";
+import { linkTarget, lstatBelow } from "./owner-access.ts";
+import { createTaskTree, type TaskTree } from "./task-tree.ts";
 
 /** Packs the outputs in the task directory `root`. See `Files.packOutputs`. */
 export async function packOutputs(
@@ -28,24 +28,24 @@ export async function packOutputs(
   if (!exists(root) || !(await lstatBelow(root, root)).isDirectory()) {
     return { kind: "unmatched", patterns };
   }
+  const tree = createTaskTree(root);
   const { entries, unmatched } = await selectOutputs(patterns, {
-    names: (path) => reading(root, path, namesIn(root, join(root, path))),
-    isDirectory: async (path) =>
-      (await reading(root, path, lstatBelow(root, join(root, path)))).isDirectory(),
+    names: (path) => reading(root, path, tree.names(path)),
+    isDirectory: async (path) => (await reading(root, path, tree.lstat(path))).isDirectory(),
   });
   if (unmatched.length > 0) return { kind: "unmatched", patterns: unmatched };
-  const tar = tarOf(entriesOf(root, entries, format));
+  const tar = tarOf(entriesOf(tree, entries, format));
   return { kind: "packed", blob: await blobs.storeBlob(tar, bytesMax) };
 }
 
 async function* entriesOf(
-  root: string,
+  tree: TaskTree,
   selected: readonly SelectedEntry[],
   format: OutputsFormat,
 ): AsyncGenerator<ArchiveEntry> {
   const paths = new Set(selected.map(({ path }) => path));
   for (const { path, isSelected } of selected) {
-    const entry = await reading(root, path, entryAt(root, path, paths));
+    const entry = await reading(tree.root, path, entryAt(tree, path, paths));
     if (format === "undated") yield undated(entry);
     // The time of a mere parent depends on other files, which must not change the hash.
     else yield isSelected ? entry : { ...entry, modifiedAt: undefined };
@@ -61,17 +61,18 @@ function undated(entry: ArchiveEntry): ArchiveEntry {
 
 /** A link stays a link if its target is packed too. Otherwise it becomes the file it points to. */
 async function entryAt(
-  root: string,
+  tree: TaskTree,
   path: string,
   packed: ReadonlySet<string>,
 ): Promise<ArchiveEntry> {
-  const found = await lstatBelow(root, join(root, path));
+  const { root } = tree;
+  const found = await tree.lstat(path);
   const modifiedAt = modifiedAtOf(found);
   if (found.isDirectory())
     return { kind: "directory", path, closedBits: closedBitsOf(found.mode), modifiedAt };
-  if (found.isFile()) return fileAt(root, path, found.mode, "changed while it was being packed");
+  if (found.isFile()) return fileAt(tree, path, found.mode, "changed while it was being packed");
   if (!found.isSymbolicLink()) throw refused(path, "is a pipe, a socket or a device");
-  const written = await atEntry(root, join(root, path), linkTarget);
+  const written = await tree.at(path, linkTarget);
   const onDisk = linksBelow(root);
   const kept = resolveLink(root, path, written, (step) => (packed.has(step) ? onDisk(step) : null));
   if (kept && packed.has(kept.destination))
@@ -80,17 +81,17 @@ async function entryAt(
   if (destination === undefined) throw refused(path, "is a link that leaves the task's directory");
   const behind = await ifAccessible(root, lstatBelow(root, join(root, destination)));
   const why = "is a link that does not lead to a file in the task's directory";
-  return fileAt(root, path, behind?.isFile() === true ? behind.mode : 0, why);
+  return fileAt(tree, path, behind?.isFile() === true ? behind.mode : 0, why);
 }
 
 async function fileAt(
-  root: string,
+  tree: TaskTree,
   path: string,
   mode: number,
   whyNot: string,
 ): Promise<ArchiveEntry> {
   // The checks of a download: a process that the task left behind may be swapping in links.
-  const file = await openResult(root, path);
+  const file = await openVisited(tree, path);
   if (file?.kind !== "file") throw refused(path, whyNot);
   const { sizeBytes, read } = file;
   const modifiedAt = modifiedAtOf({ mtimeMs: file.modifiedAt });

@@ -1,8 +1,9 @@
-import { constants, type Stats } from "node:fs";
-import { chmod, lstat, open, opendir, readlink, type FileHandle } from "node:fs/promises";
+import { constants, opendirSync, readlinkSync, type Stats } from "node:fs";
+import { chmod, lstat, open, type FileHandle } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
+import { createPace } from "../../archive/pace.ts";
 import { errnoOf } from "../../core/errors.ts";
 import { isWithin } from "../../core/file-name.ts";
 import { isRoot, pathOnly, withPinned } from "./other-user.ts";
@@ -72,15 +73,22 @@ export function lstatBelow(root: string, path: string): Promise<Stats> {
 export async function* namesBelow(root: string, directory: string): AsyncGenerator<string> {
   // Node.js supports this encoding here, but its types do not say so.
   const options = { encoding: "buffer" as BufferEncoding };
-  const list = (path: Buffer | string) => opendir(path, options);
+  const list = async (path: Buffer | string) => opendirSync(path, options);
   const listPinned = () => withPinned(root, directory, list);
-  for await (const { name } of await asOwner(root, directory, isRoot() ? listPinned : list)) {
-    yield nameOf(name as unknown as Buffer);
+  const opened = await asOwner(root, directory, isRoot() ? listPinned : list);
+  const pace = createPace();
+  try {
+    for (let entry = opened.readSync(); entry !== null; entry = opened.readSync()) {
+      yield nameOf(entry.name as unknown as Buffer);
+      await pace();
+    }
+  } finally {
+    opened.closeSync();
   }
 }
 
-export async function linkTarget(path: Buffer | string): Promise<string> {
-  return nameOf(await readlink(path, "buffer"));
+export function linkTarget(path: Buffer | string): string {
+  return nameOf(readlinkSync(path, "buffer"));
 }
 
 /**
@@ -106,7 +114,7 @@ async function unlock(
         const found = await handle.stat();
         if (found.isSymbolicLink()) {
           const from = dirname(join(...parts.slice(0, index + 1)));
-          const next = resolve(from, await linkTarget(place), ...parts.slice(index + 1));
+          const next = resolve(from, linkTarget(place), ...parts.slice(index + 1));
           return await unlock(root, next, unlocked, linksLeft - 1);
         }
         await widen(handle, found, unlocked);

@@ -17,6 +17,7 @@ import { exists, hasLiveLog, inputListPath, omissionsPath } from "./live-files.t
 import { withLiveEntries } from "./live-results.ts";
 import { tarBytesOf } from "./tar-bytes.ts";
 import type { TaskDirectories } from "./task-directories.ts";
+import { createTaskTree } from "./task-tree.ts";
 
 /** Packs and unpacks task directories. Both are rare, so their code is loaded on first use. */
 export function createPacking(
@@ -40,10 +41,10 @@ export function createPacking(
       if (notCopied !== undefined) omitted.addAll(notCopied);
       const list = await readInputs(path);
       const walk = {
-        root: path,
+        tree: createTaskTree(path),
         omit: omitted.add,
         select: selectionOf(list, part),
-        ownTime: (entry: string, found: Stats) => list?.unchanged(entry, found)?.modifiedAt,
+        ownTime: (entry: string, found: Stats) => list && ownTimeOf(list, entry, found),
       };
       const entries = withLiveEntries(path, archiveEntries(walk));
       yield* skipBytes(
@@ -63,7 +64,8 @@ export function createPacking(
     async tarBytes(id, attempt, part = {}) {
       const path = directories.pathOf(id, attempt);
       const until = clock.monotonic() + limits.archiveMeasureMsMax;
-      const select = selectionOf(await readInputs(path), part);
+      const isWhole = !part.changed && !part.have;
+      const select = isWhole ? undefined : selectionOf(await readInputs(path), part);
       if (part.changed && select === undefined) throw changesUnknown();
       // Packing reports read errors.
       return tarBytesOf(path, () => clock.monotonic() >= until, select).catch(() => undefined);
@@ -107,6 +109,11 @@ function createTurns() {
     return done.finally(() => sharing.get(path) === over && sharing.delete(path));
   }
   return { sharing, inTurn };
+}
+
+function ownTimeOf(list: InputList, path: string, found: Stats): number | undefined {
+  const modifiedAt = list.inputs.get(path)?.modifiedAt;
+  return modifiedAt !== undefined && list.unchanged(path, found) ? modifiedAt : undefined;
 }
 
 function selectionOf(

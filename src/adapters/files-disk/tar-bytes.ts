@@ -1,46 +1,34 @@
-import { join, relative } from "node:path";
-
 import { blockBytes, padding } from "../../archive/tar-header.ts";
 import { leftBytes } from "../../core/log/hole.ts";
 import { logStreams } from "../../core/log/live.ts";
-import { mapConcurrent } from "../../core/map-concurrent.ts";
-import { namesIn, type Selection } from "./archive-entries.ts";
+import type { Selection } from "./archive-entries.ts";
 import { hasLiveLog } from "./live-files.ts";
 import { holeAt, readHole } from "./log-holes.ts";
 import { logSize } from "./logs.ts";
-import { lstatBelow } from "./owner-access.ts";
+import { createTaskTree, walkTree } from "./task-tree.ts";
 
-const looksAtOnce = 32;
 /** An entry's header, and the extended header with its time. */
 const headerBytes = 3 * blockBytes;
 
-/**
- * Estimates the size of a directory's tar, or returns undefined once `isLate`. It opens no files,
- * which makes it ten times as fast as packing.
- */
+/** Estimates the size of a directory's tar, or returns undefined once `isLate`. */
 export async function tarBytesOf(
   root: string,
   isLate: () => boolean,
   select?: Selection,
 ): Promise<number | undefined> {
-  const directories = [root];
   let bytes = 2 * blockBytes + liveLogBytes(root);
-  for (const directory of directories) {
-    const names = await namesIn(root, directory);
-    await mapConcurrent(names, looksAtOnce, async (name) => {
-      if (isLate()) return;
-      const path = join(directory, name);
-      const found = await lstatBelow(root, path).catch(() => undefined);
-      bytes += headerBytes;
-      if (found?.isFile() === true && !select?.(relative(root, path), found)) {
-        const packed = leftBytes(found.size, holeAt(root, relative(root, path)));
-        bytes += packed + padding(packed).length;
-      }
-      if (found?.isDirectory() === true) directories.push(path);
-    });
+  for await (const { path, found } of walkTree(createTaskTree(root), failAtRoot)) {
     if (isLate()) return undefined;
+    bytes += headerBytes;
+    if (!found.isFile() || select?.(path, found)) continue;
+    const packed = leftBytes(found.size, holeAt(root, path));
+    bytes += packed + padding(packed).length;
   }
   return bytes;
+}
+
+function failAtRoot(path: string, error: unknown): void {
+  if (path === "") throw error;
 }
 
 function liveLogBytes(root: string): number {

@@ -2,24 +2,20 @@ import { join } from "node:path";
 
 import { shownName } from "../../core/file-name.ts";
 import { diskFault, isAbsence } from "./fault.ts";
-import { lstatBelow, namesBelow } from "./owner-access.ts";
+import { createTaskTree, walkTree } from "./task-tree.ts";
 
 /** The unit of `Stats.blocks` on every file system. */
 export const blockBytes = 512;
 
 /** Disk usage of a path and everything below it. Unreadable parts count as 0. */
-export async function usedBelow(root: string, path = root): Promise<number> {
-  let bytes = 0;
-  try {
-    const found = await lstatBelow(root, path);
-    bytes += found.blocks * blockBytes;
-    if (!found.isDirectory()) return bytes;
-    // Read all names first, so that a deep tree does not hold one descriptor per level.
-    const names: string[] = [];
-    for await (const name of namesBelow(root, path)) names.push(name);
-    for (const name of names) bytes += await usedBelow(root, join(path, name));
-  } catch (error) {
-    if (!isAbsence(error)) throw diskFault(error, shownName(path));
+export async function usedBelow(root: string): Promise<number> {
+  function skip(path: string, error: unknown): undefined {
+    if (!isAbsence(error)) throw diskFault(error, shownName(join(root, path)));
   }
-  return bytes;
+  const tree = createTaskTree(root, Infinity);
+  const top = await tree.lstat("").catch((error: unknown) => skip("", error));
+  let blocks = top?.blocks ?? 0;
+  if (top?.isDirectory())
+    for await (const { found } of walkTree(tree, skip)) blocks += found.blocks;
+  return blocks * blockBytes;
 }
