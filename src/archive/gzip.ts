@@ -15,6 +15,11 @@ const sampleBytes = 4096;
 /** Model weights shrink by a tenth, which is not worth the time. */
 const worthwhileRatio = 0.8;
 
+/** Tar headers are mostly runs of zeros. Between data that is stored, only those are compressed. */
+const shortestRun = Buffer.alloc(64);
+const runBytesMax = 1024;
+const deflatedRuns = new Map<number, Uint8Array>();
+
 const deflate = promisify(deflateRaw);
 /** A sync flush ends at a byte boundary, so another block can follow. */
 const options = { level: 1, finishFlush: constants.Z_SYNC_FLUSH, chunkSize: 64 * 1024 };
@@ -22,8 +27,8 @@ const options = { level: 1, finishFlush: constants.Z_SYNC_FLUSH, chunkSize: 64 *
 export async function* gzipped(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let [crc, sizeBytes] = [0, 0];
   for await (const block of blocksOf(bytes)) {
-    const parts = compresses(block) ? [await deflate(block, options)] : stored(block);
-    yield Buffer.concat(sizeBytes === 0 ? [header, ...parts] : parts);
+    const packed = compresses(block) ? await deflate(block, options) : stored(block);
+    yield sizeBytes === 0 ? Buffer.concat([header, packed]) : packed;
     freeBuffers(block);
     crc = crc32(block, crc);
     sizeBytes += block.length;
@@ -35,7 +40,7 @@ export async function* gzipped(bytes: AsyncIterable<Uint8Array>): AsyncGenerator
 }
 
 /** A block is valid until the next one is requested. */
-async function* blocksOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* blocksOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   const block = Buffer.allocUnsafeSlow(blockBytes);
   let filled = 0;
   for await (const chunk of bytes) {
@@ -50,20 +55,60 @@ async function* blocksOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   if (filled > 0) yield block.subarray(0, filled);
 }
 
-function compresses(block: Uint8Array): boolean {
+/** Whether the data between the runs of zeros is worth compressing. */
+function compresses(block: Buffer): boolean {
   if (block.length < blockBytes) return true;
-  const sample = block.subarray(blockBytes / 2, blockBytes / 2 + sampleBytes);
+  const window = block.subarray(blockBytes / 2, blockBytes / 2 + sampleBytes);
+  const parts: Uint8Array[] = [];
+  splitAtZeros(window, (start, end) => parts.push(window.subarray(start, end)));
+  const sample = Buffer.concat(parts);
+  if (sample.length < sampleBytes / 4) return true;
   const { length } = deflateRawSync(sample, { level: 1, windowBits: 12, memLevel: 5 });
-  return length < worthwhileRatio * sampleBytes;
+  return length < worthwhileRatio * sample.length;
 }
 
-function stored(block: Uint8Array): readonly Uint8Array[] {
-  const parts: Uint8Array[] = [];
-  for (let at = 0; at < block.length; at += storedBytesMax) {
-    const part = block.subarray(at, at + storedBytesMax);
-    parts.push(storedHeader(part.length), part);
+/** Calls `take` for each stretch of data, which may be empty, with the zeros that follow it. */
+function splitAtZeros(
+  bytes: Buffer,
+  take: (start: number, end: number, zeroBytes: number) => void,
+): void {
+  for (let start = 0; start < bytes.length;) {
+    const end = bytes.indexOf(shortestRun, start);
+    if (end === -1) return take(start, bytes.length, 0);
+    const limit = Math.min(bytes.length, end + runBytesMax);
+    let next = end + shortestRun.length;
+    while (next < limit && bytes[next] === 0) next += 1;
+    take(start, end, next - end);
+    start = next;
   }
-  return parts;
+}
+
+function stored(block: Buffer): Uint8Array {
+  // Each run saves more than the header that it adds.
+  const packed = Buffer.allocUnsafe(block.length + shortestRun.length);
+  let size = 0;
+  function append(bytes: Uint8Array): void {
+    packed.set(bytes, size);
+    size += bytes.length;
+  }
+  splitAtZeros(block, (start, end, zeroBytes) => {
+    for (let at = start; at < end; at += storedBytesMax) {
+      const length = Math.min(storedBytesMax, end - at);
+      append(storedHeader(length));
+      size += block.copy(packed, size, at, at + length);
+    }
+    if (zeroBytes > 0) append(deflatedRun(zeroBytes));
+  });
+  return packed.subarray(0, size);
+}
+
+function deflatedRun(length: number): Uint8Array {
+  const known = deflatedRuns.get(length);
+  if (known !== undefined) return known;
+  // A copy, because the result is a view of a whole chunk.
+  const run = Uint8Array.from(deflateRawSync(Buffer.alloc(length), options));
+  deflatedRuns.set(length, run);
+  return run;
 }
 
 function storedHeader(length: number, isLast = false): Uint8Array {

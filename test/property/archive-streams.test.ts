@@ -56,6 +56,23 @@ it("compresses the text between random blocks, which barely grow", async () => {
   expect(length).toBeLessThan(2.05 * blockBytes);
 });
 
+it("compresses only the zeros between small random files", async () => {
+  const files = fc.array(fc.tuple(fc.integer({ min: 5_000, max: 70_000 }), fc.nat(2_500)), {
+    minLength: 1,
+    maxLength: 3,
+  });
+  await fc.assert(
+    fc.asyncProperty(files, async (sizes) => {
+      const unit = sizes.flatMap(([data, zeros]) => [noise(data), Buffer.alloc(zeros)]);
+      const content = Buffer.alloc(2 * blockBytes, Buffer.concat(unit));
+      const zipped = await buffer(gzipped(chunked(content)));
+      expect(gunzipSync(zipped).equals(content)).toBe(true);
+      expect(zipped.length).toBeLessThan(1.02 * content.filter(Boolean).length);
+    }),
+    { numRuns: Math.ceil(settings.numRuns / 4) },
+  );
+});
+
 // A long or non-ASCII name takes an extended header.
 const paths = fc.constantFrom("a", "data/b.csv", "größe", "long/".repeat(60) + "name");
 const entries = fc.oneof(
