@@ -47,7 +47,7 @@ export function tarHeader(entry: ArchiveEntry): Uint8Array {
   const typeFlag = typeFlags[entry.kind];
   const header = block({ name, linkName, sizeBytes, typeFlag, mode, modifiedAt });
   const fits = !isLong(name) && !isLong(linkName) && sizeBytes <= numberMax;
-  if (fits && modifiedAt === undefined) return header;
+  if (fits) return modifiedAt === undefined ? header : withTime(header, modifiedAt);
   const extended = Buffer.concat([
     ...(isLong(name) && isUtf8(name) ? [extendedRecord("path", name)] : []),
     ...(isLong(linkName) && isUtf8(linkName) ? [extendedRecord("linkpath", linkName)] : []),
@@ -62,6 +62,23 @@ export function tarHeader(entry: ArchiveEntry): Uint8Array {
     ...(extended.length === 0 ? [] : [extendedHeader("x", extended)]),
     header,
   ]);
+}
+
+/** The first block of an extended header, by the size of its content. */
+const timeBlocks = new Map<number, Uint8Array>();
+
+/** The usual extended header, which has only the time. Its length has two digits. */
+function withTime(header: Uint8Array, modifiedAt: number): Uint8Array {
+  const rest = ` mtime=${formatSeconds(modifiedAt)}\n`;
+  const size = rest.length + 2;
+  const first =
+    timeBlocks.get(size) ?? extendedHeader("x", Buffer.alloc(size)).subarray(0, blockBytes);
+  timeBlocks.set(size, first);
+  const blocks = Buffer.allocUnsafe(3 * blockBytes).fill(0);
+  blocks.set(first);
+  blocks.write(`${size}${rest}`, blockBytes, "latin1");
+  blocks.set(header, 2 * blockBytes);
+  return blocks;
 }
 
 function isLong(name: Uint8Array): boolean {

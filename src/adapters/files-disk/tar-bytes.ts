@@ -1,4 +1,4 @@
-import { blockBytes, padding } from "../../archive/tar-header.ts";
+import { blockBytes, paddingBytes } from "../../archive/tar-header.ts";
 import { leftBytes } from "../../core/log/hole.ts";
 import { logStreams } from "../../core/log/live.ts";
 import type { Selection } from "./archive-entries.ts";
@@ -22,7 +22,7 @@ export async function tarBytesOf(
     bytes += headerBytes;
     if (!found.isFile() || select?.(path, found)) continue;
     const packed = leftBytes(found.size, holeAt(root, path));
-    bytes += packed + padding(packed).length;
+    bytes += packed + paddingBytes(packed);
   }
   return bytes;
 }
@@ -34,5 +34,5 @@ function failAtRoot(path: string, error: unknown): void {
 function liveLogBytes(root: string): number {
   if (!hasLiveLog(root)) return 0;
   const sizes = logStreams.map((each) => leftBytes(logSize(root, each), readHole(root, each)));
-  return sizes.reduce((sum, size) => sum + headerBytes + size + padding(size).length, 0);
+  return sizes.reduce((sum, size) => sum + headerBytes + size + paddingBytes(size), 0);
 }
