@@ -1,4 +1,5 @@
 import { globSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -22,6 +23,8 @@ const realProcesses = {
 /** No test reads the developer's stored contexts. Workers and setup files inherit this. */
 process.env["BLANKET_CONTEXTS_FILE"] = "/dev/null";
 delete process.env["BLANKET_CONTEXT"];
+/** Nor does one record its downloads in the developer's home. Old records are pruned. */
+process.env["XDG_STATE_HOME"] = join(tmpdir(), `blanket-test-state-${process.getuid?.()}`);
 
 const seed = process.env["BLANKET_SEED"] ?? "7";
 const seeded = { setupFiles: ["test/support/fixed-seed.ts"] };

@@ -166,6 +166,8 @@ export interface Client
   importTask(line: string, archives: readonly UploadFile[]): Promise<ImportedTask>;
   /** Downloads an upload that is listed in an unfinished task's export line. */
   exportUpload(id: string, sha256: string): Promise<AsyncIterable<Uint8Array>>;
+  /** One file as it was uploaded, by its path in the task's directory. @throws FILE_UNKNOWN */
+  uploadedFile(id: string, path: string): Promise<AsyncIterable<Uint8Array>>;
   /**
    * Imports an unfinished task's line, paused. Each upload's `destination` is its SHA-256.
    * @throws TASK_GONE, or FILE_UNKNOWN with the `missing` hashes

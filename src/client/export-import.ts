@@ -1,4 +1,5 @@
 import { BlanketError } from "../core/errors.ts";
+import { encodedName } from "../core/file-name.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import { endpoint, type Params } from "./api/endpoint.ts";
@@ -52,6 +53,10 @@ export function exportImportRequests(http: Http) {
     exportUpload: (id: string, sha256: string) =>
       // The node is silent while it fetches the upload from a peer.
       http.open({ ...endpoint("GET /task/:id/uploads/:sha256", { id, sha256 }), ...noTimeout }),
+    uploadedFile(id: string, path: string) {
+      const encoded = path.split("/").map(encodedName).join("/");
+      return http.open(endpoint("GET /task/:id/files/*", { id, "*": encoded }));
+    },
     importTask: (line: string, archives: readonly UploadFile[]) =>
       postLine(http, {}, line, archives),
     importUnfinished: (line: string, uploads: readonly UploadFile[]) =>

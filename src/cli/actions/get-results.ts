@@ -1,40 +1,26 @@
-import { createHash } from "node:crypto";
-import { accessSync, constants, createReadStream, existsSync, statSync, type Stats } from "node:fs";
-import { lstat, mkdtemp, readdir, readlink, rename, rm } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { accessSync, constants, existsSync, statSync } from "node:fs";
+import { dirname, posix, resolve } from "node:path";
 
-import { closedBitsOf } from "../../archive/entry.ts";
-import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
-import { nameOf } from "../../archive/name-bytes.ts";
-import type { Unpacked } from "../../archive/unpack.ts";
+import { whyUnusable } from "../../archive/make-directory.ts";
 import type { Client } from "../../client/client.ts";
+import type { Wanted } from "../../client/files/download.ts";
 import { isArchiveName } from "../../client/files/save-archive.ts";
-import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { shownName } from "../../core/file-name.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
+import { noOrigins, type Origins } from "../results/origins.ts";
+import { type Saved, saveResults } from "../results/save-results.ts";
 import { say } from "../terminal/terminal.ts";
-import { createLocalCopies, type LocalCopies, type Sent } from "../uploads/local-copies.ts";
 import { reportOmissions } from "./omissions.ts";
 import { savedSentence, untilStopped, saveShown } from "./save.ts";
-
-interface Merged extends Unpacked {
-  /** The new names of the existing files that a result replaced. */
-  readonly backups: readonly string[];
-  /** Existing entries that are not among the results. */
-  readonly others: number;
-}
-
-/** Downloads into an empty directory. */
-type Save = (directory: string) => Promise<Unpacked>;
-
-type Tally = { backups: string[]; others: number; readonly kept: LocalCopies["kept"] };
 
 interface GetOptions {
   readonly quiet?: boolean | undefined;
   readonly changed?: boolean | undefined;
-  readonly sent?: Sent | undefined;
+  readonly origins?: (() => Origins) | undefined;
 }
 
 /** Checks the directory of `--get` without creating it. @throws COMMAND_INVALID */
@@ -59,92 +45,51 @@ export async function getResults(
   client: Client,
   task: TaskView,
   directory: string,
-  { quiet, changed = false, sent }: GetOptions,
+  { quiet = false, changed = false, origins: sent = noOrigins }: GetOptions,
 ): Promise<void> {
-  const [{ id }, isQuiet] = [task, quiet === true];
-  const copies = createLocalCopies(client, changed ? new Map() : (sent ?? new Map()), directory);
-  const save: Save = (place) => saveShown(client, task, place, { changed, copies });
-  const merged = await untilStopped(client, () => mergeResults(save, directory, copies.kept));
-  const { backups, others, omissions } = merged;
-  if (!isQuiet) say(savedSentence(id, directory, merged));
-  if (backups.length > 0) {
-    const more = backups.length > 3 ? ` and ${backups.length - 3} more` : "";
-    say(`kept the replaced files as ${harmless(backups.slice(0, 3).join(", "))}${more}`);
+  const { id } = task;
+  // The members of a group are saved in folders, where no input came from.
+  const origins = task.group ? { ...sent(), inPlace: new Map(), treesInPlace: [] } : sent();
+  const save = (place: string, wanted: Wanted) => saveShown(client, task, place, wanted);
+  const saved = await untilStopped(client, (signal) =>
+    saveResults({ client, save, signal }, { id, directory, origins, changed }),
+  );
+  const { downloaded, edited, others, hadRecord } = saved;
+  if (!quiet) say(savedSentence(id, directory, downloaded));
+  for (const line of warningsOf(saved, shortId(id), directory)) say(harmless(shownName(line)));
+  if (!quiet && edited.length > 0) {
+    const line = `${listed(edited)} changed during the run, so the results are dated before it, and make will rebuild them`;
+    say(harmless(shownName(line)));
   }
-  if (others > 0 && !isQuiet && !changed)
+  if (others > 0 && !hadRecord && origins.inPlace.size === 0 && !quiet && !changed)
     say(`${directory} also contains files that are not from this task`);
-  reportOmissions(shortId(id), omissions);
+  reportOmissions(shortId(id), downloaded.omissions);
 }
 
-/**
- * Downloads results into a directory that may have other contents. Nothing is deleted: an existing
- * file that differs from a result is renamed to `NAME.~N~`, as `cp --backup=numbered` does. The
- * directory changes only after the download is complete.
- * @throws DOWNLOAD_FAILED
- */
-async function mergeResults(save: Save, directory: string, kept: Tally["kept"]): Promise<Merged> {
-  let staging: string | undefined;
-  try {
-    await makeDirectory(directory);
-    staging = await mkdtemp(join(directory, ".blanket-download-"));
-    const unpacked = await save(staging);
-    // The staging directory is itself an entry that is not among the results.
-    const tally: Tally = { backups: [], others: -1, kept };
-    await merge(Buffer.from(staging), Buffer.from(directory), tally);
-    const bytes = [...kept.values()].reduce((sum, size) => sum + size, unpacked.bytes);
-    return { ...unpacked, ...tally, files: unpacked.files + kept.size, bytes };
-  } catch (error) {
-    if (error instanceof BlanketError) throw error;
-    const message = `cannot save the results to ${directory} (${whyUnusable(error)}); download them with \`blanket get\`.`;
-    throw new BlanketError("DOWNLOAD_FAILED", message, { place: directory }, error);
-  } finally {
-    if (staging !== undefined) await rm(staging, { recursive: true, force: true });
-  }
+/** The user's own files come first, and repositories after them. */
+function* warningsOf(saved: Saved, id: string, directory: string): Generator<string> {
+  const { conflicts, backups, unapplied, leftovers } = saved;
+  const at = (path: string) => posix.join(directory, path);
+  const inOrder = (paths: readonly string[]) =>
+    paths.toSorted((a, b) => Number(isRepository(a)) - Number(isRepository(b))).map(at);
+  for (const { path, saved: name } of conflicts.slice(0, conflictsNamedMax))
+    yield `conflict: both you and the task changed ${at(path)}; kept your version, and saved the task's as ${at(name)}`;
+  if (conflicts.length > conflictsNamedMax)
+    yield `conflict: ${countText(conflicts.length - conflictsNamedMax)} more, saved as NAME.~task-${id}~`;
+  if (unapplied.length > 0)
+    yield `conflict: the task's changes to ${listed(unapplied.map(at))} were not applied, because it did not work on the repository as it is now; get them with \`blanket get ${id}\``;
+  if (backups.length > 0) yield `kept the replaced files as ${listed(inOrder(backups))}`;
+  if (leftovers.length > 0) yield `left from earlier runs: ${listed(inOrder(leftovers))}`;
 }
 
-/** Paths are bytes, because a result's name need not be UTF-8. Never follows a link. */
-async function merge(from: Buffer, to: Buffer, tally: Tally): Promise<void> {
-  const paths = (await readdir(to, "buffer")).map((name) => `${nameOf(to)}/${nameOf(name)}`);
-  tally.others += paths.filter((path) => !/\.~\d+~$/.test(path) && !tally.kept.has(path)).length;
-  for (const name of await readdir(from, "buffer")) {
-    const source = Buffer.concat([from, Buffer.from("/"), name]);
-    const target = Buffer.concat([to, Buffer.from("/"), name]);
-    const existing = await lstat(target).catch(undefinedIf("ENOENT"));
-    if (existing !== undefined) {
-      tally.others -= 1;
-      const fresh = await lstat(source);
-      if (existing.isDirectory() && fresh.isDirectory()) {
-        await merge(source, target, tally);
-        continue;
-      }
-      if (!(await isSame(source, fresh, target, existing)))
-        tally.backups.push(await backUp(target));
-      // A file that has become private must not stay readable.
-      else if ((existing.mode & closedBitsOf(fresh.mode)) === 0) continue;
-    }
-    await rename(source, target);
-  }
+const conflictsNamedMax = 10;
+const namedMax = 3;
+
+function isRepository(path: string): boolean {
+  return /(?:^|\/)\.git(?:\/|\.~|$)/.test(path);
 }
 
-async function isSame(a: Buffer, aStats: Stats, b: Buffer, bStats: Stats): Promise<boolean> {
-  if (aStats.isSymbolicLink() && bStats.isSymbolicLink()) {
-    return (await readlink(a)) === (await readlink(b));
-  }
-  if (!aStats.isFile() || !bStats.isFile() || aStats.size !== bStats.size) return false;
-  return (aStats.mode & 0o100) === (bStats.mode & 0o100) && (await hashOf(a)) === (await hashOf(b));
-}
-
-async function hashOf(path: Buffer): Promise<string> {
-  const hash = createHash("sha256");
-  for await (const chunk of createReadStream(path)) hash.update(chunk as Uint8Array);
-  return hash.digest("hex");
-}
-
-async function backUp(path: Buffer): Promise<string> {
-  for (let number = 1; ; number += 1) {
-    const backup = Buffer.concat([path, Buffer.from(`.~${number}~`)]);
-    if ((await lstat(backup).catch(undefinedIf("ENOENT"))) !== undefined) continue;
-    await rename(path, backup);
-    return backup.toString();
-  }
+function listed(paths: readonly string[]): string {
+  const more = paths.length > namedMax ? ` and ${countText(paths.length - namedMax)} more` : "";
+  return paths.slice(0, namedMax).join(", ") + more;
 }

@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { recorded } from "../../client/files/download-record.ts";
 import { type Wanted, type Downloaded, saveTask } from "../../client/files/download.ts";
 import { bytesText } from "../../core/bytes.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -23,6 +24,17 @@ export async function saveShown(
   return saved;
 }
 
+/** As `blanket get` does. A later `--get` to that directory knows the files as results. */
+export function saveRecorded(
+  client: Client,
+  task: TaskView,
+  directory: string,
+  wanted: Wanted,
+): Promise<Downloaded> {
+  const save = () => saveShown(client, task, directory, wanted);
+  return untilStopped(client, () => recorded(directory, save));
+}
+
 export function savedSentence(id: string, place: string, saved: Downloaded): string {
   const { files, bytes, leftOut, members } = saved;
   const folders = members === undefined ? "" : `${counted(members, "member")}, `;
@@ -31,11 +43,14 @@ export function savedSentence(id: string, place: string, saved: Downloaded): str
 }
 
 /** SIGINT and SIGTERM abort the download, so that its partial files are removed. */
-export async function untilStopped<T>(client: Client, save: () => Promise<T>): Promise<T> {
+export async function untilStopped<T>(
+  client: Client,
+  save: (stopped: AbortSignal) => Promise<T>,
+): Promise<T> {
   const stopped = interruption();
   stopped.addEventListener("abort", client.close, { once: true });
   try {
-    return await save();
+    return await save(stopped);
   } catch (error) {
     // A shell leaves a loop only if the command died from SIGINT.
     if (stopped.aborted) process.kill(process.pid, "SIGINT");

@@ -12,6 +12,7 @@ import { sayFailures } from "../groups/failures.ts";
 import type { GroupFlags } from "../groups/flags.ts";
 import { packHint } from "../groups/pack-hint.ts";
 import { submittedSentence, taskSentence } from "../present/sentence.ts";
+import type { Origins } from "../results/origins.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { endWithoutReaders, print, say } from "../terminal/terminal.ts";
 import { resolveId } from "./task-ids.ts";
@@ -34,7 +35,7 @@ export const reportFlags = {
     kind: "text",
     value: "DIR",
     summary:
-      "Like --wait, and then download the task's directory to DIR, also if the task fails. A group gets a folder for each member. A file that would be replaced is kept as NAME.~N~.",
+      "Like --wait, and then download the task's directory to DIR, also if the task fails. A group gets a folder for each member. A file that would be replaced is kept as NAME.~N~. Your edits to inputs are never undone.",
   },
   changed: {
     kind: "switch",
@@ -48,10 +49,10 @@ export const reportFlags = {
   quiet: { kind: "switch", char: "q", summary: "Print only the task id." },
 } as const satisfies FlagTable;
 
-type Tell = GivenFlags<typeof reportFlags> & { readonly json?: boolean | undefined } & Pick<
-    UploadFlags,
-    "sent"
-  >;
+type Tell = GivenFlags<typeof reportFlags> & {
+  readonly json?: boolean | undefined;
+  readonly origins?: () => Origins;
+};
 
 interface AttachFlags {
   readonly interactive?: boolean | undefined;
@@ -66,7 +67,10 @@ export async function submitAndReport(
   read?: EachFile,
 ): Promise<void> {
   await checkReportFlags(flags);
-  const tell = { ...flags, sent: flags.get === undefined ? undefined : new Map() };
+  const watched =
+    flags.get !== undefined &&
+    (await import("../results/origins.ts")).watchUploads(flags.get, flags.gitignore);
+  const tell = { ...flags, ...watched };
   // The key must stay the same if the uploads are sent again.
   const task = withKey(await withLastResolved(client, given), client);
   const submit = (whole: NewTask, extra: readonly UploadFile[]) =>

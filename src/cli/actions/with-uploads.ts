@@ -14,7 +14,7 @@ import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
 import { type TerminalObserver, observed } from "./transfer-progress.ts";
 
-export type UploadFlags = Pick<UploadOptions, "get" | "gitignore" | "sent"> & {
+export type UploadFlags = Pick<UploadOptions, "get" | "gitignore" | "sent" | "onScanned"> & {
   readonly file?: readonly string[] | undefined;
   readonly stdin?: boolean | undefined;
 };
@@ -37,9 +37,9 @@ export async function withUploads<T>(
   send: (files: readonly UploadFile[], options: UploadOptions & TerminalObserver) => Promise<T>,
   extra: readonly UploadFile[] = [],
 ): Promise<T> {
-  const { get, gitignore, sent } = flags;
+  const { get, gitignore, sent, onScanned } = flags;
   const upload = (given: readonly UploadFile[]) =>
-    observed("", (observer) => send(given, { ...observer, get, gitignore, sent }));
+    observed("", (observer) => send(given, { ...observer, get, gitignore, sent, onScanned }));
 
   const files = [...(flags.file ?? []).map(readUpload), ...extra];
   if (flags.stdin !== true) return upload(files);

@@ -8,7 +8,7 @@ import { isTaskId } from "../../core/ids.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { getFile } from "../actions/get-file.ts";
 import { reportOmissions } from "../actions/omissions.ts";
-import { savedSentence, untilStopped, saveShown } from "../actions/save.ts";
+import { savedSentence, saveRecorded, untilStopped } from "../actions/save.ts";
 import { asJson } from "../actions/submit.ts";
 import { createObserver } from "../actions/transfer-progress.ts";
 import { Command } from "../command.ts";
@@ -145,7 +145,7 @@ async function getTask(
     reportOmissions(shortId(id), watch.result());
   } else {
     const wanted = { attempt, outputs, changed };
-    const saved = await untilStopped(client, () => saveShown(client, task, place, wanted));
+    const saved = await saveRecorded(client, task, place, wanted);
     const { files, bytes: size, leftOut } = saved;
     const sentence = `${savedSentence(id, place, saved)}\n`;
     await print(flags.json ? asJson({ id, place, files, bytes: size, leftOut }) : sentence);
@@ -167,7 +167,7 @@ async function getGroup(
     throw invalidFlag("DIR", place, "a group is saved as folders, so name a directory");
   }
   const wanted = { step: flags.step, outputs: flags.outputs, changed: flags.changed };
-  const saved = await untilStopped(client, () => saveShown(client, group, place, wanted));
+  const saved = await saveRecorded(client, group, place, wanted);
   const { omissions, ...counts } = saved;
   if (flags.outputs === true && saved.members === 0 && omissions === undefined)
     say("no member that ran declares outputs");

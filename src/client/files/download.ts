@@ -16,6 +16,7 @@ import type { Observer } from "../api/observer.ts";
 import { isAboutMember, leavesOf, type Leaf } from "../follow/members.ts";
 import { itemsOf, type OutputSource } from "../follow/pack-items.ts";
 import { eachAtOnce } from "../follow/requests.ts";
+import { recorded } from "./download-record.ts";
 import { fetchArchive } from "./fetch.ts";
 import { groupBy } from "./group-by.ts";
 import type { ResultRequests } from "./results.ts";
@@ -68,7 +69,8 @@ export async function downloadTask(
   const leftOut = (path: string, why: string) =>
     options.onNotice?.({ kind: "skipped", message: `left out ${path}: ${why}` });
   const onUnstarted = ({ path }: Leaf) => leftOut(path.join("/"), "it has not run");
-  const saved = await saveTask(client, task, directory, { ...options, step, onUnstarted });
+  const wanted = { ...options, step, onUnstarted };
+  const saved = await recorded(directory, () => saveTask(client, task, directory, wanted));
   for (const { path, reason } of saved.omissions?.named ?? []) leftOut(path, reason);
   refuseLosses(saved.omissions);
   return saved;

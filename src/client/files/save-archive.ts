@@ -1,6 +1,7 @@
 import { open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
+import { backdateTree } from "../../archive/backdate.ts";
 import { linksAmong, resolveLink } from "../../archive/inner-link.ts";
 import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
 import { readTarball, type TarEntry } from "../../archive/read-tar.ts";
@@ -54,7 +55,10 @@ export async function saveDirectory(
   try {
     const entries = complete(readTarball(await ask()));
     const wanted = outputs ? onlyOutputs(entries, outputs) : entries;
-    return await unpackEntries(wanted, directory, { topOf });
+    const unpacked = await unpackEntries(wanted, directory, { topOf });
+    // The node's clock may be ahead of this one.
+    await backdateTree(directory, () => undefined);
+    return unpacked;
   } catch (error) {
     await removeDownload(directory, isThere);
     throw failed(directory, error);

@@ -20,6 +20,7 @@ import { limits } from "../../core/limits.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { countText } from "../../present/count.ts";
 import type { Observer } from "../api/observer.ts";
+import { stagingPrefix } from "../files/local-tree.ts";
 import { ignoredByGit } from "./git-ignore.ts";
 import { ignoredBy, ignoreFile, readRules, type Rules, rulesAbove } from "./ignore-rules.ts";
 import {
@@ -36,6 +37,8 @@ export interface ScanOptions extends Pick<Observer, "onNotice"> {
   readonly isAtTop: boolean;
   /** The real path of a directory of downloaded results to leave out. */
   readonly results?: string | undefined;
+  /** Tells what else to leave out. Such a directory is still sent if anything in it is. */
+  readonly isDownloaded?: ((path: string, found: Stats) => boolean) | undefined;
   /** Also leaves out `.git`, and what git ignores. */
   readonly gitignore?: boolean | undefined;
   /** The user's directory, if it is not that of this process. */
@@ -108,6 +111,7 @@ function scanDirectory(scan: Scan, prefix: string, outer: readonly Rules[]): voi
     const marked = entry.isDirectory() ? `${path}/` : path;
     const isGit = scan.gitignore && (path === `${prefix}.git` || scan.unwanted.has(marked));
     if (isGit || ignoredBy(rules, marked) !== undefined) continue;
+    if (path.startsWith(prefix + stagingPrefix)) continue;
     const file = scan.above.length > 0 && ignoredBy([...rules, ...scan.above], marked);
     if (file && !entry.isDirectory()) scan.matchedAbove.set(path, file);
     guarded(scan, path, () => scanEntry(scan, path, rules));
@@ -118,6 +122,7 @@ function scanDirectory(scan: Scan, prefix: string, outer: readonly Rules[]): voi
 function scanEntry(scan: Scan, path: string, rules: readonly Rules[]): void {
   const local = join(scan.root, path);
   const stats = lstatSync(bytesOf(local));
+  if (!stats.isDirectory() && scan.isDownloaded?.(path, stats)) return;
   if (scan.isAtTop && isReservedPath(path)) {
     scan.skipped.push(`${local}, because Blanket uses that name in the task's directory`);
   } else if (join(scan.realRoot, path) === scan.results) {
@@ -156,6 +161,7 @@ function scanSubdirectory(scan: Scan, path: string, stats: Stats, rules: readonl
     time: modifiedAtOf(stats),
   });
   scanDirectory(scan, `${path}/`, rules);
+  if (entries.at(-1)?.path === path && scan.isDownloaded?.(path, stats)) entries.pop();
   if (problems.length === counts[2] || !existsSync(bytesOf(join(local, "pyvenv.cfg")))) return;
   for (const [index, list] of [entries, skipped, problems].entries())
     list.splice(counts[index] ?? 0);
@@ -208,6 +214,7 @@ function rulesIn(scan: Scan, prefix: string, name: string): readonly Rules[] {
   if (!existsSync(bytesOf(file))) return [];
   const rules: Rules[] = [];
   guarded(scan, prefix + name, () => {
+    if (scan.isDownloaded?.(prefix + name, lstatSync(bytesOf(file)))) return;
     rules.push(readRules(file, (path) => path.slice(prefix.length)));
   });
   return rules;

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, realpathSync, statSync, type Stats } from "node:fs";
+import type { Stats } from "node:fs";
 import { basename, join } from "node:path";
 
 import { closedBitsOf } from "../../archive/entry.ts";
@@ -28,6 +28,8 @@ export interface Sources {
   readonly trees: readonly (UploadFile & {
     readonly entries: readonly TreeEntry[];
     readonly time: number;
+    /** The directory of `get` is in it, and was left out as a whole. */
+    readonly lacksGet?: boolean;
   })[];
 }
 
@@ -43,10 +45,12 @@ export interface Content {
 }
 
 export interface SourceOptions extends Observer {
-  /** A directory to leave out if it holds downloaded results, as that of `--get` does. */
+  /** Leaves out what downloads wrote into this directory, as for that of `--get`. */
   readonly get?: string | undefined;
   /** Leaves out `.git`, and what git ignores. */
   readonly gitignore?: boolean | undefined;
+  /** Is told what will be sent, and when its listing began, in Unix milliseconds. */
+  readonly onScanned?: ((sources: Sources, startedAt: number) => void) | undefined;
 }
 
 /**
@@ -55,8 +59,9 @@ export interface SourceOptions extends Observer {
  */
 export async function readSources(
   given: readonly UploadFile[],
-  { get, gitignore, onNotice }: SourceOptions = {},
+  { get, gitignore, onNotice, onScanned }: SourceOptions = {},
 ): Promise<Sources> {
+  const startedAt = Date.now();
   const paths = createUploadPaths();
   const files: Sources["files"][number][] = [];
   const trees: Sources["trees"][number][] = [];
@@ -73,9 +78,12 @@ export async function readSources(
     paths.addTree(destination);
     if (trees.some((tree) => tree.destination === destination)) throw sameDestination(destination);
     const { scanTree } = await import("./scan-tree.ts");
-    const options = { isAtTop: destination === ".", results: earlierResults(get), gitignore };
+    const { earlierResults, otherResults } = await import("./earlier-results.ts");
+    const options = { isAtTop: destination === ".", ...earlierResults(path, get), gitignore };
     const { entries, skipped } = scanTree(path, { ...options, destination, replaced, onNotice });
     for (const line of skipped) onNotice?.({ kind: "skipped", message: `not sending ${line}.` });
+    const message = onNotice && otherResults(path, entries, get);
+    if (message !== undefined) onNotice?.({ kind: "warning", message });
     // The task's own directory keeps its mode.
     const closedBits = options.isAtTop ? 0 : closedBitsOf(stats.mode);
     const root = { kind: "directory", path: ".", closedBits } as const;
@@ -83,27 +91,11 @@ export async function readSources(
       ...source,
       entries: closedBits === 0 ? entries : [root, ...entries],
       time: modifiedAtOf(stats),
+      lacksGet: options.results !== undefined,
     });
   }
+  onScanned?.({ files, trees }, startedAt);
   return { files, trees };
-}
-
-/** Without a task's log, the directory holds only the user's own files, which may be inputs. */
-function earlierResults(get: string | undefined): string | undefined {
-  return get !== undefined && holdsResults(get, 2 * (limits.workflowDepthMax + 1))
-    ? realpathSync(get)
-    : undefined;
-}
-
-/** A group's results are nothing but folders, each with a member's results, and a list. */
-function holdsResults(directory: string, depthMax: number): boolean {
-  if (existsSync(join(directory, "blanket.stdout.log"))) return true;
-  if (depthMax === 0 || !statSync(directory, { throwIfNoEntry: false })?.isDirectory())
-    return false;
-  const names = readdirSync(directory).filter((name) => name !== "items.tsv");
-  return (
-    names.length > 0 && names.every((name) => holdsResults(join(directory, name), depthMax - 1))
-  );
 }
 
 /**

@@ -10,12 +10,14 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  rmSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
@@ -207,6 +209,35 @@ it("a repeated array does not upload its earlier results", async () => {
   const first = treeOf(at("."));
   await run();
   expect(treeOf(at("."))).toEqual(first);
+});
+
+it("--get . keeps edits that were made during the run, and names a conflict with -q", async () => {
+  const files = { both: "1\n", edited: "1\n", rewritten: "1\n", removed: "1\n" };
+  const { at, write, read, start } = await createProject(node.url, files);
+  const gate = at("../gate");
+  const command = `until test -e ${gate}; do sleep 0.02; done; echo 1 > rewritten; echo 3 > both`;
+  const { child, ended } = start("run -q -f . --get .", command);
+  await once(child.stdout as Readable, "data");
+  write({ both: "2\n", edited: "2\n", rewritten: "2\n" });
+  rmSync(at("removed"));
+  writeFileSync(gate, "");
+  const { code, out, err } = await ended;
+  const conflict = `both.~task-${out.slice(0, 8)}~`;
+  expect([code, err]).toEqual([0, expect.stringContaining(conflict)]);
+  expect(filesIn(at(".")).map((path) => [path, read(path)])).toEqual([
+    ["both", "2\n"],
+    [conflict, "3\n"],
+    ["edited", "2\n"],
+    ["rewritten", "2\n"],
+  ]);
+});
+
+it.each(["", " --pack 3"])("names the members that only an earlier array%s had", async (pack) => {
+  const { blanket } = await createProject(node.url, { data: "1" });
+  const run = (range: string) =>
+    blanket(`run -q -f data --array ${range} --changed --get out${pack}`, "echo > {}.txt");
+  await run("1-3");
+  expect((await run("1-2")).err).toContain("left from earlier runs: out/3/\n");
 });
 
 describe("a large upload", () => {

@@ -88,13 +88,17 @@ it("runs a script with its data on the other node and brings the results back, t
   expect(first.out).not.toContain("secret.env");
   expect(read("out/result")).toBe("2\n");
   const [task] = await (await rabbit.request("GET", "/task/")).json();
-  expect(task).toMatchObject({ node: "otter", requires: ["trees"] });
+  expect(task).toMatchObject({ node: "otter", requires: ["file-times", "trees"] });
 
+  const again = await blanket(...line);
+  expect(again).toMatchObject({ code: 0, out: first.out });
+  // Creating `out` changed the directory's time. Any content would take a tar block.
+  expect(again.sentBytes).toBeLessThan(512);
   writeFileSync(join(cwd, "out/result"), "edited by hand");
   writeFileSync(join(cwd, "out/notes"), "mine");
   const second = await blanket(...line);
-  expect(second).toMatchObject({ code: 0, sentBytes: 0 });
-  expect(second.err).toContain("not sending out");
+  expect(second.code, second.err).toBe(0);
+  expect(readdirSync(join(cwd, "out/out")).toSorted()).toEqual(["notes", "result"]);
   expect(second.err).toContain("out/result.~1~");
   expect(["out/result", "out/result.~1~", "out/notes"].map(read)).toEqual([
     "2\n",

@@ -36,6 +36,7 @@ export function withSite<T>(
       const env: NodeJS.ProcessEnv = {
         ...process.env,
         XDG_CACHE_HOME: join(directory, "cache"),
+        XDG_STATE_HOME: join(directory, "state"),
         BLANKET_URL: `http://${hostOf(1).address}:8701`,
         FAR: `root@far:${directory}/far-files`,
         RSYNC_RSH: ssh.join(" "),

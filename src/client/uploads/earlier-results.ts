@@ -1,0 +1,78 @@
+// Which of the files in an uploaded directory came from downloads.
+
+import { existsSync, readdirSync, realpathSync, statSync, type Stats } from "node:fs";
+import { dirname, isAbsolute, join, posix, relative, sep } from "node:path";
+
+import { orUndefined } from "../../core/errors.ts";
+import { shownName } from "../../core/file-name.ts";
+import { isReservedPath } from "../../core/input/upload-path.ts";
+import { limits } from "../../core/limits.ts";
+import { isAsWritten, readRecord, recordPath } from "../files/download-record.ts";
+import type { TreeEntry } from "./local-file.ts";
+
+export interface EarlierResults {
+  /** The real path of the `--get` directory, if it holds results but has no record of them. */
+  readonly results?: string;
+  /** Whether a download wrote this path of the tree, and it has not changed since. */
+  readonly isDownloaded?: (path: string, found: Stats) => boolean;
+}
+
+/** What to leave out of the tree at `root`. That is nothing unless `get` is in it. */
+export function earlierResults(root: string, get: string | undefined): EarlierResults {
+  const realGet = get === undefined ? undefined : orUndefined(() => realpathSync(get));
+  if (realGet === undefined) return {};
+  const below = relative(realpathSync(root), realGet).replaceAll(sep, "/");
+  if (below.split("/", 1)[0] === ".." || isAbsolute(below)) return {};
+  const record = readRecord(realGet);
+  if (below === "") {
+    // Results in place are the next run's inputs. The logs are left out without a message.
+    return {
+      isDownloaded: (path, found) =>
+        isReservedPath(path) && isAsWritten(record?.get(path), `${root}/${path}`, found),
+    };
+  }
+  if (record === undefined)
+    return holdsResults(realGet, 2 * (limits.workflowDepthMax + 1)) ? { results: realGet } : {};
+  const inTree = new Map([...record].map(([path, one]) => [posix.join(below, path), one]));
+  return { isDownloaded: (path, found) => isAsWritten(inTree.get(path), `${root}/${path}`, found) };
+}
+
+/**
+ * Without a task's log, the directory holds only the user's own files, which may be inputs. A
+ * group's results are nothing but folders, each with a member's results, and a list.
+ */
+function holdsResults(directory: string, depthMax: number): boolean {
+  if (existsSync(join(directory, "blanket.stdout.log"))) return true;
+  if (depthMax === 0 || !statSync(directory, { throwIfNoEntry: false })?.isDirectory())
+    return false;
+  const names = readdirSync(directory).filter((name) => name !== "items.tsv");
+  return (
+    names.length > 0 && names.every((name) => holdsResults(join(directory, name), depthMax - 1))
+  );
+}
+
+/** A warning if the tree at `root` takes along the results of downloads to other directories. */
+export function otherResults(
+  root: string,
+  entries: readonly TreeEntry[],
+  get: string | undefined,
+): string | undefined {
+  const realRoot = realpathSync(root);
+  if (!orUndefined(() => existsSync(dirname(recordPath(realRoot))))) return undefined;
+  const realGet = get === undefined ? undefined : orUndefined(() => realpathSync(get));
+  const holders = entries.filter(({ kind, path }) => {
+    if (kind !== "directory") return false;
+    const real = join(realRoot, path);
+    if (real === realGet || !existsSync(recordPath(real))) return false;
+    const record = readRecord(real);
+    const prefix = `${path}/`;
+    return entries.some(
+      (one) =>
+        one.local && one.path.startsWith(prefix) && record?.has(one.path.slice(prefix.length)),
+    );
+  });
+  const [first] = holders;
+  if (first === undefined) return undefined;
+  const more = holders.length > 1 ? ` and ${holders.length - 1} more` : "";
+  return `sending the results of earlier downloads in ${shownName(join(root, first.path))}${more}; to leave them out, add a pattern to ${join(root, ".blanketignore")}.`;
+}
