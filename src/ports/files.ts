@@ -60,6 +60,13 @@ export interface TreeFile {
   read(): AsyncIterable<Uint8Array>;
 }
 
+/** A tar file on this node or another. */
+export interface StoredTar {
+  /** The time of the entries that have none, in Unix milliseconds. */
+  readonly packedAt: number;
+  read(start: number): AsyncIterable<Uint8Array>;
+}
+
 /** A file or a listing under a task's directory. */
 export type ResultNode =
   | {
@@ -134,6 +141,10 @@ export interface Files extends BlobFiles {
   openInTree(sha256: string, path: string): Promise<TreeFile | undefined>;
   /** The entries of a local tree part, in its order. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   listTree(sha256: string): Promise<readonly TreeEntry[]>;
+  /** Like `open`, in a tar file of outputs. Follows the links in it. @throws UPLOAD_INVALID */
+  openInTar(tar: StoredTar, path: string): Promise<ResultNode | undefined>;
+  /** Compresses with gzip. Equal input gives equal bytes. */
+  compress(bytes: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
   /** Stores the files that a type includes as uploads. @throws FILE_UNKNOWN, STORE_UNAVAILABLE */
   storeIncludes(
     from: string,

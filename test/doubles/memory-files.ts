@@ -5,6 +5,7 @@ import { join, matchesGlob, posix } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 
 import { listTree } from "../../src/adapters/files-disk/inputs/trees.ts";
+import { openInTar } from "../../src/adapters/files-disk/open-in-tar.ts";
 import type { ArchiveEntry } from "../../src/archive/entry.ts";
 import { tarOf } from "../../src/archive/pack.ts";
 import { readTar } from "../../src/archive/read-tar.ts";
@@ -175,6 +176,10 @@ export function createMemoryFiles(
       return node?.kind === "file" ? node : undefined;
     },
     listTree: (sha256) => listTree(files.readBlob(sha256)),
+    openInTar,
+    async *compress(bytes) {
+      yield gzipSync(joined(await Array.fromAsync(bytes)));
+    },
     storeIncludes: () => Promise.reject(new Error("these files have no type directories")),
     async *readBlob(sha256, slice = [0, Infinity]) {
       yield blobs.get(sha256)?.bytes.subarray(...slice) ?? new Uint8Array();

@@ -6,7 +6,7 @@
  *
  * @module-tag smoke
  */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
@@ -65,6 +65,31 @@ test("two of three go on without the third, and it knows all once it is back", a
     await sees(node, "badger alive", "otter alive", "rabbit alive");
   }
   expect(await listedByAll()).toEqual(ids.map((id) => `${id} SUCCESS`));
+});
+
+test("declared outputs are downloaded while the node that made them is away", async () => {
+  const cwd = await tempDirectory();
+  const { blanket } = createCli(rabbit.url);
+  const run = (...words: readonly string[]) =>
+    blanket("run", "-q", "-t", "node:badger", "--output", "r", "--wait", ...words);
+  const [single, packed] = await Promise.all([
+    run("--", "head -c 9000000 /dev/zero > r"),
+    run("--array", "4-6", "--pack", "3", "--", "echo {} > r; test {} != 5"),
+  ]);
+  const [id, array] = [single.out.trim(), packed.out.trim()];
+  await badger.kill("SIGKILL");
+  await sees(rabbit, "badger dead");
+  const [whole, outputs, items] = await Promise.all([
+    blanket("get", id, join(cwd, "whole")),
+    blanket("get", id, join(cwd, "one"), "--outputs"),
+    blanket("get", array, join(cwd, "items"), "--outputs"),
+  ]);
+  expectFailed(whole, 1, "blanket get --outputs");
+  expect(outputs.code).toBe(0);
+  expect(readFileSync(join(cwd, "one/r"))).toHaveLength(9_000_000);
+  expect(items).toMatchObject({ code: 1, err: expect.stringContaining("5/") });
+  expect(readFileSync(join(cwd, "items/6/r"), "utf8")).toBe("6\n");
+  expect(readFileSync(join(cwd, "items/items.tsv"), "utf8")).toContain("5\tERROR\t5");
 });
 
 test("a node that is stopped in order is known to be gone by its goodbye", async () => {

@@ -122,11 +122,15 @@ function treeAccess(blobs: Blobs): Pick<Files, "openInTree" | "listTree" | "stor
 function outputAccess(
   blobs: Blobs,
   { pathOf }: TaskDirectories,
-): Pick<Files, "packOutputs" | "hasResultFile" | "pathExists"> {
+): Pick<Files, "packOutputs" | "openInTar" | "compress" | "hasResultFile" | "pathExists"> {
   return {
     async packOutputs(id, attempt, patterns, bytesMax, format) {
       const { packOutputs } = await import("./outputs.ts");
       return packOutputs(blobs, pathOf(id, attempt), patterns, bytesMax, format);
+    },
+    openInTar: async (tar, path) => (await import("./open-in-tar.ts")).openInTar(tar, path),
+    async *compress(bytes) {
+      yield* (await import("../../archive/gzip.ts")).gzipped(bytes);
     },
     hasResultFile(id, attempt) {
       try {

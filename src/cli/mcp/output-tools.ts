@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 
 import type { FetchedFile } from "../../client/files/results.ts";
+import { orStoredOutputs } from "../../client/files/stored-outputs.ts";
 import type { OutputItem } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
 import { gapText, matchText, searchLogs, tasksIn } from "../search/search-logs.ts";
@@ -92,12 +93,15 @@ export const files: Tool<OfAttempt & { path?: string; offset?: number }> = {
     const path = given.replace(/^\.(?:\/|$)/, "");
     const { id, group } = await client.task(word);
     if (group) refuse(`${id} is a group; call list with group for its members.`);
-    const file = await client.resultFile(id, path, attempt);
-    if (file !== undefined) return readPart(file, offset);
-    const { entries, isCut } = await client.resultDirectory(id, path, attempt);
-    const note = isCut ? [`[cut: the node lists only ${entries.length} entries]`] : [];
-    const lines = [...entries.slice(offset).map(compact), ...note];
-    return firstLines(lines, (shown) => `pass the offset ${offset + shown}`);
+    return orStoredOutputs(true, async (outputs) => {
+      const file = await client.resultFile(id, path, attempt, outputs);
+      if (file !== undefined) return readPart(file, offset);
+      const { entries, isCut } = await client.resultDirectory(id, path, attempt, outputs);
+      const lines = entries.slice(offset).map(compact);
+      if (isCut) lines.push(`[cut: the node lists only ${entries.length} entries]`);
+      const note = outputs ? "[the directory is unavailable; these are only its outputs]\n" : "";
+      return note + (await firstLines(lines, (shown) => `pass the offset ${offset + shown}`));
+    });
   },
 };
 

@@ -27,6 +27,7 @@ import {
   isArchiveName,
 } from "./save-archive.ts";
 import { savePack } from "./save-pack.ts";
+import { orStoredOutputs } from "./stored-outputs.ts";
 
 export type FileSource = OutputSource & ResultRequests;
 
@@ -103,8 +104,11 @@ function saveOne(
   { attempt, outputs, changed = false, copies, ...observer }: Wanted,
   folder?: string,
 ): Promise<Unpacked> {
+  const part = { changed, have: copies?.have ?? [] };
+  const ask = (isStored: boolean) =>
+    fetchArchive(client, task.id, attempt, isStored ? { outputs: true } : part, observer);
   return saveDirectory(
-    () => fetchArchive(client, task.id, attempt, { changed, have: copies?.have ?? [] }, observer),
+    () => orStoredOutputs(outputs, ask),
     place,
     outputs === true ? task.outputs : undefined,
     (entries) => copies?.complete(entries, task.id, folder) ?? entries,
@@ -131,7 +135,7 @@ async function saveGroup(
   async function* downloads(): AsyncGenerator<readonly Leaf[]> {
     for await (const { task, path } of leavesOf(client, group, { filter: { step } })) {
       const member = { task, path: step === undefined ? path : path.slice(1) };
-      const leaves = task.pack ? await itemsOf(client, member) : [member];
+      const leaves = task.pack ? await itemsOf(client, member, wanted.outputs) : [member];
       if (group.group?.kind === "array" || task.index !== null) rows.push(...leaves.map(itemRow));
       if (wanted.outputs === true && task.outputs.length === 0) continue;
       for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);

@@ -4,7 +4,7 @@ import { createGunzip } from "node:zlib";
 
 import { freeBuffers } from "../../archive/free-buffers.ts";
 import { limits } from "../../core/limits.ts";
-import type { ArchivePart } from "../../core/task/results.ts";
+import type { ArchiveQuery } from "../../core/task/results.ts";
 import type { Observer } from "../api/observer.ts";
 import { hasCode } from "../failures.ts";
 import { createPatience } from "./patience.ts";
@@ -17,7 +17,7 @@ export async function fetchArchive(
   client: ResultRequests,
   id: string,
   attempt: number | undefined,
-  part: Omit<ArchivePart, "offset">,
+  part: Omit<ArchiveQuery, "offset">,
   observer: Observer,
 ): Promise<Bytes> {
   const first = await client.archive(id, attempt, part).catch((error: unknown) => {

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { encodedName } from "../../core/file-name.ts";
 import type { LogFinding } from "../../core/log/search.ts";
-import type { ArchivePart } from "../../core/task/results.ts";
+import type { ArchiveQuery } from "../../core/task/results.ts";
 import { type Answer, endpoint } from "../api/endpoint.ts";
 import { hasCode } from "../failures.ts";
 import type { Http } from "../http.ts";
@@ -29,32 +29,53 @@ export interface FetchedDirectory {
 
 export interface ResultRequests {
   /** @throws FEATURE_UNSUPPORTED if the node is too old to send a `part` */
-  archive(id: string, attempt?: number, part?: ArchivePart): Promise<FetchedArchive>;
-  /** Streams one file from a task's directory. Returns undefined if `path` is a directory. */
-  resultFile(id: string, path: string, attempt?: number): Promise<FetchedFile | undefined>;
+  archive(id: string, attempt?: number, part?: ArchiveQuery): Promise<FetchedArchive>;
+  /**
+   * Streams one file from a task's directory, or with `outputs` from its stored outputs. Returns
+   * undefined if `path` is a directory.
+   */
+  resultFile(
+    id: string,
+    path: string,
+    attempt?: number,
+    outputs?: boolean,
+  ): Promise<FetchedFile | undefined>;
   /** Lists a directory of a task. An empty `path` is the top one. @throws FILE_UNKNOWN */
-  resultDirectory(id: string, path: string, attempt?: number): Promise<FetchedDirectory>;
+  resultDirectory(
+    id: string,
+    path: string,
+    attempt?: number,
+    outputs?: boolean,
+  ): Promise<FetchedDirectory>;
   /** The lines of a task's log that contain literal text, and the parts that are missing. */
   searchLog(id: string, text: string, options?: SearchOptions): AsyncGenerator<LogFinding>;
 }
 
-/** To continue a tarball, the node packs its beginning again without sending it. */
+/** To continue a tarball or a stored output, the node reads its beginning again. */
 const packedBytesPerMs = 10_000;
+
+function timeoutFrom(offset: number) {
+  return offset > 0 && { timeoutMs: 60_000 + Math.ceil(offset / packedBytesPerMs) };
+}
 
 export function resultRequests(http: Http): ResultRequests {
   return {
-    async resultFile(id, path, attempt) {
-      const request = resultEndpoint(id, path, attempt);
+    async resultFile(id, path, attempt, outputs) {
+      const request = resultEndpoint(id, path, attempt, outputs);
       const answer = await http.open(request);
       const { etag = "", "content-length": length, "content-disposition": isFile } = answer.headers;
       // A listing is JSON, but so are some files. Only files have a disposition.
       if (isFile === undefined) return void answer.destroy();
       const rest = (offset: number) =>
-        http.open({ ...request, headers: { range: `bytes=${offset}-`, "if-match": etag } });
+        http.open({
+          ...request,
+          ...timeoutFrom(offset),
+          headers: { range: `bytes=${offset}-`, "if-match": etag },
+        });
       return Object.assign(answer, { sizeBytes: Number(length), rest });
     },
-    async resultDirectory(id, path, attempt) {
-      const answer = await http.open(resultEndpoint(id, path, attempt));
+    async resultDirectory(id, path, attempt, outputs) {
+      const answer = await http.open(resultEndpoint(id, path, attempt, outputs));
       if (answer.headers["content-disposition"] !== undefined) {
         answer.destroy();
         throw new BlanketError("FILE_UNKNOWN", `${path} is a file; pass a directory.`);
@@ -63,26 +84,28 @@ export function resultRequests(http: Http): ResultRequests {
       return { entries, isCut: "x-blanket-cut" in answer.headers };
     },
     searchLog: (id, text, options) => findInLog(http, id, text, options),
-    async archive(id, attempt, { changed, have = [], offset = 0 } = {}) {
+    async archive(id, attempt, { changed, outputs, have = [], offset = 0 } = {}) {
       const part = {
         ...(changed && { changed }),
+        ...(outputs && { outputs }),
         ...(have.length > 0 && { have }),
         ...(offset > 0 && { offset }),
       };
       const request = endpoint("GET /task/:id/archive.tar.gz", { id, attempt, ...part });
-      const timeout = offset > 0 && { timeoutMs: 60_000 + Math.ceil(offset / packedBytesPerMs) };
-      const bytes = await http.open({ ...request, ...timeout }).catch((error: unknown) => {
-        if (!hasCode(error, "QUERY_INVALID") || Object.keys(part).length === 0) throw error;
-        const message =
-          "the node is too old to send a part of a task's files; upgrade it, or download all of them.";
-        throw new BlanketError("FEATURE_UNSUPPORTED", message, {}, error);
-      });
+      const bytes = await http
+        .open({ ...request, ...timeoutFrom(offset) })
+        .catch((error: unknown) => {
+          if (!hasCode(error, "QUERY_INVALID") || Object.keys(part).length === 0) throw error;
+          const message =
+            "the node is too old to send a part of a task's files; upgrade it, or download all of them.";
+          throw new BlanketError("FEATURE_UNSUPPORTED", message, {}, error);
+        });
       return { bytes, tarBytes: Number(bytes.headers["x-blanket-tar-bytes"]) || undefined };
     },
   };
 }
 
-function resultEndpoint(id: string, path: string, attempt: number | undefined) {
+function resultEndpoint(id: string, path: string, attempt: number | undefined, outputs = false) {
   const encoded = path.split("/").map(encodedName).join("/");
-  return endpoint("GET /results/:id/*", { id, "*": encoded, attempt });
+  return endpoint("GET /results/:id/*", { id, "*": encoded, attempt, ...(outputs && { outputs }) });
 }

@@ -12,9 +12,16 @@ import { bytesOf, selectOutput } from "../follow/pack-items.ts";
 import { fetchArchive } from "./fetch.ts";
 import type { ResultRequests } from "./results.ts";
 import { saveDirectory } from "./save-archive.ts";
+import { orStoredOutputs } from "./stored-outputs.ts";
 
 function folderOf(path: string): string {
   return path.split("/", 1)[0] ?? "";
+}
+
+async function moveFolders(staging: string, directory: string): Promise<void> {
+  for (const entry of await readdir(staging, { withFileTypes: true }))
+    if (entry.isDirectory()) await rename(join(staging, entry.name), join(directory, entry.name));
+  await rm(staging, { recursive: true });
 }
 
 /** Saves items that one pack ran into `directory`, each in a folder with its files and logs. */
@@ -32,14 +39,22 @@ export async function savePack(
   }
   const staging = join(directory, `.blanket-pack-${crypto.randomUUID()}`);
   const wanted = outputs ? patterns.map((pattern) => `*/${pattern}`) : undefined;
-  const ask = () => fetchArchive(client, id, undefined, {}, observer);
+  let isStored = false;
+  const ask = () =>
+    orStoredOutputs(outputs, (stored) => {
+      isStored = stored;
+      return fetchArchive(client, id, undefined, { outputs: stored }, observer);
+    });
   const saved = { ...(await saveDirectory(ask, staging, wanted, ofItems, folderOf)) };
-  for (const entry of await readdir(staging, { withFileTypes: true }))
-    if (entry.isDirectory()) await rename(join(staging, entry.name), join(directory, entry.name));
-  await rm(staging, { recursive: true });
+  await moveFolders(staging, directory);
   const omitted = createOmissionList();
   if (saved.omissions) omitted.addAll(saved.omissions);
-  for (const [folder, { output }] of folders) {
+  for (const [folder, { task, output }] of folders) {
+    if (isStored && task.state !== "SUCCESS") {
+      const reason = "it did not succeed, and no reachable node has its directory";
+      omitted.add({ path: `${folder}/`, reason, isLoss: true });
+      continue;
+    }
     await mkdir(join(directory, folder), { recursive: true });
     for (const stream of outputs ? [] : logStreams) {
       const pieces = selectOutput((await output?.()) ?? [], { stream });

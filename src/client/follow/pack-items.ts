@@ -16,6 +16,7 @@ import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted } from "../../present/count.ts";
 import type { ResultRequests } from "../files/results.ts";
+import { orStoredOutputs } from "../files/stored-outputs.ts";
 import type { LogOptions, OutputItem } from "../log.ts";
 import { isAboutMember, type Leaf, type MemberSource, type Piece } from "./members.ts";
 
@@ -25,16 +26,22 @@ export interface OutputSource extends MemberSource, Pick<ResultRequests, "result
 
 /**
  * The items of a pack in order, each as if it were a task, with the id of the pack that ran it. A
- * pack without a report stands for its items.
+ * pack without a report stands for its items. With `isForOutputs`, the report that comes with its
+ * stored outputs will do, which does not locate the items' logs.
  */
-export async function itemsOf(client: OutputSource, leaf: Leaf): Promise<readonly Leaf[]> {
+export async function itemsOf(
+  client: OutputSource,
+  leaf: Leaf,
+  isForOutputs = false,
+): Promise<readonly Leaf[]> {
   const leaves: Leaf[] = [];
   let { task } = leaf;
   let wanted = Array.from({ length: task.pack?.size ?? 0 }, (_, offset) => offset);
   for (;;) {
     const codes = decodeCodes(task.pack?.items ?? "");
     const own = wanted.filter((offset) => codes[offset] !== itemCodes.kept);
-    if (own.length > 0) leaves.push(...(await ownItems(client, { ...leaf, task }, own)));
+    if (own.length > 0)
+      leaves.push(...(await ownItems(client, { ...leaf, task }, own, isForOutputs)));
     wanted = wanted.filter((offset) => codes[offset] === itemCodes.kept);
     if (wanted.length === 0) break;
     task = await client.task(task.retryOf ?? "");
@@ -46,12 +53,13 @@ async function ownItems(
   client: OutputSource,
   leaf: Leaf,
   offsets: readonly number[],
+  isForOutputs: boolean,
 ): Promise<readonly Leaf[]> {
   const { task, path } = leaf;
   if (task.startedAt === null) return [leaf];
   const { items = "" } = task.pack ?? {};
   try {
-    const report = await readReport(client, task);
+    const report = await readReport(client, task, isForOutputs);
     // Its log says why the runner did not start.
     if (report.size === 0 && !items.includes(itemCodes.succeeded)) return [leaf];
     const codes = decodeCodes(items);
@@ -84,8 +92,9 @@ function missingReport(id: string, count: number): BlanketError {
   return new BlanketError("FILES_GONE", message);
 }
 
-async function readReport(client: OutputSource, { id, pack }: TaskView) {
-  const file = await client.resultFile(id, reportName).catch(undefinedIf("FILE_UNKNOWN"));
+async function readReport(client: OutputSource, { id, pack }: TaskView, isForOutputs = false) {
+  const ask = (outputs: boolean) => client.resultFile(id, reportName, undefined, outputs);
+  const file = await orStoredOutputs(isForOutputs, ask).catch(undefinedIf("FILE_UNKNOWN"));
   return parseReport(file ? await readText(file) : "", pack?.items ?? "");
 }
 

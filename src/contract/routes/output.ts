@@ -199,6 +199,14 @@ export const logOrder = {
   errors: outputErrors,
 } as const satisfies Route;
 
+const outputs = Type.Optional(
+  Type.Boolean({
+    description:
+      "Read the stored outputs of a task that has succeeded instead of its directory. They remain available if the directory is not, and the error then has `hasOutputs` in its details.",
+    examples: [false],
+  }),
+);
+
 export const packResults = {
   method: "GET",
   path: "/task/:id/archive.tar.gz",
@@ -209,6 +217,7 @@ export const packResults = {
   query: Type.Object(
     {
       attempt,
+      outputs,
       changed: Type.Optional(
         Type.Boolean({ description: "Leave out the inputs that the task has not changed." }),
       ),
@@ -250,7 +259,7 @@ const DirectoryListing = Type.Array(
   }),
 );
 
-const ResultQuery = Type.Object({ attempt }, { additionalProperties: false });
+const ResultQuery = Type.Object({ attempt, outputs }, { additionalProperties: false });
 const cutHeader = {
   "X-Blanket-Cut": "Set to the number of entries returned if the listing is truncated.",
 };

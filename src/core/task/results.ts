@@ -20,6 +20,11 @@ export interface ArchivePart {
   readonly offset?: number;
 }
 
+export interface ArchiveQuery extends ArchivePart {
+  /** The stored outputs instead of the directory. Of the part, only `offset` applies to them. */
+  readonly outputs?: boolean;
+}
+
 /** The length of the prefixes in `have`. A hundred of them fit in any URL. */
 export const uploadPrefixChars = 16;
 

@@ -1,5 +1,4 @@
 import { BlanketError } from "../../core/errors.ts";
-import { shownName } from "../../core/file-name.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { logRest, offsetInRest } from "../../core/log/rest.ts";
 import { newestAttemptOf } from "../../core/task/holder.ts";
@@ -14,7 +13,6 @@ import type {
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { StreamSlots } from "../base/stream-slots.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
-import { createResultFiles } from "../files/result-files.ts";
 import { createLogFiles } from "../logs/kept-tail.ts";
 import { readLogEvents } from "../logs/line-reader.ts";
 import { readLogOrder } from "../logs/order.ts";
@@ -24,8 +22,9 @@ import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
+import { noResult, openResult, packResults, type ResultsDeps } from "./results.ts";
 
-interface LogApiDeps {
+interface LogApiDeps extends ResultsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly streamSlots: StreamSlots;
@@ -83,25 +82,14 @@ export function createLogApi(deps: LogApiDeps): LogControl {
       const id = await findAttempt(deps, idOrPrefix, attempt);
       return logTail({ files }, { id, streams, lines, attempt });
     },
-    async result(idOrPrefix, path, attempt) {
+    async result(idOrPrefix, path, attempt, outputs) {
       const id = await findAttempt(deps, idOrPrefix, attempt);
-      const found = await createResultFiles(deps).open(id, path, attempt);
-      if (found !== undefined) return found;
-      throw noResult(id, path);
+      return openResult(deps, { id, attempt, outputs }, path);
     },
-    async archive(idOrPrefix, attempt, signal, part) {
-      const files = createResultFiles(deps);
+    async archive(idOrPrefix, attempt, signal, { outputs, ...part } = {}) {
       const id = await findAttempt(deps, idOrPrefix, attempt);
-      const bytes = await files.pack(id, attempt, part);
-      if (bytes === undefined) throw noResult(id, "");
-      const tarBytes = await files.tarBytes(id, attempt, part).catch(async (error: unknown) => {
-        // A task without inputs has no list of them, and has made all of its files.
-        const isUnknown = error instanceof BlanketError && "isChangesUnknown" in error.details;
-        if (!isUnknown || (await deps.replica.fetch(id))?.decided.spec.files.length !== 0)
-          throw error;
-        return files.tarBytes(id, attempt);
-      });
-      return { id, tarBytes, bytes: withSlot(bytes, deps.streamSlots.take(signal)) };
+      const archive = await packResults(deps, { id, attempt, outputs }, part);
+      return { ...archive, bytes: withSlot(archive.bytes, deps.streamSlots.take(signal)) };
     },
   };
 }
@@ -212,14 +200,6 @@ async function findAttempt(
 function groupHasNoFiles(id: TaskId): BlanketError {
   const message = `${id} is a group and has no logs or files of its own; read those of its members, which \`GET /task/?parent=${id}\` lists.`;
   return new BlanketError("FILE_UNKNOWN", message, { id, isGroup: true });
-}
-
-function noResult(id: TaskId, path: string): BlanketError {
-  const message =
-    path === ""
-      ? `${id} has no results: it has not started yet, or its directory was removed.`
-      : `${id} has no file ${shownName(path)}; \`/results/${id}/\` lists its files.`;
-  return new BlanketError("FILE_UNKNOWN", message, { id, path: shownName(path) });
 }
 
 async function* withSlot<T>(items: AsyncIterable<T>, releaseSlot: () => void): AsyncGenerator<T> {

@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { LogOrder } from "../../core/log/order.ts";
 import type { LogFindings } from "../../core/log/search.ts";
-import type { ArchivePart } from "../../core/task/results.ts";
+import type { ArchiveQuery } from "../../core/task/results.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { ResultFile, ResultNode } from "../files.ts";
@@ -111,8 +111,16 @@ export interface LogControl {
     attempt?: number,
     onTailOnly?: OnTailOnly,
   ): Promise<string>;
-  /** A file or directory under the task's results. @throws TASK_UNKNOWN, FILE_UNKNOWN */
-  result(idOrPrefix: string, path: string, attempt?: number): Promise<ResultNode>;
+  /**
+   * A file or directory under the task's results, or with `outputs` in its stored outputs.
+   * @throws TASK_UNKNOWN, FILE_UNKNOWN
+   */
+  result(
+    idOrPrefix: string,
+    path: string,
+    attempt?: number,
+    outputs?: boolean,
+  ): Promise<ResultNode>;
   /**
    * Streams the task's directory as a tar.gz, packing it as it is read, until `signal` aborts.
    * @throws TASK_UNKNOWN, FILE_UNKNOWN, STREAMS_TOO_MANY
@@ -121,6 +129,6 @@ export interface LogControl {
     idOrPrefix: string,
     attempt: number | undefined,
     signal: AbortSignal,
-    part?: ArchivePart,
+    part?: ArchiveQuery,
   ): Promise<Archive>;
 }

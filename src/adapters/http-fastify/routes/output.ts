@@ -68,12 +68,16 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
   });
 
   const showPath = async (
-    request: { params: { id: string; "*"?: string }; query: { attempt?: number } },
+    request: {
+      params: { id: string; "*"?: string };
+      query: { attempt?: number; outputs?: boolean };
+    },
     reply: FastifyReply,
   ) => {
     const { id, "*": rest = "" } = request.params;
     const path = resultPath(rest);
-    const node = await control.result(id, path, request.query.attempt);
+    const { attempt, outputs } = request.query;
+    const node = await control.result(id, path, attempt, outputs);
     if (node.kind === "file") return sendFile(reply, { node, path: shownName(path) });
     // The body is a bare array, so truncation is reported in a header.
     if (node.isCut === true) reply.header("x-blanket-cut", node.entries.length);

@@ -1,6 +1,4 @@
 import { sameData } from "../../../core/compare.ts";
-import { assert } from "../../../core/errors.ts";
-import type { Items } from "../../../core/group/items.ts";
 import { memberEnvironment } from "../../../core/group/member-records.ts";
 import type { Membership } from "../../../core/group/progress.ts";
 import { hexOf } from "../../../core/ids.ts";
@@ -14,11 +12,9 @@ import { planCommand, type ReadyPlan } from "../../execution/run-plan.ts";
 import type { Prepared, StartHook, StartingAttempt } from "../../execution/start-hooks.ts";
 import { isTemporary, lagging } from "../availability.ts";
 import type { InputsDeps } from "../inputs.ts";
-import type { StepOf } from "../member-rows.ts";
-import { readItems } from "../read-items.ts";
+import { type Source, sourceIn } from "./source.ts";
 
 type Deps = InputsDeps & AttemptPlanDeps;
-type Source = StepOf & { readonly items: Items };
 
 /** A file of items is parsed once for all packs that start within this time. */
 const sourceKeptMs = 30_000;
@@ -52,15 +48,7 @@ async function readSource(deps: Deps, member: Membership): Promise<Source> {
   const group = await deps.replica.fetch(member.group);
   if (group?.decided.spec.progress?.round !== member.round)
     throw lagging(`round ${member.round} of ${member.group}`);
-  const plan = await deps.plans.of(group.decided.spec);
-  const number = plan.findIndex(({ name }) => name === (member.step ?? ""));
-  const step = plan[number];
-  // Before that, the record does not say whether the step that writes the items has ended.
-  if (group.decided.spec.progress.tallies[number] === undefined)
-    throw lagging(`the start of ${member.step}`);
-  const items = step && (await readItems(deps, { group, number, step }, plan));
-  assert(step !== undefined && items !== undefined, `${group.id} has no array for its pack`);
-  return { group, number, step, items };
+  return sourceIn(deps, group, member);
 }
 
 async function prepare(

@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 
 import { type Endpoint, endpoint } from "../../../../client/api/endpoint.ts";
 import { bytesText } from "../../../../core/bytes.ts";
+import { BlanketError } from "../../../../core/errors.ts";
 import { isFinal } from "../../../../core/task/state.ts";
 import type { TaskView } from "../../../../core/task/task-view.ts";
 import { link, withQuery } from "../../../api/urls.ts";
@@ -40,35 +41,47 @@ function Files({ task }: { readonly task: TaskView }) {
   const { query } = useLocation();
   const attempt = useAttempt(task);
   const directory = segmentsOf(query["dir"] ?? "");
+  const outputs = query["outputs"] === "true" || undefined;
   const places: Places = {
     directory,
     page: (path, file) =>
       withQuery(link("tasks", task.id, "files"), {
         attempt: query["attempt"],
+        outputs: outputs && "true",
         dir: path.join("/"),
         file,
       }),
     rest(entry) {
       const path = [...directory, ...(entry ? [segmentOf(entry)] : [])].join("/");
-      return endpoint("GET /results/:id/*", { id: task.id, "*": path, attempt });
+      return endpoint("GET /results/:id/*", { id: task.id, "*": path, attempt, outputs });
     },
   };
   const listing = useLoader(places.rest().path, (signal) => loadListing(places.rest(), signal), {
     on: (event) => event.event === "task:ended" && event.id === task.id,
-    everyMs: isFinal(task.state) ? 30_000 : 3_000,
+    // Stored outputs never change, and a listing reads all of them.
+    everyMs: outputs ? Infinity : isFinal(task.state) ? 30_000 : 3_000,
   });
-  const archive = endpoint("GET /task/:id/archive.tar.gz", { id: task.id, attempt });
+  const archive = endpoint("GET /task/:id/archive.tar.gz", { id: task.id, attempt, outputs });
   return (
     <section class="card flush" aria-label="Files">
       <div class="task-toolbar">
         <Path places={places} />
         <AttemptChoice task={task} />
         <DownloadButton
-          name="Download all"
+          name={outputs ? "Download outputs" : "Download all"}
           isLabelled
           run={() => download(archive, `${task.id}.tar.gz`)}
         />
       </div>
+      {outputs && <p class="notice">These are only the declared outputs.</p>}
+      {listing.error instanceof BlanketError && "hasOutputs" in listing.error.details && (
+        <p class="notice" data-tone="warning">
+          The directory is unavailable.{" "}
+          <a href={withQuery(link("tasks", task.id, "files"), { outputs: "true" })}>
+            Show the stored outputs
+          </a>
+        </p>
+      )}
       <Loaded query={listing}>
         {({ entries, isCut }) => {
           if (entries.length === 0) return <Empty icon="folder" title="This directory is empty" />;

@@ -1,0 +1,175 @@
+// Downloads from a task's directory. Its declared outputs are also stored as a blob on two nodes,
+// which serves them when no reachable node has the directory.
+
+import { skipBytes } from "../../core/bytes.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { shownName } from "../../core/file-name.ts";
+import type { TaskId } from "../../core/ids.ts";
+import { largeBlobs } from "../../core/output/large-files.ts";
+import { outputMatcher } from "../../core/output/select.ts";
+import { reportName } from "../../core/pack/report.ts";
+import type { Outcome } from "../../core/register/value.ts";
+import { finalOutcome } from "../../core/task/late-outcome.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { ArchivePart } from "../../core/task/results.ts";
+import type { Archive } from "../../ports/control/logs.ts";
+import type { ResultNode, StoredBlob, StoredTar } from "../../ports/files.ts";
+import { byHolding } from "../files/holders.ts";
+import { readRemote } from "../files/remote-files.ts";
+import { createResultFiles } from "../files/result-files.ts";
+import { requireBlob } from "../groups/availability.ts";
+import type { InputsDeps } from "../groups/inputs.ts";
+import { recordedReport } from "../groups/packs/source.ts";
+
+export type ResultsDeps = InputsDeps;
+
+interface Wanted {
+  readonly id: TaskId;
+  readonly attempt: number | undefined;
+  /** Reads the stored outputs instead of the directory. */
+  readonly outputs?: boolean | undefined;
+}
+
+interface Stored {
+  readonly record: TaskRecord;
+  readonly outcome: Outcome;
+  readonly blob: StoredBlob;
+}
+
+/** @throws FILE_UNKNOWN, NODE_AWAY, FILES_GONE */
+export async function openResult(
+  deps: ResultsDeps,
+  wanted: Wanted,
+  path: string,
+): Promise<ResultNode> {
+  const { id, attempt } = wanted;
+  if (wanted.outputs) return openStored(deps, await requireStored(deps, wanted), path);
+  const files = createResultFiles(deps);
+  const found = await files.open(id, path, attempt).catch(asUnavailable);
+  if (found !== undefined && !(found instanceof BlanketError)) return found;
+  const stored = await findStored(deps, wanted);
+  if (stored === undefined) throw found ?? noResult(id, path);
+  if (found === undefined && (await files.open(id, "", attempt)) !== undefined)
+    throw noResult(id, path);
+  if (isOutput(stored, path)) return openStored(deps, stored, path);
+  throw await withOutputsHint(deps, stored, found ?? noResult(id, ""));
+}
+
+/** @throws FILE_UNKNOWN, NODE_AWAY, FILES_GONE */
+export async function packResults(
+  deps: ResultsDeps,
+  wanted: Wanted,
+  part: ArchivePart,
+): Promise<Archive> {
+  const { id, attempt } = wanted;
+  if (wanted.outputs) {
+    const stored = await requireStored(deps, wanted);
+    const bytes = deps.ports.files.compress((await locate(deps, stored)).read(0));
+    return { id, tarBytes: stored.blob.sizeBytes, bytes: skipBytes(bytes, part.offset) };
+  }
+  const files = createResultFiles(deps);
+  const bytes = (await files.pack(id, attempt, part).catch(asUnavailable)) ?? noResult(id, "");
+  if (bytes instanceof BlanketError) {
+    const stored = await findStored(deps, wanted);
+    throw stored ? await withOutputsHint(deps, stored, bytes) : bytes;
+  }
+  const tarBytes = await files.tarBytes(id, attempt, part).catch(async (error: unknown) => {
+    // A task without inputs has no list of them, and has made all of its files.
+    const isUnknown = error instanceof BlanketError && "isChangesUnknown" in error.details;
+    if (!isUnknown || (await deps.replica.fetch(id))?.decided.spec.files.length !== 0) throw error;
+    return files.tarBytes(id, attempt);
+  });
+  return { id, tarBytes, bytes };
+}
+
+export function noResult(id: TaskId, path: string): BlanketError {
+  const message =
+    path === ""
+      ? `${id} has no results: it has not started yet, or its directory was removed.`
+      : `${id} has no file ${shownName(path)}; \`/results/${id}/\` lists its files.`;
+  return new BlanketError("FILE_UNKNOWN", message, { id, path: shownName(path) });
+}
+
+/** Returns an error that says that no reachable node has the files. Rethrows any other. */
+function asUnavailable(error: unknown): BlanketError {
+  if (error instanceof BlanketError && ["NODE_AWAY", "FILES_GONE"].includes(error.code))
+    return error;
+  throw error;
+}
+
+/** Only a task's last attempt can have stored outputs. */
+async function findStored(deps: ResultsDeps, { id, attempt }: Wanted): Promise<Stored | undefined> {
+  const record = await deps.replica.fetch(id);
+  const outcome = record && finalOutcome(record);
+  if (record === undefined || outcome?.outputs === undefined) return undefined;
+  if (attempt !== undefined && attempt !== record.decided.value.n) return undefined;
+  return { record, outcome, blob: outcome.outputs };
+}
+
+async function requireStored(deps: ResultsDeps, wanted: Wanted): Promise<Stored> {
+  const stored = await findStored(deps, wanted);
+  if (stored !== undefined) return stored;
+  const { id } = wanted;
+  const message = `${id} has no stored outputs, because it declares none or this attempt has not succeeded; read its directory instead.`;
+  throw new BlanketError("FILE_UNKNOWN", message, { id });
+}
+
+/** A directory counts only if all of it was stored, so that its listing is complete. */
+function isOutput({ record: { decided } }: Stored, path: string): boolean {
+  const { outputs = [], member } = decided.spec;
+  const patterns = member?.pack ? outputs.map((pattern) => `*/${pattern}`) : outputs;
+  return path !== "" && outputMatcher(patterns)(path);
+}
+
+async function openStored(deps: ResultsDeps, stored: Stored, path: string): Promise<ResultNode> {
+  const { record, outcome } = stored;
+  const { member } = record.decided.spec;
+  // Clients need the report to split a pack's outputs into items.
+  if (path === reportName && member && outcome.pack) {
+    const bytes = new TextEncoder().encode(await recordedReport(deps, member, outcome.pack.items));
+    async function* read(start = 0): AsyncGenerator<Uint8Array> {
+      yield bytes.subarray(start);
+    }
+    return { kind: "file", sizeBytes: bytes.length, modifiedAt: outcome.at, read };
+  }
+  const found = await deps.ports.files.openInTar(await locate(deps, stored), path);
+  if (found !== undefined) return found;
+  const { id } = record;
+  const message = `the stored outputs of ${id} have no file ${shownName(path)}; \`blanket get ${id} --outputs\` downloads all of them.`;
+  throw new BlanketError("FILE_UNKNOWN", message, { id, path: shownName(path) });
+}
+
+/**
+ * Large outputs are streamed from a node that has them, because a copy would delay the first byte
+ * and might not fit here. @throws NODE_AWAY, FILES_GONE
+ */
+async function locate(deps: ResultsDeps, { record, outcome, blob }: Stored): Promise<StoredTar> {
+  const { ports, options, members } = deps;
+  const { sha256, sizeBytes: end } = blob;
+  const packedAt = outcome.at;
+  const isHere = await ports.files.checkBlob(sha256);
+  if (!isHere && largeBlobs([blob], options.largeBytes).length > 0) {
+    const [best] = await byHolding(deps, members.others(), [blob]);
+    if (best?.holding?.heldBytes === end) {
+      const read = (start: number) =>
+        readRemote(deps, best.node, { kind: "slice", sha256, start, end });
+      return { packedAt, read };
+    }
+  }
+  await requireBlob(deps, blob, `the outputs of ${record.id}`);
+  return { packedAt, read: (start) => ports.files.readBlob(sha256, [start, end]) };
+}
+
+/** `hasOutputs` tells a client that wants only the outputs to ask for the stored ones. */
+async function withOutputsHint(
+  deps: ResultsDeps,
+  stored: Stored,
+  { code, message, details }: BlanketError,
+): Promise<BlanketError> {
+  const found = await locate(deps, stored).catch(asUnavailable);
+  const hint =
+    found instanceof BlanketError
+      ? ""
+      : " Its declared outputs are still available: use `blanket get --outputs`.";
+  return new BlanketError(code, message + hint, { ...details, hasOutputs: true });
+}
