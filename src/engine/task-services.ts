@@ -26,6 +26,7 @@ import { createMerger } from "./replication/merge-records.ts";
 import { createCleaner } from "./retention/cleaner.ts";
 import { createCollector } from "./retention/collect.ts";
 import { createExpiredKeys } from "./retention/expired-keys.ts";
+import { createUploadPruner } from "./retention/unused-uploads.ts";
 import { createClaimKey } from "./submission/claim-key.ts";
 import { createCreator } from "./submission/create.ts";
 import { createKeyedSubmitter } from "./submission/submit-keyed.ts";
@@ -48,7 +49,8 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
   const { lifecycle } = node;
   const running = createDispatchServices(node, callbacks, (task) => taskActions.expire(task));
 
-  const retention = { ...running, collector: createCollector(running) };
+  const uploadPruner = lifecycle.add(createUploadPruner(running));
+  const retention = { ...running, uploadPruner, collector: createCollector(running) };
   const expiredKeys = createExpiredKeys(retention);
   const cleaner = lifecycle.add(createCleaner(retention, (id) => copies.filesDeleted(id)));
   lifecycle.add(createLogLimits(running));

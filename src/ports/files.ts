@@ -103,6 +103,14 @@ export interface ExpectedBlob {
   readonly name?: string;
 }
 
+/** The blobs and unfinished transfers that are not needed, but still in their grace period. */
+export interface UnusedBlobs {
+  /** The space that they take on disk. */
+  readonly bytes: number;
+  /** The longest remaining grace period. */
+  readonly keptForMs: number;
+}
+
 /** Storage for content under its hash. */
 export interface BlobFiles {
   /**
@@ -120,7 +128,7 @@ export interface BlobFiles {
   /** The size of the blob, or of its unfinished file; 0 without either. */
   heldBytes(sha256: string): number;
   isArriving(sha256: string): boolean;
-  /** The disk space that large files may still take. */
+  /** The disk space that large files may still take, including that of droppable blobs. */
   spareBytes(): number;
   /**
    * Protects an upload from pruning as if it had just been stored, and returns its size. Undefined
@@ -131,8 +139,15 @@ export interface BlobFiles {
   releaseBlob(sha256: string): Promise<void>;
   /** Reads a blob that is here or arriving. @throws STORE_UNAVAILABLE during iteration */
   readBlob(sha256: string, slice?: Slice): AsyncIterable<Uint8Array>;
-  /** Deletes each blob for which `isNeeded` returns false. */
-  pruneBlobs(isNeeded: (sha256: string) => boolean): Promise<void>;
+  /** Deletes each blob for which `isNeeded` returns false, once its grace period is over. */
+  pruneBlobs(isNeeded: (sha256: string) => boolean): Promise<UnusedBlobs>;
+  /** The record that the blob was kept for has arrived. See `core/output/blob-uses.ts`. */
+  settleBlob(sha256: string): void;
+  /**
+   * Deletes the settled blobs that pruning has found unused, and returns the space that they took.
+   * A write that lacks room does that itself.
+   */
+  dropSettledBlobs(): number;
 }
 
 /** Storage for uploaded blobs, task directories, logs and results. */

@@ -2,31 +2,35 @@ import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, matchesGlob, posix } from "node:path";
-import { gunzipSync, gzipSync } from "node:zlib";
+import { gzipSync } from "node:zlib";
 
 import { listTree } from "../../src/adapters/files-disk/inputs/trees.ts";
 import { openInTar } from "../../src/adapters/files-disk/open-in-tar.ts";
-import type { ArchiveEntry } from "../../src/archive/entry.ts";
 import { tarOf } from "../../src/archive/pack.ts";
-import { readTar } from "../../src/archive/read-tar.ts";
 import { blockBytes, padding } from "../../src/archive/tar-header.ts";
 import { unpackArchive } from "../../src/archive/unpack.ts";
 import { BlanketError } from "../../src/core/errors.ts";
 import { isTaskId, type TaskId } from "../../src/core/ids.ts";
 import { holeFor, type LogHole } from "../../src/core/log/hole.ts";
 import type { LogTail } from "../../src/core/log/tail.ts";
+import { createBlobUses } from "../../src/core/output/blob-uses.ts";
 import { resultFileName } from "../../src/core/output/result.ts";
 import { selectOutputs } from "../../src/core/output/select.ts";
 import type { ExportedTask } from "../../src/core/task/exported-task.ts";
-import type { DirectoryEntry } from "../../src/core/task/results.ts";
 import type { Clock } from "../../src/ports/clock.ts";
-import type { DirectoryPlan, Files, ResultNode } from "../../src/ports/files.ts";
-
-interface MemoryFile {
-  bytes: Uint8Array;
-  modifiedAt: number;
-}
-type Directory = Map<string, MemoryFile>;
+import type { DirectoryPlan, Files } from "../../src/ports/files.ts";
+import {
+  type Directory,
+  type MemoryFile,
+  bytesOf,
+  entriesOf,
+  entriesUnder,
+  joined,
+  nodeAt,
+  untarred,
+  unzipped,
+  zipped,
+} from "./memory-directory.ts";
 
 /** Files in memory, with doors for what tasks do to theirs. */
 export interface MemoryFiles extends Files {
@@ -58,6 +62,7 @@ export function createMemoryFiles(
   { sources = {} }: MemoryFilesOptions = {},
 ): MemoryFiles {
   const blobs = new Map<string, MemoryFile>();
+  const uses = createBlobUses();
   const partial = new Map<string, Uint8Array>();
   const directories = new Map<string, Directory>();
   const attempts = new Map<TaskId, number>();
@@ -149,7 +154,10 @@ export function createMemoryFiles(
       partial.delete(name);
       const bytes = joined(parts);
       const sha256 = createHash("sha256").update(bytes).digest("hex");
-      if (sha256 === (wanted ?? sha256)) blobs.set(sha256, { bytes, modifiedAt: clock.now() });
+      if (sha256 === (wanted ?? sha256)) {
+        blobs.set(sha256, { bytes, modifiedAt: clock.now() });
+        uses.stored(sha256);
+      }
       return { sha256, sizeBytes };
     },
     hasBlob: async (sha256) => blobs.has(sha256),
@@ -163,6 +171,7 @@ export function createMemoryFiles(
     async keepBlob(sha256) {
       const blob = blobs.get(sha256);
       if (blob !== undefined) blobs.set(sha256, { ...blob, modifiedAt: clock.now() });
+      if (blob !== undefined) uses.kept(sha256);
       return blob?.bytes.length;
     },
     async releaseBlob(sha256) {
@@ -196,6 +205,7 @@ export function createMemoryFiles(
       attempts.set(id, attempt);
       directories.set(id, new Map());
       await place(plan);
+      for (const { sha256 } of plan.files) uses.placed(sha256);
     },
     remove(id) {
       for (const name of directories.keys()) {
@@ -262,10 +272,29 @@ export function createMemoryFiles(
     },
     pruneBlobs(isNeeded) {
       const before = clock.now() - anHourMs;
-      for (const [sha256, { modifiedAt }] of blobs) {
-        if (modifiedAt < before && !isNeeded(sha256)) blobs.delete(sha256);
+      const unused = { bytes: 0, keptForMs: 0 };
+      for (const [sha256, { bytes, modifiedAt }] of blobs) {
+        if (isNeeded(sha256)) continue;
+        if (modifiedAt < before) {
+          blobs.delete(sha256);
+          uses.forget(sha256);
+          continue;
+        }
+        uses.unused(sha256, bytes.length);
+        unused.bytes += bytes.length;
+        unused.keptForMs = Math.max(unused.keptForMs, modifiedAt - before);
       }
-      return Promise.resolve();
+      return Promise.resolve(unused);
+    },
+    settleBlob: uses.settled,
+    dropSettledBlobs() {
+      let freedBytes = 0;
+      for (const [sha256, bytes] of uses.droppable) {
+        blobs.delete(sha256);
+        uses.forget(sha256);
+        freedBytes += bytes;
+      }
+      return freedBytes;
     },
     open(id, path, attempt) {
       return Promise.resolve(nodeAt(directories.get(nameOf(id, attempt)), path));
@@ -327,79 +356,4 @@ export function createMemoryFiles(
     },
   };
   return files;
-}
-
-/** Synchronous compression, because the simulator cannot wait for the thread pool. */
-async function* zipped(directory: Directory): AsyncGenerator<Uint8Array> {
-  yield gzipSync(joined(await Array.fromAsync(tarOf(entriesOf(directory)))));
-}
-
-async function unzipped(archive: AsyncIterable<Uint8Array>, modifiedAt: number) {
-  return untarred(gunzipSync(joined(await Array.fromAsync(archive))), modifiedAt);
-}
-
-async function untarred(tar: Uint8Array, modifiedAt: number) {
-  const directory: Directory = new Map();
-  for await (const entry of readTar(read(tar))) {
-    if (entry.kind !== "file") continue;
-    const pieces = await Array.fromAsync(entry.pieces, ({ bytes }) => bytes);
-    directory.set(entry.name, { bytes: joined(pieces), modifiedAt });
-  }
-  return directory;
-}
-
-function nodeAt(directory: Directory | undefined, asked: string): ResultNode | undefined {
-  if (directory === undefined || asked.startsWith("/") || asked.includes("\0")) return undefined;
-  const parts = asked.split("/").filter((part) => part !== "" && part !== ".");
-  if (parts.includes("..")) return undefined;
-  const path = parts.join("/");
-  const file = directory.get(path);
-  if (file !== undefined) {
-    const { bytes, modifiedAt } = file;
-    return {
-      kind: "file",
-      sizeBytes: bytes.length,
-      modifiedAt,
-      read: (start) => read(bytes, start),
-    };
-  }
-  const entries = entriesUnder(directory, path === "" ? "" : `${path}/`);
-  return path === "" || entries.length > 0 ? { kind: "directory", entries } : undefined;
-}
-
-/** As on disk: each directory before what is in it, and all by name. */
-async function* entriesOf(directory: Directory, below = ""): AsyncGenerator<ArchiveEntry> {
-  for (const { name, kind, sizeBytes } of entriesUnder(directory, below)) {
-    const path = below + name;
-    if (kind === "directory") {
-      yield { kind, path };
-      yield* entriesOf(directory, `${path}/`);
-    } else {
-      const bytes = directory.get(path)?.bytes ?? new Uint8Array();
-      yield { kind, path, sizeBytes, isExecutable: false, read: () => read(bytes) };
-    }
-  }
-}
-
-function entriesUnder(directory: Directory, prefix: string): readonly DirectoryEntry[] {
-  const found = new Map<string, DirectoryEntry>();
-  for (const [path, { bytes, modifiedAt }] of directory) {
-    if (!path.startsWith(prefix)) continue;
-    const [name = "", ...below] = path.slice(prefix.length).split("/");
-    const kind = below.length === 0 ? "file" : "directory";
-    found.set(name, { name, kind, sizeBytes: kind === "file" ? bytes.length : 0, modifiedAt });
-  }
-  return [...found.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
-}
-
-async function* read(bytes: Uint8Array, start = 0): AsyncGenerator<Uint8Array> {
-  if (start < bytes.length) yield bytes.slice(start);
-}
-
-function bytesOf(content: string | Uint8Array): Uint8Array {
-  return typeof content === "string" ? new TextEncoder().encode(content) : content;
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  return new Uint8Array(Buffer.concat(parts));
 }

@@ -49,6 +49,7 @@ export function createDiskFiles(
         await directories.remake(plan.id);
       }
       const uploads = await placeFiles(path, plan, blobs);
+      for (const { sha256 } of plan.files) blobs.notePlaced(sha256);
       const inputs = isEmpty(plan) ? undefined : await listInputs(path, uploads);
       if (taskOwner && plan.isForKeeper === true) await handOver(Buffer.from(path), taskOwner);
       if (inputs !== undefined) await saveInputs(path, inputs);

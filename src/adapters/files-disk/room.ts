@@ -17,10 +17,16 @@ export function roomAt(path: string): number {
 
 /**
  * Refuses a large write that would leave no space for the store. `writtenBytes` of the same file
- * are on the disk already. @throws UPLOAD_TOO_LARGE
+ * are on the disk already. It calls `freeSpace` first. @throws UPLOAD_TOO_LARGE
  */
-export function assertRoom(path: string, bytes: number, writtenBytes = 0): void {
-  if (bytes < limits.largeBytes) return;
+export function assertRoom(
+  path: string,
+  bytes: number,
+  freeSpace: () => void,
+  writtenBytes = 0,
+): void {
+  if (bytes < limits.largeBytes || bytes <= roomAt(path)) return;
+  freeSpace();
   const freeBytes = roomAt(path);
   if (bytes > freeBytes) throw noRoom("the node", bytes + writtenBytes, freeBytes + writtenBytes);
 }

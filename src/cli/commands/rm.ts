@@ -25,7 +25,7 @@ const rmFlags = {
 export class Rm extends Command {
   static override summary = "Remove tasks, schedules, cluster types, workers or nodes.";
   static override description = [
-    "Removing a task deletes its files and logs. A running task is stopped first. Removing a group removes all its members.",
+    "Removing a task deletes its files and logs. Its uploads stay for up to an hour, unless the disk is short; `blanket doctor` shows their size. A running task is stopped first. Removing a group removes all its members.",
     "`rm type` takes the names of types that `blanket apply` stored. It also removes the schedules of their files, and names the waiting tasks and other schedules that still use them.",
     "`rm worker` takes worker ids. Each worker finishes its current task and then exits.",
     "`rm node` takes node names. Use it only for machines that will never return: the cluster gives up on their running tasks and permanently rejects their identities. You must stop a live node before you can remove it. The command first reports any tasks that would be stranded or lose their files, and asks on a terminal. It returns once the other nodes have taken over the node's votes. To lose nothing, run `blanket drain NAME --evacuate` before you stop the node.",

@@ -102,6 +102,15 @@ const Status = Type.Object(
     archiveBytes: Type.Integer({
       description: "Disk space used by the tasks archived on this node.",
     }),
+    unusedUploads: Type.Optional(
+      Type.Object(
+        {
+          bytes: Type.Integer({ description: "The disk space that they take." }),
+          keptForSeconds: Type.Integer({ description: "The time until the last one is deleted." }),
+        },
+        { description: "Uploads and outputs on this node that no task refers to, if any." },
+      ),
+    ),
     peers: Type.Array(Type.String({ examples: ["otter"] })),
     plugins: Type.Optional(Type.Array(Plugin, { description: "Absent if the node has none." })),
   },

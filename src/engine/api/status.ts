@@ -13,6 +13,7 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Cleaner } from "../retention/cleaner.ts";
+import type { UploadPruner } from "../retention/unused-uploads.ts";
 import { rejectionProblem, unfinishedRotationProblem } from "../rotation/secret-status.ts";
 
 interface StatusApiDeps {
@@ -28,6 +29,7 @@ interface StatusApiDeps {
   readonly presenter: TaskPresenter;
   readonly picker: Picker;
   readonly cleaner: Cleaner;
+  readonly uploadPruner: UploadPruner;
 }
 
 export function createStatusApi(deps: StatusApiDeps): StatusControl {
@@ -43,6 +45,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
   const restore = deps.named.get("restore", "")?.phase ?? "resumed";
   const { diskUsedBytes: _used, ...host } = ports.host();
   const unconfined = unconfinedNodes(deps);
+  const unusedUploads = deps.uploadPruner.unused();
   return {
     ...host,
     node: options.name,
@@ -59,6 +62,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
     },
     tasks: countsByState(deps),
     archiveBytes: deps.cleaner.archiveBytes(),
+    ...(unusedUploads && { unusedUploads }),
     peers: members.others().map(members.nameOf),
     ...(unconfined.length > 0 && { unconfined }),
     ...(restore !== "resumed" && { restore }),

@@ -5,6 +5,7 @@ import { createCopyAhead } from "../files/copy-ahead.ts";
 import { findUploads, type FindUploadsDeps } from "../files/find-uploads.ts";
 import type { GroupDriver } from "../groups/driver.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
+import type { UploadPruner } from "../retention/unused-uploads.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { arrayVariables } from "./array-input.ts";
 import { assertDeclared } from "./input-rules.ts";
@@ -17,10 +18,11 @@ interface SubmitApiDeps extends FindUploadsDeps, SealDeps {
   readonly presenter: TaskPresenter;
   readonly submitter: Submitter;
   readonly groupDriver: GroupDriver;
+  readonly uploadPruner: UploadPruner;
 }
 
 export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
-  const { ports, options, submitter, presenter } = deps;
+  const { ports, options, submitter, presenter, uploadPruner } = deps;
   const copyAhead = createCopyAhead(deps);
   return {
     async submit({ sealedEnvironment, ...submission }, submittedBy) {
@@ -43,18 +45,23 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
       const latest = (await deps.replica.fetch(record.id)) ?? record;
       return { task: presenter.show(latest), created, warnings };
     },
-    upload(chunks, expected) {
+    async upload(chunks, expected) {
       assertReady(deps);
-      return ports.files.storeBlob(chunks, options.uploadBytesMax, expected);
+      const blob = await ports.files.storeBlob(chunks, options.uploadBytesMax, expected);
+      uploadPruner.confirm(blob.sha256);
+      await ports.files.keepBlob(blob.sha256);
+      return blob;
     },
     receivedBytes: (sha256) => ports.files.heldBytes(sha256),
     copyUploads(planned) {
       assertReady(deps);
       return copyAhead(planned);
     },
-    findUploads(hashes) {
+    async findUploads(hashes, isSubmitting = false) {
       assertReady(deps);
-      return findUploads(deps, hashes);
+      const sizes = await findUploads(deps, hashes);
+      if (!isSubmitting) for (const sha256 of sizes.keys()) uploadPruner.confirm(sha256);
+      return sizes;
     },
   };
 }

@@ -85,8 +85,10 @@ async function download(
 
 /** The node needs space for its own work. @throws STORE_UNAVAILABLE */
 function assertRoom({ ports, options }: ReceiveDeps, bytes: number): void {
-  const { freeBytes, totalBytes } = ports.host().disk;
-  if (totalBytes === 0 || bytes <= freeBytes / 2) return;
+  const { disk } = ports.host();
+  if (disk.totalBytes === 0 || bytes <= disk.freeBytes / 2) return;
+  const freeBytes = disk.freeBytes + ports.files.dropSettledBlobs();
+  if (bytes <= freeBytes / 2) return;
   throw new BlanketError(
     "STORE_UNAVAILABLE",
     `the copy takes ${bytesText(bytes)}, more than half of the ${bytesText(freeBytes)} available on ${options.name}; free some disk space.`,

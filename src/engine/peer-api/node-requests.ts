@@ -253,6 +253,8 @@ async function storeBlobs(
   from: NodeId,
   { files }: Extract<NodeRequest, { kind: "hold" }>,
 ): Promise<RpcResponse> {
+  // Fetching one file may need room, for which the others must not be dropped.
+  for (const { sha256 } of files) await deps.ports.files.keepBlob(sha256);
   const { expanded } = await fetchFiles(deps, files, [from]);
   for (const sha256 of new Set([...files, ...expanded].map((file) => file.sha256))) {
     // A blob that was already here may be unused and old, and its record has yet to arrive.

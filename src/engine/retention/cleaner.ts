@@ -1,14 +1,10 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { outputsOf, referencedFiles } from "../../core/output/referenced-files.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
-import type { Votes } from "../consensus/votes.ts";
 import type { Runs } from "../execution/runs.ts";
-import { readFileList } from "../files/file-lists.ts";
 import { removeFiles } from "../files/remove-files.ts";
 import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
@@ -19,6 +15,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { Collector } from "./collect.ts";
 import { diskShare } from "./disk-share.ts";
 import { createResultsQuota } from "./results-quota.ts";
+import type { UploadPruner } from "./unused-uploads.ts";
 
 interface CleanerDeps {
   readonly ports: EnginePorts;
@@ -29,10 +26,10 @@ interface CleanerDeps {
   readonly noticeIndex: NoticeIndex;
   readonly named: NamedIndex;
   readonly members: Members;
-  readonly votes: Votes;
   readonly tokens: Tokens;
   readonly runs: Runs;
   readonly collector: Collector;
+  readonly uploadPruner: UploadPruner;
 }
 
 /** Periodically deletes expired tasks, tokens and unused uploads, and enforces disk quotas. */
@@ -54,12 +51,10 @@ export function createCleaner(deps: CleanerDeps, onQuota: (id: TaskId) => void):
   const steps: readonly (readonly [failure: string, step: () => Promise<void>])[] = [
     ["failed to delete expired tasks", () => deleteExpired(deps)],
     ["failed to delete the files of expired tasks", () => deleteExpiredFiles(deps)],
-    ["failed to delete unused uploads", () => pruneUploads(deps)],
+    ["failed to delete unused uploads", deps.uploadPruner.prune],
     ["failed to enforce the results quota", createResultsQuota(deps, onQuota)],
     ["failed to enforce the archive quota", enforceArchiveQuota],
   ];
-
-  deps.replica.onPublished(({ record }) => keepRemovedOutputs(deps, record));
 
   async function enforceArchiveQuota(): Promise<void> {
     const bytesMax = deps.options.retention.archiveBytesMax ?? diskShare(host(), 1 / 4);
@@ -116,43 +111,6 @@ async function deleteExpiredFiles(deps: CleanerDeps): Promise<void> {
         await removeFiles(deps, id);
     });
   }
-}
-
-async function pruneUploads(deps: CleanerDeps): Promise<void> {
-  // Until all tasks are loaded, an upload that is in use could look unreferenced.
-  if (deps.session.phase !== "ready") return;
-  const { needed, lists } = uploadsNeeded(deps);
-  for (const list of lists) {
-    for (const { sha256 } of (await readFileList(deps.ports, list)) ?? []) needed.add(sha256);
-  }
-  await deps.ports.files.pruneBlobs((sha256) => needed.has(sha256));
-}
-
-/**
- * Includes the uploads of tasks whose first write is unfinished, and of edits that this node has
- * voted for, because a later claim may find that the edit was decided.
- */
-function uploadsNeeded({ replica, votes }: CleanerDeps) {
-  const { rows } = replica;
-  const needed = new Set(rows.blobs());
-  const lists = new Set(rows.fileLists());
-  for (const { id, working } of replica.liveTasks()) {
-    const edited = votes.get(id, working.chain.length - 1)?.edited?.files ?? [];
-    for (const { sha256, isList } of [...referencedFiles(working), ...edited]) {
-      needed.add(sha256);
-      if (isList) lists.add(sha256);
-    }
-  }
-  return { needed, lists };
-}
-
-/** Gives a dependent that is about to take the outputs of a removed task the time to do so. */
-function keepRemovedOutputs({ ports }: CleanerDeps, record: TaskRecord): void {
-  const outputs = record.removed ? outputsOf(record) : undefined;
-  if (outputs === undefined) return;
-  ports.files.keepBlob(outputs.sha256).catch((error: unknown) => {
-    ports.log.warn("failed to keep the outputs of a removed task", { task: record.id, error });
-  });
 }
 
 /** One batch of tasks that are due for deletion. */

@@ -98,7 +98,8 @@ async function storeUploads(
     );
   }
   const missing = [];
-  for (const file of wanted.values()) if (!(await files.hasBlob(file.sha256))) missing.push(file);
+  for (const file of wanted.values())
+    if ((await files.keepBlob(file.sha256)) === undefined) missing.push(file);
   if (missing.length === 0) return;
   throw new BlanketError(
     "FILE_UNKNOWN",

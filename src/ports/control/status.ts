@@ -1,3 +1,4 @@
+import type { UnusedUploads } from "../../core/health/disk.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { NetworkStatus } from "../network.ts";
@@ -35,6 +36,7 @@ export interface NodeStatus extends Omit<HostStatus, "diskUsedBytes"> {
   readonly tasks: Readonly<Partial<Record<TaskState, number>>>;
   /** Disk space taken by this node's archived tasks. */
   readonly archiveBytes: number;
+  readonly unusedUploads?: UnusedUploads;
   readonly peers: readonly string[];
   /** The nodes on which a task can get around the limits of its token, if any token has limits. */
   readonly unconfined?: readonly string[];

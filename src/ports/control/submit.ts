@@ -47,7 +47,11 @@ export interface SubmitControl {
   copyUploads(planned: PlannedUploads): Promise<CopyProgress>;
   /**
    * Returns the sizes of the uploads that the cluster has, by SHA-256. They are copied to this node
-   * and kept as if they had just been uploaded.
+   * and kept as if they had just been uploaded. Without `isSubmitting`, the caller is about to
+   * submit them in a later request, and they are kept for that even if the disk is short.
    */
-  findUploads(hashes: readonly string[]): Promise<ReadonlyMap<string, number>>;
+  findUploads(
+    hashes: readonly string[],
+    isSubmitting?: boolean,
+  ): Promise<ReadonlyMap<string, number>>;
 }

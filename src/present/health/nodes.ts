@@ -1,5 +1,6 @@
 import { bytesText } from "../../core/bytes.ts";
 import { formatDuration } from "../../core/duration.ts";
+import { diskBytesMin, isDiskLow, type UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import { describeFence, describeLowered } from "../../core/health/status.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
@@ -12,17 +13,9 @@ import { findingOn } from "./finding.ts";
 export const clockOffsetMsMax = 2_000;
 /** Broadcasts in flight cause brief lag, which is normal. */
 const lagSecondsMax = 30;
-/** Free space below `diskBytesMin` is bad. Below `diskShareMin` of the disk, it is a warning. */
-const diskBytesMin = 256 * 1024 ** 2;
-const diskShareMin = 0.1;
 
 export function isOutOfSync({ lag }: NodeView): boolean {
   return lag > lagSecondsMax;
-}
-
-/** A total of 0 means that the size is unknown. */
-export function isDiskLow({ freeBytes, totalBytes }: NodeView["disk"]): boolean {
-  return totalBytes > 0 && freeBytes < Math.max(diskBytesMin, totalBytes * diskShareMin);
 }
 
 /**
@@ -69,15 +62,28 @@ export function keeperFinding(name: string, problem: string): Finding {
   return findingOn("node", name)("bad", "keeper", `${name} cannot start tasks: ${problem}`);
 }
 
-export function diskFinding(name: string, disk: NodeView["disk"], archiveBytes = 0): Finding {
+export function diskFinding(
+  name: string,
+  disk: NodeView["disk"],
+  archiveBytes = 0,
+  unused?: UnusedUploads,
+): Finding {
   const finding = findingOn("node", name);
   const archive = archiveBytes > 0 ? `, archived tasks use ${bytesText(archiveBytes)}` : "";
-  const space = `${bytesText(disk.freeBytes)} of ${bytesText(disk.totalBytes)} free${archive}`;
+  const space = `${bytesText(disk.freeBytes)} of ${bytesText(disk.totalBytes)} free${archive}${unusedText(unused)}`;
   if (!isDiskLow(disk)) return finding("ok", "disk", space);
   const text = `${name} is low on disk space: ${space}`;
   return disk.freeBytes < diskBytesMin
     ? finding("bad", "disk", `${text}; free up space, or new tasks will be rejected`)
     : finding("warning", "disk", text);
+}
+
+function unusedText(unused: UnusedUploads | undefined): string {
+  if (unused === undefined) return "";
+  // A node looks for expired uploads once a minute.
+  const minutes = Math.ceil(unused.keptForSeconds / 60) + 1;
+  const within = formatDuration(minutes * 60_000);
+  return `, unused uploads take ${bytesText(unused.bytes)} and are deleted within ${within}`;
 }
 
 /** Reports the task types that a node avoids, the slots that it withholds, and its allocations. */

@@ -1,3 +1,4 @@
+import type { UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { pluginProblem, type PluginStatus } from "../../core/plugin/plugin.ts";
@@ -22,6 +23,7 @@ export interface OwnFacts {
     readonly problems: readonly string[];
     readonly disk: NodeView["disk"];
     readonly archiveBytes: number;
+    readonly unusedUploads?: UnusedUploads;
     readonly unconfined?: readonly string[];
     readonly restore?: "loading" | "paused";
     readonly tasks: { readonly HELD?: number };
@@ -46,7 +48,7 @@ const filesMin = 1_024;
 const nodeVersionMin = 24;
 
 export function ownFindings(facts: OwnFacts): readonly Finding[] {
-  const { node, disk, archiveBytes, plugins = [] } = facts.status;
+  const { node, disk, archiveBytes, unusedUploads, plugins = [] } = facts.status;
   const finding = findingOn("node", node);
   const rules = [
     processRule,
@@ -61,7 +63,7 @@ export function ownFindings(facts: OwnFacts): readonly Finding[] {
   ];
   return [
     ...rules.flatMap((rule) => rule(facts, finding)),
-    diskFinding(node, disk, archiveBytes),
+    diskFinding(node, disk, archiveBytes, unusedUploads),
     ...plugins.map((plugin) => pluginFinding(plugin, finding)),
   ];
 }

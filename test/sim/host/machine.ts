@@ -26,6 +26,7 @@ import type { Trace } from "../trace.ts";
 import { createSimTypes, type SimType } from "../types.ts";
 import type { Witness } from "./commands.ts";
 import { createHostClock, type HostClock } from "./host-clock.ts";
+import { hostStatus } from "./host-status.ts";
 import { createSimCalendar } from "./sim-calendar.ts";
 import { createSimDisk, type SimDisk } from "./sim-disk.ts";
 import { onDisk } from "./sim-files.ts";
@@ -49,6 +50,8 @@ export interface Machine {
   /** Applies from the next start of its daemon. */
   hasOtherZoneData: boolean;
   readonly disk: () => SimDisk;
+  /** Changes the free space that the machine reports. Writes still succeed. */
+  setFreeBytes(freeBytes: number): void;
   readonly files: () => MemoryFiles;
   /** The items of packs that have started on it. */
   readonly itemRuns: readonly ItemRun[];
@@ -168,6 +171,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   const packs = createSimPacks(watch, () => files);
   let keeper = newKeeper();
   let files = createMemoryFiles({ clock });
+  let host = hostStatus;
   let isOn = true;
   let isSuspended = false;
   let daemon: Daemon | undefined;
@@ -215,7 +219,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       log,
       metrics,
       hash: sha256,
-      host: () => hostStatus,
+      host: () => host,
       keyring,
       network: network.attach(process, nodeId(), name),
     };
@@ -273,6 +277,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     tags: options.tags,
     slots: options.slots,
     disk: () => disk,
+    setFreeBytes: (freeBytes) => void (host = { ...host, disk: { ...host.disk, freeBytes } }),
     files: () => files,
     itemRuns: packs.runs,
     keeper: () => keeper,
@@ -375,16 +380,6 @@ const commonOptions = {
   joinToken: () => "token",
   version: { version: "0", commit: null, node: "v24", platform: "simulation" },
   config: {},
-};
-
-const hostStatus = {
-  pid: 4_242,
-  uptimeSeconds: 1,
-  memory: { rssBytes: 1, heapUsedBytes: 1 },
-  loopDelayMs: { mean: 0, p99: 0, max: 0 },
-  load: [0, 0, 0],
-  disk: { freeBytes: 2 ** 39, totalBytes: 2 ** 40 },
-  openFilesMax: 1_024,
 };
 
 /** Of one length, as real ones are: users may name a node by the beginning of its id. */

@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 
 import { renderFindings, toResult } from "../../../src/cli/present/findings.ts";
 import { examine, type Facts } from "../../../src/present/health/examine.ts";
+import { diskFinding } from "../../../src/present/health/nodes.ts";
 import { shownNode } from "../../support/shown.ts";
 
 const now = Date.parse("2026-11-24T10:10:00.000Z");
@@ -56,6 +57,11 @@ const sound: Facts = {
   types: [type],
   config: {},
 };
+
+it("says how much space unused uploads take, and when they go", () => {
+  const { text } = diskFinding("rabbit", disk, 0, { bytes: 2.6e9, keptForSeconds: 3_000 });
+  expect(text).toContain("unused uploads take 2.6 GB and are deleted within 51m");
+});
 
 it("does not end with no problems while tasks are held", () => {
   const facts = { ...sound, status: { ...sound.status, tasks: { HELD: 2, RUNNING: 1 } } };

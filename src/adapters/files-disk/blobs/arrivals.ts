@@ -44,6 +44,8 @@ interface Destination {
   pathOf(sha256: string): string;
   /** Durably moves a complete file to its place. */
   accept(path: string, blob: StoredBlob): Promise<void>;
+  /** Called before a blob is refused for lack of room. */
+  freeSpace(): void;
 }
 
 export function createArrivals(directory: string, destination: Destination): Arrivals {
@@ -57,7 +59,7 @@ export function createArrivals(directory: string, destination: Destination): Arr
 
   async function receive(chunks: Chunks, bytesMax: number, expected?: ExpectedBlob) {
     const { offset, sizeBytes, sha256, name: wanted } = withDefaults(expected);
-    assertRoom(directory, sizeBytes - partialBytes(wanted));
+    assertRoom(directory, sizeBytes - partialBytes(wanted), destination.freeSpace);
     for (let last; (last = arrivals.get(wanted)?.closed);) await last;
     // A transfer from the start does not depend on what another one sends.
     const isKept = expected !== undefined && (offset > 0 || !arrivals.has(wanted));
@@ -67,7 +69,7 @@ export function createArrivals(directory: string, destination: Destination): Arr
     arrival.senders += 1;
     let isResumable = isKept;
     try {
-      await feed(arrival, chunks, offset, bytesMax);
+      await feed(arrival, chunks, offset, bytesMax, destination);
       return await (arrival.stored ??= store(arrival, destination));
     } catch (error) {
       // A partial file must not keep a disk full.
@@ -118,6 +120,7 @@ async function feed(
   chunks: Chunks,
   offset: number,
   bytesMax: number,
+  { freeSpace }: Destination,
 ): Promise<void> {
   const { path } = arrival;
   const file = await arrival.file;
@@ -129,7 +132,7 @@ async function feed(
     if (position > bytesMax) throw tooLarge(bytesMax);
     // The size may be unknown, and other transfers use the same disk.
     if (position - checkedAt >= limits.largeBytes) {
-      assertRoom(path, position - checkedAt, position);
+      assertRoom(path, position - checkedAt, freeSpace, position);
       checkedAt = position;
     }
     if (known < chunk.length && !arrival.stored)

@@ -4,12 +4,18 @@ import { dirname, join } from "node:path";
 
 import { syncPath } from "../../../archive/sync-path.ts";
 import { errnoOf } from "../../../core/errors.ts";
+import {
+  blobGraceMs as graceMs,
+  type BlobUses,
+  createBlobUses,
+} from "../../../core/output/blob-uses.ts";
 import type { Slice } from "../../../core/task/file-reference.ts";
 import type { Clock } from "../../../ports/clock.ts";
-import type { BlobFiles } from "../../../ports/files.ts";
+import type { BlobFiles, UnusedBlobs } from "../../../ports/files.ts";
 import type { Log } from "../../../ports/log.ts";
 import { guarded, ifExists } from "../fault.ts";
 import { roomAt } from "../room.ts";
+import { blockBytes } from "../used-below.ts";
 import { createArrivals } from "./arrivals.ts";
 import { createChecks } from "./checks.ts";
 import { readChunks } from "./read-chunks.ts";
@@ -17,6 +23,8 @@ import { readChunks } from "./read-chunks.ts";
 /** Content-addressed uploads: `<2 hex>/<sha256>`, or `incoming/` while they are being received. */
 export interface Blobs extends BlobFiles {
   pathOf(sha256: string): string;
+  /** The blob was copied into a task's directory. */
+  notePlaced(sha256: string): void;
 }
 
 interface BlobsDeps {
@@ -24,8 +32,6 @@ interface BlobsDeps {
   readonly clock: Clock;
 }
 
-/** How long an upload is kept before a submission must refer to it. */
-const graceMs = 3_600_000;
 /** How long a superseded blob is kept, for a node that has not heard of its successor. */
 const releasedGraceMs = 180_000;
 const blobName = /^[0-9a-f]{64}$/;
@@ -34,10 +40,14 @@ export function createBlobs({ log, clock }: BlobsDeps, directory: string): Blobs
   const pathOf = (sha256: string): string => join(directory, sha256.slice(0, 2), sha256);
   /** Monotonic time at which this process stored each blob, so a clock jump cannot expire it. */
   const recent = new Map<string, number>();
+  const uses = createBlobUses();
+  const dropSettledBlobs = () => dropSettled(log, uses, pathOf);
   const checks = createChecks(clock, pathOf);
   const arrivals = createArrivals(join(directory, "incoming"), {
     pathOf,
+    freeSpace: dropSettledBlobs,
     async accept(path, { sha256 }) {
+      uses.stored(sha256);
       recent.set(sha256, clock.monotonic());
       await guarded(directory, () => moveIn(path, pathOf(sha256), () => checks.trust(sha256)));
     },
@@ -50,6 +60,7 @@ export function createBlobs({ log, clock }: BlobsDeps, directory: string): Blobs
       // Synchronous, so that the blob cannot be pruned between the check and its protection.
       const sizeBytes = sizeOf(path);
       if (sizeBytes === undefined) return undefined;
+      uses.kept(sha256);
       recent.set(sha256, clock.monotonic() - ageMs);
       // The modification time carries the protection across a restart.
       const time = new Date(clock.now() - ageMs);
@@ -74,7 +85,7 @@ export function createBlobs({ log, clock }: BlobsDeps, directory: string): Blobs
     },
     heldBytes: (name) => sizeOf(pathOf(name)) ?? arrivals.partialBytes(name),
     isArriving: arrivals.isArriving,
-    spareBytes: () => roomAt(directory),
+    spareBytes: () => roomAt(directory) + sumOf(uses.droppable),
     keepBlob: (sha256) => protect(sha256, 0),
     releaseBlob: async (sha256) => void (await protect(sha256, graceMs - releasedGraceMs)),
     readBlob: (sha256, slice) =>
@@ -82,28 +93,66 @@ export function createBlobs({ log, clock }: BlobsDeps, directory: string): Blobs
       readFrom(pathOf(sha256), slice),
     pruneBlobs(isNeeded) {
       checks.expire();
-      return prune({ log, clock }, directory, recent, isNeeded);
+      return prune({ log, clock }, directory, { recent, uses }, isNeeded);
     },
+    settleBlob: uses.settled,
+    notePlaced: uses.placed,
+    dropSettledBlobs,
   };
 }
 
 async function prune(
   { log, clock }: BlobsDeps,
   directory: string,
-  recent: Map<string, number>,
+  { recent, uses }: { readonly recent: Map<string, number>; readonly uses: BlobUses },
   isNeeded: (sha256: string) => boolean,
-): Promise<void> {
+): Promise<UnusedBlobs> {
   for (const [sha256, storedAt] of recent) {
-    if (clock.monotonic() - storedAt > graceMs) recent.delete(sha256);
+    if (clock.monotonic() - storedAt <= graceMs) continue;
+    recent.delete(sha256);
+    uses.forget(sha256);
   }
+  const unused = { bytes: 0, keptForMs: 0 };
+  for await (const { path, file, isBlob } of filesIn(directory)) {
+    if (isBlob && isNeeded(file)) continue;
+    const found = await stat(path).catch(() => undefined);
+    if (found?.isFile() !== true || (isBlob && isNeeded(file))) continue;
+    const storedAt = recent.get(file);
+    const ageMs =
+      storedAt === undefined ? clock.now() - found.mtimeMs : clock.monotonic() - storedAt;
+    if (storedAt === undefined && ageMs > graceMs) {
+      discard(log, path);
+      continue;
+    }
+    const bytes = found.blocks * blockBytes;
+    if (isBlob) uses.unused(file, bytes);
+    unused.bytes += bytes;
+    unused.keptForMs = Math.max(unused.keptForMs, graceMs - ageMs);
+  }
+  return unused;
+}
+
+async function* filesIn(directory: string) {
   for (const name of await namesIn(directory)) {
     for (const file of await namesIn(join(directory, name))) {
       const isBlob = name !== "incoming" && blobName.test(file);
-      if (isBlob && (recent.has(file) || isNeeded(file))) continue;
-      const path = join(directory, name, file);
-      if ((await isOld(clock, path)) && !recent.has(file)) discard(log, path);
+      yield { path: join(directory, name, file), file, isBlob };
     }
   }
+}
+
+function dropSettled(log: Log, uses: BlobUses, pathOf: (sha256: string) => string): number {
+  const bytes = sumOf(uses.droppable);
+  for (const sha256 of uses.droppable.keys()) {
+    discard(log, pathOf(sha256));
+    uses.forget(sha256);
+  }
+  if (bytes > 0) log.info("deleted unused uploads early, because the disk is short", { bytes });
+  return bytes;
+}
+
+function sumOf(sizes: ReadonlyMap<string, number>): number {
+  return [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
 }
 
 /** Synchronous, so that the same content cannot be uploaded again between check and unlink. */
@@ -118,11 +167,6 @@ function discard(log: Log, path: string): void {
 
 function sizeOf(path: string): number | undefined {
   return statSync(path, { throwIfNoEntry: false })?.size;
-}
-
-async function isOld(clock: Clock, path: string): Promise<boolean> {
-  const found = await stat(path).catch(() => undefined);
-  return found !== undefined && found.isFile() && clock.now() - found.mtimeMs > graceMs;
 }
 
 async function* readFrom(path: string, slice?: Slice): AsyncGenerator<Uint8Array> {

@@ -30,11 +30,12 @@ const copiesAtOnce = 4;
 export async function placeFiles(
   directory: string,
   plan: DirectoryPlan,
-  blobs: Pick<Blobs, "pathOf" | "readBlob" | "hasBlob">,
+  blobs: Pick<Blobs, "pathOf" | "readBlob" | "hasBlob" | "dropSettledBlobs">,
 ): Promise<ReadonlyMap<string, string>> {
   // The same error as for a disk that fills up, after which the attempt waits for space.
   const sizeBytes = bytesOfAll(plan.files);
-  if (sizeBytes >= limits.largeBytes && sizeBytes > roomAt(directory))
+  const lacksRoom = () => sizeBytes >= limits.largeBytes && sizeBytes > roomAt(directory);
+  if (lacksRoom() && (blobs.dropSettledBlobs() === 0 || lacksRoom()))
     throw diskFault(systemError("ENOSPC"), directory);
   if (plan.manifest) await writeFile(join(directory, plan.manifest.name), plan.manifest.text);
   const placement = await findIncludes(plan.includeFrom, plan.include);

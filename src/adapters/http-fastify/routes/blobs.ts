@@ -97,7 +97,8 @@ export async function allUploads(
     })),
     ...[...lists].map(([path, sha256]): Unsized => ({ path, sha256, isTimes: true })),
   ];
-  const sizes = await control.findUploads(named.map(({ sha256 }) => sha256));
+  const hashes = named.map(({ sha256 }) => sha256);
+  const sizes = await control.findUploads(hashes, true);
   const listed = named.map(({ path, sha256, ...rest }): FileReference => {
     const sizeBytes = sizes.get(sha256);
     if (sizeBytes !== undefined) return { path, sha256, sizeBytes, ...rest };

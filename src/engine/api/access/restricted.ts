@@ -245,7 +245,8 @@ async function assertArrayAllowed(
   const { ports } = restriction.deps;
   const files = await arrayUploads(ports, submission);
   assertInputAllowed(rules, { environment: await arrayVariables(ports, submission), files });
-  const found = await uploading(restriction).findUploads(files.map(({ sha256 }) => sha256));
+  const hashes = files.map(({ sha256 }) => sha256);
+  const found = await uploading(restriction).findUploads(hashes, true);
   const missing = files.find(({ sha256 }) => !found.has(sha256));
   if (missing === undefined) return;
   throw new BlanketError(
@@ -320,9 +321,10 @@ function uploading(restriction: Restriction): Pick<RestrictedControl, Uploading>
       });
       return api.copyUploads({ blobs: own, task });
     },
-    async findUploads(hashes) {
+    async findUploads(hashes, isSubmitting) {
       const hidden = hiddenAmong(hashes);
-      return api.findUploads(hashes.filter((sha256) => !hidden.has(sha256)));
+      const visible = hashes.filter((sha256) => !hidden.has(sha256));
+      return api.findUploads(visible, isSubmitting);
     },
   };
 }

@@ -1,8 +1,9 @@
 import { bytesText } from "../../../core/bytes.ts";
+import { isDiskLow } from "../../../core/health/disk.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
 import { findingText, needsAttention } from "../../../present/health/finding.ts";
-import { isDiskLow, isOutOfSync, nodeFindings } from "../../../present/health/nodes.ts";
+import { isOutOfSync, nodeFindings } from "../../../present/health/nodes.ts";
 import { autoSlotsText } from "../../../present/node-limits.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { caller } from "../../app/caller.ts";

@@ -167,6 +167,29 @@ it("refuses a blob that cannot fit before it reads any of it", async () => {
   expect(files.heldBytes(sha256)).toBe(0);
 });
 
+it("drops a settled, unused blob before it refuses another, unless it was kept since", async () => {
+  const { files, storeFrom, path } = await open();
+  async function isLeftAfterRefusal(): Promise<boolean> {
+    const tooLarge = { sha256: "f".repeat(64), sizeBytes: 2 ** 52, offset: 0 };
+    const refused = files.storeBlob(breaking(1), Infinity, tooLarge);
+    await expect(refused).rejects.toMatchObject({ code: "UPLOAD_TOO_LARGE" });
+    return files.hasBlob(sha256);
+  }
+  await storeFrom(0);
+  const unused = await files.pruneBlobs(() => false);
+  expect(unused).toEqual({ bytes: statSync(path).blocks * 512, keptForMs: 3_600_000 });
+  expect(await isLeftAfterRefusal()).toBe(true);
+  files.settleBlob(sha256);
+  await files.pruneBlobs(() => true);
+  expect(await isLeftAfterRefusal()).toBe(true);
+  await files.pruneBlobs(() => false);
+  await files.keepBlob(sha256);
+  expect(await isLeftAfterRefusal()).toBe(true);
+  files.settleBlob(sha256);
+  await files.pruneBlobs(() => false);
+  expect(await isLeftAfterRefusal()).toBe(false);
+});
+
 it("does not take a blob that cannot be read for an absent one", async () => {
   const { files, path } = await open();
   expect(await files.hasBlob(sha256)).toBe(false);
