@@ -1,6 +1,8 @@
 /**
  * Goal: declared outputs can be downloaded while any node has them, and nothing passes for the
  * whole directory. Method: whole engines in virtual time, with files in memory.
+ *
+ * @module-tag smoke
  */
 import { gunzipSync } from "node:zlib";
 
