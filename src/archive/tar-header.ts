@@ -45,7 +45,12 @@ export function tarHeader(entry: ArchiveEntry): Uint8Array {
   const closedBits = entry.kind === "link" ? 0 : (entry.closedBits ?? 0);
   const mode = (isPlainFile ? 0o644 : 0o755) & ~closedBits;
   const typeFlag = typeFlags[entry.kind];
-  const header = block({ name, linkName, sizeBytes, typeFlag, mode, modifiedAt });
+  return headerOf({ name, linkName, sizeBytes, typeFlag, mode, modifiedAt });
+}
+
+function headerOf(fields: Fields): Uint8Array {
+  const { name, linkName, sizeBytes, modifiedAt } = fields;
+  const header = block(fields);
   const fits = !isLong(name) && !isLong(linkName) && sizeBytes <= numberMax;
   if (fits) return modifiedAt === undefined ? header : withTime(header, modifiedAt);
   const extended = Buffer.concat([

@@ -1,7 +1,13 @@
 import type { Stats } from "node:fs";
 import { lstat, readFile } from "node:fs/promises";
 
-import { createOmissionList, parseOmissions, type Omissions } from "../../archive/omissions.ts";
+import type { ArchiveEntry } from "../../archive/entry.ts";
+import {
+  createOmissionList,
+  parseOmissions,
+  type Omission,
+  type Omissions,
+} from "../../archive/omissions.ts";
 import { skipBytes } from "../../core/bytes.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -39,14 +45,7 @@ export function createPacking(
       const note = omissionsPath(path);
       const notCopied = parseOmissions((await ifExists(note, readFile(note, "utf8"))) ?? "");
       if (notCopied !== undefined) omitted.addAll(notCopied);
-      const list = await readInputs(path);
-      const walk = {
-        tree: createTaskTree(path),
-        omit: omitted.add,
-        select: selectionOf(list, part),
-        ownTime: (entry: string, found: Stats) => list && ownTimeOf(list, entry, found),
-      };
-      const entries = withLiveEntries(path, archiveEntries(walk));
+      const entries = await entriesOf(path, part, omitted.add);
       yield* skipBytes(
         packArchive(entries, () => logged(log, id, omitted.result())),
         part.offset,
@@ -111,9 +110,18 @@ function createTurns() {
   return { sharing, inTurn };
 }
 
-function ownTimeOf(list: InputList, path: string, found: Stats): number | undefined {
-  const modifiedAt = list.inputs.get(path)?.modifiedAt;
-  return modifiedAt !== undefined && list.unchanged(path, found) ? modifiedAt : undefined;
+async function entriesOf(
+  directory: string,
+  part: ArchivePart,
+  omit: (omission: Omission) => void,
+): Promise<AsyncIterable<ArchiveEntry>> {
+  const list = await readInputs(directory);
+  function ownTime(path: string, found: Stats): number | undefined {
+    const modifiedAt = list?.inputs.get(path)?.modifiedAt;
+    return modifiedAt !== undefined && list?.unchanged(path, found) ? modifiedAt : undefined;
+  }
+  const walk = { tree: createTaskTree(directory), omit, select: selectionOf(list, part), ownTime };
+  return withLiveEntries(directory, archiveEntries(walk));
 }
 
 function selectionOf(

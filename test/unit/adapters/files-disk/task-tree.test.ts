@@ -62,8 +62,7 @@ it.each<[string, (at: At) => void]>([
 it("a deep tree takes one descriptor, and a reader that stalls keeps none", async () => {
   const { at, entries, heldOpen } = await arrange();
   fs.mkdirSync(at(`task/${"d/".repeat(50)}`), { recursive: true });
-  const counts: number[] = [];
-  for await (const _ of entries()) counts.push(heldOpen());
+  const counts = await Array.fromAsync(entries(), heldOpen);
   expect(counts).toHaveLength(55);
   expect(Math.max(...counts)).toBeLessThanOrEqual(1);
   await entries().next();
