@@ -39,8 +39,8 @@ export type DownloadRecord = Map<string, Written>;
 const version = 1;
 /** A hash only recognizes a file that was touched, which is not worth a slower download. */
 const hashedBytesMax = 16 * 1024 * 1024;
-/** Opening a file takes as long as hashing this much. */
-const openingBytes = 16 * 1024;
+/** Opening a file takes about as long as hashing this much. */
+const openingBytes = 64 * 1024;
 const prunedAtOnce = 50;
 const headerBytesMax = 32 * 1024;
 
