@@ -30,15 +30,27 @@ async function importFile(id: string): Promise<unknown> {
   return import(url(id));
 }
 
+/**
+ * `process.exit` waits for V8's compiler threads. One that has reached the heap's limit waits for
+ * the main thread to collect garbage, so the process would never end (nodejs/node#54918). A
+ * collection resumes such a thread, and leaves room for the others.
+ */
+function unblockCompilers(): void {
+  process.getBuiltinModule("node:v8").setFlagsFromString("--expose-gc");
+  process.getBuiltinModule("node:vm").runInNewContext("gc()");
+}
+
 /** Node's own exit code for a program that awaits something which can no longer happen. */
 const stalledExitCode = 13;
 let isDone = false;
 
 // V8 compiles a function at its first call, so only at the end does it have all that was needed.
 process.once("exit", () => loader.save());
+// After the save, because cached code is valid only for the flags that V8 had then.
+process.once("exit", unblockCompilers);
 process.once("beforeExit", () => {
   if (!isDone) process.exitCode ??= stalledExitCode;
-  // Nothing is left to do, and this skips freeing the heap.
-  if (process.listenerCount("beforeExit") === 0) process.exit();
+  // When the event loop ends, Node stops those threads itself.
+  process.off("exit", unblockCompilers);
 });
 void (loader.load("dist/cli/start.js") as typeof Start).start(argv).then(() => (isDone = true));

@@ -10,10 +10,14 @@ function entryOf(name: string): string {
 
 export const keeperEntry = entryOf("keeper/main");
 
-/** The runner counts against the pack's limits on memory and processes. */
+/**
+ * The runner counts against the pack's limits on memory and processes. A compiler thread could
+ * also deadlock its `process.exit` (nodejs/node#54918).
+ */
 const runnerFlags = [
   "--disable-sigusr1",
   "--no-warnings",
+  "--single-threaded",
   "--v8-pool-size=1",
   "--max-semi-space-size=1",
 ];

@@ -42,7 +42,8 @@ async function install(body = 'console.log(require("word").word)') {
   }
   async function run(variables = {}, argv = ["run"]) {
     const env = { PATH: process.env["PATH"], HOME: top, ...variables };
-    const ended = await promisify(execFile)(join(root, "bin/blanket"), argv, { env });
+    const options = { env, timeout: 60_000, killSignal: "SIGKILL" } as const;
+    const ended = await promisify(execFile)(join(root, "bin/blanket"), argv, options);
     return (ended.stdout + ended.stderr).trim();
   }
   async function warm() {
@@ -183,3 +184,24 @@ test("each module of the real image exports what its file does, and has its impo
   expect(ids.size).toBeGreaterThan(400);
   expect([...ids].filter((id) => id.endsWith(".json"))).not.toEqual([]);
 });
+
+/** At the exit, V8 is compiling in the background, and buffers have used up the heap's limit. */
+const compilingAtExit = `
+  const { setFlagsFromString } = require("node:v8");
+  const large = Array.from({ length: 10 }, (_, n) => Function("a", ("a += a % 7 + " + n + ";").repeat(3000)));
+  for (const each of large) each(1);
+  setFlagsFromString("--expose-gc");
+  require("node:vm").runInNewContext("gc()");
+  setFlagsFromString("--no-expose-gc");
+  process.prependListener("exit", () => {
+    for (const each of large) for (let n = 0; n < 12; n++) each(n);
+    globalThis.buffers = Array.from({ length: 20 }, () => new ArrayBuffer(2 ** 20));
+  });`;
+
+test.for(["process.exitCode = 3", "process.exit(3)"])(
+  "a command that ends with %s does not wait for ever for V8's compiler",
+  async (end) => {
+    const { run } = await install(compilingAtExit + end);
+    await expect(run({ NODE_DISABLE_COMPILE_CACHE: "1" })).rejects.toMatchObject({ code: 3 });
+  },
+);
