@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 
 import { clusterOf, formatClusterFile } from "../../src/contract/config/cluster.ts";
 import { sha256 } from "../../src/node/sha256.ts";
@@ -27,6 +27,7 @@ describe("machines over ssh", () => {
     directory = mkdtempSync(join(tmpdir(), "blanket-ssh-"));
     site = await startSshHosts(directory, ["otter", "badger", "mole"]);
   });
+  afterEach(() => site?.throwIfHung());
   afterAll(async () => {
     await site?.network.dispose();
     rmSync(directory, { recursive: true, force: true, maxRetries: 5 });

@@ -10,7 +10,7 @@ export function killAllOf(holder: number): void {
   }
 }
 
-function processesOf(holder: number): readonly number[] {
+export function processesOf(holder: number): readonly number[] {
   const network = networkOf(holder);
   // What runs on the real machine is none of the tests' business.
   if (network === undefined || network === networkOf(1)) return [];

@@ -1,12 +1,23 @@
 import { execFile, execFileSync, spawn } from "node:child_process";
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  closeSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 
 import { type Ended, launcher } from "../cli.ts";
 import { eventually } from "../eventually.ts";
 import { testTool } from "../test-tools.ts";
+import { describeHang } from "./describe-hang.ts";
 import { type Host, startHostNetwork } from "./network.ts";
+
+/** The slowest command installs two hosts. A test has 600 s, and must live to report a hang. */
+const hungAfterMs = 300_000;
 
 /** Gives a host its own processes, accounts and files, with no Node.js, and starts sshd there. */
 const bareMachine = `
@@ -50,14 +61,44 @@ export async function startSshHosts(directory: string, names: readonly string[])
   const [rabbit, ...others] = network.hosts;
   const ssh = await startSshd(directory, others);
   const env = { ...process.env, BLANKET_DATA: join(directory, "data"), BLANKET_LISTEN: "" };
-  spawn("nsenter", [...rabbit.enter, launcher, "node"], { env, cwd: directory, stdio: "ignore" });
+  const logPath = join(directory, "node.log");
+  const log = openSync(logPath, "a");
+  spawn("nsenter", [...rabbit.enter, launcher, "node"], {
+    env,
+    cwd: directory,
+    stdio: ["ignore", log, log],
+  });
+  closeSync(log);
+  const nodes = [
+    { host: rabbit, logs: [logPath, `${env.BLANKET_DATA}/keeper*/log`] },
+    ...others.map((host) => {
+      const data = join(directory, host.name, "{home/ada/.local/share/blanket,lib/blanket/data}");
+      return { host, logs: [`${data}/node.log`, `${data}/keeper*/log`] };
+    }),
+  ];
 
+  const hangs: Error[] = [];
   const onRabbit = (...words: readonly string[]): Promise<Ended> =>
-    new Promise((resolve) => {
-      const child = execFile("nsenter", [...rabbit.enter, ...words], { env }, (_error, out, err) =>
-        resolve({ code: child.exitCode, out, err }),
+    new Promise((resolve, reject) => {
+      const child = execFile(
+        "nsenter",
+        [...rabbit.enter, ...words],
+        { env },
+        (_error, out, err) => {
+          clearTimeout(timer);
+          resolve({ code: child.exitCode, out, err });
+        },
       );
       child.stdin?.end();
+      let output = "";
+      for (const stream of [child.stdout, child.stderr])
+        stream?.on("data", (chunk: string) => (output += chunk));
+      const timer = setTimeout(() => {
+        const hang = new Error(describeHang({ words, child, output }, nodes, env));
+        hangs.push(hang);
+        reject(hang);
+        child.kill("SIGKILL");
+      }, hungAfterMs).unref();
     });
   const blanket = (...words: readonly string[]) => onRabbit(launcher, ...words);
   /** Returns the output of a command that must succeed. */
@@ -72,6 +113,11 @@ export async function startSshHosts(directory: string, names: readonly string[])
     network,
     on,
     blanket,
+    /** Call it after each test, because `eventually` would take a hang for one failed look. */
+    throwIfHung(): void {
+      const [first] = hangs.splice(0);
+      if (first !== undefined) throw first;
+    },
     /** For `add`, `upgrade` and `uninstall`. */
     overSsh: (...words: readonly string[]) => blanket(...words, "--ssh", ssh.join(" ")),
   };
