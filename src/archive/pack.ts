@@ -4,7 +4,7 @@ import { skipBytes } from "../core/bytes.ts";
 import type { ArchiveEntry } from "./entry.ts";
 import { gzipped } from "./gzip.ts";
 import { omissionsFile, type Omissions } from "./omissions.ts";
-import { blockBytes, padding, paddingBytes, tarHeader } from "./tar-header.ts";
+import { blockBytes, headerBytesOf, padding, paddingBytes, tarHeader } from "./tar-header.ts";
 
 /**
  * Streams the entries as a tar.gz, in their order. The bytes are reproducible: owners are 0, and
@@ -43,7 +43,7 @@ export async function* tarFrom(
 /** The size of an entry in an archive. */
 export function tarBytesOf(entry: ArchiveEntry): number {
   const content = entry.kind === "file" ? entry.sizeBytes : 0;
-  return tarHeader(entry).length + content + paddingBytes(content);
+  return headerBytesOf(entry) + content + paddingBytes(content);
 }
 
 /** The same archive without compression. */

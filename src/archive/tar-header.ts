@@ -86,6 +86,17 @@ function withTime(header: Uint8Array, modifiedAt: number): Uint8Array {
   return blocks;
 }
 
+/** The length of `tarHeader`, which it avoids building for a plain file with a short name. */
+export function headerBytesOf(entry: ArchiveEntry): number {
+  const isOneBlock =
+    entry.kind === "file" &&
+    entry.modifiedAt === undefined &&
+    entry.sizeBytes <= numberMax &&
+    // A byte that is not UTF-8 counts as three here, which errs on the safe side.
+    Buffer.byteLength(entry.path) <= nameBytesMax;
+  return isOneBlock ? blockBytes : tarHeader(entry).length;
+}
+
 function isLong(name: Uint8Array): boolean {
   return name.length > nameBytesMax;
 }
