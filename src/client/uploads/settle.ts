@@ -11,7 +11,7 @@ import type { LocalFile } from "./local-file.ts";
 
 /** tmpfs, ramfs and hugetlbfs never clean a page. The numbers are from statfs(2). */
 const memoryTypes: ReadonlySet<number> = new Set([0x01021994, 0x858458f6, 0x958458f6]);
-/** On ext4, XFS, Btrfs and F2FS, a sync cleans the pages. A volatile overlay, for one, ignores it. */
+/** On ext4, XFS, Btrfs and F2FS, a sync cleans the pages. An overlay may ignore it. */
 const syncedTypes: ReadonlySet<number> = new Set([0xef53, 0x58465342, 0x9123683e, 0xf2f52010]);
 
 /** A sync takes about as long as hashing this much. */
@@ -75,7 +75,11 @@ export function thisMachine(): Machine {
     },
     async sync(path) {
       const handle = await open(bytesOf(path));
-      await handle.datasync().finally(() => handle.close());
+      try {
+        await handle.datasync();
+      } finally {
+        await handle.close();
+      }
     },
   };
 }
