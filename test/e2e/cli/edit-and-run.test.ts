@@ -11,6 +11,7 @@ import {
   mkdtempSync,
   readdirSync,
   rmSync,
+  statfsSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
@@ -23,7 +24,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 
 import { startCuttingProxy } from "../../support/cutting-proxy.ts";
 import { changeInPlace, mib, randomContent, sha256Of } from "../../support/large-files.ts";
-import { needs } from "../../support/needs.ts";
+import { needs, skipUnless } from "../../support/needs.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
 import { createProject } from "../../support/project.ts";
 import { treeOf } from "../../support/tarballs.ts";
@@ -55,6 +56,7 @@ afterAll(() => node?.dispose());
 
 const filesIn = (directory: string) =>
   Object.keys(treeOf(directory)).filter((path) => !/(^|\/)blanket\./.test(path));
+const ext4 = 0xef53;
 /** Enough for the hash cache to sync a new file. */
 const cachedContent = () => randomContent(2 * mib).bytes;
 
@@ -63,6 +65,7 @@ describe("the hash cache", () => {
     const files = { single: cachedContent(), "tree/a": cachedContent() };
     const { at, env, blanket } = await createProject(node.url, files);
     const run = () => blanket("run -f single -f tree --follow", "sha256sum single tree/a");
+    skipUnless(statfsSync(at(".")).type === ext4, "needs ext4, where new files are cached");
     await run();
     expect(readdirSync(`${env["XDG_CACHE_HOME"]}/blanket/files`)).not.toEqual([]);
     const paths = Object.keys(files);
