@@ -157,7 +157,7 @@ async function measureAll(
   site: Site,
   { quick, say }: BenchContext,
   link: string,
-  chosen = jobs.filter(({ again }) => again === undefined),
+  chosen: readonly Job[] = jobs.filter(({ again }) => again === undefined),
 ): Promise<Row[]> {
   const isSlow = link.endsWith("/s");
   const shell = (script: string) => site.shell(`MB=${quick ? 100_000 : 1_000_000}; ${script}`);
