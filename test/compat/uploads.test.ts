@@ -1,5 +1,5 @@
 /** Uploads of this checkout against released nodes, alone and in a mixed cluster. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
@@ -38,6 +38,30 @@ test("single files reach a node of 0.1.0, and a directory is refused", async () 
     expect(await run(directory)).toMatchObject({
       code: 5,
       err: expect.stringContaining("upgrade"),
+    });
+  }
+});
+
+test("a directory gets new times, with a warning, while a node of 0.3.0 is live", async () => {
+  const old = await startNode(releases.find(({ version }) => version === "0.3.0"));
+  onTestFinished(() => old.dispose());
+  const upgraded = await joinTestCluster(old, { name: "otter" });
+  onTestFinished(() => upgraded.dispose());
+  await eventually(
+    "otter knows the other node",
+    async () => (await (await upgraded.request("GET", "/node/")).json()).length === 2,
+  );
+  const directory = await tempDirectory();
+  writeFileSync(join(directory, "a"), "a");
+  utimesSync(join(directory, "a"), 1_000, 1_000);
+
+  for (const { url } of [old, upgraded]) {
+    expect(
+      await createCli(url).blanket("run", "--follow", "-f", `${directory}:src`, "stat -c %Y src/a"),
+    ).toEqual({
+      code: 0,
+      out: expect.stringMatching(/^\d{10}\n$/),
+      err: expect.stringContaining("files in src will get new modification times"),
     });
   }
 });

@@ -149,7 +149,7 @@ it("resends only the changed part of a large tree, and nothing through another n
   target = otter;
   const again = await blanket(...single).finally(() => (target = rabbit));
   expect(again).toMatchObject({ code: 0, sentBytes: 0 });
-  expect((await otter.task(again.out.trim())).requires).toEqual([]);
+  expect((await otter.task(again.out.trim())).requires).toEqual(["file-times"]);
 
   writeFileSync(join(cwd, "big/huge"), randomBytes(mib + 1));
   const refused = await blanket(...submit);
