@@ -63,6 +63,18 @@ describe("two machines behind separate NATs", () => {
     expect(metrics).toContain('blanket_peer_relayed_connections{node="server"} 1');
   });
 
+  it("reconnect after a clean restart of the server, which cannot dial them", async () => {
+    const { server, home } = await startSites(ends);
+    await server.kill("SIGTERM");
+    await eventually("it has left", async () => (await viewFrom(home, "server")).state === "left");
+    const restarted = await server.restart();
+    ends.push(() => restarted.dispose());
+    const isBack = async () => (await viewFrom(home, "server")).state === "alive";
+    await eventually("home reaches the server", isBack, 60_000);
+    const isRelayed = async () => (await viewFrom(home, "office")).relay === "server";
+    expect(await eventually("home reaches the office", isRelayed, 60_000)).toBe(true);
+  });
+
   it.each(["killed", "silent"])("move to another relay when theirs is %s", async (fault) => {
     const { network, serverHost, server, home, office, startSpare } = await startSites(ends);
     await startSpare();

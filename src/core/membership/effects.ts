@@ -51,7 +51,7 @@ function effectsOf(
   return [{ kind: "changed", id }, ...(id === self ? [] : connectionEffects(id, before, after))];
 }
 
-/** A member that left or was retired is not dialled. If it may return, it dials in itself. */
+/** A member that left or was retired is not dialled. For the exceptions, see restore.ts. */
 function connectionEffects(
   id: NodeId,
   before: Known | undefined,

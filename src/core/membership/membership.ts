@@ -17,7 +17,7 @@ import {
 } from "./ping.ts";
 import { isAlive } from "./precedence.ts";
 import { pingSoon } from "./probe-order.ts";
-import { endSearch, restore } from "./restore.ts";
+import { endSearch, restore, resumeSearch } from "./restore.ts";
 import type { Membership, MembershipEffect, MembershipInput, MembershipStep } from "./state.ts";
 import { endSuspicions, nextSuspicionEnd, prolongSuspicions } from "./suspicion.ts";
 import { takeMessage } from "./take-message.ts";
@@ -86,7 +86,7 @@ function handleInput(state: Membership, input: StepInput, now: number): Membersh
     case "connected":
       return sendHello(state, input.peer);
     case "disconnected":
-      return [loseStream(state, input.peer, input.isRefused, now), []];
+      return resumeSearch(loseStream(state, input.peer, input.isRefused, now), now);
     case "message":
       return takeMessage(state, input.from, input.message, input.vitals, now);
     case "tick":

@@ -1,5 +1,6 @@
 import { isConnected } from "./contact.ts";
 import { withKnown } from "./known.ts";
+import type { Member } from "./member.ts";
 import type { MemberUpdate } from "./messages.ts";
 import type { Known, Membership, MembershipStep } from "./state.ts";
 
@@ -26,18 +27,35 @@ export function restore(
   ];
 }
 
+/**
+ * Dials the members that left if this node has no peers. They may be unable to dial it when they
+ * return, because it is behind NAT or its address has changed.
+ */
+export function resumeSearch(state: Membership, now: number): MembershipStep {
+  if (!isIsolated(state)) return [state, []];
+  return [
+    { ...state, searchEndsAt: now + searchMs },
+    departedMembers(state).map(({ id, addresses }) => ({ kind: "seek", id, addresses })),
+  ];
+}
+
 /** Stops dialling members that left and have not returned, unless this node has no peers. */
 export function endSearch(state: Membership, now: number): MembershipStep {
-  if (now < state.searchEndsAt) return [state, []];
-  const isIsolated = [...state.contacts.values()].every((contact) => !contact.isConnected);
-  if (isIsolated) return [state, []];
-  const departed = [...state.known.values()].filter(({ member, status }) => {
-    return status === "left" && !isConnected(state, member.id);
-  });
+  if (now < state.searchEndsAt || isIsolated(state)) return [state, []];
   return [
     { ...state, searchEndsAt: Number.POSITIVE_INFINITY },
-    departed.map(({ member }) => ({ kind: "abandon", id: member.id })),
+    departedMembers(state).map(({ id }) => ({ kind: "abandon", id })),
   ];
+}
+
+function isIsolated({ contacts }: Membership): boolean {
+  return [...contacts.values()].every((contact) => !contact.isConnected);
+}
+
+function departedMembers(state: Membership): readonly Member[] {
+  return [...state.known.values()]
+    .filter(({ member, status }) => status === "left" && !isConnected(state, member.id))
+    .map(({ member }) => member);
 }
 
 function fromAddressBook(

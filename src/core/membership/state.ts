@@ -137,7 +137,7 @@ export interface Membership {
   };
   /** Keyed by the requesting node. */
   readonly indirectProbes: ReadonlyMap<NodeId, IndirectProbe>;
-  /** When to stop dialling members that left before this node started; infinity afterwards. */
+  /** When to stop dialling members that have left; infinity afterwards. */
   readonly searchEndsAt: number;
   /**
    * The local health multiplier; 0 is healthy. Probe timeouts are scaled by `1 + strain`.

@@ -238,6 +238,17 @@ export const taskBugs: Bugs = {
       },
     ],
   },
+  "isolated-unsought": {
+    story: "moved-alone",
+    what: "a node that has lost its last peer does not dial members that shut down cleanly (F22)",
+    changes: [
+      {
+        file: "src/core/membership/membership.ts",
+        text: "resumeSearch(loseStream(state, input.peer, input.isRefused, now), now);",
+        fault: "[loseStream(state, input.peer, input.isRefused, now), []];",
+      },
+    ],
+  },
   "half-known": {
     story: "newcomer",
     what: "a node that is still syncing reports that a task does not exist (F23)",

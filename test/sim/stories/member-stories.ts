@@ -136,6 +136,23 @@ const newAddress: Story = {
   },
 };
 
+/** A running node gets another address while its only peer is stopped, so it has to dial. */
+const movedAlone: Story = {
+  machines: 2,
+  async tell(scene) {
+    const { world, ask, pass, rest } = scene;
+    const [stopped, moved] = (await begin(scene)) as [Machine, Machine];
+    stopped.stopDaemon(false);
+    await pass(10_000);
+    world.network.move(moved.name);
+    stopped.startDaemon();
+    await pass(1_000);
+    const submission = orderOf("plain", "order", { tags: [nowhere] });
+    await ask(stopped, (control) => control.submit(submission, "user"));
+    await rest();
+  },
+};
+
 /** A node hears of a task while its disk is full, and nothing happens to that task afterwards. */
 const unstoredNews: Story = {
   machines: 2,
@@ -179,6 +196,7 @@ function withMood(record: TaskRecord): TaskRecord {
 export const memberStories = {
   "newer-record": newerRecord,
   "new-address": newAddress,
+  "moved-alone": movedAlone,
   "new-key-voters": newKeyVoters,
   newcomer,
   "late-votes": lateVotes([]),

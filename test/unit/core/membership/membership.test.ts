@@ -84,6 +84,24 @@ describe("a member", () => {
     expect(connections(ada)).toEqual([{ kind: "seek", id: "cyd", addresses: cyd.addresses }]);
   });
 
+  it("is dialled again when the last peer is lost, and for ten minutes beside other peers", () => {
+    const ada = createLoneMember();
+    ada.meet(ben, [{ status: "alive", member: cyd }]);
+    ada.meet(cyd);
+    tell(ada, "left");
+    ada.clear();
+    ada.give({ kind: "disconnected", peer: cyd.id, isRefused: false });
+    expect(connections(ada)).toEqual([]);
+    ada.give({ kind: "disconnected", peer: ben.id, isRefused: true });
+    expect(connections(ada)).toEqual([{ kind: "seek", id: "cyd", addresses: cyd.addresses }]);
+    ada.meet({ ...ben, boot: 2 });
+    ada.clear();
+    ada.wait(9 * minute, pong(ada));
+    expect(connections(ada)).toEqual([]);
+    ada.wait(2 * minute, pong(ada));
+    expect(connections(ada)).toEqual([{ kind: "abandon", id: "cyd" }]);
+  });
+
   it("is told that it is retired before its stream is closed", () => {
     const ada = createLoneMember();
     ada.meet(ben);
