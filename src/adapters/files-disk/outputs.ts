@@ -80,6 +80,11 @@ async function entryAt(
   const destination = resolveLink(root, path, written, onDisk)?.destination;
   if (destination === undefined) throw refused(path, "is a link that leaves the task's directory");
   const behind = await ifAccessible(root, lstatBelow(root, join(root, destination)));
+  if (behind?.isFile() !== true && packed.has(destination)) {
+    // Its text leads through a directory that the reader will not have.
+    const target = posix.relative(posix.dirname(`/${path}`), `/${destination}`) || ".";
+    return { kind: "link", path, target, modifiedAt };
+  }
   const why = "is a link that does not lead to a file in the task's directory";
   return fileAt(tree, path, behind?.isFile() === true ? behind.mode : 0, why);
 }

@@ -41,6 +41,7 @@ it("a link to an output stays a link, and a link to another file becomes that fi
   await symlink("./run", join(root, "out/exact"));
   await mkdir(join(root, "tmp"));
   await symlink("../tmp/../out/run", join(root, "out/detour"));
+  await symlink("../tmp/../out", join(root, "out/around"));
   const packed = await pack("out");
   if (packed.kind !== "packed") throw new Error("nothing was packed");
   const id = taskIdAt(2);
@@ -49,6 +50,7 @@ it("a link to an output stays a link, and a link to another file becomes that fi
   expect(await readlink(join(received, "latest"))).toBe("run");
   expect(await readlink(join(received, "exact"))).toBe("./run");
   expect(await readFile(join(received, "detour"), "utf8")).toBe("run");
+  expect(await readlink(join(received, "around"))).toBe(".");
   expect(await readFile(join(received, "copy"), "utf8")).toBe("scratch");
   expect((await lstat(join(received, "run"))).mode & 0o100).toBe(0o100);
 });
