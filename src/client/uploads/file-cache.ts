@@ -21,6 +21,7 @@ export async function cached(
   question: string,
   files: readonly LocalFile[],
   read: () => Promise<string>,
+  machine = thisMachine(),
 ): Promise<string> {
   // oxlint-disable-next-line node/no-process-env -- Programs share the cache of the CLI.
   const { XDG_CACHE_HOME, HOME } = process.env;
@@ -31,7 +32,7 @@ export async function cached(
   const entry = join(directory, keyOf(question, files));
   const known = orUndefined(() => readlinkSync(entry));
   if (known !== undefined) return known;
-  const isSettled = await settle(files, thisMachine()).catch(() => false);
+  const isSettled = await settle(files, machine).catch(() => false);
   const answer = await read();
   if (isSettled) orUndefined(() => remember(directory, entry, answer));
   return answer;

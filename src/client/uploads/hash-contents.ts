@@ -6,6 +6,7 @@ import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
 import type { Observer } from "../api/observer.ts";
 import { cached } from "./file-cache.ts";
+import { thisMachine } from "./settle.ts";
 import type { Content } from "./sources.ts";
 
 type Hashed = Content & { readonly sha256: string };
@@ -21,6 +22,7 @@ export function hashAll(
   const total = bytesOfAll(contents);
   const pace = createPace();
   const spareBuffers: Uint8Array[] = [];
+  const machine = thisMachine();
   let done = 0;
   let turn: Promise<unknown> = Promise.resolve();
 
@@ -56,10 +58,11 @@ export function hashAll(
 
   return mapConcurrent(contents, hashesAtOnce, async (content) => {
     let isRead = false;
-    const sha256 = await cached(content.layout, [...content.files.values()], () => {
+    function read(): Promise<string> {
       isRead = true;
       return hashOf(content);
-    });
+    }
+    const sha256 = await cached(content.layout, [...content.files.values()], read, machine);
     if (!isRead) done += content.sizeBytes;
     return { ...content, sha256 };
   });

@@ -19,6 +19,8 @@ const bytesPerSync = 2 * 1024 * 1024;
 /** With Linux's default of 35 s, this leaves a busy disk 25 s to write. */
 const restMsMin = 60_000;
 const writingMs = 25_000;
+/** A disk writes this much in about a second. */
+const dirtyKibMax = 256 * 1024;
 
 export interface Machine {
   now(): number;
@@ -27,6 +29,8 @@ export interface Machine {
   /** The longest time until the kernel starts to write a dirty page. */
   writeBackMs(): number;
   sync(path: string): Promise<void>;
+  /** Syncs the file's whole file system. Returns false if that would take long. */
+  syncAll(file: LocalFile): Promise<boolean>;
 }
 
 /**
@@ -49,8 +53,15 @@ export async function settle(files: readonly LocalFile[], machine: Machine): Pro
     if (isRecent || (size >= limits.largeBytes && syncedTypes.has(type))) toSync.push(file);
     sizeBytes += size;
   }
-  if (toSync.length * bytesPerSync > sizeBytes) return false;
+  if (toSync.length * bytesPerSync > sizeBytes) return syncTogether(toSync, machine);
   for (const { path } of toSync) await machine.sync(path);
+  return true;
+}
+
+/** If write-back is set to take many minutes, files still need to rest for only one. */
+async function syncTogether(files: readonly LocalFile[], machine: Machine): Promise<boolean> {
+  if (files.some(({ seen }) => machine.now() - seen.ctimeMs <= restMsMin)) return false;
+  for (const file of files) if (!(await machine.syncAll(file))) return false;
   return true;
 }
 
@@ -59,10 +70,18 @@ function tickMs(ctimeMs: number): number {
   return ctimeMs % 1_000 === 0 ? 2_000 : 20;
 }
 
+/** It remembers its syncs, so use it only for files that were seen before it was created. */
 export function thisMachine(): Machine {
   const types = new Map<number, number | undefined>();
+  const syncs = new Map<number, Promise<boolean>>();
+  const createdAt = Date.now();
   return {
-    now: Date.now,
+    now: () => createdAt,
+    syncAll({ path, seen: { dev } }) {
+      const synced = syncs.get(dev) ?? syncFileSystem(path);
+      syncs.set(dev, synced);
+      return synced;
+    },
     typeOf({ path, seen: { dev } }) {
       const typeAt = () => statfsSync(bytesOf(path)).type >>> 0;
       if (!types.has(dev)) types.set(dev, orUndefined(typeAt));
@@ -82,6 +101,16 @@ export function thisMachine(): Machine {
       }
     },
   };
+}
+
+/** Node.js has no `syncfs`. */
+async function syncFileSystem(path: string): Promise<boolean> {
+  const dirtyKib = /^Dirty: +(\d+)/m.exec(readFileSync("/proc/meminfo", "latin1"))?.[1];
+  if (dirtyKib === undefined || Number(dirtyKib) > dirtyKibMax) return false;
+  const { execFile } = process.getBuiltinModule("node:child_process");
+  return new Promise((resolve) => {
+    execFile("sync", ["-f", "--", path], (error) => resolve(error === null));
+  });
 }
 
 /** Power-saving tools raise these settings of Linux to minutes. */

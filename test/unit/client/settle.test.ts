@@ -24,7 +24,8 @@ test.each([
   ["a file that a laptop may not have written yet", "ext4", 600_000, [old], ["old"]],
   ["more new files than are worth a sync", "ext4", 35_000, [old, edited, edited], false],
   ["a new file where a sync may do nothing", "overlay", 35_000, [old, edited], false],
-  ["a small file without write-back", "ext4", Infinity, [file("a", mib, day)], false],
+  ["a small file without write-back", "ext4", Infinity, [file("a", mib, day)], ["all"]],
+  ["the same in a container", "overlay", Infinity, [file("a", mib, day)], false],
   ["a file in memory", "tmpfs", 35_000, [file("a", mib, day)], false],
   ["a file on an unknown file system", "unreadable", 35_000, [old], false],
   ["a file of this clock tick", "ext4", 35_000, [file("a", 3 * mib, 5)], false],
@@ -35,6 +36,7 @@ test.each([
     now: () => now,
     typeOf: () => types[type],
     writeBackMs: () => writeBackMs,
+    syncAll: async () => synced.push("all") > 0,
     sync: async (path) => void synced.push(path),
   });
   expect(isSettled && synced).toEqual(expected);
