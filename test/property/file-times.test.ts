@@ -35,7 +35,7 @@ it("a list of times reads back, whatever its names", async () => {
 });
 
 it("a list of times takes what GNU find writes", async () => {
-  const text = "1798734590.1239999990 \0-5.0000000000 old\0" + "7 a b\0";
+  const text = ["1798734590.1239999990 ", "-5.0000000000 old", "7 a b", ""].join("\0");
   expect(Object.fromEntries(await parseTimeList(gzipSync(text)))).toEqual({
     "": 1_798_734_590_123,
     old: 0,
