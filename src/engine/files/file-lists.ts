@@ -7,6 +7,9 @@ import { fetchBlobs, type FetchBlobsDeps } from "./fetch-blobs.ts";
 
 type BlobPorts = Pick<EnginePorts, "files">;
 
+/** The link stays busy while this node syncs one of them. */
+const fetchesAtOnce = 3;
+
 export function hasLists(files: readonly FileReference[]): boolean {
   return files.some(({ isList }) => isList);
 }
@@ -41,7 +44,7 @@ export async function fetchFiles(
   readonly expanded: readonly FileReference[];
   readonly unreachable: readonly NodeId[];
 }> {
-  const unreachable = await fetchBlobs(deps, files, likely);
+  const unreachable = await fetchBlobs(deps, files, likely, fetchesAtOnce);
   if (!hasLists(files)) return { expanded: files, unreachable };
   const expanded = await expandLists(deps.ports, files);
   const more = await fetchBlobs(deps, expanded, likely, limits.listedFetchesMax);
