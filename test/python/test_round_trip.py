@@ -175,7 +175,7 @@ def test_a_named_path_overrides_a_link_and_a_download_keeps_that_link(client, mo
         client.run("true", files=".")
     client.run("cp data/a data/b", files=[".", "data"]).wait().download(".")
     assert os.readlink("data") == "../elsewhere" and os.listdir("data") == ["a"]
-    assert os.listdir("data.~1~") == ["b"]
+    assert os.listdir("data.~task-1~") == ["b"]
 
 
 def saved(entries, is_windows=False):
@@ -252,7 +252,7 @@ def test_a_download_does_not_undo_the_users_work(client, caplog):
     files = [path for path in Path().rglob("[!.]*") if path.is_file() and ".git" not in path.parts]
     assert {str(path): path.read_text() for path in files if path.suffix != ".log"} == {
         **dict.fromkeys(["edited", "both", "touched"], "v2"),
-        **dict.fromkeys(["both.~1~", "theirs", "cleaned/b", "prog"], "task"),
+        **dict.fromkeys(["both.~task-1~", "theirs", "cleaned/b", "prog"], "task"),
         "theirs.~1~": "v1",
     }
     assert not os.path.exists("gone") and "conflict" in caplog.text and ".git" in caplog.text

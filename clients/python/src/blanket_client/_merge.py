@@ -101,7 +101,7 @@ class Merge:
         elif is_directory(new) and (is_directory(old) or self._is_deleted_directory(name)):
             self._directory(new, name)
         elif self.is_conflict(new, name):
-            kept = _backup_name(old)
+            kept = _backup_name(old, "task-")
             _move(new, kept)
             message = "conflict: %s is not what the task got, so the task's version is saved as %s"
             log.warning(message, old, kept.name)
@@ -236,9 +236,9 @@ def _set_aside(path: Path) -> None:
         log.warning("kept the earlier %s as %s", path, kept.name)
 
 
-def _backup_name(path: Path) -> Path:
+def _backup_name(path: Path, mark: str = "") -> Path:
     def numbered(number: int) -> Path:
-        stem, suffix = path.name, f".~{number}~"
+        stem, suffix = path.name, f".~{mark}{number}~"
         while len(os.fsencode(stem + suffix)) > NAME_BYTES_MAX:
             stem = stem[:-1]
         return path.with_name(stem + suffix)
