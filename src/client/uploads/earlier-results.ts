@@ -65,10 +65,12 @@ export function otherResults(
     const real = join(realRoot, path);
     if (real === realGet || !existsSync(recordPath(real))) return false;
     const record = readRecord(real);
+    // A directory that no download created may have sources, with their results beside them.
+    if (record?.has(".") !== true) return false;
     const prefix = `${path}/`;
     return entries.some(
       (one) =>
-        one.local && one.path.startsWith(prefix) && record?.has(one.path.slice(prefix.length)),
+        one.local && one.path.startsWith(prefix) && record.has(one.path.slice(prefix.length)),
     );
   });
   const [first] = holders;
