@@ -4,6 +4,7 @@ import { dirname, posix, resolve } from "node:path";
 import { whyUnusable } from "../../archive/make-directory.ts";
 import type { Client } from "../../client/client.ts";
 import type { Wanted } from "../../client/files/download.ts";
+import { lookAt } from "../../client/files/local-tree.ts";
 import { isArchiveName } from "../../client/files/save-archive.ts";
 import { shownName } from "../../core/file-name.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -16,6 +17,7 @@ import { type Saved, saveResults } from "../results/save-results.ts";
 import { say } from "../terminal/terminal.ts";
 import { reportOmissions } from "./omissions.ts";
 import { savedSentence, untilStopped, saveShown } from "./save.ts";
+import { sayNotSaved } from "./wait-for-task.ts";
 
 interface GetOptions {
   readonly quiet?: boolean | undefined;
@@ -52,18 +54,26 @@ export async function getResults(
   const origins = task.group ? { ...sent(), inPlace: new Map(), treesInPlace: [] } : sent();
   const save = (place: string, wanted: Wanted) => saveShown(client, task, place, wanted);
   const saved = await untilStopped(client, (signal) =>
-    saveResults({ client, save, signal }, { id, directory, origins, changed }),
+    saveResults({ client, save, signal }, { id, directory, origins, changed }).catch(
+      (error: unknown) => {
+        if (signal.aborted) sayNotSaved(id, directory);
+        throw error;
+      },
+    ),
   );
-  const { downloaded, edited, others, hadRecord } = saved;
+  const { downloaded, others, hadRecord } = saved;
   if (!quiet) say(savedSentence(id, directory, downloaded));
   for (const line of warningsOf(saved, shortId(id), directory)) say(harmless(shownName(line)));
-  if (!quiet && edited.length > 0) {
-    const line = `${listed(edited)} changed during the run, so the results are dated before it, and make will rebuild them`;
-    say(harmless(shownName(line)));
-  }
+  for (const line of quiet ? [] : remarksOf(saved)) say(harmless(shownName(line)));
   if (others > 0 && !hadRecord && origins.inPlace.size === 0 && !quiet && !changed)
     say(`${directory} also contains files that are not from this task`);
   reportOmissions(shortId(id), downloaded.omissions);
+}
+
+function* remarksOf({ edited, deleted }: Saved): Generator<string> {
+  if (deleted.length > 0) yield `the task deleted ${listed(deleted)}, but your copies stay`;
+  if (edited.length > 0)
+    yield `${listed(edited)} changed during the run, so the results got times from before the run, and your edits stay newer`;
 }
 
 /** The user's own files come first, and repositories after them. */
@@ -72,12 +82,16 @@ function* warningsOf(saved: Saved, id: string, directory: string): Generator<str
   const at = (path: string) => posix.join(directory, path);
   const inOrder = (paths: readonly string[]) =>
     paths.toSorted((a, b) => Number(isRepository(a)) - Number(isRepository(b))).map(at);
-  for (const { path, saved: name } of conflicts.slice(0, conflictsNamedMax))
-    yield `conflict: both you and the task changed ${at(path)}; kept your version, and saved the task's as ${at(name)}`;
+  for (const { path, saved: name } of conflicts.slice(0, conflictsNamedMax)) {
+    if (lookAt(at(path))?.isSymbolicLink() && lookAt(at(name))?.isDirectory())
+      yield `a download does not write through the link ${at(path)}, so the task's changes there are in ${at(name)}`;
+    else
+      yield `conflict: both you and the task changed ${at(path)}; kept your version, and saved the task's as ${at(name)}`;
+  }
   if (conflicts.length > conflictsNamedMax)
     yield `conflict: ${countText(conflicts.length - conflictsNamedMax)} more, saved as NAME.~task-${id}~`;
   if (unapplied.length > 0)
-    yield `conflict: the task's changes to ${listed(unapplied.map(at))} were not applied, because it did not work on the repository as it is now; get them with \`blanket get ${id}\``;
+    yield `conflict: the task's changes to ${listed(unapplied.map(at))} were not applied, because your repository differs from the one that it got; get them with \`blanket get ${id}\``;
   if (backups.length > 0) yield `kept the replaced files as ${listed(inOrder(backups))}`;
   if (leftovers.length > 0) yield `left from earlier runs: ${listed(inOrder(leftovers))}`;
 }

@@ -16,7 +16,7 @@ import type { Origins } from "../results/origins.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { endWithoutReaders, print, say } from "../terminal/terminal.ts";
 import { resolveId } from "./task-ids.ts";
-import { followTask, reportEnd, waitForTask, whileWaiting } from "./wait-for-task.ts";
+import { followTask, sayNotSaved, reportEnd, waitForTask, whileWaiting } from "./wait-for-task.ts";
 import { checkUploads, type UploadFlags, withUploads } from "./with-uploads.ts";
 
 /** Output flags shared by `run` and `submit`. */
@@ -35,7 +35,7 @@ export const reportFlags = {
     kind: "text",
     value: "DIR",
     summary:
-      "Like --wait, and then download the task's directory to DIR, also if the task fails. A group gets a folder for each member. A file that would be replaced is kept as NAME.~N~. Your edits to inputs are never undone.",
+      "Like --wait, and then download the task's directory to DIR, also if the task fails. A group gets a folder for each member. A replaced file is kept as NAME.~N~, unless it is an earlier result of `--get .`. Your edits to inputs are never undone.",
   },
   changed: {
     kind: "switch",
@@ -152,7 +152,7 @@ async function follow(client: Client, submitted: SubmittedTask, tell: Tell): Pro
 /** Prints a task's output until it ends, and then reports how it ended. */
 export async function followToEnd(client: Client, task: TaskView, tell: Tell): Promise<void> {
   const ended = await followTask(client, task);
-  if (ended === undefined) return;
+  if (ended === undefined) return sayNotSaved(task.id, tell.get);
   if (tell.json === true) await print(asJson(ended));
   else if (ended.group && ended.state === "SUCCESS" && tell.quiet !== true)
     say(taskSentence(ended, Date.now()));
@@ -161,11 +161,15 @@ export async function followToEnd(client: Client, task: TaskView, tell: Tell): P
 
 async function wait(client: Client, submitted: SubmittedTask, tell: Tell): Promise<void> {
   const { task } = submitted;
-  const ended = await whileWaiting(task.id, async (progress) => {
-    if (tell.json !== true) await print(`${firstLine(submitted, tell)}\n`);
-    if (isFinal(task.state)) return task;
-    return waitForTask(client, task.id, undefined, { seenAt: Date.now(), progress });
-  });
+  const ended = await whileWaiting(
+    task.id,
+    async (progress) => {
+      if (tell.json !== true) await print(`${firstLine(submitted, tell)}\n`);
+      if (isFinal(task.state)) return task;
+      return waitForTask(client, task.id, undefined, { seenAt: Date.now(), progress });
+    },
+    tell.get,
+  );
   if (tell.json === true) await print(asJson(ended));
   else if (tell.quiet !== true && ended.state === "SUCCESS" && ended !== task) {
     await print(`${taskSentence(ended, Date.now())}\n`);

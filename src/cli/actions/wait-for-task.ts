@@ -5,6 +5,7 @@ import { lastPauseMs, type Waiting, pollTask } from "../../client/follow/wait.ts
 import type { LogOptions } from "../../client/log.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { harmless } from "../../present/harmless.ts";
 import { goesOn } from "../connect/failures.ts";
 import { createApprovalNotifier } from "../groups/approvals.ts";
 import type { GroupLogOptions } from "../groups/logs.ts";
@@ -93,15 +94,25 @@ function sayNotCancelled(id: string): void {
   );
 }
 
+/** For an interrupted command. `directory` is that of `--get`, if it has one. */
+export function sayNotSaved(id: string, directory: string | undefined): void {
+  if (directory === undefined) return;
+  say(
+    `nothing was saved to ${harmless(directory)}; download the results to a new directory with \`blanket get ${shortId(id)}\`.`,
+  );
+}
+
 /** Runs `wait`. On a terminal, Ctrl-C meanwhile says that the task goes on. */
 export async function whileWaiting<T>(
   id: string,
   wait: (progress: Progress) => Promise<T>,
+  directory?: string,
 ): Promise<T> {
   const progress = createProgress();
   function leave(): void {
     progress.end();
     sayNotCancelled(id);
+    sayNotSaved(id, directory);
     // A shell stops its script only if the command dies of the signal.
     process.kill(process.pid, "SIGINT");
   }

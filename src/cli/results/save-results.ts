@@ -13,7 +13,7 @@ import {
 } from "../../client/files/download-record.ts";
 import type { Downloaded, Wanted } from "../../client/files/download.ts";
 import { repositoryOf } from "../../client/files/git-files.ts";
-import { namesIn, stagingPrefix } from "../../client/files/local-tree.ts";
+import { lookAt, namesIn, stagingPrefix } from "../../client/files/local-tree.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shortId } from "../present/short-id.ts";
 import { completeRepositories } from "./changed-repositories.ts";
@@ -43,6 +43,8 @@ export interface Saved extends Merged, Pick<Destination, "backups" | "conflicts"
   readonly downloaded: Downloaded;
   /** The results of earlier downloads that this run lacks. */
   readonly leftovers: readonly string[];
+  /** The inputs in place that the task deleted, and that are still here. */
+  readonly deleted: readonly string[];
   /** Without a record, earlier results count among the `others`. */
   readonly hadRecord: boolean;
 }
@@ -98,13 +100,22 @@ async function saveThrough(
     try {
       const merged = await mergeDownload({ destination, origins, copies, comparer, isWhole });
       const leftovers = sweepRecord(destination, inputMatcher(origins, copies, changed));
+      // Otherwise a missing input may only have been left out.
+      const deleted = changed || saved.omissions ? [] : deletedInputs(directory, origins, copies);
       const { backups, conflicts } = destination;
       const hadRecord = earlier !== undefined;
-      return { ...merged, backups, conflicts, downloaded, leftovers, hadRecord };
+      return { ...merged, backups, conflicts, downloaded, leftovers, deleted, hadRecord };
     } finally {
       writeRecord(directory, record);
     }
   });
+}
+
+function deletedInputs(directory: string, { inPlace }: Origins, { arrivals }: LocalCopies) {
+  const missing = [...inPlace].flatMap(([path, { kind }]) =>
+    kind === "directory" || arrivals.has(path) ? [] : path,
+  );
+  return missing.filter((path) => !repositoryOf(path) && lookAt(`${directory}/${path}`));
 }
 
 function hasWholeRepositories(omissions: Omissions | undefined): boolean {

@@ -60,6 +60,25 @@ const ext4 = 0xef53;
 /** Enough for the hash cache to sync a new file. */
 const cachedContent = () => randomContent(2 * mib).bytes;
 
+describe("--get .", () => {
+  it("says how to get the results after Ctrl-C", async () => {
+    const { start, blanket } = await createProject(node.url);
+    const { child, ended } = start("run --follow --get .", "echo there; exec sleep 600");
+    await once(child.stdout, "data");
+    child.kill("SIGINT");
+    const [, id] = /nothing was saved to \.;.* get (\w+)/.exec((await ended).err) ?? [];
+    await blanket(`cancel ${id}`);
+  });
+
+  it("saves results beside a link whose folder was sent, and reports no conflict", async () => {
+    const { at, blanket } = await createProject(node.url, { "../data/a": "" });
+    symlinkSync("../data", at("data"));
+    const { err } = await blanket("run -f . -f data --get .", "touch data/new");
+    const [, saved] = /through the link data, .* in (\S+)/.exec(err) ?? [];
+    expect([readdirSync(at("data")), readdirSync(at(saved))]).toEqual([["a"], ["new"]]);
+  });
+});
+
 describe("the hash cache", () => {
   it("sends a rewrite that keeps the size and the modification time", async () => {
     const files = { single: cachedContent(), "tree/a": cachedContent() };

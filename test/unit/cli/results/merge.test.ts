@@ -179,6 +179,20 @@ describe("the record", () => {
     expect(notices).toEqual([expect.stringContaining("project/out;")]);
   });
 
+  test("does not take a directory of sources for earlier results", async () => {
+    const { run } = await createRoundTrip({ "src/main.c": "" });
+    await run({ files: ["src:."], get: "src" }, { prog: "" });
+    expect((await run({ get: "out" })).notices).toEqual([]);
+  });
+
+  test("names the inputs that only the task deleted", async () => {
+    const { at, start } = await createRoundTrip({ "src/a": "", both: "", kept: "" });
+    const { task, finish } = await start({});
+    for (const path of [task.at("src"), task.at("both"), at("both")])
+      rmSync(path, { recursive: true });
+    expect((await finish()).deleted).toEqual(["src/a"]);
+  });
+
   test.each(["missing", "damaged", "unwritable"])("may be %s", async (fault) => {
     const { state, run } = await createRoundTrip({ data: "" });
     await run({ get: "out" }, { old: "" });
