@@ -55,7 +55,7 @@ test("the original Blanket's quick start works", { tags: "smoke" }, async () => 
 });
 
 describe("printed commands", { tags: "smoke" }, () => {
-  needs("curl", "openssl", "python3", "tar");
+  needs("curl", "make", "openssl", "python3", "tar");
   let node: TestNode;
   /** Real tasks that stand in for the printed id. */
   let ids: Readonly<Record<"ended" | "editable" | "external", string>>;
@@ -102,6 +102,7 @@ function createExampleFiles(): void {
   write("data.json", '{"type": "python_hello"}');
   write("samples.csv", "sample,reads\nliver,liver.fq\n");
   write("data/june.csv", "1\n");
+  write("Makefile", "all: data/june.csv\n");
   write("analyse.sh", "#!/bin/sh\nwc -l data/*.csv | tee report.txt\n", 0o755);
   write("rabbit.toml", 'resources.gpus = 1\nchannels.ops = { kind = "task", type = "plain" }\n');
   for (const name of ["convert", "aligner", "counter"])

@@ -126,7 +126,7 @@ test.each([
   expect(dependent).toMatchObject({ code: 0, out: "1\n3\nR\nr1\nr2\nr3\n" });
 });
 
-test("get blames the missing files of a pack that was restored without them", async () => {
+test("get blames the missing files of a restored pack, and still finds its outputs", async () => {
   const { id } = await submit("touch out", { range: "1-3", pack: 3 }, { outputs: ["out"] });
   await client.wait(id);
   const directory = await tempDirectory();
@@ -135,7 +135,11 @@ test("get blames the missing files of a pack that was restored without them", as
   onTestFinished(() => fresh.dispose());
   const { blanket } = createCli(fresh.url);
   expect(await blanket("restore", join(directory, "backup"))).toMatchObject({ code: 0 });
-  const { code, err } = await blanket("get", id, join(directory, "saved"), "--outputs");
+  const outputs = await blanket("get", id, join(directory, "outputs"), "--outputs");
+  expect(outputs.code, outputs.err).toBe(0);
+  for (const item of ["1", "2", "3"])
+    expect(readdirSync(join(directory, "outputs", item))).toEqual(["out"]);
+  const { code, err } = await blanket("get", id, join(directory, "saved"));
   expect(code).toBe(1);
   expect(err).toContain("cannot read its 3 items");
   expect(err).not.toContain("declares outputs");
