@@ -1,4 +1,4 @@
-import { lstatSync, lutimesSync, readdirSync, type Stats } from "node:fs";
+import { lstatSync, readdirSync, type Stats } from "node:fs";
 
 import { backdated, modifiedAtOf } from "../core/output/file-times.ts";
 import { bytesOf, nameOf } from "./name-bytes.ts";
@@ -43,7 +43,6 @@ export async function backdateTree<T>(
 
 /** A file system's clock ticks coarsely, and that of a file server may be behind. */
 function nowAt(directory: string): number {
-  const now = new Date();
-  lutimesSync(directory, now, now);
-  return Math.min(now.getTime(), lstatSync(directory).ctimeMs);
+  const now = Date.now();
+  return setModifiedAt(directory, now) ? Math.min(now, lstatSync(directory).ctimeMs) : now;
 }

@@ -1,7 +1,6 @@
 import {
   chmodSync,
   closeSync,
-  futimesSync,
   linkSync,
   lstatSync,
   mkdirSync,
@@ -13,7 +12,6 @@ import { join, posix, resolve } from "node:path";
 import { BlanketError, errnoOf, orUndefined } from "../core/errors.ts";
 import { shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
-import { utimeOf } from "../core/output/file-times.ts";
 import type { Dated } from "./entry.ts";
 import { climbs, type LinkAt, linksAmong, outerLink, resolveLink } from "./inner-link.ts";
 import { innerPath, whyMisnamed, whyUnsavable } from "./local-name.ts";
@@ -50,6 +48,7 @@ interface State extends Pick<UnpackOptions, "topOf"> {
   readonly times: Map<string, number>;
   /** The directories that exist. The parts of an upload visit each of them many times. */
   readonly made: Set<string>;
+  hasLostTimes: boolean;
   files: number;
   bytes: number;
 }
@@ -87,6 +86,7 @@ export async function unpackEntries(
     links: new Map(),
     times: new Map(),
     made: new Set(["."]),
+    hasLostTimes: false,
     files: 0,
     bytes: 0,
   };
@@ -108,8 +108,17 @@ export async function unpackEntries(
   }
   await makeLinks(state, attempt);
   for (const [path, modifiedAt] of state.times) {
-    setModifiedAt(placeOf(state, path), modifiedAt);
+    setTime(state, placeOf(state, path), modifiedAt);
     await pace();
+  }
+  if (state.hasLostTimes) {
+    const reason = "this file system does not let this user set them";
+    if (isStrict)
+      throw new BlanketError(
+        "STORE_UNAVAILABLE",
+        `cannot keep the times of uploads: ${reason}; move the node's data directory.`,
+      );
+    omitted.add({ path: "the modification times", reason, isLoss: false });
   }
   const { files, bytes } = state;
   const omissions = omitted.result();
@@ -192,6 +201,14 @@ function makeDirectory(
     state.times.set(path, entry.modifiedAt);
 }
 
+function setTime(
+  state: State,
+  file: number | Buffer | string,
+  modifiedAt: number | undefined,
+): void {
+  if (modifiedAt !== undefined && !setModifiedAt(file, modifiedAt)) state.hasLostTimes = true;
+}
+
 function modeOf(widest: number, { closedBits = 0 }: Pick<TarFile, "closedBits">): number {
   return widest & ~closedBits;
 }
@@ -201,8 +218,7 @@ async function writeFile(state: State, path: string, file: TarFile): Promise<Pro
   const descriptor = openSync(prepare(state, path), "wx", mode);
   try {
     await writePieces(descriptor, file.pieces, file.sizeBytes);
-    const time = file.modifiedAt === undefined ? undefined : utimeOf(file.modifiedAt);
-    if (time !== undefined) futimesSync(descriptor, time, time);
+    setTime(state, descriptor, file.modifiedAt);
   } finally {
     closeSync(descriptor);
   }
@@ -299,6 +315,6 @@ function writeLink(state: State, path: string, { target, modifiedAt }: Link): st
       ? "and Windows allows links only in Developer Mode or to an administrator"
       : "and this file system does not allow links";
   }
-  if (modifiedAt !== undefined) setModifiedAt(placeOf(state, path), modifiedAt);
+  setTime(state, placeOf(state, path), modifiedAt);
   return undefined;
 }

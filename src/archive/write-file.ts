@@ -1,9 +1,10 @@
 // Writes that keep a file's holes and its modification time.
 
-import { constants, ftruncateSync, lutimesSync, write, writeSync } from "node:fs";
+import { constants, ftruncateSync, futimesSync, lutimesSync, write, writeSync } from "node:fs";
 import { copyFile, open, stat } from "node:fs/promises";
 import { promisify } from "node:util";
 
+import { errnoOf } from "../core/errors.ts";
 import { utimeOf } from "../core/output/file-times.ts";
 import { isSparse, type Piece, withoutZeros } from "../core/output/holes.ts";
 import { freeBuffers } from "./free-buffers.ts";
@@ -57,7 +58,18 @@ async function* piecesOf(path: string): AsyncGenerator<Piece> {
   }
 }
 
-/** Does not follow a link in the last component. */
-export function setModifiedAt(path: Buffer | string, modifiedAt: number): void {
-  lutimesSync(path, utimeOf(modifiedAt), utimeOf(modifiedAt));
+/** Network shares and FAT disks may refuse, and so does a directory of another user. */
+const timeRefusals: ReadonlySet<string> = new Set(["EPERM", "EACCES", "ENOTSUP", "ENOSYS"]);
+
+/** Takes a descriptor, or a path whose last link is not followed. Returns false if it is refused. */
+export function setModifiedAt(file: number | Buffer | string, modifiedAt: number): boolean {
+  const time = utimeOf(modifiedAt);
+  try {
+    if (typeof file === "number") futimesSync(file, time, time);
+    else lutimesSync(file, time, time);
+    return true;
+  } catch (error) {
+    if (timeRefusals.has(errnoOf(error))) return false;
+    throw error;
+  }
 }

@@ -215,6 +215,16 @@ def test_times_from_the_future_keep_their_order_and_old_nodes_have_none():
     assert at["undated"] < at["a"] < at["b"] < os.path.getmtime("after")
 
 
+def test_a_share_that_refuses_times_still_gets_the_files(monkeypatch):
+    def refuse(*_, **__):
+        raise OSError(errno.EPERM, "not permitted")
+
+    monkeypatch.setattr(os, "utime", refuse)
+    omissions = saved({"a": 1})
+    assert (left_out(omissions), omissions["lost"]) == ({"the modification times"}, 0)
+    assert os.path.exists("out/a")
+
+
 def test_windows_saves_what_it_can_and_reports_the_rest(monkeypatch):
     names = ["..\\x", "C:x", "what?.txt", "d/nul .txt", "COM¹", "dot.", "space ", "GIT~1/config"]
     bad = dict.fromkeys(names, 1) | {"l1": "..\\x", "l2": "d/../a", "l3": "aux"}

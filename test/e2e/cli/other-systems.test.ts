@@ -5,7 +5,7 @@
  *
  * @module-tag smoke
  */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
@@ -49,4 +49,31 @@ test("client commands work on macOS, and `service` says that it needs Linux", as
     expect(await blanket(...args), args.join(" ")).toMatchObject({ code: 0 });
   }
   expect(await blanket("service", "install", "--print")).toMatchObject({ code: 2, out: "" });
+});
+
+const withoutTimes = `
+  const fs = require("node:fs");
+  fs.futimesSync = fs.lutimesSync = () => {
+    throw Object.assign(new Error("not permitted"), { code: "EPERM" });
+  };
+  require("node:module").syncBuiltinESMExports();
+`;
+
+test("a download to a share that refuses times saves the files, and says what it lacks", async () => {
+  const directory = await tempDirectory();
+  const preload = join(directory, "share.cjs");
+  writeFileSync(preload, withoutTimes);
+  const node = await startTestNode();
+  onTestFinished(() => node.dispose());
+  const out = join(directory, "out");
+  const args = ["run", "--get", out, "--", "mkdir d; echo 1 > d/a; ln -s d/a link"];
+  for (let run = 1; run <= 2; run += 1) {
+    expect(
+      await createCli(node.url).start(args, { NODE_OPTIONS: `--require ${preload}` }).ended,
+    ).toMatchObject({
+      code: 0,
+      err: expect.stringContaining("left out the modification times"),
+    });
+  }
+  expect(readFileSync(join(out, "link"), "utf8")).toBe("1\n");
 });

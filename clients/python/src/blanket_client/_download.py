@@ -152,6 +152,16 @@ class Stage:
                 # It stays if the task has written into it.
                 with suppress(OSError):
                     (self.root / name).rmdir()
+        try:
+            self._set_times()
+        except OSError as error:
+            # Network shares and FAT disks may refuse.
+            if error.errno not in (errno.EPERM, errno.EACCES, errno.ENOTSUP, errno.ENOSYS):
+                raise
+            reason = "this file system does not let this user set them"
+            self._omit("the modification times", reason, False)
+
+    def _set_times(self) -> None:
         # A file system's clock ticks coarsely, and that of a file server may be behind.
         os.utime(self.root)
         now = min(time.time_ns(), self.root.stat().st_mtime_ns) // 1_000_000

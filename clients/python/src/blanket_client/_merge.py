@@ -117,8 +117,8 @@ class Merge:
         if was_deleted and not os.listdir(old):
             old.rmdir()
         elif name != "." and name not in self._inputs:
-            # Only a directory's owner may set its time.
-            with suppress(PermissionError):
+            # Only a directory's owner may set its time, and not on every file system.
+            with suppress(OSError):
                 os.utime(old, ns=(seen.st_atime_ns, seen.st_mtime_ns))
 
     def _is_deleted_directory(self, name: str) -> bool:

@@ -6,7 +6,6 @@ import { chown, lstat, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
 import { copyWithHoles, setModifiedAt } from "../../../archive/write-file.ts";
-import { undefinedIf } from "../../../core/errors.ts";
 import { modifiedAtOf } from "../../../core/output/file-times.ts";
 import { ifAccessible } from "../fault.ts";
 import { inputListPath } from "../live-files.ts";
@@ -93,8 +92,7 @@ async function updateUnchanged(
     for (const [path, time] of times) {
       if (!touched.has(path)) continue;
       const restored = tree.at(path, (place) => setModifiedAt(place, time));
-      // A container may have given the directory to another user.
-      await ifAccessible(tree.root, restored.catch(undefinedIf("EPERM")));
+      await ifAccessible(tree.root, restored);
     }
   }
   return unchanged;
