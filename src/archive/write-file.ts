@@ -61,7 +61,7 @@ async function* piecesOf(path: string): AsyncGenerator<Piece> {
 /** Network shares and FAT disks may refuse, and so does a directory of another user. */
 const timeRefusals: ReadonlySet<string> = new Set(["EPERM", "EACCES", "ENOTSUP", "ENOSYS"]);
 
-/** Takes a descriptor, or a path whose last link is not followed. Returns false if it is refused. */
+/** Takes a descriptor, or a path whose last link is not followed. Returns false if refused. */
 export function setModifiedAt(file: number | Buffer | string, modifiedAt: number): boolean {
   const time = utimeOf(modifiedAt);
   try {
