@@ -71,7 +71,7 @@ export async function getResults(
 }
 
 function* remarksOf({ edited, deleted }: Saved): Generator<string> {
-  if (deleted.length > 0) yield `the task deleted ${listed(deleted)}, but your copies stay`;
+  if (deleted.length > 0) yield `the task deleted ${listed(deleted)}; nothing was deleted here`;
   if (edited.length > 0)
     yield `${listed(edited)} changed during the run, so the results got times from before the run, and your edits stay newer`;
 }
