@@ -6,3 +6,9 @@ export function countText(count: number): string {
 export function counted(count: number, noun: string): string {
   return `${countText(count)} ${noun}${count === 1 ? "" : "s"}`;
 }
+
+/** "a, b and 3 more", with at most `countMax` names. */
+export function firstNames(names: readonly string[], countMax: number): string {
+  const more = names.length > countMax ? ` and ${countText(names.length - countMax)} more` : "";
+  return names.slice(0, countMax).join(", ") + more;
+}

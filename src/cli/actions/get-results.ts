@@ -8,7 +8,7 @@ import { lookAt } from "../../client/files/local-tree.ts";
 import { isArchiveName } from "../../client/files/save-archive.ts";
 import { shownName } from "../../core/file-name.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { countText } from "../../present/count.ts";
+import { countText, firstNames } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
@@ -104,6 +104,5 @@ function isRepository(path: string): boolean {
 }
 
 function listed(paths: readonly string[]): string {
-  const more = paths.length > namedMax ? ` and ${countText(paths.length - namedMax)} more` : "";
-  return paths.slice(0, namedMax).join(", ") + more;
+  return firstNames(paths, namedMax);
 }

@@ -18,7 +18,7 @@ import { shownName } from "../../core/file-name.ts";
 import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
-import { countText } from "../../present/count.ts";
+import { firstNames } from "../../present/count.ts";
 import type { Observer } from "../api/observer.ts";
 import { stagingPrefix } from "../files/local-tree.ts";
 import { ignoredByGit } from "./git-ignore.ts";
@@ -189,9 +189,11 @@ function warnOfRulesAbove({ root, entries, matchedAbove, onNotice }: Scan): void
   const sent = entries.map(({ path }) => path).filter((path) => matchedAbove.has(path));
   if (sent.length === 0) return;
   const files = [...new Set(sent.map((path) => matchedAbove.get(path)))].join(" and ");
-  const names = listed(
-    sent.map((path) => join(root, path)),
-    3,
+  const names = shownName(
+    firstNames(
+      sent.map((path) => join(root, path)),
+      3,
+    ),
   );
   const message = `sending ${names}, because the patterns in ${files} do not apply to an upload of ${root} alone; copy them to ${join(root, ignoreFile)}.`;
   onNotice?.({ kind: "warning", message });
@@ -230,9 +232,11 @@ function guarded(scan: Scan, path: string, act: () => void): void {
 }
 
 function cannotSend({ root, destination = ".", problems }: Scan): BlanketError {
-  const names = listed(
-    problems.map(({ path, why }) => `${join(root, path)} (${why})`),
-    10,
+  const names = shownName(
+    firstNames(
+      problems.map(({ path, why }) => `${join(root, path)} (${why})`),
+      10,
+    ),
   );
   const link = problems.find(({ isLink }) => isLink);
   const advice = link ? ` ${outerLinkAdvice(root, destination, link.path)}` : "";
@@ -241,11 +245,6 @@ function cannotSend({ root, destination = ".", problems }: Scan): BlanketError {
     `cannot upload ${names}; fix ${problems.length === 1 ? "it" : "them"}, or add a pattern to ${join(root, ignoreFile)}.${advice}`,
     { path: root },
   );
-}
-
-function listed(names: readonly string[], countMax: number): string {
-  const more = names.length > countMax ? ` and ${countText(names.length - countMax)} more` : "";
-  return shownName(names.slice(0, countMax).join(", ")) + more;
 }
 
 function tooManyEntries(root: string): BlanketError {
