@@ -12,7 +12,12 @@ import {
   type SentFile,
   type TreeEntry,
 } from "../../client/uploads/local-file.ts";
-import { readSources, type SourceOptions, type Sources } from "../../client/uploads/sources.ts";
+import {
+  outerFirst,
+  readSources,
+  type SourceOptions,
+  type Sources,
+} from "../../client/uploads/sources.ts";
 import { orUndefined, undefinedIf } from "../../core/errors.ts";
 
 export type Input =
@@ -90,10 +95,6 @@ function realOf(path: string): string | undefined {
   return orUndefined(() => realpathSync(path));
 }
 
-function lengthOf({ destination }: Source): number {
-  return destination === "." ? 0 : destination.length;
-}
-
 /** A later upload overrides an earlier one, as in `contentsOf`. */
 function inputsOf({ trees, files }: Sources): Map<string, Input> {
   const inputs = new Map<string, Input>();
@@ -101,7 +102,7 @@ function inputsOf({ trees, files }: Sources): Map<string, Input> {
     for (let one = path; one !== "."; one = posix.dirname(one))
       inputs.set(one, { kind: "directory" });
   }
-  for (const { destination, entries } of trees.toSorted((a, b) => lengthOf(a) - lengthOf(b))) {
+  for (const { destination, entries } of outerFirst(trees)) {
     addDirectories(destination);
     for (const entry of entries) inputs.set(posix.join(destination, entry.path), inputOf(entry));
   }

@@ -106,14 +106,12 @@ export async function readSources(
 export function contentsOf({ files, trees }: Sources, bytesMax: number): readonly Content[] {
   const room = Math.min(limits.treeParts, limits.uploadFilesMax - files.length);
   const partsMax = Math.max(1, Math.floor(room / trees.length));
-  const parts = trees
-    .toSorted((a, b) => depthOf(a) - depthOf(b))
-    .flatMap(({ path, destination, entries: all }) =>
-      splitTree(all, { bytesMax, partsMax }).map(({ entries, sizeBytes }): Content => {
-        if (sizeBytes > bytesMax) throw tooLarge(join(path, entries[0]?.path ?? ""), bytesMax);
-        return { ...partOf(destination, entries), sizeBytes };
-      }),
-    );
+  const parts = outerFirst(trees).flatMap(({ path, destination, entries: all }) =>
+    splitTree(all, { bytesMax, partsMax }).map(({ entries, sizeBytes }): Content => {
+      if (sizeBytes > bytesMax) throw tooLarge(join(path, entries[0]?.path ?? ""), bytesMax);
+      return { ...partOf(destination, entries), sizeBytes };
+    }),
+  );
   const singles = files.map(({ path, destination, stats, isUndated }): Content => {
     if (stats.size > bytesMax) throw tooLarge(path, bytesMax);
     const upload = {
@@ -150,6 +148,11 @@ function partOf(path: string, entries: readonly TreeEntry[]): Omit<Content, "siz
     layout: `tar ${JSON.stringify(headers)}`,
     read: (start) => readPart(entries, start),
   };
+}
+
+/** The order in which trees are uploaded, so that an inner one overrides the one around it. */
+export function outerFirst(trees: Sources["trees"]): Sources["trees"] {
+  return trees.toSorted((a, b) => depthOf(a) - depthOf(b));
 }
 
 function depthOf({ destination }: UploadFile): number {
