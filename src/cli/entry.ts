@@ -31,9 +31,9 @@ async function importFile(id: string): Promise<unknown> {
 }
 
 /**
- * `process.exit` waits for V8's compiler threads. One that has reached the heap's limit waits for
- * the main thread to collect garbage, so the process would never end (nodejs/node#54918). A
- * collection resumes such a thread, and leaves room for the others.
+ * `process.exit` waits for V8's compiler threads. If a thread has reached the heap's limit, it
+ * waits for the main thread to collect garbage, and the process never ends (nodejs/node#54918). A
+ * collection resumes that thread, and leaves room for the others.
  */
 function unblockCompilers(): void {
   process.getBuiltinModule("node:v8").setFlagsFromString("--expose-gc");

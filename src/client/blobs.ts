@@ -11,7 +11,7 @@ export interface Upload {
   readonly unpack?: boolean;
   readonly executable?: boolean;
   readonly private?: boolean;
-  /** Of a single file, in Unix milliseconds. */
+  /** A single file's modification time, in Unix milliseconds. */
   readonly modifiedAt?: number;
   /** The hash of the list of a tree's modification times. */
   readonly times?: string;

@@ -63,7 +63,7 @@ const File = Type.Object({
   executable: Type.Optional(Type.Literal(true, { description: "Set for an executable file." })),
   private: Type.Optional(Type.Literal(true, { description: "Set if only the owner may read it." })),
   modifiedAt: Type.Optional(
-    Type.Integer({ description: "Of a single file, in Unix milliseconds." }),
+    Type.Integer({ description: "A single file's modification time, in Unix milliseconds." }),
   ),
   times: Type.Optional(
     Type.String({ description: "The hash of a directory's modification times." }),
