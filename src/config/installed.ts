@@ -1,0 +1,53 @@
+// What `blanket add` records about an installation, and what a release says about itself.
+// @see docs/install.md#over-ssh
+
+import { readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import { orUndefined } from "../core/errors.ts";
+
+/** The version that runs this code. */
+export const ownDirectory = resolve(fileURLToPath(new URL("../..", import.meta.url)));
+
+/** `release.json`, which an archive has and a checkout does not. */
+export interface Release {
+  readonly version: string;
+  readonly commit: string | null;
+  readonly arch: string;
+  /** A hash of its files. */
+  readonly build: string;
+  /** The time of its commit, in seconds since 1970. Older releases omit it. */
+  readonly time?: number;
+  /** The store schema that it writes. Older releases omit it, and write 1. */
+  readonly schema?: number;
+}
+
+/** `installation.json`, which is beside the versions. Version 0.3.0 writes none. */
+export interface InstallationRecord {
+  readonly format: 1;
+  /** The name of its systemd unit, without `.service`. */
+  readonly unit: string;
+  readonly configFile: string;
+  readonly dataDirectory: string;
+  /** The account of a system service. */
+  readonly account?: string;
+  /** How ssh reaches it, as it was given to `add` or `upgrade`. */
+  readonly destination?: string;
+  /** The version that `upgrade --rollback` returns to, such as `0.3.0-3fa94c01b2d7`. */
+  readonly previous?: string;
+}
+
+export const recordName = "installation.json";
+
+export function readRelease(directory: string): Release | undefined {
+  return readJson(join(directory, "release.json")) as Release | undefined;
+}
+
+export function readRecord(prefix: string): InstallationRecord | undefined {
+  return readJson(join(prefix, recordName)) as InstallationRecord | undefined;
+}
+
+function readJson(path: string): unknown {
+  return orUndefined(() => JSON.parse(readFileSync(path, "utf8")));
+}
