@@ -81,6 +81,7 @@ export const errorKinds = {
   RECORD_DAMAGED: "internal",
   INTERNAL: "internal",
   STORE_LOCKED: "usage",
+  STORE_FOREIGN: "usage",
   STORE_NEWER: "usage",
   STORE_UNREADABLE: "usage",
   PORT_TAKEN: "usage",

@@ -41,7 +41,7 @@ import { type ClusterHome, createKeyringFile } from "./cluster-file.ts";
 import { claimCluster, joinToken } from "./cluster.ts";
 import { resolveConfig } from "./config/resolve-config.ts";
 import { shownConfig } from "./config/shown-config.ts";
-import { makeDataDirectory } from "./data-directory.ts";
+import { enterDataDirectory, owningMachine } from "./data-owner.ts";
 import { openDrivers } from "./drivers.ts";
 import { withFullDisk } from "./full-disk.ts";
 import { createHostProbe } from "./host.ts";
@@ -72,8 +72,8 @@ const stopDeadlineMs = 5_000;
 /**
  * Builds and starts one node, in order: data, store, identity, keeper, engine, REST. If a step
  * fails, the earlier ones are stopped. Nothing is started if a port is taken.
- * @throws CONFIG_INVALID, STORE_LOCKED, STORE_NEWER, STORE_UNREADABLE, PORT_TAKEN, CLUSTER_FOREIGN,
- * STORE_UNAVAILABLE if the disk is full
+ * @throws CONFIG_INVALID, STORE_FOREIGN, STORE_LOCKED, STORE_NEWER, STORE_UNREADABLE, PORT_TAKEN,
+ * CLUSTER_FOREIGN, STORE_UNAVAILABLE if the disk is full
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const resolved = resolveConfig(options);
@@ -191,12 +191,13 @@ interface OpenPorts {
 /** Opens the data directory and creates the adapters. */
 async function openPorts(
   config: NodeConfig,
-  { environment, temporary }: NodeOptions,
+  options: NodeOptions,
   { taskUser }: LocalUsers,
   stops: Stops,
 ): Promise<OpenPorts> {
   const { dataDirectory } = config;
-  await makeDataDirectory(dataDirectory);
+  const { environment, temporary } = options;
+  const onLocked = await enterDataDirectory(dataDirectory, owningMachine(options));
   const clock = createSystemClock();
   const log = createPinoLog({ level: "info" });
   for (const note of config.notes) log.info(note);
@@ -207,6 +208,7 @@ async function openPorts(
   const queues = createQueues(log, config, plugins);
   const store = await openStore({ log, clock, metrics }, config, plugins);
   stops.push(() => store.close());
+  await onLocked();
   const user = await admitTaskUser(log, dataDirectory, taskUser);
   const home = { ...config, isTemporary: temporary !== undefined };
   const { cluster, nodeId, privateKey } = await claimMembership({ clock, log, store }, home);

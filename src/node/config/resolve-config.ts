@@ -35,7 +35,7 @@ type Environment = NodeOptions["environment"];
  */
 export function resolveConfig(
   { flags, environment }: NodeOptions,
-  machine: Machine = thisMachine(),
+  machine: Machine = readMachine(),
 ): NodeConfig {
   const here = machine.currentDirectory;
   const notes: string[] = [];
@@ -59,7 +59,7 @@ export function resolveConfig(
   );
 }
 
-function thisMachine(): Machine {
+function readMachine(): Machine {
   return {
     hostName: hostname(),
     cpuCount: availableParallelism(),
