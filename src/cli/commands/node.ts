@@ -7,11 +7,15 @@ import { nodeFlags, readNodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readTemporaryFlags, temporaryFlags } from "../flags/temporary-flags.ts";
 import { renderFarewell, renderGreeting } from "../present/greeting.ts";
+import { openErrorFile } from "../terminal/error-file.ts";
 import { isUnderNohup } from "../terminal/hangup.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { onStopSignals, type StopSignal } from "../terminal/stop-signals.ts";
 import { interruptedExitCode, say } from "../terminal/terminal.ts";
+
+/** Reports the error that ends the node, and returns the exit code. */
+type Report = (error: unknown) => number;
 
 export class Node extends Command {
   static override summary = "Start a node in the foreground.";
@@ -36,6 +40,19 @@ export class Node extends Command {
   };
 
   async run(): Promise<void> {
+    const keepError = openErrorFile();
+    try {
+      await this.start((error) => {
+        keepError(error);
+        return reportFailure(error);
+      });
+    } catch (error) {
+      keepError(error);
+      throw error;
+    }
+  }
+
+  private async start(report: Report): Promise<void> {
     const { flags } = await this.parse(Node);
     assertLinux();
     forgetMallocSetting();
@@ -43,8 +60,8 @@ export class Node extends Command {
     const temporary = readTemporaryFlags(flags);
     const { startNode } = await import("../../node/start.ts");
     const node = await startNode({ flags: given, temporary, environment: process.env });
-    if (node.temporary === undefined) supervise(node);
-    else superviseTemporary(node.temporary);
+    if (node.temporary === undefined) supervise(node, report);
+    else superviseTemporary(node.temporary, report);
     const { HOME } = process.env;
     process.stdout.write(renderGreeting(node.greeting, readScreen(process.env), HOME));
     // Otherwise Node.js holds the cache in memory until the process exits.
@@ -68,28 +85,28 @@ function forgetMallocSetting(): void {
   if (env["MALLOC_MMAP_THRESHOLD_"] === "131072") delete env["MALLOC_MMAP_THRESHOLD_"];
 }
 
-function supervise(node: RunningNode): void {
+function supervise(node: RunningNode, report: Report): void {
   stopOnSignals(() => {
     say(renderFarewell(node.runningTasks(), node.stopsTasks));
     node.stop().then(
       () => process.exit(0),
-      (error: unknown) => process.exit(reportFailure(error)),
+      (error: unknown) => process.exit(report(error)),
     );
   });
   void node.over.then(async (reason) => {
-    const code = reportFailure(reason);
+    const code = report(reason);
     await node.stop();
     process.exit(code);
   });
 }
 
-function superviseTemporary({ terminate, ended }: TemporaryNode): void {
+function superviseTemporary({ terminate, ended }: TemporaryNode, report: Report): void {
   // A batch system and the job's script may each send TERM, so only Ctrl-C can hurry the node.
   process.on("SIGTERM", terminate);
   stopOnSignals(terminate, ["SIGINT"]);
   ended.then(say).then(
     () => process.exit(0),
-    (error: unknown) => process.exit(reportFailure(error)),
+    (error: unknown) => process.exit(report(error)),
   );
 }
 
