@@ -51,6 +51,7 @@ import { openLocalPolicy } from "./local/local-policy.ts";
 import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
 import { admitTaskUser } from "./local/task-user.ts";
 import { createLoadProbe } from "./machine-load.ts";
+import { ownBuild, readInstallation } from "./own-build.ts";
 import { createPlugins } from "./plugins.ts";
 import { createQueues, type Queues } from "./plugins/queues.ts";
 import { keeperEntry, packRunner } from "./programs.ts";
@@ -134,6 +135,8 @@ async function build(
     packRunner: packRunner(environment["LD_LIBRARY_PATH"]),
     features: supportedFeatures,
     version: versionInfo,
+    build: ownBuild(),
+    installation: () => readInstallation(config.dataDirectory),
     config: { ...shownConfig(config), userId: users.nodeUserId },
     joinToken: () => joinToken(withKeyring(cluster, ports.keyring.read()), network.addresses()),
     seeds: cluster.seeds,

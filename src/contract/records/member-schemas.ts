@@ -42,6 +42,12 @@ const member = Type.Object({
   allocations: Type.Optional(Type.Immutable(Type.Array(allocation))),
   syncing: Type.Boolean(),
   version: text,
+  build: Type.Optional(
+    Type.Object({ commit: Type.Union([text, Type.Null()]), arch: text, hash: Type.Optional(text) }),
+  ),
+  installation: Type.Optional(
+    Type.Object({ machine: text, destination: Type.Optional(text), previous: Type.Optional(text) }),
+  ),
   results: Type.Optional(text),
   // Store unavailable: the node cannot persist anything right now.
   storeless: Type.Optional(Type.Boolean()),

@@ -61,6 +61,24 @@ const Allocation = Type.Object({
 });
 
 /** A cluster member, as seen by the node that serves the request. */
+const Build = Type.Object(
+  {
+    commit: Type.Union([Type.String({ examples: ["86e1f862"] }), Type.Null()]),
+    arch: Type.String({ examples: ["x64"] }),
+    hash: Type.Optional(Type.String({ description: "Of its release archive, if it has one." })),
+  },
+  { description: "The program that it runs. Older nodes omit it." },
+);
+
+const Installation = Type.Object(
+  {
+    machine: Type.String({ description: "A hash that identifies its machine." }),
+    destination: Type.Optional(Type.String({ description: "How ssh reaches it." })),
+    previous: Type.Optional(Type.String({ description: "The build that a rollback returns to." })),
+  },
+  { description: "Present if `blanket add` manages it. A restricted token does not see it." },
+);
+
 export const Node = Type.Object(
   {
     id: Type.String({ description: "The libp2p peer id.", examples: [peerId] }),
@@ -160,6 +178,8 @@ export const Node = Type.Object(
     enforcement: Type.Optional(Enforcement),
     addresses: Type.Array(Type.String({ examples: ["/ip4/192.168.1.20/tcp/8774"] })),
     version: Type.String({ examples: ["0.1.0"] }),
+    build: Type.Optional(Build),
+    installation: Type.Optional(Installation),
     features: Type.Array(Type.String(), {
       description: "Features that tasks can require, and that this node supports.",
       examples: [[]],

@@ -22,6 +22,8 @@ export const clusterLimits = {
   memberTypesMax: 250,
   /** Worker groups that a node advertises, oldest first; limited for the same reason. */
   memberGroupsBytesMax: 16 * 1024,
+  /** Characters of a build's name or an ssh destination. A host name has at most 253. */
+  memberTextMax: 320,
   /** Fenced task types that a node advertises. It avoids the others too. */
   memberFencesMax: 32,
   /** Failing task types that a node tracks. It forgets the least recent one. */

@@ -5,6 +5,7 @@ import type { Hash, NodeId } from "../ids.ts";
 import type { AnnouncedEnforcement } from "../resources/enforcement.ts";
 import type { Resources } from "../resources/resources.ts";
 import type { Occupancy, Room } from "../resources/room.ts";
+import type { Build, Installation } from "./build.ts";
 
 /** The workers of one node that have the same tags. */
 export interface MemberGroup {
@@ -55,6 +56,10 @@ export interface Member {
   readonly syncing: boolean;
   /** The Blanket version. */
   readonly version: string;
+  /** Older nodes omit it. */
+  readonly build?: Build;
+  /** Set if `blanket add` manages it. */
+  readonly installation?: Installation;
   /** Absolute path of the directory in which its tasks run. Older nodes omit it. */
   readonly results?: string;
   /** The node's store is unavailable, so it cannot even record outcomes. Older nodes omit it. */

@@ -3,6 +3,7 @@ import type { DriverView } from "../driver/offer.ts";
 import type { AutoSlots, FenceView } from "../health/status.ts";
 import type { AnnouncedEnforcement } from "../resources/enforcement.ts";
 import type { ResourcesView } from "../resources/resources.ts";
+import type { Build, Installation } from "./build.ts";
 import type { Evidence } from "./evidence.ts";
 
 export const nodeStates = ["alive", "suspect", "dead", "left"] as const;
@@ -61,6 +62,10 @@ export interface NodeView {
   readonly drivers?: readonly DriverView[];
   readonly addresses: readonly string[];
   readonly version: string;
+  /** Older nodes omit it. */
+  readonly build?: Build;
+  /** Present if `blanket add` manages it. A restricted token does not see it. */
+  readonly installation?: Installation;
   readonly features: readonly string[];
   /** The number of times the node has started. */
   readonly boot: number;

@@ -3,6 +3,7 @@ import { type DriverOffer, toDriverView } from "../../core/driver/offer.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { toFenceView, withheldSlots } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { buildFields } from "../../core/membership/build.ts";
 import { type Member, roomOfMember } from "../../core/membership/member.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { EvacuationProgress } from "../../core/membership/removal.ts";
@@ -248,6 +249,7 @@ function localView({ ports, options, session, workers }: NodeApiDeps): NodeView 
     types: Object.fromEntries(valid.map(({ name, digest }) => [name, digest])),
     addresses: ports.network.addresses(),
     version: options.version.version,
+    ...buildFields(options.build, options.installation?.()),
     features: options.features,
     boot: session.boot,
     lastSeenAt: rfc3339(ports.clock.now()),
@@ -325,6 +327,7 @@ function peerView(deps: NodeApiDeps, seen: SeenMember): NodeView {
     types: member.types,
     addresses: member.addresses,
     version: member.version,
+    ...buildFields(member.build, member.installation),
     features: member.features ?? [],
     boot: member.boot,
     lastSeenAt: timeOf(lastHeardAt ?? statusSince),

@@ -1,6 +1,7 @@
 import type { Allocation } from "../../core/allocation/allocation.ts";
 import type { MachineLoad } from "../../core/health/slot-controller.ts";
 import type { Hash, NodeId } from "../../core/ids.ts";
+import type { Build, Installation } from "../../core/membership/build.ts";
 import type { TemporarySettings } from "../../core/membership/temporary.ts";
 import type { ChannelConfig } from "../../core/notify/channel.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
@@ -104,6 +105,9 @@ export interface EngineOptions {
   /** The command that runs the items of a pack, and the variables that it needs for itself. */
   readonly packRunner: Pick<RunRequest, "argv" | "environment">;
   readonly version: VersionInfo;
+  readonly build?: Build;
+  /** Undefined unless `blanket add` manages the node. It may change while the node runs. */
+  readonly installation?: () => Installation | undefined;
   /** Returns the token with which another machine can join this cluster. */
   readonly joinToken: () => string;
   /** Effective configuration for `/config/`, secrets already masked. */

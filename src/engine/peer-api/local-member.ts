@@ -1,4 +1,5 @@
 import { limits } from "../../core/limits.ts";
+import { buildFields } from "../../core/membership/build.ts";
 import type { Vitals } from "../../core/membership/member.ts";
 import type { MemberFacts } from "../../core/membership/state.ts";
 import { channelKinds } from "../../core/notify/channel.ts";
@@ -71,6 +72,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         ...(session.absentDirectories && { absentDirectories: session.absentDirectories }),
         ...(session.autoSlots && { autoSlots: session.autoSlots }),
         features: options.features,
+        ...buildFields(options.build, options.installation?.()),
         ...(options.confinesTasks && { confinesTasks: true }),
         ...(options.capacity && { capacity: options.capacity.amounts }),
         ...(enforcement && { enforcement }),

@@ -114,7 +114,8 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
       return api.type(name);
     },
     async nodes() {
-      return (await api.nodes()).map((node) => ({
+      // An ssh destination names an account.
+      return (await api.nodes()).map(({ installation: _hidden, ...node }) => ({
         ...node,
         types: Object.fromEntries(
           Object.entries(node.types).filter(([name]) => types.includes(name)),
