@@ -35,7 +35,7 @@ export class Service extends Command {
   static override summary = "Install a systemd service that runs a node.";
   static override description = [
     "Writes the unit for this installation to /etc/systemd/system/blanket.service, or with --user to ~/.config/systemd/user/blanket.service. It does not run systemctl; it prints the commands that start the service.",
-    "The unit records the data directory, the config file and your current PATH. It sets local_access to owner, unless the config file sets that key. Put all other node settings in the config file. See docs/install.md#as-a-systemd-service.",
+    "The unit records the data directory, the config file, your current PATH, and other variables that the node uses, such as GPU masks and proxies. It sets local_access to owner, unless the config file sets that key. Put all other node settings in the config file. See docs/install.md#as-a-systemd-service.",
   ].join("\n\n");
   static override usage = "service install";
   static override examples = [

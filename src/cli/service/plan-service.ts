@@ -9,6 +9,7 @@ import { defaultDataDirectory, userConfigDirectory, type Places } from "../../co
 import { readPath } from "../../config/read-setting.ts";
 import { orUndefined } from "../../core/errors.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
+import { inheritedVariables } from "./inherited-variables.ts";
 import { findDenied, permissions } from "./permissions.ts";
 import { stateDirectory, type Service } from "./unit-file.ts";
 
@@ -46,12 +47,12 @@ export async function planService(
     systemDirectory: "/etc",
     userId: process.getuid?.(),
   };
-  const { hasTaskUser, ...settings } = {
+  const { hasTaskUser, leftOut, ...settings } = {
     launcher: join(directory, "bin/blanket"),
     searchPath: searchPath(environment),
     ...findFiles(options, environment, places),
   };
-  const warnings = ignoredVariables(environment);
+  const warnings = [...ignoredVariables(environment), ...leftOut];
   if (options.isUser) {
     const unitPath = join(userConfigDirectory(environment, places), "systemd/user/blanket.service");
     const service = { ...settings, account: undefined };
@@ -83,7 +84,11 @@ function findFiles(options: ServiceOptions, environment: Environment, places: Pl
     : `${stateDirectory}/data`;
   // BLANKET_DATA in the unit would override the config file.
   const implicit = file?.values["data"] === undefined ? fallback : undefined;
+  const settings = file?.values ?? {};
+  const { inherited, warnings } = inheritedVariables({ ...options, environment, settings });
   return {
+    inherited,
+    leftOut: warnings,
     configFile: file?.path,
     localAccess: file?.values["local_access"] === undefined ? ("owner" as const) : undefined,
     hasTaskUser: file?.values["task_user"] !== undefined,

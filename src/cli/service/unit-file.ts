@@ -12,6 +12,8 @@ export interface Service {
   readonly configFile: string | undefined;
   /** Undefined if the config file sets it. */
   readonly localAccess: "owner" | undefined;
+  /** The variables of other programs that the node uses, such as a GPU mask. None is secret. */
+  readonly inherited: Readonly<Record<string, string>>;
 }
 
 /** systemd creates this directory for the system service, because of `StateDirectory=`. */
@@ -33,6 +35,7 @@ const releaseControllers = [
 export function variablesOf(service: Service): Readonly<Record<string, string>> {
   const { searchPath, dataDirectory, configFile, localAccess } = service;
   return {
+    ...service.inherited,
     PATH: searchPath.join(":"),
     ...(dataDirectory && { BLANKET_DATA: dataDirectory }),
     ...(configFile && { BLANKET_CONFIG: configFile }),
