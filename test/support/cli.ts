@@ -1,4 +1,4 @@
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 
@@ -37,25 +37,23 @@ export interface Cli {
   sleeping(): Promise<string>;
 }
 
+/** Collects the output of a process. */
+export function observe(child: ChildProcessWithoutNullStreams): Started {
+  let out = "";
+  let err = "";
+  child.stdout.setEncoding("utf8").on("data", (chunk: string) => (out += chunk));
+  child.stderr.setEncoding("utf8").on("data", (chunk: string) => (err += chunk));
+  const ended = once(child, "close").then(([code]) => ({ code: code as number | null, out, err }));
+  return { child, ended, out: () => out };
+}
+
 export function createCli(url: string): Cli {
   function start(
     args: readonly string[],
     environment: Readonly<Record<string, string>> = {},
   ): Started {
-    const child = spawn(launcher, args, {
-      env: { ...process.env, BLANKET_URL: url, ...environment },
-      stdio: ["pipe", "pipe", "pipe"],
-    });
-    let out = "";
-    let err = "";
-    child.stdout.setEncoding("utf8").on("data", (chunk: string) => (out += chunk));
-    child.stderr.setEncoding("utf8").on("data", (chunk: string) => (err += chunk));
-    const ended = once(child, "close").then(([code]) => ({
-      code: code as number | null,
-      out,
-      err,
-    }));
-    return { child, ended, out: () => out };
+    const env = { ...process.env, BLANKET_URL: url, ...environment };
+    return observe(spawn(launcher, args, { env }));
   }
 
   function blanket(...args: readonly string[]): Promise<Ended> {

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 
 import { orUndefined } from "../../../src/core/errors.ts";
 import { isFinal, taskStates } from "../../../src/core/task/state.ts";
-import { launcher } from "../cli.ts";
+import { type Ended, launcher, type Started } from "../cli.ts";
 import type { Host } from "./network.ts";
 import { processesOf } from "./processes-of.ts";
 
@@ -19,17 +19,61 @@ interface HostLogs {
   readonly host: Host;
   /** Glob patterns. */
   readonly logs: readonly string[];
+  /** The directory of its journal, if it has systemd. */
+  readonly journal?: string;
 }
 
+export interface HangWatch {
+  /** Closes the command's stdin and waits for it. A hang rejects with a report. */
+  ended(words: readonly string[], command: Started): Promise<Ended>;
+  /** Call it after each test, because `eventually` would take a hang for one failed look. */
+  throwIfHung(this: void): void;
+}
+
+/** The slowest command installs two hosts. A test has 600 s, and must live to report a hang. */
+const hungAfterMs = 300_000;
 /** Limits each command that gathers facts, because it may hang for the same reason. */
 const lookMsMax = 15_000;
 const logLines = 20;
+const journalLines = 60;
 
-/**
- * The first four lines suit CI's summary, which prints only those, with 300 characters of each.
- * The first host's node is asked about tasks, with the variables of `env`.
- */
-export function describeHang(
+/** The first host's node is asked about tasks, with the variables of `env`. */
+export function watchHangs(hosts: readonly HostLogs[], env: NodeJS.ProcessEnv): HangWatch {
+  const hangs: Error[] = [];
+  return {
+    ended: (words, { child, ended }) =>
+      new Promise((resolve, reject) => {
+        child.stdin?.end();
+        let output = "";
+        for (const stream of [child.stdout, child.stderr])
+          stream?.on("data", (chunk: string) => (output += chunk));
+        const timer = setTimeout(() => {
+          const hang = new Error(describeHang({ words, child, output }, hosts, env));
+          hangs.push(hang);
+          reject(hang);
+          child.kill("SIGKILL");
+        }, hungAfterMs).unref();
+        ended.finally(() => clearTimeout(timer)).then(resolve, reject);
+      }),
+    throwIfHung() {
+      const [first] = hangs.splice(0);
+      if (first !== undefined) throw first;
+    },
+  };
+}
+
+/** The last lines of the journal in a directory, without those about each login. */
+export function journalOf(directory: string): string {
+  const lines = look("journalctl", ["--directory", directory, "--lines=2000"]).split("\n");
+  const isAboutLogin = /sshd\[\d+\]: (?:Accepted|Received|Disconnected|pam_)|\b[sS]ession[ -]c?\d/;
+  return lines
+    .filter((line) => !isAboutLogin.test(line))
+    .slice(-journalLines)
+    .join("\n");
+}
+
+/** The first four lines suit CI's summary, which prints only 300 characters of each. */
+function describeHang(
   { words, child, output }: HungCommand,
   hosts: readonly HostLogs[],
   env: NodeJS.ProcessEnv,
@@ -54,6 +98,9 @@ export function describeHang(
     section("nodes", blanket("ls", "nodes")),
     ...processes.map(({ host, list }) => section(`processes of ${host.name}`, list)),
     ...globSync(hosts.flatMap(({ logs }) => logs)).map((path) => section(path, tailOf(path))),
+    ...hosts.flatMap(({ host, journal }) =>
+      journal === undefined ? [] : [section(`journal of ${host.name}`, journalOf(journal))],
+    ),
   ].join("\n");
 }
 

@@ -1,23 +1,21 @@
-import { execFile, execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import {
-  appendFileSync,
   closeSync,
+  existsSync,
   mkdirSync,
   openSync,
   readFileSync,
+  rmSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 
-import { type Ended, launcher } from "../cli.ts";
+import { launcher, observe } from "../cli.ts";
 import { eventually } from "../eventually.ts";
 import { testTool } from "../test-tools.ts";
-import { describeHang } from "./describe-hang.ts";
+import { watchHangs } from "./describe-hang.ts";
 import { type Host, startHostNetwork } from "./network.ts";
-
-/** The slowest command installs two hosts. A test has 600 s, and must live to report a hang. */
-const hungAfterMs = 300_000;
 
 /** Gives a host its own processes, accounts and files, with no Node.js, and starts sshd there. */
 const bareMachine = `
@@ -77,29 +75,9 @@ export async function startSshHosts(directory: string, names: readonly string[])
     }),
   ];
 
-  const hangs: Error[] = [];
-  const onRabbit = (...words: readonly string[]): Promise<Ended> =>
-    new Promise((resolve, reject) => {
-      const child = execFile(
-        "nsenter",
-        [...rabbit.enter, ...words],
-        { env },
-        (_error, out, err) => {
-          clearTimeout(timer);
-          resolve({ code: child.exitCode, out, err });
-        },
-      );
-      child.stdin?.end();
-      let output = "";
-      for (const stream of [child.stdout, child.stderr])
-        stream?.on("data", (chunk: string) => (output += chunk));
-      const timer = setTimeout(() => {
-        const hang = new Error(describeHang({ words, child, output }, nodes, env));
-        hangs.push(hang);
-        reject(hang);
-        child.kill("SIGKILL");
-      }, hungAfterMs).unref();
-    });
+  const hangs = watchHangs(nodes, env);
+  const onRabbit = (...words: readonly string[]) =>
+    hangs.ended(words, observe(spawn("nsenter", [...rabbit.enter, ...words], { env })));
   const blanket = (...words: readonly string[]) => onRabbit(launcher, ...words);
   /** Returns the output of a command that must succeed. */
   async function on(host: string, command: string): Promise<string> {
@@ -113,24 +91,39 @@ export async function startSshHosts(directory: string, names: readonly string[])
     network,
     on,
     blanket,
-    /** Call it after each test, because `eventually` would take a hang for one failed look. */
-    throwIfHung(): void {
-      const [first] = hangs.splice(0);
-      if (first !== undefined) throw first;
-    },
+    throwIfHung: hangs.throwIfHung,
     /** For `add`, `upgrade` and `uninstall`. */
     overSsh: (...words: readonly string[]) => blanket(...words, "--ssh", ssh.join(" ")),
   };
 }
 
-/** The archive of another build, whose node runs `code` as it loads. Its tree stays beside it. */
-export function archiveWith(directory: string, build: string, code: string): string {
-  const [tree, path] = [join(directory, build), join(directory, `${build}.tar.gz`)];
-  execFileSync(process.execPath, ["scripts/release/main.ts", "--tree", tree]);
-  const release = JSON.parse(readFileSync(join(tree, "release.json"), "utf8"));
-  writeFileSync(join(tree, "release.json"), JSON.stringify({ ...release, build }));
-  appendFileSync(join(tree, "dist/node/start.js"), code);
-  // Without compression, which is slow here and much slower in QEMU.
+/** Replaces fields of release.json. A field that is undefined is left out. */
+export type ReleaseFields = Readonly<Record<string, unknown>>;
+
+/**
+ * The archive of another build, whose node runs `code` as it loads. Its tree stays beside it. Only
+ * the first archive in a directory builds the checkout's tree; the others link to its files.
+ */
+export function archiveWith(
+  directory: string,
+  build: string,
+  code: string,
+  fields: ReleaseFields = {},
+): string {
+  const original = join(directory, ".tree");
+  if (!existsSync(original))
+    execFileSync(process.execPath, ["scripts/release/main.ts", "--tree", original]);
+  const tree = join(directory, build);
+  execFileSync("cp", ["--archive", "--link", "--no-target-directory", original, tree]);
+  function change(file: string, changed: (text: string) => string): void {
+    // Writing through the link would change the original too.
+    rmSync(join(tree, file));
+    writeFileSync(join(tree, file), changed(readFileSync(join(original, file), "utf8")));
+  }
+  change("release.json", (text) => JSON.stringify({ ...JSON.parse(text), build, ...fields }));
+  change("dist/node/start.js", (text) => text + code);
+  const path = `${tree}.tar.gz`;
+  // Without compression, which is slow.
   const tar = execFileSync("tar", ["-cf", "-", "-C", directory, build], { maxBuffer: Infinity });
   writeFileSync(path, gzipSync(tar, { level: 0 }));
   return path;
