@@ -4,6 +4,8 @@
  *
  * Tests may assume Node.js, npm, a POSIX shell, the POSIX utilities and coreutils.
  */
+import { globSync } from "node:fs";
+
 import { beforeAll, TestRunner } from "vitest";
 
 import { canMount } from "./can-mount.ts";
@@ -20,11 +22,19 @@ declare module "vitest" {
 /** Skips if one of the programs is missing. CI must have them all, so there it fails instead. */
 export function needs(...programs: readonly string[]): void {
   const missing = programs.filter((program) => findProgram(program) === undefined);
-  if (missing.length === 0) return;
-  const reason = `needs ${missing.join(", ")}`;
+  if (missing.length > 0) lacks(missing.join(", "), " on the PATH");
+}
+
+/** Like `needs`, for a package that has no program. */
+export function needsFile(pattern: string): void {
+  if (globSync(pattern).length === 0) lacks(pattern, "");
+}
+
+function lacks(what: string, where: string): void {
+  const reason = `needs ${what}`;
   if (!process.env["CI"]) return skipUnless(false, reason);
   const fail = () => {
-    throw new Error(`this test ${reason} on the PATH, and CI must not skip it`);
+    throw new Error(`this test ${reason}${where}, and CI must not skip it`);
   };
   if (TestRunner.getCurrentTest() === undefined) beforeAll(fail);
   else fail();

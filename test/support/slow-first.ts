@@ -10,7 +10,7 @@ const slowFiles = [
   /\/e2e\/(?:cluster|cli\/commands\.|keeper\/|node-(?:stop|restart)\.)/,
   /\/e2e\/(?:printed-commands|tutorial|home|cli\/(?:cluster|export-import|many|tasks))\./,
   /\/heavy\/(?:package|cluster-rotation|kill-keeper|kill-daemon)\./,
-  /\/faults\/(?:install|stuck-schedules)\./,
+  /\/faults\/(?:install|machines|stuck-schedules)\./,
   /\/compat\/(?:rolling-upgrade|work-in-flight|surface\/command-line)\./,
 ];
 
