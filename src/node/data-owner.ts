@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { existsSync, statfsSync } from "node:fs";
 import { link, open, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
 
 import { unusable } from "../adapters/identity-libp2p/data-file.ts";
 import {
@@ -45,9 +46,11 @@ export async function enterDataDirectory(
   machine: MachineIdentity | undefined,
 ): Promise<() => Promise<void>> {
   const claim = async () => machine && claimData(path, machine);
+  // Checked first, because a machine that starts at the same time writes its record before these.
+  const isUsed = existsSync(join(path, "store")) || existsSync(clusterFilePath(path));
   if (machine) assertOwnData(path, machine);
   await makeDataDirectory(path);
-  if (!existsSync(clusterFilePath(path))) await claim();
+  if (!isUsed) await claim();
   return claim;
 }
 

@@ -9,7 +9,14 @@
  */
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer as createHttpServer } from "node:http";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { join } from "node:path";
@@ -79,6 +86,37 @@ describe("an address", () => {
     const foreign = await cli.blanket("node", "--data", data, "--http", "192.0.2.1:9");
     expectFailed(foreign, 2, "cannot listen on 192.0.2.1:9");
     expect(existsSync(data)).toBe(false);
+  });
+});
+
+describe("BLANKET_ERROR_FILE", () => {
+  it("gets the error of a start, and may be unwritable", async () => {
+    const file = join(await tempDirectory(), "error");
+    const refused = (BLANKET_ERROR_FILE: string) =>
+      cli.start(["node", "--slots", "many"], { BLANKET_ERROR_FILE }).ended;
+    const ended = await refused(file);
+    expectFailed(ended, 2, "--slots");
+    expect(`blanket: ${readFileSync(file, "utf8")}`).toBe(ended.err);
+    expect(await refused(join(file, "below"))).toEqual(ended);
+  });
+
+  it("gets a later crash as one line, and reaches no task", async () => {
+    const directory = await tempDirectory();
+    const file = join(directory, "error");
+    const crash = join(directory, "crash.cjs");
+    writeFileSync(crash, 'process.on("SIGUSR2", async () => { throw new Error("a\\nb"); });');
+    const environment = {
+      BLANKET_ERROR_FILE: file,
+      BLANKET_PASS_ENVIRONMENT: "BLANKET_ERROR_*",
+      NODE_OPTIONS: `--require ${crash}`,
+    };
+    const own = await startTestNode({ environment });
+    onTestFinished(() => own.dispose());
+    const { id } = await own.submit(bashTask('test -z "$BLANKET_ERROR_FILE"'));
+    expect(await own.reaches(id, "SUCCESS", "ERROR")).toMatchObject({ state: "SUCCESS" });
+    own.process.kill("SIGUSR2");
+    expect(await once(own.process, "exit")).toEqual([1, null]);
+    expect(readFileSync(file, "utf8")).toBe("Error: a b\n");
   });
 });
 

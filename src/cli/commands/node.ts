@@ -25,7 +25,7 @@ export class Node extends Command {
     "--join also accepts a member's address, as HOST:PORT or a multiaddr. In that case, provide the cluster secret (64 hex digits) with --secret-file, $BLANKET_SECRET or the config file.",
     "Ctrl-C, SIGTERM or SIGHUP shuts the node down gracefully. Its tasks keep running unless you pass --stop-tasks. A second Ctrl-C or SIGTERM exits immediately. Under nohup, the node ignores SIGHUP.",
     "With --temporary, the node only lends its slots to a cluster, and leaves by itself. It uses free ports and a new data directory, which it removes. See docs/clusters.md#temporary-nodes.",
-    "The node exits with code 2 if its port or data directory is in use, or if a live member of the cluster has the same name. It exits with code 5 if its data directory holds tasks from another cluster, or if the cluster already has 512 members. If its disk is full, it exits with code 1.",
+    "The node exits with code 2 if its port or data directory is in use, if that directory belongs to another machine, or if a live member of the cluster has the same name. It exits with code 5 if its data directory holds tasks from another cluster, or if the cluster already has 512 members. If its disk is full, it exits with code 1.",
   ].join("\n\n");
   static override examples = [
     "blanket node",
