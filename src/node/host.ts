@@ -2,6 +2,7 @@ import { readFileSync, statfsSync } from "node:fs";
 import { loadavg, userInfo } from "node:os";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 
+import { networkFileSystemOf } from "../config/machine.ts";
 import { orUndefined } from "../core/errors.ts";
 import type { HostStatus } from "../ports/control/status.ts";
 
@@ -21,6 +22,7 @@ const diskMs = 5_000;
 
 export function createHostProbe(dataDirectory: string, taskUser = ownUser()): HostProbe {
   const openFilesMax = readOpenFilesMax();
+  const networkFileSystem = networkFileSystemOf(dataDirectory);
   const delays = monitorEventLoopDelay({ resolution: sampleEveryMs });
   delays.enable();
   let windowFrom = performance.now();
@@ -50,6 +52,7 @@ export function createHostProbe(dataDirectory: string, taskUser = ownUser()): Ho
         loopDelayMs,
         load: loadavg().map(hundredths),
         ...disk,
+        ...(networkFileSystem && { networkFileSystem }),
         openFilesMax,
         taskUser,
       };

@@ -33,6 +33,7 @@ import type { EnginePorts } from "../engine/base/ports.ts";
 import { createEngine, type Engine } from "../engine/engine.ts";
 import type { VersionInfo } from "../ports/control/status.ts";
 import type { Types } from "../ports/types.ts";
+import { networkDataText } from "../present/installation.ts";
 import { startApplying } from "./apply-directory.ts";
 import { baseEnvironment } from "./base-environment.ts";
 import { detectTags } from "./capabilities.ts";
@@ -44,7 +45,7 @@ import { shownConfig } from "./config/shown-config.ts";
 import { enterDataDirectory, owningMachine } from "./data-owner.ts";
 import { openDrivers } from "./drivers.ts";
 import { withFullDisk } from "./full-disk.ts";
-import { createHostProbe } from "./host.ts";
+import { createHostProbe, type HostProbe } from "./host.ts";
 import { claimIdentity } from "./identity.ts";
 import { keepAlive } from "./keep-alive.ts";
 import { openLocalPolicy } from "./local/local-policy.ts";
@@ -205,8 +206,7 @@ async function openPorts(
   const log = createPinoLog({ level: "info" });
   for (const note of config.notes) log.info(note);
   const metrics = createPrometheusMetrics();
-  const host = createHostProbe(dataDirectory, taskUser?.name);
-  stops.push(async () => host.stop());
+  const host = probeHost(log, config, taskUser?.name, stops);
   const plugins = createPlugins(log, config, environment);
   const queues = createQueues(log, config, plugins);
   const store = await openStore({ log, clock, metrics }, config, plugins);
@@ -261,6 +261,19 @@ async function openPorts(
     machineLoad: createLoadProbe(),
   };
   return { nodeId, cluster, ports, queues };
+}
+
+function probeHost(
+  log: EnginePorts["log"],
+  { dataDirectory, name }: NodeConfig,
+  taskUser: string | undefined,
+  stops: Stops,
+): HostProbe {
+  const host = createHostProbe(dataDirectory, taskUser);
+  stops.push(async () => host.stop());
+  const { networkFileSystem } = host.read();
+  if (networkFileSystem) log.warn(networkDataText(name, networkFileSystem));
+  return host;
 }
 
 async function claimMembership(

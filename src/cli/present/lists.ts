@@ -3,6 +3,7 @@ import { tableOf } from "../../core/driver/choice.ts";
 import { keeperDriverName } from "../../core/driver/names.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { describeFence, describeLowered } from "../../core/health/status.ts";
+import { buildName } from "../../core/membership/build.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { fitOf } from "../../core/resources/room.ts";
 import { stepNamesOf, type TaskTypeView } from "../../core/task-type/type-view.ts";
@@ -13,6 +14,7 @@ import { countText } from "../../present/count.ts";
 import { driverProblems, driversText } from "../../present/drivers.ts";
 import { harmless } from "../../present/harmless.ts";
 import { isOutOfSync } from "../../present/health/nodes.ts";
+import { addedText } from "../../present/installation.ts";
 import { taskName } from "../../present/task-name.ts";
 import { age } from "../../present/times.ts";
 import { typeDifference } from "../../present/type-difference.ts";
@@ -202,11 +204,14 @@ export function renderNodes(nodes: readonly NodeView[], screen: ListScreen): str
       node.evidence,
       node.load.map((average) => average.toFixed(2)).join(" "),
       node.addresses.join(","),
+      buildName(node),
+      addedText(node) || "-",
     ),
     tagText(node.tags),
   ]);
   const agreement = unlessFitted("LAG", "EQUAL", "GAPS", "REFUSED");
-  const more = [...ifRoom("VERSION"), ...ifWide(screen, "EVIDENCE", "LOAD", "ADDRESSES")];
+  const wide = ifWide(screen, "EVIDENCE", "LOAD", "ADDRESSES", "BUILD", "ADDED");
+  const more = [...ifRoom("VERSION"), ...wide];
   const first = [
     "NAME",
     "STATE",

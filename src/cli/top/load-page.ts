@@ -2,12 +2,14 @@ import type { Client } from "../../client/client.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { describeFence } from "../../core/health/status.ts";
+import { buildName } from "../../core/membership/build.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { driverProblems, driversText } from "../../present/drivers.ts";
+import { addedText } from "../../present/installation.ts";
 import { autoSlotsText, enforcementText } from "../../present/node-limits.ts";
 import { nodeState } from "../present/lists.ts";
 import { reservedText } from "../present/node-resources.ts";
@@ -113,7 +115,8 @@ function nodeDetails(node: NodeView | undefined): Content {
     ...(enforcement ? [["limits", enforcementText(enforcement)]] : []),
     ...(autoSlots ? [["auto slots", autoSlotsText(autoSlots)]] : []),
     ["last seen", node.lastSeenAt],
-    ["version", node.version],
+    ["version", buildName(node)],
+    ["added", addedText(node) || "-"],
     ["load", node.load.map((average) => average.toFixed(2)).join(" ")],
     ["free disk", `${bytesText(disk.freeBytes)} of ${bytesText(disk.totalBytes)}`],
     ["round trip", rttMs === null ? "-" : `${rttMs.toFixed(1)}ms`],

@@ -60,6 +60,9 @@ const Status = Type.Object(
     loopDelayMs: Type.Object({ mean: Type.Number(), p99: Type.Number(), max: Type.Number() }),
     load: Type.Array(Type.Number()),
     disk: Disk,
+    networkFileSystem: Type.Optional(
+      Type.String({ description: "Set if the data directory is on one.", examples: ["NFS"] }),
+    ),
     openFilesMax: Type.Integer(),
     taskUser: Type.Optional(Type.String({ description: "The Unix user that runs tasks." })),
     node: Type.String({ description: "The node's name.", examples: ["rabbit"] }),

@@ -15,6 +15,8 @@ export interface HostStatus {
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number };
   /** Less than total minus free, which includes the blocks that the file system reserves. */
   readonly diskUsedBytes?: number;
+  /** Set if the data directory is on one, such as "NFS". */
+  readonly networkFileSystem?: string;
   /** The process's file descriptor limit, or 0 if it is unknown. */
   readonly openFilesMax: number;
   /** The Unix user that runs tasks. */

@@ -12,6 +12,7 @@ import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { unfinishedStates } from "../approvals.ts";
 import { counted } from "../count.ts";
+import { buildFindings } from "./builds.ts";
 import {
   approvalFindings,
   channelFindings,
@@ -61,6 +62,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
       ({ about }) => about !== "keeper" && about !== "disk",
     ),
     ...others.flatMap((node) => nodeFindings(node, status.node, now)),
+    ...buildFindings(nodes),
     ...live.map((node) => peerFinding(node, now)),
     ...typeFindings(facts.types, status.node, own?.tags ?? []),
     ...hookFindings(facts.hooks),

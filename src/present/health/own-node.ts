@@ -8,6 +8,7 @@ import {
   enforcementModes,
 } from "../../core/resources/enforcement.ts";
 import { counted, countText } from "../count.ts";
+import { networkDataText } from "../installation.ts";
 import { enforcementText } from "../node-limits.ts";
 import { unconfinedText } from "../owners.ts";
 import { findingOn } from "./finding.ts";
@@ -22,6 +23,7 @@ export interface OwnFacts {
     readonly node: string;
     readonly problems: readonly string[];
     readonly disk: NodeView["disk"];
+    readonly networkFileSystem?: string;
     readonly archiveBytes: number;
     readonly unusedUploads?: UnusedUploads;
     readonly unconfined?: readonly string[];
@@ -55,6 +57,7 @@ export function ownFindings(facts: OwnFacts): readonly Finding[] {
     keeperRule,
     finishingRule,
     limitRule,
+    fileSystemRule,
     filesRule,
     portRule,
     accessRule,
@@ -120,6 +123,12 @@ function limitRule({ status }: OwnFacts, finding: Build): readonly Finding[] {
     ? 'set it to "auto" to use cgroups'
     : "to get cgroups, use blanket service install (cgroup v2) or run the node as root (v1)";
   return [finding("note", "limits", `${text}; ${advice}`)];
+}
+
+function fileSystemRule({ status }: OwnFacts, finding: Build): readonly Finding[] {
+  const { node, networkFileSystem } = status;
+  if (networkFileSystem === undefined) return [];
+  return [finding("warning", "disk", networkDataText(node, networkFileSystem))];
 }
 
 function filesRule({ status: { node, openFilesMax } }: OwnFacts, finding: Build): Finding {

@@ -63,6 +63,15 @@ it("says how much space unused uploads take, and when they go", () => {
   expect(text).toContain("unused uploads take 2.6 GB and are deleted within 51m");
 });
 
+it("warns of another build, and of data on a network file system", () => {
+  const status = { ...sound.status, networkFileSystem: "NFS" };
+  const nodes = [rabbit, { ...otter, version: "0.0.1" }];
+  const text = renderFindings(examine({ ...sound, status, nodes }, now), { colour: false });
+  expect(text).toMatch(/otter runs 0\.0\.1, .*\(blanket upgrade\)/);
+  expect(text).toMatch(/rabbit is on NFS, .*--prefix DIR/);
+  expect(text).toMatch(/Needs attention: node, disk\.\n$/);
+});
+
 it("does not end with no problems while tasks are held", () => {
   const facts = { ...sound, status: { ...sound.status, tasks: { HELD: 2, RUNNING: 1 } } };
   const text = renderFindings(examine(facts, now), { colour: false });

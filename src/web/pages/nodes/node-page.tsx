@@ -1,7 +1,9 @@
+import { buildName } from "../../../core/membership/build.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
 import { connectionText } from "../../../present/connection.ts";
 import { driversText } from "../../../present/drivers.ts";
+import { addedText } from "../../../present/installation.ts";
 import { autoSlotsText, enforcementText } from "../../../present/node-limits.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTasks, type Query, useQuery } from "../../api/use-query.ts";
@@ -101,7 +103,8 @@ function Details(props: Parameters<typeof Gauges>[0]) {
       <Card title="Details">
         <Facts
           rows={[
-            ["Version", node.version],
+            ["Version", buildName(node)],
+            ["Added", addedText(node)],
             ["Drivers", driversText(node)],
             ["Status", isHere && [syncText(node), clockText(node)].filter(Boolean).join(", ")],
             [

@@ -90,6 +90,18 @@ describe("in a cluster", () => {
     });
   });
 
+  it("peers see a node's build and installation, and a restricted token only the build", async () => {
+    const build = { commit: null, arch: "x64" };
+    const installation = { machine: "m", destination: "ada@otter" };
+    const { rabbit, otter } = await startPair({ build, installation: () => installation });
+    for (const control of [rabbit, otter]) {
+      expect(await control.node("otter")).toMatchObject({ build, installation });
+      const shown = await control.restrictedTo(["fixed"]).nodes();
+      expect(shown.find(({ name }) => name === "otter")).toMatchObject({ build });
+      expect(JSON.stringify(shown)).not.toContain("ada@");
+    }
+  });
+
   it("a restricted token needs every live node to support it", async () => {
     const { rabbit, outcome } = await startPair({ features: [] });
     expect(
