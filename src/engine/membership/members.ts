@@ -178,6 +178,7 @@ export function createMembers(deps: MembersDeps): Members {
       return (named.find((seen) => isAlive(seen)) ?? named[0])?.member.id;
     },
     mayClaim() {
+      if (deps.membership()?.end === "retired") return false;
       const own = known(state).get(self)?.member;
       return own === undefined || (!own.cordoned && !own.syncing);
     },

@@ -144,6 +144,8 @@ function createListener(deps: ClusterDeps): NetworkListener {
         case "answer":
           return members.rpc.onResponse(from, message.call, message.answer);
         case "question":
+          // A removed node asks for records and votes until it has read the hello that tells it.
+          if (members.isRetired(from)) return;
           respond(from, message.call, message.question).catch((error: unknown) =>
             ports.log.error("could not send a response", { from, reason: errorMessage(error) }),
           );

@@ -227,10 +227,12 @@ async function run(state: State, peer: NodeId): Promise<void> {
 
 /**
  * A joining node drives its own sync, with one peer at a time. Otherwise every peer would walk its
- * whole trie and send it every record. If that sync fails, the next round tries again.
+ * whole trie and send it every record. If that sync fails, the next round tries again. A removed
+ * node, which connects until it is told, gets no records.
  */
 function shouldSkip(state: State, peer: NodeId): boolean {
   const { deps } = state;
+  if (deps.members.isRetired(peer)) return true;
   if (!deps.session.isSyncing) return deps.members.find(peer)?.member.syncing === true;
   return isPassedOver(state, peer) || isRunning(state);
 }
