@@ -30,6 +30,10 @@ export function recoveryRows(plan: Recovery): readonly (readonly [action: string
   return rows.flatMap(([count, action, what]) => (count > 0 ? [[action, what] as const] : []));
 }
 
+/** A removal rejects a node's identity, but anyone with the secret can create another. */
+export const secretWarning =
+  "A removed machine still has the cluster's secret. If you no longer trust it, run `blanket token rotate > join.token`.";
+
 function tasks({ count }: FateView): string {
   return counted(count, "task");
 }

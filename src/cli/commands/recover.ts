@@ -2,7 +2,7 @@ import type { Client } from "../../client/client.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { examine, readFacts } from "../../present/health/examine.ts";
-import { recoveryRows } from "../../present/recovery.ts";
+import { recoveryRows, secretWarning } from "../../present/recovery.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
@@ -51,6 +51,7 @@ export class Recover extends Command {
     const findings = examine(await readFacts(client), Date.now());
     if (flags.json) await print(asJson({ ...plan, remaining, doctor: findings.map(toResult) }));
     else await printColoured(`\n${renderFindings(findings, readScreen(process.env))}`);
+    if (plan.nodes.length > 0) say(secretWarning);
     if (remaining > 0)
       say(`${counted(remaining, "task")} not settled yet; run this command again.`);
     else if (plan.givenUp.count > 0)

@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { secretWarning } from "../../present/recovery.ts";
 import { changeFlags } from "../actions/change-tasks.ts";
 import { forEachId, taskChangesAtOnce } from "../actions/for-each-id.ts";
 import { confirmRemoval, removeNode } from "../actions/remove-nodes.ts";
@@ -15,7 +16,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { removedSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
-import { confirm, sayWarnings } from "../terminal/terminal.ts";
+import { confirm, say, sayWarnings } from "../terminal/terminal.ts";
 
 const rmFlags = {
   force: { kind: "switch", summary: "Also remove HELD tasks that cannot be cancelled." },
@@ -28,7 +29,7 @@ export class Rm extends Command {
     "Removing a task deletes its files and logs. Its uploads stay for up to an hour, unless the disk is short; `blanket doctor` shows their size. A running task is stopped first. Removing a group removes all its members.",
     "`rm type` takes the names of types that `blanket apply` stored. It also removes the schedules of their files, and names the waiting tasks and other schedules that still use them.",
     "`rm worker` takes worker ids. Each worker finishes its current task and then exits.",
-    "`rm node` takes node names. Use it only for machines that will never return: the cluster gives up on their running tasks and permanently rejects their identities. You must stop a live node before you can remove it. The command first reports any tasks that would be stranded or lose their files, and asks on a terminal. It returns once the other nodes have taken over the node's votes. To lose nothing, run `blanket drain NAME --evacuate` before you stop the node.",
+    "`rm node` takes node names. Use it only for machines that will never return: the cluster gives up on their running tasks and permanently rejects their identities. A removed node refuses to start until you run `blanket add HOST` or pass it --rejoin. You must stop a live node before you can remove it. The command first reports any tasks that would be stranded or lose their files, and asks on a terminal. It returns once the other nodes have taken over the node's votes. To lose nothing, run `blanket drain NAME --evacuate` before you stop the node.",
   ].join("\n\n");
   static override usage = "rm [task|schedule|type|worker|node] ID…";
   static override examples = [
@@ -55,12 +56,15 @@ export class Rm extends Command {
     }
     const client = connect(flags);
     const { batches, atOnce, remove } = await removals[kind](client, words, flags);
+    let isAnyRemoved = false;
     async function removeOne(word: string): Promise<string> {
       const { id, line } = await remove(word);
+      isAnyRemoved = true;
       if (flags.json) return asJson({ id });
       return flags.quiet ? `${id}\n` : `${line}\n`;
     }
     for (const batch of batches) await forEachId(batch, removeOne, atOnce);
+    if (kind === "node" && isAnyRemoved) say(secretWarning);
   }
 }
 
@@ -167,7 +171,7 @@ async function nodeRemoval(
       const { id } = await removeNode(client, word);
       return {
         id,
-        line: `${word} was permanently removed; the machine can rejoin only as a new node`,
+        line: `${word} was permanently removed; it stays out until you add it again`,
       };
     },
   };

@@ -37,7 +37,11 @@ test("cordon, uncordon and rm take nodes by name, and one that fails does not ho
   expect(await cli.output("ls", "nodes")).toMatch(/^badger {2}dead,cordoned /m);
   const ended = await cli.blanket("uncordon", "otter", "badger");
   expect(ended).toMatchObject({ code: 4, out: "badger is accepting tasks again\n" });
-  expect(await cli.output("rm", "node", "badger")).toContain("badger was permanently removed");
+  expect(await cli.blanket("rm", "node", "badger")).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("badger was permanently removed"),
+    err: expect.stringContaining("blanket token rotate"),
+  });
   expect(await cli.output("ls", "nodes", "-q")).toBe("rabbit\n");
 });
 

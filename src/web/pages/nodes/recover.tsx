@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 
 import type { Recovery } from "../../../core/membership/removal.ts";
 import { counted } from "../../../present/count.ts";
-import { recoveryRows } from "../../../present/recovery.ts";
+import { recoveryRows, secretWarning } from "../../../present/recovery.ts";
 import { api } from "../../api/request.ts";
 import { Action } from "../../ui/action.tsx";
 import { FormDialog } from "../../ui/form-dialog.tsx";
@@ -44,6 +44,7 @@ export function Recover() {
               </li>
             ))}
           </ul>
+          {asked.plan.nodes.length > 0 && <p>{secretWarning}</p>}
         </FormDialog>
       )}
     </div>
