@@ -36,6 +36,7 @@ test.each([
   ["--ca c schedule -u otter ls", { id: "schedule ls", ca: "c", url: "otter" }],
   ["-u otter task-validate", { id: "validate", url: "otter" }],
   ["submit train -t gpu -t a,b", { id: "submit", type: "train", tags: ["gpu", "a,b"] }],
+  ["submit train -t node:otter", { id: "submit", type: "train", tags: ["node:otter"] }],
   ["submit -t gpu train", { id: "submit", type: "train", tags: ["gpu"] }],
   ["submit train -t train", { id: "submit", type: "train" }],
   ["submit train -t train -t gpu", { id: "submit", type: "train", tags: ["gpu"] }],
