@@ -89,6 +89,7 @@ export const errorKinds = {
   COMMAND_INVALID: "usage",
   NAME_TAKEN: "usage",
   CLUSTER_FULL: "conflict",
+  NODE_REMOVED: "conflict",
   IDENTITY_OVER: "failed",
   TASK_FAILED: "failed",
   DOWNLOAD_FAILED: "failed",

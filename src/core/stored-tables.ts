@@ -29,6 +29,7 @@ import type { StoredWorker } from "./worker.ts";
  * - `cluster`: id of the cluster that the tasks belong to
  * - `lostCluster`: id of the cluster that they came from, if its secret was lost
  * - `name`: the name under which the node was admitted
+ * - `formerId`: the identity that damage replaced, until this node has met a member
  * - `workerNumber`: the last number assigned to a user's worker
  * - `cordoned`, `leaving`, `synced`: 0 or 1
  * - `keysSealed`: the last key-space epoch that this node sealed

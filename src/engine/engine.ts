@@ -13,6 +13,7 @@ import {
   createFeatureServices,
   type FeatureServices,
 } from "./feature-services.ts";
+import { checkFormerIdentity } from "./membership/former-identity.ts";
 import { checkJoin } from "./membership/join-check.ts";
 import { type NodeCallbacks, createNodeServices, type NodeServices } from "./node-services.ts";
 import { handOff } from "./recovery/handoff.ts";
@@ -75,6 +76,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
       declarePeerGauges(services);
       const recovered = await load();
       lifecycle.start();
+      checkFormerIdentity(services);
       await cluster.start();
       if (isFounder(services)) await services.keySpace.take();
       await checkJoin(services, over.resolve);

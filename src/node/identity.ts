@@ -3,6 +3,7 @@ import {
   mintIdentity,
   type Identity,
 } from "../adapters/identity-libp2p/identity-libp2p.ts";
+import type { NodeId } from "../core/ids.ts";
 import type { Log } from "../ports/log.ts";
 import type { Store } from "../ports/store.ts";
 
@@ -22,6 +23,7 @@ export async function claimIdentity(
   const [inside] = await store.getMany("meta", ["storeId", "boot"]);
   const { corrupted, damaged } = store.status();
   if (inside === found.storeId && !corrupted && damaged === 0) return found;
+  await noteFormerId(store, found);
   const identity = found.minted ? found : await mintIdentity({ log }, { dataDirectory });
   if (!found.minted) {
     log.warn("the database is new, damaged or does not match the node key; using a new identity", {
@@ -36,4 +38,16 @@ export async function claimIdentity(
     { kind: "delete", table: "meta", key: "boot" },
   ]);
   return identity;
+}
+
+/** The identity that this one replaced, until the cluster has said whether it was removed. */
+export async function readFormerId(store: Store): Promise<NodeId | undefined> {
+  return (await store.get("meta", "formerId")) as NodeId | undefined;
+}
+
+/** A missing identity was discarded on purpose. An id that is still noted is the one peers know. */
+async function noteFormerId(store: Store, { minted, nodeId }: Identity): Promise<void> {
+  if (minted) return store.write([{ kind: "delete", table: "meta", key: "formerId" }]);
+  const value = (await readFormerId(store)) ?? nodeId;
+  await store.write([{ kind: "put", table: "meta", key: "formerId", value }]);
 }

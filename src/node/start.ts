@@ -46,7 +46,7 @@ import { enterDataDirectory, owningMachine } from "./data-owner.ts";
 import { openDrivers } from "./drivers.ts";
 import { withFullDisk } from "./full-disk.ts";
 import { createHostProbe, type HostProbe } from "./host.ts";
-import { claimIdentity } from "./identity.ts";
+import { claimIdentity, readFormerId } from "./identity.ts";
 import { keepAlive } from "./keep-alive.ts";
 import { openLocalPolicy } from "./local/local-policy.ts";
 import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
@@ -56,6 +56,7 @@ import { ownBuild, readInstallation } from "./own-build.ts";
 import { createPlugins } from "./plugins.ts";
 import { createQueues, type Queues } from "./plugins/queues.ts";
 import { keeperEntry, packRunner } from "./programs.ts";
+import { assertNotRetired, checkRemoval, clearRemoval } from "./removal.ts";
 import { assertNoRunningOriginal } from "./running-original.ts";
 import { withSecondNode } from "./second-node.ts";
 import { sha256 } from "./sha256.ts";
@@ -75,7 +76,7 @@ const stopDeadlineMs = 5_000;
  * Builds and starts one node, in order: data, store, identity, keeper, engine, REST. If a step
  * fails, the earlier ones are stopped. Nothing is started if a port is taken.
  * @throws CONFIG_INVALID, STORE_FOREIGN, STORE_LOCKED, STORE_NEWER, STORE_UNREADABLE, PORT_TAKEN,
- * CLUSTER_FOREIGN, STORE_UNAVAILABLE if the disk is full
+ * CLUSTER_FOREIGN, NODE_REMOVED, STORE_UNAVAILABLE if the disk is full
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const resolved = resolveConfig(options);
@@ -85,6 +86,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     for (const each of stops.toReversed()) await keepAlive(each());
   });
   try {
+    await checkRemoval(config, options.rejoin);
     await assertPortsFree(config);
     return await keepAlive(build(config, options, stops, stop));
   } catch (error) {
@@ -122,6 +124,7 @@ async function build(
   const tags = [...new Set([...detectedTags, ...config.tags])];
   const engine = createEngine(ports, {
     nodeId,
+    formerId: await readFormerId(ports.store),
     name,
     tags,
     ...slots,
@@ -175,7 +178,8 @@ function endingOf(
   nodeId: NodeId,
   stop: () => Promise<void>,
 ): Omit<RunningNode, "greeting"> {
-  const over = engine.over.then((reason) => whyOver(ports, config, nodeId, reason));
+  const home = { ...config, isTemporary: engine.temporary !== undefined };
+  const over = engine.over.then((reason) => whyOver(ports, home, nodeId, reason));
   return {
     stopsTasks: config.stopTasks,
     runningTasks: engine.runningTasks,
@@ -213,7 +217,7 @@ async function openPorts(
   stops.push(() => store.close());
   await onLocked();
   const user = await admitTaskUser(log, dataDirectory, taskUser);
-  const home = { ...config, isTemporary: temporary !== undefined };
+  const home = { ...config, isTemporary: temporary !== undefined, rejoin: options.rejoin };
   const { cluster, nodeId, privateKey } = await claimMembership({ clock, log, store }, home);
   const runner = createRunner({ clock, log }, home, environment["LD_LIBRARY_PATH"], user);
   await runner.start();
@@ -278,11 +282,13 @@ function probeHost(
 
 async function claimMembership(
   { clock, log, store }: Pick<EnginePorts, "clock" | "log" | "store">,
-  config: NodeConfig & ClusterHome,
+  config: NodeConfig & ClusterHome & Pick<NodeOptions, "rejoin">,
 ) {
-  const { dataDirectory } = config;
+  const { dataDirectory, rejoin } = config;
   const cluster = await claimCluster({ log }, config, store);
+  await clearRemoval(config, rejoin);
   const { nodeId, keyPath } = await claimIdentity({ log, store }, dataDirectory);
+  await assertNotRetired(store, config, nodeId);
   const privateKey = await readFile(keyPath);
   await assertNoRunningOriginal({ clock, store }, { dataDirectory, nodeId, privateKey, cluster });
   return { cluster, nodeId, privateKey };

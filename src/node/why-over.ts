@@ -5,6 +5,7 @@ import { limits } from "../core/limits.ts";
 import type { DisownedReason } from "../core/membership/state.ts";
 import type { EndReason } from "../engine/engine.ts";
 import type { Store } from "../ports/store.ts";
+import { howToRejoin, recordRemoval } from "./removal.ts";
 import { renamedNode } from "./second-node.ts";
 
 /** Peers cannot always distinguish a rollback from a clone. */
@@ -20,11 +21,12 @@ const disownedReasons: Readonly<Record<DisownedReason, string>> = {
 /** The error to show when a running node has to shut down. */
 export async function whyOver(
   { store }: { readonly store: Store },
-  config: NodeConfig,
+  config: NodeConfig & { readonly isTemporary: boolean },
   id: NodeId,
   reason: EndReason,
 ): Promise<BlanketError> {
   const { name } = config;
+  if (reason === "retired" && !config.isTemporary) return whyRemoved(config, id);
   switch (reason) {
     case "name-taken":
       return new BlanketError(
@@ -47,4 +49,14 @@ export async function whyOver(
         `${name} must stop: ${disownedReasons[reason]}. Start it again to join with a new identity.`,
       );
   }
+}
+
+async function whyRemoved(config: NodeConfig, id: NodeId): Promise<BlanketError> {
+  // If the disk refuses the record, the node keeps its identity and is told again at each start.
+  const next = await recordRemoval(config, id).then(
+    howToRejoin,
+    (error: BlanketError) => `It could not record that: ${error.message}`,
+  );
+  const message = `${config.name} must stop: ${disownedReasons.retired}. ${next}`;
+  return new BlanketError("IDENTITY_OVER", message);
 }

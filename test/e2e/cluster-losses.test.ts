@@ -192,7 +192,7 @@ test("a node with another secret is refused and counted, and harms nothing", asy
   await otter.reaches(id, "SUCCESS");
 });
 
-test("a dead node that is removed is gone for good, and comes back as a new one", async () => {
+test("a dead node that is removed stays out, until a person joins it as a new one", async () => {
   const cli = createCli(rabbit.url);
   expectFailed(await cli.blanket("rm", "node", "badger"), 5, "badger is still running");
   const [before] = (await shownBy(badger)).filter(({ name }) => name === "badger");
@@ -210,7 +210,10 @@ test("a dead node that is removed is gone for good, and comes back as a new one"
   const command = ["node", "--data", badger.dataDirectory, "--http", http];
   const ended = await cli.start(command, { BLANKET_NAME: "badger" }).ended;
   expect(ended).toMatchObject({ code: 1, err: expect.stringContaining("an operator removed it") });
-  badger = await badger.restart([]);
+  const [flag = ""] = /--rejoin \w+/.exec(ended.err) ?? [];
+  const again = await cli.blanket(...command, "--join", (await cli.output("token")).trim());
+  expectFailed(again, 5, flag);
+  badger = await badger.restart(flag.split(" "));
   await sees(rabbit, "badger alive");
   const [after] = (await shownBy(rabbit)).filter(({ name }) => name === "badger");
   expect(after?.id).not.toBe(before?.id);

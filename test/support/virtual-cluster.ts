@@ -30,6 +30,7 @@ export interface VirtualMember extends Pick<
   | "drivers"
   | "borrowing"
   | "fairShare"
+  | "formerId"
   | "transfers"
   | "confinesTasks"
 > {
@@ -127,6 +128,7 @@ export async function startVirtualCluster<Name extends string>(
           drivers: members[name].drivers,
           borrowing: members[name].borrowing,
           fairShare: members[name].fairShare,
+          formerId: members[name].formerId,
           confinesTasks: members[name].confinesTasks,
           transfers: members[name].transfers,
           seeds,

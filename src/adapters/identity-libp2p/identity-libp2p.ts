@@ -72,6 +72,17 @@ export async function mintIdentity({ log }: Deps, { dataDirectory }: Place): Pro
   return { nodeId, storeId, minted: true, keyPath };
 }
 
+/** Makes the next `loadIdentity` create a new identity. @throws STORE_UNREADABLE */
+export async function discardIdentity({ dataDirectory }: Place): Promise<void> {
+  const { storeIdPath } = pathsIn(dataDirectory);
+  try {
+    await rm(storeIdPath, { force: true });
+    await syncPath(dataDirectory);
+  } catch (error) {
+    throw unusable(storeIdPath, "deleted", error);
+  }
+}
+
 function pathsIn(dataDirectory: string) {
   return { keyPath: join(dataDirectory, "node.key"), storeIdPath: join(dataDirectory, "store.id") };
 }

@@ -25,7 +25,7 @@ export class Node extends Command {
     "--join also accepts a member's address, as HOST:PORT or a multiaddr. In that case, provide the cluster secret (64 hex digits) with --secret-file, $BLANKET_SECRET or the config file.",
     "Ctrl-C, SIGTERM or SIGHUP shuts the node down gracefully. Its tasks keep running unless you pass --stop-tasks. A second Ctrl-C or SIGTERM exits immediately. Under nohup, the node ignores SIGHUP.",
     "With --temporary, the node only lends its slots to a cluster, and leaves by itself. It uses free ports and a new data directory, which it removes. See docs/clusters.md#temporary-nodes.",
-    "The node exits with code 2 if its port or data directory is in use, if that directory belongs to another machine, or if a live member of the cluster has the same name. It exits with code 5 if its data directory holds tasks from another cluster, or if the cluster already has 512 members. If its disk is full, it exits with code 1.",
+    "The node exits with code 2 if its port or data directory is in use, if that directory belongs to another machine, or if a live member of the cluster has the same name. It exits with code 5 if its data directory holds tasks from another cluster, if it was removed from its cluster, or if the cluster already has 512 members. If its disk is full, it exits with code 1.",
   ].join("\n\n");
   static override examples = [
     "blanket node",
@@ -33,7 +33,15 @@ export class Node extends Command {
     "blanket node --join @join.token",
     "blanket node --http 8783 --listen 0.0.0.0:8784 --data ~/blanket-2 --name second",
   ];
-  static override flags = oclifFlags({ ...nodeFlags, ...temporaryFlags });
+  static override flags = oclifFlags({
+    ...nodeFlags,
+    rejoin: {
+      kind: "text",
+      value: "CODE",
+      summary: "Join again after a removal, with the code that the node printed. It works once.",
+    },
+    ...temporaryFlags,
+  });
   static override usualFlags = {
     Node: ["name", "slots", "tags", "data", "config"],
     Network: ["http", "listen", "join"],
@@ -59,7 +67,8 @@ export class Node extends Command {
     const given = await readNodeFlags(flags);
     const temporary = readTemporaryFlags(flags);
     const { startNode } = await import("../../node/start.ts");
-    const node = await startNode({ flags: given, temporary, environment: process.env });
+    const { rejoin } = flags;
+    const node = await startNode({ flags: given, temporary, rejoin, environment: process.env });
     if (node.temporary === undefined) supervise(node, report);
     else superviseTemporary(node.temporary, report);
     const { HOME } = process.env;

@@ -129,6 +129,8 @@ export interface JoinOptions {
 export interface NodeOptions {
   readonly flags: NodeFlags;
   readonly temporary?: TemporarySettings | undefined;
+  /** The code of `--rejoin`. It is not a setting, so it has no variable and no config key. */
+  readonly rejoin?: string | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 

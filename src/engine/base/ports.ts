@@ -59,6 +59,8 @@ export interface EnginePorts {
 /** Settings that are fixed while the node runs. */
 export interface EngineOptions {
   readonly nodeId: NodeId;
+  /** The identity that `nodeId` replaced, if no member has been met since. */
+  readonly formerId?: NodeId | undefined;
   readonly name: string;
   /** Tags of the node's own workers. */
   readonly tags: readonly string[];

@@ -127,6 +127,8 @@ export interface MachineOptions {
   readonly tags: readonly string[];
   readonly slots: number;
   readonly fairShare?: boolean;
+  /** The identity that the next daemon has replaced after damage. */
+  readonly formerId?: (() => NodeId | undefined) | undefined;
   readonly confinesTasks?: boolean;
   readonly capacity?: Capacity | undefined;
   readonly retention?: NodeRetention;
@@ -237,6 +239,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       confinesTasks: options.confinesTasks,
       ...(options.transfers && { largeBytes }),
       ...options.borrowing,
+      formerId: options.formerId?.(),
     });
     const life: Daemon = { process, store, engine, servesFrom: undefined, endReason: undefined };
     void engine.over.then((reason) => {

@@ -10,7 +10,7 @@ import { beforeEach, expect, test } from "vitest";
 
 import { openLevelStore } from "../../../src/adapters/store-level/store-level.ts";
 import { claimCluster } from "../../../src/node/cluster.ts";
-import { claimIdentity } from "../../../src/node/identity.ts";
+import { claimIdentity, readFormerId } from "../../../src/node/identity.ts";
 import type { Store } from "../../../src/ports/store.ts";
 import { createSilentLog } from "../../doubles/silent-log.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
@@ -42,6 +42,18 @@ test("a database that was moved away takes the identity with it", async () => {
   const second = await start(store);
   expect(second.nodeId).not.toBe(first.nodeId);
   expect((await start(store)).nodeId).toBe(second.nodeId);
+});
+
+test("the id that peers know is noted through repeated damage, until the key is deleted", async () => {
+  const first = await start(await emptyStore());
+  const store = await emptyStore();
+  await start(store);
+  await store.write([{ kind: "delete", table: "meta", key: "storeId" }]);
+  await start(store);
+  expect(await readFormerId(store)).toBe(first.nodeId);
+  rmSync(join(dataDirectory, "node.key"));
+  await start(store);
+  expect(await readFormerId(store)).toBeUndefined();
 });
 
 test("a database without its key gets one new identity, which counts its own starts", async () => {

@@ -4,12 +4,16 @@
  */
 import { beforeEach, expect, it } from "vitest";
 
+import type { NodeId } from "../../../../src/core/ids.ts";
 import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";
 
 let cluster: VirtualCluster<"rabbit" | "otter" | "badger">;
+let formerId: NodeId | undefined;
 
 beforeEach(async () => {
-  cluster = await startVirtualCluster({ rabbit: {}, otter: {}, badger: {} });
+  formerId = undefined;
+  const badger = { formerId: () => formerId };
+  cluster = await startVirtualCluster({ rabbit: {}, otter: {}, badger });
   cluster.machines.badger.killDaemon();
   await cluster.pass(30_000);
 });
@@ -36,6 +40,50 @@ it("a node that heard of it while its disk was full stores it once there is room
   disk.fault = undefined;
   await cluster.pass(30_000);
   expect(await namesAfterRestart()).toEqual(["rabbit", "otter"]);
+});
+
+const removeBadger = () => cluster.ask("rabbit", (control) => control.removeNode("badger"));
+
+async function names(): Promise<readonly string[]> {
+  const nodes = await cluster.ask("rabbit", (control) => control.nodes());
+  return nodes.map(({ name }) => name).toSorted();
+}
+
+function damageBadger(): void {
+  formerId = cluster.machines.badger.nodeId();
+  cluster.machines.badger.loseKey();
+}
+
+it("it gets no task and no record between its start and its exit", async () => {
+  await removeBadger();
+  const { id } = await cluster.submit("rabbit", 100, { tags: ["node:badger"] });
+  await cluster.start("badger");
+  await cluster.pass(10_000);
+  expect(cluster.machines.badger.endReason()).toBe("retired");
+  expect(cluster.starts("badger")).toBe(0);
+  const found = cluster.ask("badger", (control) => control.find(id));
+  await expect(found).rejects.toMatchObject({ code: "TASK_UNKNOWN" });
+});
+
+it("a new identity after damage does not bring it back", async () => {
+  await removeBadger();
+  await cluster.submit("rabbit", 100, { tags: ["node:badger"] });
+  damageBadger();
+  await cluster.start("badger");
+  await cluster.pass(10_000);
+  expect(cluster.machines.badger.endReason()).toBe("retired");
+  expect(cluster.starts("badger")).toBe(0);
+  expect(await names()).toEqual(["otter", "rabbit"]);
+});
+
+it("a damaged node that has returned stays when its former identity is removed", async () => {
+  damageBadger();
+  await cluster.start("badger");
+  await cluster.pass(2_000);
+  expect(await removeBadger()).toMatchObject({ id: formerId });
+  await cluster.pass(10_000);
+  expect(cluster.machines.badger.endReason()).toBeUndefined();
+  expect(await names()).toEqual(["badger", "otter", "rabbit"]);
 });
 
 it("a newcomer that is restarted just as all who knew more are removed goes on alone", async () => {
