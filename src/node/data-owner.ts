@@ -15,7 +15,6 @@ import {
 import type { NodeOptions } from "../contract/config/config.ts";
 import { sameData } from "../core/compare.ts";
 import { BlanketError, errnoOf, orUndefined } from "../core/errors.ts";
-import { harmless } from "../present/harmless.ts";
 import { clusterFilePath } from "./cluster-file.ts";
 import { makeDataDirectory } from "./data-directory.ts";
 
@@ -57,7 +56,7 @@ export async function enterDataDirectory(
 function assertOwnData(dataDirectory: string, machine: MachineIdentity): void {
   const found = ownerOf(dataDirectory);
   if (found === undefined || isSameMachine(found, machine)) return;
-  const owner = harmless(found.name);
+  const owner = found.name;
   const path = ownerRecordPath(dataDirectory);
   throw new BlanketError(
     "STORE_FOREIGN",

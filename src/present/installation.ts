@@ -7,7 +7,3 @@ export function addedText({ installation }: NodeView): string {
   const { destination } = installation;
   return destination === undefined ? "locally" : `ssh:${harmless(destination)}`;
 }
-
-export function networkDataText(node: string, fileSystem: string): string {
-  return `the data directory of ${node} is on ${fileSystem}, where writes are slow and locks may fail; use a local disk with --data DIR, or with blanket add --prefix DIR`;
-}

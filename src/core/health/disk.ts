@@ -16,3 +16,7 @@ export interface UnusedUploads {
   /** The time until the last of them is deleted. */
   readonly keptForSeconds: number;
 }
+
+export function networkDataText(node: string, fileSystem: string): string {
+  return `the data directory of ${node} is on ${fileSystem}, where writes are slow and locks may fail; use a local disk with --data DIR, or with blanket add --prefix DIR`;
+}

@@ -1,4 +1,4 @@
-import type { UnusedUploads } from "../../core/health/disk.ts";
+import { networkDataText, type UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { pluginProblem, type PluginStatus } from "../../core/plugin/plugin.ts";
@@ -8,7 +8,6 @@ import {
   enforcementModes,
 } from "../../core/resources/enforcement.ts";
 import { counted, countText } from "../count.ts";
-import { networkDataText } from "../installation.ts";
 import { enforcementText } from "../node-limits.ts";
 import { unconfinedText } from "../owners.ts";
 import { findingOn } from "./finding.ts";
