@@ -4,6 +4,9 @@ import type { Clock } from "../../ports/clock.ts";
 /** RFC 8305, section 5: long enough for a machine that is there, and short for who waits. */
 const staggerMs = 250;
 
+/** The reason with which the remaining dials are aborted when one has succeeded. */
+export const raceOver = new Error("another address has answered");
+
 /**
  * The first that `dial` gives for any of the addresses, or undefined. They are tried in turn, but
  * without waiting for those that are silent: a node has addresses that not everybody can reach.
@@ -26,6 +29,6 @@ export async function raceDials<T>(
   } catch {
     return undefined;
   } finally {
-    done.abort();
+    done.abort(raceOver);
   }
 }

@@ -1,5 +1,5 @@
 import { privateKeyFromProtobuf } from "@libp2p/crypto/keys";
-import type { Connection, Listener, PeerId, Stream } from "@libp2p/interface";
+import type { Connection, DialOptions, Listener, PeerId, Stream } from "@libp2p/interface";
 import { tcp } from "@libp2p/tcp";
 import { yamux } from "@libp2p/yamux";
 import { multiaddr } from "@multiformats/multiaddr";
@@ -8,6 +8,7 @@ import { createLibp2p, type Libp2p } from "libp2p";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { graceMs, lagOf, type Lagging } from "../../core/peer/lag.ts";
+import { raceOver } from "./dial-race.ts";
 import { gossipsubTopic } from "./gossip/gossipsub-topic.ts";
 import type { Topic, TopicListener } from "./gossip/topic.ts";
 import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
@@ -208,7 +209,7 @@ async function dial(
     // Without `force`, libp2p returns an existing connection, which may be dead.
     const connection =
       relayIn(address) === undefined
-        ? await node.dial(multiaddr(address), { signal, force: true })
+        ? await node.dial(multiaddr(address), { ...sparingHandshake(signal), force: true })
         : await circuits.dial(address, signal);
     return connection.remotePeer.toString() as NodeId;
   } catch (error) {
@@ -218,6 +219,25 @@ async function dial(
     }
     throw error;
   }
+}
+
+/**
+ * Lets a dial that has lost a race finish a handshake that it has begun. The other end, which may
+ * be this node, could not tell an aborted handshake from one with a wrong secret.
+ */
+function sparingHandshake(signal: AbortSignal): DialOptions {
+  signal.throwIfAborted();
+  const dialling = new AbortController();
+  let hasBegun = false;
+  signal.addEventListener("abort", () => {
+    if (!hasBegun || signal.reason !== raceOver) dialling.abort(signal.reason);
+  });
+  return {
+    signal: dialling.signal,
+    onProgress({ type }) {
+      hasBegun ||= type === "upgrader:encrypt-outbound-connection";
+    },
+  };
 }
 
 /** Aborts a redundant dial before the peer accepts it and replaces the existing link with it. */
