@@ -29,6 +29,21 @@ test.each([
     ["a.example.org", "b.example.org"],
   ],
   [
+    "IPv4 if every machine has both families",
+    [node("10.0.0.1 fd00:1:2:3::1"), node("10.0.0.2 fd00:1:2:3::2", "fd00:1:2:3::2")],
+    ["10.0.0.1", "10.0.0.2"],
+  ],
+  [
+    "IPv4 on one machine with several IPv6 addresses",
+    [node("10.0.0.1 fd00::1 fd00::2"), node("10.0.0.1 fd00::1 fd00::2")],
+    ["10.0.0.1", "10.0.0.1"],
+  ],
+  [
+    "IPv6 if only a bridge has IPv4",
+    [node("172.17.0.1 fd00::1"), node("172.17.0.1 fd00::2", "fd00::2")],
+    ["fd00::1", "fd00::2"],
+  ],
+  [
     "loopback if there is nothing else",
     [node("127.0.0.2"), { announced: [] }],
     ["127.0.0.2", "127.0.0.1"],
