@@ -9,10 +9,17 @@ import {
 } from "../contract/config/cluster.ts";
 import type { NodeConfig } from "../contract/config/config.ts";
 import { formatJoinToken } from "../contract/config/join-token.ts";
-import { reachableAddresses } from "../contract/config/peer-address.ts";
+import {
+  isLoopback,
+  isLoopbackAddress,
+  peerAddressOf,
+  reachableAddresses,
+} from "../contract/config/peer-address.ts";
 import { sameData } from "../core/compare.ts";
 import { BlanketError } from "../core/errors.ts";
+import type { NodeAddresses } from "../core/gang/hosts.ts";
 import { hexOf } from "../core/ids.ts";
+import { limits } from "../core/limits.ts";
 import type { TableName } from "../core/stored-tables.ts";
 import type { Log } from "../ports/log.ts";
 import type { Store, StoreOperation } from "../ports/store.ts";
@@ -120,14 +127,35 @@ async function formerCluster(store: Store): Promise<readonly StoreOperation[]> {
   return deletions;
 }
 
-/** `addresses` are multiaddrs of members. */
+/** `own` has the multiaddrs of this node. */
 export function joinToken(
   { id, secret, keyring }: Omit<KeptCluster, "seeds">,
-  addresses: readonly string[],
+  own: readonly string[],
+  others: readonly NodeAddresses[] = [],
 ): string {
   const generation = keyring?.active.generation ?? 0;
   const rotated = generation === 0 ? {} : { rotated: { cluster: id, generation } };
-  return formatJoinToken(sha256, { secret, addresses: reachableAddresses(addresses), ...rotated });
+  return formatJoinToken(sha256, { secret, addresses: seedsOf(own, others), ...rotated });
+}
+
+/** This node's addresses, then the best one of each other member, then their second best. */
+function seedsOf(own: readonly string[], others: readonly NodeAddresses[]): readonly string[] {
+  const first = reachableAddresses(own).slice(0, limits.peerAddressesMax);
+  const isLocal = first.every(isLoopbackAddress);
+  const all = [own, ...others.map(({ announced }) => announced)].flat();
+  const ranked = others.flatMap(({ announced, connected = "" }) => {
+    const isConnected = (address: string): boolean => peerAddressOf(address).host === connected;
+    return (
+      reachableAddresses(announced)
+        .filter((each) => !isLoopbackAddress(each) || (isLocal && isLoopback(connected)))
+        // An address that several machines have, such as a container bridge's, leads to none.
+        .filter((each) => all.indexOf(each) === all.lastIndexOf(each))
+        .toSorted((a, b) => Number(isConnected(b)) - Number(isConnected(a)))
+        .map((address, rank) => ({ address, rank }))
+    );
+  });
+  const rest = ranked.toSorted((a, b) => a.rank - b.rank).map(({ address }) => address);
+  return [...first, ...rest].slice(0, limits.tokenAddressesMax);
 }
 
 /** Creates the secret of a new cluster. @throws CONFIG_INVALID if `--join` gave addresses */

@@ -142,7 +142,7 @@ async function build(
     build: ownBuild(),
     installation: () => readInstallation(config.dataDirectory),
     config: { ...shownConfig(config), userId: users.nodeUserId },
-    joinToken: () => joinToken(withKeyring(cluster, ports.keyring.read()), network.addresses()),
+    joinToken: (own, others) => joinToken(withKeyring(cluster, ports.keyring.read()), own, others),
     seeds: cluster.seeds,
   });
   const resumed = await engine.start();

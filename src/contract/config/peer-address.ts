@@ -23,8 +23,12 @@ export function isLoopback(address: string): boolean {
   return plain === "::1" || /^127(?:\.\d{1,3}){3}$/.test(plain);
 }
 
+export function isLoopbackAddress(multiaddr: string): boolean {
+  return isLoopback(peerAddressOf(multiaddr).host);
+}
+
 /** Those of some multiaddrs that other machines may reach; all of them where there are none. */
 export function reachableAddresses(multiaddrs: readonly string[]): readonly string[] {
-  const reachable = multiaddrs.filter((each) => !isLoopback(peerAddressOf(each).host));
+  const reachable = multiaddrs.filter((each) => !isLoopbackAddress(each));
   return reachable.length === 0 ? multiaddrs : reachable;
 }

@@ -2,6 +2,8 @@
 export const clusterLimits = {
   /** Addresses in a join token, and seeds to join through. One reachable seed is enough. */
   seedsMax: 64,
+  /** Addresses in a new join token. At about 40 characters each, it stays easy to paste. */
+  tokenAddressesMax: 12,
   /** Cluster secrets that a node keeps. Former ones decrypt values not yet re-encrypted. */
   clusterSecretsMax: 16,
   /** A rotation waits until a missing member has been away this long: enough for a restart. */

@@ -19,6 +19,7 @@ import { statedReason } from "../../core/task/state.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import { errorMessage, startsFrom } from "../base/session.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
+import { joinTokenOf } from "../membership/join-token.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Submitter } from "../submission/submit.ts";
@@ -183,10 +184,10 @@ async function adjust(
 }
 
 /** The secret may be rotated, or this node may get another port, while a job is queued. */
-async function shareToken({ ports, options }: AllocatorDeps, tracked: Tracked): Promise<void> {
-  const token = options.joinToken();
+async function shareToken(deps: AllocatorDeps, tracked: Tracked): Promise<void> {
+  const token = joinTokenOf(deps);
   if (token === tracked.sharedToken && tracked.refusal === undefined && !tracked.failure) return;
-  await ports.shareJoinToken?.(tracked.allocation.name, token);
+  await deps.ports.shareJoinToken?.(tracked.allocation.name, token);
   tracked.sharedToken = token;
 }
 

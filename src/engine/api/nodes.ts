@@ -25,6 +25,7 @@ import { clockOffsetMs } from "../membership/cluster-time.ts";
 import { connectionView } from "../membership/connection-view.ts";
 import { findFormerNode } from "../membership/find-former-node.ts";
 import { findMember, findNode, unknownNode } from "../membership/find-node.ts";
+import { joinTokenOf } from "../membership/join-token.ts";
 import type { Members } from "../membership/members.ts";
 import type { MembershipLoop } from "../membership/membership-loop.ts";
 import type { SecretKeys } from "../named/secret-keys.ts";
@@ -78,7 +79,7 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
         }),
       ]),
     node: async (nameOrId) => show(findNode(deps, nameOrId)),
-    joinToken: options.joinToken,
+    joinToken: () => joinTokenOf(deps),
     async rotateSecret() {
       const rotation = await rotateSecret(deps);
       // A node that joins from now on starts with only the new secret. If a value cannot change

@@ -1,4 +1,5 @@
 import type { Allocation } from "../../core/allocation/allocation.ts";
+import type { NodeAddresses } from "../../core/gang/hosts.ts";
 import type { MachineLoad } from "../../core/health/slot-controller.ts";
 import type { Hash, NodeId } from "../../core/ids.ts";
 import type { Build, Installation } from "../../core/membership/build.ts";
@@ -111,7 +112,7 @@ export interface EngineOptions {
   /** Undefined unless `blanket add` manages the node. It may change while the node runs. */
   readonly installation?: () => Installation | undefined;
   /** Returns the token with which another machine can join this cluster. */
-  readonly joinToken: () => string;
+  readonly joinToken: (own: readonly string[], others: readonly NodeAddresses[]) => string;
   /** Effective configuration for `/config/`, secrets already masked. */
   readonly config: Readonly<Record<string, unknown>>;
 }

@@ -13,11 +13,12 @@ import { sleep } from "../../core/sleep.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
+import { joinTokenOf } from "../membership/join-token.ts";
 import type { Members } from "../membership/members.ts";
 import type { KeyringSync } from "./keyring-sync.ts";
 
 interface RotateDeps {
-  readonly ports: Pick<EnginePorts, "clock" | "keyring" | "random">;
+  readonly ports: Pick<EnginePorts, "clock" | "keyring" | "network" | "random">;
   readonly options: EngineOptions;
   readonly session: Session;
   readonly members: Members;
@@ -52,7 +53,7 @@ export async function rotateSecret(deps: RotateDeps): Promise<Rotation> {
   const rest = otherMembers(deps).filter(({ member }) => !finished.has(member.id));
   const hasSecret = ({ member: { id } }: SeenMember): boolean => stored.has(id) || switched.has(id);
   return {
-    token: options.joinToken(),
+    token: joinTokenOf(deps),
     nodes: [options.name, ...[...finished].map(members.nameOf)].toSorted(),
     interrupted: namesOf(rest.filter(hasSecret)),
     away: namesOf(rest.filter((seen) => !hasSecret(seen))),

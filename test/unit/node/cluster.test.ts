@@ -281,3 +281,41 @@ test("a join token has the secret, and addresses that others reach", () => {
   const token = joinToken(clusterOf(sha256, secret), addresses);
   expect(parseJoinToken(sha256, token)).toEqual({ secret, addresses: [otter] });
 });
+
+describe("the other members in a join token", () => {
+  const at = (host: string, port = 8774) => `/ip4/${host}/tcp/${port}`;
+  const member = (hosts: string, connected?: string) => ({
+    announced: hosts.split(" ").map((host) => at(host)),
+    connected,
+  });
+  const tokenOf = (own: readonly string[], others: Parameters<typeof joinToken>[2]) =>
+    joinToken(clusterOf(sha256, secret), own, others);
+  const seedsOf = (...given: Parameters<typeof tokenOf>) =>
+    parseJoinToken(sha256, tokenOf(...given))?.addresses;
+
+  test("take turns, with the address that is known to work first, and no bridge or loopback", () => {
+    const others = [
+      member("172.17.0.1 10.1.0.2 10.0.0.2 127.0.0.1", "10.0.0.2"),
+      member("172.17.0.1 10.0.0.3"),
+      member("127.0.0.2", "10.0.0.4"),
+    ];
+    expect(seedsOf([at("10.0.0.1")], others)).toEqual(
+      ["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.1.0.2"].map((host) => at(host)),
+    );
+  });
+
+  test("have loopback addresses only if the whole token is for one machine", () => {
+    const near = { announced: [at("127.0.0.1", 2)], connected: "127.0.0.1" };
+    const far = { announced: [at("127.0.0.1", 3)], connected: "10.0.0.3" };
+    expect(seedsOf([at("127.0.0.1")], [near, far])).toEqual([at("127.0.0.1"), ...near.announced]);
+    expect(seedsOf([at("10.0.0.1")], [near, far])).toEqual([at("10.0.0.1")]);
+  });
+
+  test("are not crowded out, and keep the token short", () => {
+    const many = (last: number) => Array.from({ length: 30 }, (_, net) => `10.${net}.0.${last}`);
+    const own = many(1).map((host) => at(host));
+    const others = Array.from({ length: 100 }, (_, index) => member(many(index + 2).join(" ")));
+    expect(seedsOf(own, others)?.slice(8)).toEqual([2, 3, 4, 5].map((n) => at(`10.0.0.${n}`)));
+    expect(tokenOf(own, others).length).toBeLessThan(500);
+  });
+});
