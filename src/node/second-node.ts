@@ -29,7 +29,7 @@ export async function withSecondNode(error: unknown, config: NodeConfig): Promis
 
 function whyTaken({ code, details }: BlanketError, config: NodeConfig): string | undefined {
   if (code === "PORT_TAKEN" && details["port"] !== config.hookListen?.port) {
-    const at = `${String(details["host"])}:${String(details["port"])}`;
+    const at = showPeerAddress({ host: String(details["host"]), port: Number(details["port"]) });
     return `${at} is already in use, possibly by another node`;
   }
   return code === "STORE_LOCKED" && details["plugin"] === undefined
@@ -62,18 +62,20 @@ function commandOf(
   dataEnd: string,
   nameEnd: string,
 ): string {
-  const data = plainPath.test(dataDirectory) ? dataDirectory : quoteWord(dataDirectory);
   return [
     "blanket node",
-    `--http ${showPeerAddress(http)}`,
+    `--http ${shellWord(showPeerAddress(http))}`,
     ...(insecure ? ["--insecure"] : []),
-    ...listen.map((place) => `--listen ${showPeerAddress(place)}`),
-    `--data ${data}${dataEnd}`,
+    ...listen.map((place) => `--listen ${shellWord(showPeerAddress(place))}`),
+    `--data ${shellWord(dataDirectory)}${dataEnd}`,
     `--name ${name.slice(0, nameBytesMax)}${nameEnd}`,
   ].join(" ");
 }
 
-const plainPath = /^[\w./+-]+$/;
+/** A shell takes the brackets of an IPv6 address for a pattern. */
+function shellWord(text: string): string {
+  return /^[\w./:+-]+$/.test(text) ? text : quoteWord(text);
+}
 
 /** Returns `wanted` if it is free, else a nearby free port, else 0 (any port). */
 async function freePort(host: string, wanted: number): Promise<number> {

@@ -53,6 +53,7 @@ import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
 import { admitTaskUser } from "./local/task-user.ts";
 import { createLoadProbe } from "./machine-load.ts";
 import { ownBuild, readInstallation } from "./own-build.ts";
+import { announcedHostName, withUsableFamilies } from "./peer-port.ts";
 import { createPlugins } from "./plugins.ts";
 import { createQueues, type Queues } from "./plugins/queues.ts";
 import { keeperEntry, packRunner } from "./programs.ts";
@@ -79,7 +80,7 @@ const stopDeadlineMs = 5_000;
  * CLUSTER_FOREIGN, NODE_REMOVED, STORE_UNAVAILABLE if the disk is full
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
-  const resolved = resolveConfig(options);
+  const resolved = await withUsableFamilies(resolveConfig(options));
   const config = options.temporary ? asTemporary(resolved) : resolved;
   const stops: Stops = [];
   const stop = once(async () => {
@@ -372,6 +373,7 @@ function once(act: () => Promise<void>): () => Promise<void> {
 /** The settings that the engine takes as they are. */
 function engineSettings(config: NodeConfig) {
   return {
+    hostName: announcedHostName(config),
     fencing: config.fencing,
     allowExec: config.allowExec,
     fairShare: config.fairShare,

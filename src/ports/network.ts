@@ -70,9 +70,10 @@ export interface Network {
    * Dials these addresses until a stream is open, and redials whenever it closes, until `abandon`.
    * Without a peer id (a seed), any member that responds is accepted. New addresses for the same
    * peer replace earlier ones. A peer given by id counts as a member: it may use this node as a
-   * relay, and is dialled through other members if its addresses fail.
+   * relay, and is dialled through other members if its addresses fail. In that case, it is also
+   * dialled at the addresses that `hostName` resolves to.
    */
-  keepConnected(peer: NodeId | undefined, addresses: readonly string[]): void;
+  keepConnected(peer: NodeId | undefined, addresses: readonly string[], hostName?: string): void;
   /**
    * Replaces the cluster secrets (in hexadecimal). Inbound handshakes need the first, and dials try
    * each. Connections that were made with any other secret are closed, except those to `members`.

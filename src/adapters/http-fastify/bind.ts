@@ -1,5 +1,6 @@
 import { createServer } from "node:net";
 
+import { showPeerAddress } from "../../contract/config/peer-address.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 export interface BindOptions {
@@ -31,7 +32,7 @@ export function bindError(
   { host, port, isOnlyForHooks }: BindOptions,
 ): BlanketError {
   const code = (cause as NodeJS.ErrnoException | null)?.code;
-  const at = `${host}:${port}`;
+  const at = showPeerAddress({ host, port });
   switch (code) {
     case "EADDRINUSE":
       return new BlanketError(

@@ -17,6 +17,7 @@ import { raceDials } from "./dial-race.ts";
 import { createDialer, type Dialer } from "./dialer.ts";
 import { createTopicListener } from "./gossip/receive.ts";
 import { createWatchdog, type Watchdog } from "./gossip/watchdog.ts";
+import { createHostLookup } from "./host-lookup.ts";
 import type { Libp2pNode, NodeOptions } from "./libp2p-node.ts";
 import { createPacing, type Pacing } from "./pacing/pacing.ts";
 import { createPeerLinks, type LinkListener, type PeerLinks, peerOf } from "./peer-links.ts";
@@ -97,6 +98,7 @@ export async function assemble(
     random,
     self: node.id,
     dial: node.dial,
+    lookUp: createHostLookup(clock),
     dialRelayed: (peer, signal) => relays.dial(peer, signal),
     isLinked: (peer) => links.get(peer) !== undefined,
     isRelayed: (peer) => relayOf(links.get(peer)?.connection) !== undefined,

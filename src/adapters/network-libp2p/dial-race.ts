@@ -2,7 +2,7 @@ import { sleep } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
 
 /** RFC 8305, section 5: long enough for a machine that is there, and short for who waits. */
-const staggerMs = 250;
+export const staggerMs = 250;
 
 /** The reason with which the remaining dials are aborted when one has succeeded. */
 export const raceOver = new Error("another address has answered");

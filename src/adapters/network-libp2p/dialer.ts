@@ -1,14 +1,16 @@
+import { peerAddressOf } from "../../contract/config/peer-address.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { graceMs, isSlow, lagOf } from "../../core/peer/lag.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Random } from "../../ports/random.ts";
-import { raceDials } from "./dial-race.ts";
+import { raceDials, staggerMs } from "./dial-race.ts";
+import type { HostLookup } from "./host-lookup.ts";
 import { retryDelayMs } from "./retry-delay.ts";
 
 /** Tracks the peers that this node wants a link to, and schedules dials. */
 export interface Dialer {
-  keepConnected(peer: NodeId | undefined, addresses: readonly string[]): void;
+  keepConnected(peer: NodeId | undefined, addresses: readonly string[], hostName?: string): void;
   abandon(peer: NodeId): void;
   addressesOf(peer: NodeId): readonly string[];
   /** Whether the peer is wanted by its id. That is true of members, until they leave. */
@@ -30,6 +32,7 @@ interface DialerDeps {
   readonly self: string;
   /** Returns the id of the node at the address, possibly our own. A link may or may not follow. */
   readonly dial: (address: string, signal: AbortSignal) => Promise<NodeId>;
+  readonly lookUp: HostLookup;
   /** Returns undefined if no relay reached the peer. */
   readonly dialRelayed: (peer: NodeId, signal: AbortSignal) => Promise<NodeId | undefined>;
   readonly isLinked: (peer: NodeId) => boolean;
@@ -41,6 +44,7 @@ interface DialerState extends DialerDeps {
   readonly targets: Map<string, Target>;
   /** Peers whose last link was relayed. It outlasts `abandon`, which also resets stale links. */
   readonly behindRelay: Set<NodeId>;
+  readonly stopped: AbortSignal;
 }
 
 /** A peer or seed that is dialed until it is linked, and again when the link is lost. */
@@ -50,6 +54,9 @@ interface Target {
   readonly peer: NodeId | undefined;
   answeredBy: NodeId | undefined;
   addresses: readonly string[];
+  readonly named: { readonly host: string; readonly port: number } | undefined;
+  /** The other addresses that `named` has resolved to. */
+  resolved: readonly string[];
   /** Failed dials since the last link. */
   failures: number;
   /** Direct dials since the current link, which is relayed, was made. */
@@ -77,11 +84,18 @@ const slowDials = { max: 2, everyMs: 1_000 };
  * reconnects by itself without a storm of dials.
  */
 export function createDialer(deps: DialerDeps): Dialer {
-  const state: DialerState = { ...deps, targets: new Map(), behindRelay: new Set() };
+  const stopping = new AbortController();
+  const state: DialerState = {
+    ...deps,
+    targets: new Map(),
+    behindRelay: new Set(),
+    stopped: stopping.signal,
+  };
   const { targets, self } = state;
   return {
-    keepConnected: (peer, addresses) => {
-      if (peer !== self) keepConnected(state, peer, addresses.slice(0, limits.peerAddressesMax));
+    keepConnected: (peer, addresses, hostName) => {
+      if (peer === self) return;
+      keepConnected(state, peer, addresses.slice(0, limits.peerAddressesMax), hostName);
     },
     abandon(peer) {
       for (const target of targets.values()) {
@@ -106,6 +120,7 @@ export function createDialer(deps: DialerDeps): Dialer {
       }
     },
     stop() {
+      stopping.abort();
       for (const target of targets.values()) rest(target);
       targets.clear();
     },
@@ -116,24 +131,30 @@ function keepConnected(
   state: DialerState,
   peer: NodeId | undefined,
   addresses: readonly string[],
+  hostName: string | undefined,
 ): void {
   const key = peer ?? addresses.join();
   const known = state.targets.get(key);
   const isSame = known?.addresses.join() === addresses.join();
   if (isSame && known?.dialling !== undefined) return;
   if (known !== undefined) rest(known);
+  const { port } = peerAddressOf(addresses[0] ?? "");
   const target: Target = {
     key,
     peer,
     answeredBy: known?.answeredBy,
     addresses,
+    named: hostName === undefined ? undefined : { host: hostName, port },
+    resolved: known?.resolved ?? [],
     failures: 0,
     upgrades: 0,
     dialling: undefined,
     stopWaiting: () => undefined,
   };
   state.targets.set(key, target);
-  void attempt(state, target);
+  // Seeds are dialled all at once. The head start gives a node that has both families an IPv4 link.
+  if (peer === undefined && key.startsWith("/ip6/")) attemptAfter(staggerMs, state, target);
+  else void attempt(state, target);
 }
 
 /** A target with the peer's id takes precedence over seeds that lead to the same peer. */
@@ -169,6 +190,7 @@ function attemptAfter(delayMs: number, state: DialerState, target: Target): void
 }
 
 async function attempt(state: DialerState, target: Target): Promise<void> {
+  if (target.peer === undefined) target.answeredBy ??= linkedMemberAt(state, target.key);
   if (!lacksDirectLink(state, target)) return;
   if (isOverBudget(state))
     return attemptAfter(slowDials.everyMs * (0.5 + state.random.float()), state, target);
@@ -186,6 +208,13 @@ async function attempt(state: DialerState, target: Target): Promise<void> {
   attemptAfter(linkDueMs + graceMs(lagOf(state.clock)), state, target);
 }
 
+/** A join token has addresses that this node cannot reach. It needs none of a linked member. */
+function linkedMemberAt({ targets, isLinked }: DialerState, address: string): NodeId | undefined {
+  return [...targets.values()].find(
+    ({ peer, addresses }) => peer !== undefined && isLinked(peer) && addresses.includes(address),
+  )?.peer;
+}
+
 function isOverBudget({ clock, targets }: DialerState): boolean {
   if (!isSlow(clock)) return false;
   return [...targets.values()].filter(({ dialling }) => dialling).length >= slowDials.max;
@@ -200,7 +229,7 @@ async function dialAnyRoute(
   target: Target,
   dialling: AbortController,
 ): Promise<NodeId | undefined> {
-  const { peer, addresses } = target;
+  const { peer, addresses, resolved } = target;
   const relayed = async (): Promise<NodeId | undefined> => {
     const isWanted = peer !== undefined && target.dialling === dialling && !state.isLinked(peer);
     return isWanted ? state.dialRelayed(peer, dialling.signal) : undefined;
@@ -208,7 +237,7 @@ async function dialAnyRoute(
   const early = peer !== undefined && state.behindRelay.has(peer) ? relayed() : undefined;
   const direct = await raceDials(
     state.clock,
-    addresses,
+    [...new Set([...addresses, ...resolved])],
     (address, signal) => reach(state, target, address, signal),
     dialling.signal,
   );
@@ -242,8 +271,27 @@ async function reach(
 
 function retry(state: DialerState, target: Target): void {
   target.failures += 1;
-  const missing = [...state.targets.values()].filter((each) => isMissing(state, each)).length;
+  // Seeds do not count, or those that never answer would slow down the redial of every member.
+  const missing = [...state.targets.values()].filter(
+    (each) => each.peer !== undefined && isMissing(state, each),
+  ).length;
   attemptAfter(retryDelayMs(target.failures, missing, state.random.float()), state, target);
+  if (!isSlow(state.clock)) void resolveName(state, target);
+}
+
+/** Finds a member that has moved while this node moved too. No dial waits for the lookup. */
+async function resolveName(state: DialerState, target: Target): Promise<void> {
+  if (target.named === undefined) return;
+  const { host, port } = target.named;
+  const resolved = (await state.lookUp(host, state.stopped))
+    .map((ip) => `/ip${ip.includes(":") ? 6 : 4}/${ip}/tcp/${port}`)
+    .filter((address) => !target.addresses.includes(address))
+    .toSorted()
+    .slice(0, limits.peerAddressesMax);
+  const isNew = resolved.some((address) => !target.resolved.includes(address));
+  target.resolved = resolved;
+  const isWaiting = state.targets.get(target.key) === target && target.dialling === undefined;
+  if (isNew && isWaiting && isMissing(state, target)) attemptAfter(0, state, target);
 }
 
 function found(state: DialerState, peer: NodeId): void {

@@ -12,6 +12,7 @@ import { assemble, type Parts } from "./assemble.ts";
 import { askInBulk } from "./bulk-streams.ts";
 import { publishFrame } from "./gossip/publish.ts";
 import { createHandshakeSecrets } from "./handshake-secrets.ts";
+import { toAnnounce } from "./own-addresses.ts";
 import { createRefusals, type Refusals } from "./refusals.ts";
 import { relayOf, remoteHostOf } from "./relay/circuit-address.ts";
 
@@ -89,7 +90,7 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
       secrets.set(valid, members);
       parts?.node.applySecrets();
     },
-    keepConnected: (peer, at) => keepConnected(parts, peer, at),
+    keepConnected: (...target) => keepConnected(parts, ...target),
     abandon(peer) {
       parts?.dialer.abandon(peer);
       parts?.links.drop(peer);
@@ -164,24 +165,16 @@ function keepConnected(
   parts: Parts | undefined,
   peer: NodeId | undefined,
   at: readonly string[],
+  hostName?: string,
 ): void {
-  parts?.dialer.keepConnected(peer, at);
+  parts?.dialer.keepConnected(peer, at, hostName);
   if (peer === undefined) return;
   parts?.listeners.verify(parts.links.get(peer)?.connection, parts.dialer.addressesOf(peer));
 }
 
 function addressesOf({ advertise }: Libp2pOptions, parts: Parts | undefined): readonly string[] {
   if (advertise.length > 0) return advertise;
-  return parts?.node.listening().toSorted(loopbackLast) ?? [];
-}
-
-/** Loopback addresses only help nodes on the same machine. */
-function loopbackLast(a: string, b: string): number {
-  return Number(isLoopback(a)) - Number(isLoopback(b));
-}
-
-function isLoopback(address: string): boolean {
-  return address.startsWith("/ip4/127.") || address.startsWith("/ip6/::1/");
+  return toAnnounce(parts?.node.listening() ?? []);
 }
 
 async function ask(

@@ -46,7 +46,7 @@ export const nodeFlags = {
     value: "ADDR",
     summary: "Address to listen on for other nodes; repeatable.",
     environment: "BLANKET_LISTEN",
-    fallback: "/ip4/0.0.0.0/tcp/8774",
+    fallback: "port 8774 on IPv4 and IPv6",
   },
   advertise: {
     kind: "texts",

@@ -23,6 +23,7 @@ const member = Type.Object({
   incarnation: count,
   name: text,
   addresses: texts,
+  hostName: Type.Optional(text),
   groups: Type.Immutable(
     Type.Array(
       Type.Object({ tags: texts, slots: count, isExternal: Type.Optional(Type.Boolean()) }),

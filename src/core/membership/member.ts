@@ -40,6 +40,8 @@ export interface Member {
   readonly name: string;
   /** The multiaddrs to dial, without the peer id. */
   readonly addresses: readonly string[];
+  /** Its machine's name, looked up if `addresses` fail. Absent if it has fixed addresses. */
+  readonly hostName?: string;
   readonly groups: readonly MemberGroup[];
   /** Maps the name of each task type to its digest. Types that fail to load are omitted. */
   readonly types: Readonly<Record<string, string>>;

@@ -82,6 +82,8 @@ export interface EngineOptions {
   readonly features: readonly string[];
   /** Peer addresses to dial in addition to those in the address book. */
   readonly seeds: readonly string[];
+  /** The name under which peers may find this machine after its addresses have changed. */
+  readonly hostName?: string | undefined;
   /** The variables of the daemon's environment that tasks inherit. */
   readonly baseEnvironment: Readonly<Record<string, string>>;
   /** Absolute path of the directory under which tasks run. */

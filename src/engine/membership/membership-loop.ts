@@ -60,7 +60,7 @@ export function createMembershipLoop(deps: MembershipLoopDeps): MembershipLoop {
     const [next, effects] = stepMembership(state, input, clock.monotonic());
     state = next;
     const changed = effects.flatMap((effect) => (effect.kind === "changed" ? [effect.id] : []));
-    for (const effect of effects) perform(deps, effect);
+    for (const effect of effects) perform(deps, next, effect);
     if (changed.length > 0) {
       version += 1;
       storeMembers(changed).catch((error: unknown) =>
@@ -112,7 +112,7 @@ export function createMembershipLoop(deps: MembershipLoopDeps): MembershipLoop {
   };
 }
 
-function perform(deps: MembershipLoopDeps, effect: MembershipEffect): void {
+function perform(deps: MembershipLoopDeps, state: Membership, effect: MembershipEffect): void {
   const { network } = deps.ports;
   switch (effect.kind) {
     case "send": {
@@ -120,8 +120,10 @@ function perform(deps: MembershipLoopDeps, effect: MembershipEffect): void {
       network.send(to, { kind: "member", message, vitals: deps.vitals() });
       return;
     }
-    case "seek":
-      return network.keepConnected(effect.id, effect.addresses);
+    case "seek": {
+      const { id, addresses } = effect;
+      return network.keepConnected(id, addresses, state.known.get(id)?.member.hostName);
+    }
     case "abandon":
       return network.abandon(effect.id);
     case "disowned":

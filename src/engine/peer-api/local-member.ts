@@ -56,6 +56,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
       return {
         name: options.name,
         addresses: ports.network.addresses(),
+        ...(options.hostName && { hostName: options.hostName }),
         groups: firstThatFit(groups, limits.memberGroupsBytesMax),
         types: Object.fromEntries(types.map(({ name, digest }) => [name, digest])),
         invalidTypes: Object.fromEntries(invalid.map(({ name, digest }) => [name, digest])),

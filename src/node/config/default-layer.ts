@@ -23,7 +23,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     hookListen: undefined,
     join: { secret: undefined, addresses: [] },
     secret: undefined,
-    listen: ["/ip4/0.0.0.0/tcp/8774"],
+    listen: ["/ip4/0.0.0.0/tcp/8774", "/ip6/::/tcp/8774"],
     advertise: [],
     mdns: false,
     slots: Math.min(machine.cpuCount, limits.slotsMax),

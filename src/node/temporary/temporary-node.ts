@@ -30,7 +30,7 @@ export function asTemporary(config: NodeConfig): NodeConfig {
     dataDirectory: join(parent, `blanket-${suffix}`),
     ...(isDefault("name") && { name: `${config.name.slice(0, 56)}-${suffix.slice(0, 6)}` }),
     ...(isDefault("http") && { http: { ...config.http, port: 0 } }),
-    ...(isDefault("listen") && { listen: ["/ip4/0.0.0.0/tcp/0"] }),
+    ...(isDefault("listen") && { listen: config.listen.map((each) => each.replace(/\d+$/, "0")) }),
     // It may share its config file with a login node, whose work would not end with it.
     allocations: {},
     channels: {},

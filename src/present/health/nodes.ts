@@ -54,7 +54,7 @@ function absenceOf(node: NodeView, observer: string, now: number): Finding | und
   }
   if (state === "suspect") return finding("warning", "peers", `${name} has stopped responding`);
   if (state !== "dead") return undefined;
-  const text = `${name} has been unreachable for ${age(node.lastSeenAt, now)}; if it is permanently gone, remove it`;
+  const text = `${name} has been unreachable for ${age(node.lastSeenAt, now)}; if it is stopped or has a new address, run blanket add ${name}; if it is permanently gone, remove it`;
   return finding("bad", "records", text, `blanket rm node ${name}`);
 }
 

@@ -148,7 +148,13 @@ async function expectSameConfig(
   const [before, after] = await Promise.all([resolve(release), resolve(current)]);
   // Version 0.3.0 raised this default, as the changelog says.
   const isRaised = before.sources["uploadBytesMax"] === "default" && !isAtLeast(release, "0.3.0");
-  expect(after).toMatchObject({ ...before, ...(isRaised && { uploadBytesMax: 1024 ** 4 }) });
+  // Version 0.4.0 added IPv6 to this one.
+  const isWidened = before.sources["listen"] === "default" && !isAtLeast(release, "0.4.0");
+  expect(after).toMatchObject({
+    ...before,
+    ...(isRaised && { uploadBytesMax: 1024 ** 4 }),
+    ...(isWidened && { listen: ["/ip4/0.0.0.0/tcp/8774", "/ip6/::/tcp/8774"] }),
+  });
   return Object.keys(before.sources).filter((key) => before.sources[key] === "default");
 }
 

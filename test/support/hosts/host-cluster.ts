@@ -77,6 +77,6 @@ export async function startNodeOn(
     port,
     readyWithinMs: 180_000,
     // The default, which the suites replace by a free port.
-    environment: { BLANKET_LISTEN: "/ip4/0.0.0.0/tcp/8774" },
+    environment: { BLANKET_LISTEN: "" },
   });
 }

@@ -5,6 +5,7 @@
 import { describe, expect, it } from "vitest";
 
 import { createDialer } from "../../../../src/adapters/network-libp2p/dialer.ts";
+import { createHostLookup } from "../../../../src/adapters/network-libp2p/host-lookup.ts";
 import type { NodeId } from "../../../../src/core/ids.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
 import { createSeededRandom } from "../../../doubles/seeded-random.ts";
@@ -22,7 +23,14 @@ function open(self: NodeId = ben) {
   /** The times at which relays were tried. */
   const circuits: number[] = [];
   const dials: { readonly address: string; readonly at: number }[] = [];
+  const names = new Map<string, readonly string[] | "silent">();
+  const lookups: string[] = [];
   const dialer = createDialer({
+    lookUp: createHostLookup(clock, (name) => {
+      lookups.push(name);
+      const hosts = names.get(name) ?? [];
+      return hosts === "silent" ? new Promise(() => undefined) : Promise.resolve(hosts);
+    }),
     clock,
     random: createSeededRandom(1),
     self,
@@ -42,6 +50,8 @@ function open(self: NodeId = ben) {
     dials,
     dialer,
     circuits,
+    names,
+    lookups,
     link(peer: NodeId, isRelayed = false) {
       if (isRelayed) relayed.add(peer);
       else relayed.delete(peer);
@@ -152,6 +162,36 @@ describe("a seed", () => {
     expect(dials.map(({ address }) => address)).toEqual(["a", "c", "c"]);
   });
 
+  it("is given up once the member that announces its address is linked", async () => {
+    const { clock, dials, dialer, link } = open();
+    dialer.keepConnected(undefined, ["unroutable"]);
+    await clock.run(0);
+    link(cyd);
+    dialer.keepConnected(cyd, ["c", "unroutable"]);
+    await clock.run(60 * minute);
+    expect([dials.length, dialer.seeds()]).toEqual([1, [cyd]]);
+  });
+
+  it("that never answers does not delay the redial of a member", async () => {
+    const { clock, dials, dialer } = open();
+    for (let seed = 0; seed < 12; seed += 1) dialer.keepConnected(undefined, [`seed-${seed}`]);
+    dialer.keepConnected(ada, ["a"]);
+    await clock.run(2 * second);
+    expect(dials.filter(({ address }) => address === "a")).toHaveLength(2);
+  });
+
+  it("on IPv4 has a head start, and does not wait for one on IPv6", async () => {
+    const { clock, there, dials, dialer } = open();
+    const [ipv6, ipv4] = ["/ip6/fd00::1/tcp/1", "/ip4/10.0.0.1/tcp/1"];
+    there.set(ipv6, "silent").set(ipv4, ada);
+    for (const seed of [ipv6, ipv4]) dialer.keepConnected(undefined, [seed]);
+    await clock.run(second);
+    expect(dials).toEqual([
+      { address: ipv4, at: 0 },
+      { address: ipv6, at: 250 },
+    ]);
+  });
+
   it("is forgotten where it is the node itself", async () => {
     const { clock, there, dials, dialer } = open();
     there.set("a", ben);
@@ -159,6 +199,42 @@ describe("a seed", () => {
     dialer.keepConnected(undefined, ["a", "b"]);
     await clock.run(60 * minute);
     expect(dials).toHaveLength(2);
+  });
+});
+
+describe("a host name", () => {
+  const stored = "/ip4/10.0.0.1/tcp/9";
+
+  it("is not looked up while the stored address works", async () => {
+    const { clock, there, lookups, dialer } = open();
+    there.set(stored, ada);
+    dialer.keepConnected(ada, [stored], "otter");
+    await clock.run(minute);
+    expect(lookups).toEqual([]);
+  });
+
+  it("is asked for until it resolves, and leads to the stored port, but not to loopback", async () => {
+    const { clock, dials, names, lookups, dialer } = open();
+    dialer.keepConnected(ada, [stored], "otter");
+    await clock.run(minute);
+    expect(lookups).toHaveLength(2);
+    names.set("otter", ["fd00::1", "127.0.1.1", "10.9.0.1"]);
+    await clock.run(minute);
+    expect([...new Set(dials.map(({ address }) => address))]).toEqual([
+      stored,
+      "/ip4/10.9.0.1/tcp/9",
+      "/ip6/fd00::1/tcp/9",
+    ]);
+  });
+
+  it("with a silent resolver holds up no dial, and is the only open lookup", async () => {
+    const { clock, dials, names, lookups, dialer } = open();
+    names.set("otter", "silent");
+    dialer.keepConnected(ada, [stored], "otter");
+    dialer.keepConnected(cyd, ["/ip4/10.0.0.3/tcp/9"], "badger");
+    await clock.run(5 * minute);
+    expect(dials.length).toBeGreaterThan(40);
+    expect(lookups).toEqual(["otter"]);
   });
 });
 

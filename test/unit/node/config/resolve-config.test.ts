@@ -73,7 +73,7 @@ describe("defaults", () => {
       http: { host: "127.0.0.1", port: 8773 },
       join: { secret: undefined, addresses: [] },
       secret: undefined,
-      listen: ["/ip4/0.0.0.0/tcp/8774"],
+      listen: ["/ip4/0.0.0.0/tcp/8774", "/ip6/::/tcp/8774"],
       advertise: [],
       mdns: false,
       slots: 4,
