@@ -1,5 +1,7 @@
 import { fileURLToPath } from "node:url";
 
+import { isGpuVariable } from "../core/resources/gpu-mask.ts";
+
 /** Variables that every task inherits from the node. See docs/config.md. */
 const passed = [
   "PATH",
@@ -32,6 +34,8 @@ export function baseEnvironment(
   const patterns = [...passed, ...more];
   const entries: [string, string][] = [];
   for (const [name, value] of Object.entries(environment)) {
+    // Jobs on other machines get these variables too. Local tasks get the GPU mask in any case.
+    if (isGpuVariable(name)) continue;
     if (value !== undefined && patterns.some((pattern) => matches(name, pattern))) {
       entries.push([name, value]);
     }

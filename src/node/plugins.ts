@@ -5,6 +5,7 @@ import type { PluginConfig, PluginKind, PluginStatus } from "../core/plugin/plug
 import type { Plugin, PluginListener } from "../plugins/supervisor.ts";
 import type { Log } from "../ports/log.ts";
 import { baseEnvironment } from "./base-environment.ts";
+import { gpuVariablesIn } from "./capacity/gpu-mask.ts";
 import { createPluginTypes, type PluginTypes } from "./plugins/types.ts";
 
 export interface ConfiguredPlugin {
@@ -41,7 +42,11 @@ export function createPlugins(
           const launch = {
             ...config,
             name,
-            environment: { ...baseEnvironment(environment, []), ...config.environment },
+            environment: {
+              ...baseEnvironment(environment, []),
+              ...gpuVariablesIn(environment),
+              ...config.environment,
+            },
             dataDirectory: join(dataDirectory, "plugins", name),
           };
           const plugin = supervise(log, launch, listener);

@@ -2,6 +2,7 @@ import type { Submission } from "../../src/core/task/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { Clock } from "../../src/ports/clock.ts";
 import { createQueueDriver } from "../doubles/queue-driver.ts";
+import { simCapacity } from "../sim/host/machine.ts";
 import { drivenTypes, simTypes } from "../sim/types.ts";
 import { startVirtualCluster } from "./virtual-cluster.ts";
 
@@ -17,6 +18,11 @@ export async function startDriverCluster() {
       types,
       slots: 0,
       tags: ["hpc"],
+      // Its jobs run elsewhere, and must not get this mask.
+      capacity: {
+        ...simCapacity,
+        gpuMask: { variables: { CUDA_VISIBLE_DEVICES: "" }, isAmd: false },
+      },
       drivers: (clock: Clock) => (config.hasSlurm ? [slurm.open(clock)] : []),
     },
   });

@@ -101,12 +101,6 @@ function gpusLeft(gpus: readonly string[], taken: Iterable<Reservation>): GpusFr
   return gpus.map((gpu) => left.get(gpu) ?? 0);
 }
 
-/** Without `CUDA_DEVICE_ORDER`, CUDA may number the GPUs in another order than `nvidia-smi`. */
-export function gpuVariables(reservation: Reservation | undefined): Record<string, string> {
-  if (reservation?.gpus === undefined) return {};
-  return { CUDA_VISIBLE_DEVICES: reservation.gpus.join(","), CUDA_DEVICE_ORDER: "PCI_BUS_ID" };
-}
-
 /** The field of a run request. */
 export function runLimits(
   { cpus, memory, pids }: Resources = {},

@@ -1,5 +1,6 @@
 import type { WorkerKind } from "../driver/offer.ts";
 import { isPortResource } from "../stream/ports.ts";
+import type { GpuMask } from "./gpu-mask.ts";
 import { countIdleGpus, gpusAfter, type GpusFree } from "./gpus.ts";
 import {
   amountOf,
@@ -18,6 +19,8 @@ export interface Capacity {
   readonly amounts: Resources;
   /** One value for `CUDA_VISIBLE_DEVICES` for each GPU in `amounts`. */
   readonly gpus: readonly string[];
+  /** Absent on a node that has no GPU variables, unless its GPUs are AMD's. */
+  readonly gpuMask?: GpuMask;
 }
 
 export const noCapacity: Capacity = { amounts: {}, gpus: [] };

@@ -1,7 +1,9 @@
 // The environment of `run --here`: from its client, or from a sealed upload if it is detached.
 
+import { tableOf } from "../../core/driver/choice.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
+import { isGpuVariable } from "../../core/resources/gpu-mask.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { isVariableName } from "../../core/task-type/variable.ts";
 import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
@@ -41,10 +43,13 @@ export function callerVariables(
   given: Environment,
 ): Environment {
   const weak: Environment = { ...defaultVariables(spec), ...options.baseEnvironment };
+  // The caller's GPU mask may be of another machine, so it must not alter the node's or a job's.
+  const hasGpuMask = tableOf(spec.driver) !== undefined || Object.keys(planned).some(isGpuVariable);
   const kept = Object.entries(given).filter(
     ([name]) =>
       !/^BLANKET_|=|^$/.test(name) &&
       (isVariableName(name) || takesFunctions(spec)) &&
+      !(hasGpuMask && isGpuVariable(name)) &&
       !Object.hasOwn(spec.environment, name) &&
       planned[name] === weak[name],
   );

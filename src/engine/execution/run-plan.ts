@@ -2,7 +2,8 @@ import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts"
 import { isPack } from "../../core/group/plan.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
-import { gpuVariables, type Reservation, runLimits } from "../../core/resources/ledger.ts";
+import { gpuVariableNames, withGpus } from "../../core/resources/gpu-mask.ts";
+import { type Reservation, runLimits } from "../../core/resources/ledger.ts";
 import { oomPolicyOf } from "../../core/resources/oom-policy.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
 import { portVariables } from "../../core/stream/ports.ts";
@@ -94,18 +95,17 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
   const directory = ports.files.directoryOf(record.id);
   const fixed = {
     ...deps.secrets.environmentOf(type.secrets),
-    ...gpuVariables(run.reserved),
     ...portVariables(run.reserved?.ports),
     ...blanketVariables(deps, served, run, directory),
   };
   const { variables: forShells, ...apart } = planShells(options, run, merged);
-  const own = { ...forShells, ...merged, ...fixed };
+  const { own, gpuNames } = planGpus(options, run, { ...forShells, ...merged, ...fixed });
   const inherited = () =>
     Object.keys(options.baseEnvironment).filter((name) => !Object.hasOwn(own, name));
   return {
     kind: "ready",
     type,
-    fixed: Object.keys(fixed),
+    fixed: [...Object.keys(fixed), ...gpuNames],
     ...apart,
     typeEnvironment: defaults,
     creates: creates?.path,
@@ -124,6 +124,17 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
       ...ioOf(spec),
     },
   };
+}
+
+function planGpus(
+  { capacity }: EngineOptions,
+  { traits, reserved }: PlannedRun,
+  given: Environment,
+) {
+  // The node's mask means nothing on another machine.
+  const mask = traits.isLocal ? capacity?.gpuMask : undefined;
+  if (mask === undefined && reserved?.gpus === undefined) return { own: given, gpuNames: [] };
+  return { own: withGpus(given, reserved?.gpus, mask), gpuNames: gpuVariableNames };
 }
 
 function planShells(

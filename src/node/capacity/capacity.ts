@@ -10,6 +10,7 @@ import {
 import type { Capacity } from "../../core/resources/room.ts";
 import type { Log } from "../../ports/log.ts";
 import { cgroupLimits } from "./cgroup-limits.ts";
+import { findGpuMask } from "./gpu-mask.ts";
 import { configuredGpus, detectGpus } from "./gpus.ts";
 
 interface Surroundings {
@@ -26,6 +27,8 @@ export async function detectCapacity(
 ): Promise<Capacity> {
   const { milliCpus, memoryBytes } = cgroupLimits(readOrEmpty);
   const gpus = await gpusOf(configured["gpus"], surroundings);
+  const gpuMask = findGpuMask(surroundings.environment);
+  const isMasked = gpuMask.isAmd || Object.keys(gpuMask.variables).length > 0;
   return {
     amounts: {
       cpus: Math.min(allowedCpus() * millicoresPerCpu, milliCpus),
@@ -34,6 +37,7 @@ export async function detectCapacity(
       ...fromResourcesView(configured),
     },
     gpus,
+    ...(isMasked && { gpuMask }),
   };
 }
 

@@ -4,6 +4,7 @@ import { isAbsolute } from "node:path";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { Log } from "../../ports/log.ts";
+import { findGpuMask, idsIn, whileValid } from "./gpu-mask.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -19,7 +20,7 @@ export async function detectGpus(
   log: Pick<Log, "warn">,
   timeoutMs = queryTimeoutMs,
 ): Promise<readonly string[]> {
-  const visible = visibleDevices(environment);
+  const visible = idsIn(environment["CUDA_VISIBLE_DEVICES"]);
   if (visible?.length === 0) return [];
   const listed = await queryGpus(environment, timeoutMs).catch((error: unknown) => {
     log.warn(
@@ -41,25 +42,21 @@ export async function detectGpus(
 
 /** The GPUs of a node whose config gives their number. @throws CONFIG_INVALID */
 export function configuredGpus(count: number, environment: Environment): readonly string[] {
-  const visible = visibleDevices(environment);
-  if (visible === undefined) return Array.from({ length: count }, (_, index) => String(index));
+  const { variables, isAmd } = findGpuMask(environment);
+  const outer = isAmd ? idsIn(variables["ROCR_VISIBLE_DEVICES"]) : undefined;
+  // HIP numbers the GPUs that ROCr shows from 0.
+  const visible = idsIn(variables["CUDA_VISIBLE_DEVICES"]) ?? (outer && indexes(outer.length));
+  if (visible === undefined) return indexes(count);
   if (count <= visible.length) return visible.slice(0, count);
   throw new BlanketError(
     "CONFIG_INVALID",
-    `resources.gpus is ${count}, but CUDA_VISIBLE_DEVICES lists ${visible.length}; lower the number, or unset the variable.`,
+    `resources.gpus is ${count}, but the node sees only ${visible.length}; lower the number, or add GPUs to visible_gpus or to its variable, such as CUDA_VISIBLE_DEVICES.`,
     { key: "resources.gpus" },
   );
 }
 
-function visibleDevices(environment: Environment): readonly string[] | undefined {
-  const ids = environment["CUDA_VISIBLE_DEVICES"]?.split(",").map((id) => id.trim());
-  return ids && [...new Set(whileValid(ids, (id) => /^(?:\d+|(?:GPU|MIG)-\S+)$/.test(id)))];
-}
-
-/** CUDA ignores the first invalid entry and all that follow, so `-1` hides every GPU. */
-function whileValid(ids: readonly string[], isValid: (id: string) => boolean): readonly string[] {
-  const end = ids.findIndex((id) => !isValid(id));
-  return end < 0 ? ids : ids.slice(0, end);
+function indexes(count: number): readonly string[] {
+  return Array.from({ length: count }, (_, index) => String(index));
 }
 
 function queryGpus(environment: Environment, timeoutMs: number): Promise<string> {

@@ -2,6 +2,9 @@
 import { describe, expect, it } from "vitest";
 
 import { parseSubmission } from "../../../../src/contract/rest/submission.ts";
+import type { TaskSpec } from "../../../../src/core/task/spec.ts";
+import type { EngineOptions } from "../../../../src/engine/base/ports.ts";
+import { callerVariables } from "../../../../src/engine/execution/caller-environment.ts";
 import { after, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 import { backUp, newNames, restore, resume } from "../backup/steps.ts";
 
@@ -34,6 +37,16 @@ describe("the command", () => {
     await expect(
       cluster.at((control) => control.taskFile(task.id, ".blanket/environment")),
     ).rejects.toMatchObject({ code: "FILE_UNKNOWN" });
+  });
+
+  it("has the caller's GPU mask only if the node sets none", () => {
+    const masked = { ROCR_VISIBLE_DEVICES: "2,3" };
+    const given = { ROCR_VISIBLE_DEVICES: "0", HIP_VISIBLE_DEVICES: "1" };
+    const spec = { environment: {} } as TaskSpec;
+    const options = { baseEnvironment: {} } as EngineOptions;
+    expect(callerVariables(options, spec, {}, given)).toEqual(given);
+    expect(callerVariables(options, spec, masked, given)).toEqual({});
+    expect(callerVariables(options, { ...spec, driver: "slurm" }, {}, given)).toEqual({});
   });
 
   // systemd/systemd#3355 and jupyter/notebook#1411.

@@ -200,3 +200,12 @@ it.each(["licence", "constructor"])("refuses %s, which no node has", async (name
   const edit = world.engine.control.edit(await submit(), { resources: { [name]: 1 } });
   await expect(edit).rejects.toMatchObject(refusal);
 });
+
+it("keeps every task within the node's mask, in which it may choose", async () => {
+  const gpuMask = { variables: { CUDA_VISIBLE_DEVICES: "2,3" }, isAmd: false };
+  world = first = await createEngineWorld({ slots: 8, capacity: { ...capacity, gpuMask } });
+  const setting = (value: string) =>
+    submit(undefined, { environment: { CUDA_VISIBLE_DEVICES: value } });
+  const ids = [await submit(), await setting("0"), await setting("3"), await setting("")];
+  expect([...ids, await submit({ gpus: 1 })].map(gpusOf)).toEqual(["2,3", "2,3", "3", "", "2"]);
+});
