@@ -9,6 +9,7 @@ import { BlanketError } from "../core/errors.ts";
 import { adviseOnSize, parseSize } from "../core/input/size.ts";
 import { limits } from "../core/limits.ts";
 import { type EnforcementMode, enforcementModes } from "../core/resources/enforcement.ts";
+import { isGpuId } from "../core/resources/gpu-mask.ts";
 
 /**
  * Parsers for single settings. `named` is the setting as the user wrote it (`--http`,
@@ -109,6 +110,24 @@ export function readTags(given: string | readonly string[], named: string): read
 
 export function readNames(text: string): readonly string[] {
   return splitCommas(text);
+}
+
+/** `none` is the empty list, because an empty variable counts as unset. */
+export function readGpus(text: string, named: string): readonly string[] {
+  const ids = text.trim() === "none" ? [] : splitCommas(text);
+  if (ids.every(isGpuId)) return [...new Set(ids)];
+  throw invalid(named, `${shown(text)}; list indexes or UUIDs of GPUs, such as 2,3, or use none`);
+}
+
+/** The error leaves out the value, which may contain a password. */
+export function readProxy(text: string, named: string): string {
+  const url = URL.parse(text.includes("://") ? text : `http://${text}`);
+  if (text === "" || (url && /^https?:$/.test(url.protocol) && url.href.endsWith(`${url.host}/`)))
+    return text;
+  throw invalid(
+    named,
+    "not an HTTP proxy; use http://[USER:PASSWORD@]HOST:PORT, and percent-encode any / ? or # in the password",
+  );
 }
 
 export function readSwitch(text: string, named: string): boolean {

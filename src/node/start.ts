@@ -40,6 +40,7 @@ import { detectTags } from "./capabilities.ts";
 import { detectCapacity } from "./capacity/capacity.ts";
 import { type ClusterHome, createKeyringFile } from "./cluster-file.ts";
 import { claimCluster, joinToken } from "./cluster.ts";
+import { nodeEnvironment } from "./config/node-environment.ts";
 import { resolveConfig } from "./config/resolve-config.ts";
 import { shownConfig } from "./config/shown-config.ts";
 import { enterDataDirectory, owningMachine } from "./data-owner.ts";
@@ -82,6 +83,7 @@ const stopDeadlineMs = 5_000;
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const resolved = await withUsableFamilies(resolveConfig(options));
   const config = options.temporary ? asTemporary(resolved) : resolved;
+  const environment = nodeEnvironment(config, options.environment);
   const stops: Stops = [];
   const stop = once(async () => {
     for (const each of stops.toReversed()) await keepAlive(each());
@@ -89,7 +91,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   try {
     await checkRemoval(config, options.rejoin);
     await assertPortsFree(config);
-    return await keepAlive(build(config, options, stops, stop));
+    return await keepAlive(build(config, { ...options, environment }, stops, stop));
   } catch (error) {
     await stop();
     if (options.temporary) await removeData(config);

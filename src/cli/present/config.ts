@@ -28,6 +28,9 @@ const settings: Readonly<
   store_module: "storeModule",
   host_names: "hostNames",
   pass_environment: "passEnvironment",
+  visible_gpus: "visibleGpus",
+  proxy: "proxy",
+  no_proxy: "noProxy",
   upload_bytes_max: "uploadBytesMax",
   log_bytes_max: "logBytesMax",
   retention: "retention",
@@ -70,6 +73,7 @@ function valueText(config: ConfigView, setting: (typeof settings)[keyof ConfigFi
   if (setting === "slots" && config.slotsMin !== undefined)
     return `auto:${config.slotsMin}-${config.slots}`;
   if (isBatchSystem(setting)) return batchText(config[setting]);
+  if (setting === "visibleGpus") return gpusText(config.visibleGpus);
   if (setting === "container") return containerText(config.container);
   if (setting === "allocations") return Object.keys(config.allocations).join(", ");
   if (setting === "retention") return retentionText(config.retention);
@@ -80,6 +84,10 @@ function valueText(config: ConfigView, setting: (typeof settings)[keyof ConfigFi
       .join(", ");
   }
   return [config[setting] ?? []].flat().join(", ");
+}
+
+function gpusText(gpus: ConfigView["visibleGpus"]): string {
+  return gpus === undefined ? "all" : gpus.join(", ") || "none";
 }
 
 function addressText(address: ConfigView["hookListen"]): string {

@@ -122,6 +122,23 @@ export const configFileSchema = Type.Object(
         "Additional variables to pass from the node's environment to tasks. A trailing `*` matches any suffix. Tasks always get `PATH`, `LD_LIBRARY_PATH`, `HOME`, `USER`, `LOGNAME`, `SHELL`, `LANG`, `LC_*`, `TZ` and `TMPDIR`; the rest are withheld because they may contain secrets.",
       unset: "none",
     }),
+    visible_gpus: Type.Optional(
+      Type.Array(Type.Unsafe<number | string>({ type: ["integer", "string"] }), {
+        description:
+          "The only GPUs that [the node and its tasks may use](resources.md#keep-a-node-off-some-gpus), as indexes or UUIDs, or `none`.",
+        unset: "those that `CUDA_VISIBLE_DEVICES` or AMD's variables leave",
+      }),
+    ),
+    proxy: text({
+      description:
+        "The forward proxy for webhook channels, heartbeats and the container runtime's client, as `http://[USER:PASSWORD@]HOST:PORT`. An empty string means none.",
+      unset: "`$https_proxy` or `$http_proxy`, by the address",
+    }),
+    no_proxy: texts({
+      description:
+        "The [domains, addresses and ranges](security.md#forward-proxies) to reach without the proxy.",
+      unset: "`$no_proxy`",
+    }),
     upload_bytes_max: whole(
       {
         holds: "size",

@@ -51,6 +51,11 @@ export interface NodeConfig extends BatchConfigs {
    * trailing `*` matches any rest.
    */
   readonly passEnvironment: readonly string[];
+  /** The only GPUs that the node and its tasks may use. Undefined for all. */
+  readonly visibleGpus: readonly string[] | undefined;
+  /** The URL of a forward proxy, which may contain a password. Empty for none. */
+  readonly proxy: string;
+  readonly noProxy: readonly string[];
   /** The largest file that is taken with a task. */
   readonly uploadBytesMax: number;
   /** What the two logs of an attempt may take together. */

@@ -2,8 +2,10 @@ import { join, normalize } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { defaultDataDirectory, type Places } from "../../config/places.ts";
+import { readNames } from "../../config/read-setting.ts";
 import type { NodeOptions } from "../../contract/config/config.ts";
 import { limits } from "../../core/limits.ts";
+import { findGpuMask, idsIn } from "../capacity/gpu-mask.ts";
 import type { Layers } from "./layer.ts";
 
 /** What the defaults depend on. */
@@ -35,6 +37,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     storeModule: "level",
     hostNames: [],
     passEnvironment: [],
+    ...fromOtherVariables(environment),
     uploadBytesMax: limits.uploadBytesMax,
     logBytesMax: limits.logBytesMax,
     retention: {},
@@ -60,6 +63,17 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     tlsCertificate: undefined,
     tlsKey: undefined,
     stopTasks: false,
+  };
+}
+
+function fromOtherVariables(environment: Environment) {
+  const { CUDA_VISIBLE_DEVICES: inner, ROCR_VISIBLE_DEVICES: outer } =
+    findGpuMask(environment).variables;
+  const either = (name: string) => environment[name] || environment[name.toUpperCase()] || "";
+  return {
+    visibleGpus: idsIn(inner ?? outer),
+    proxy: either("https_proxy") || either("http_proxy"),
+    noProxy: readNames(either("no_proxy")),
   };
 }
 

@@ -10,6 +10,7 @@ export function shownConfig({ join, secret, notes: _notes, ...rest }: NodeConfig
     plugins: Object.fromEntries(
       Object.entries(rest.plugins).map(([name, { kind }]) => [name, kind]),
     ),
+    proxy: rest.proxy.replace(/^(\w+:\/\/)?.*@/s, "$1***@"),
     join: join.addresses,
     secret: hasSecret ? "***" : null,
   };

@@ -84,6 +84,8 @@ describe("defaults", () => {
       storeModule: "level",
       hostNames: [],
       passEnvironment: [],
+      proxy: "",
+      noProxy: [],
       uploadBytesMax: 1_099_511_627_776,
       insecure: false,
       strictEnvironment: false,
