@@ -40,16 +40,24 @@ async function writeRelease(directory: string, wanted: readonly string[]): Promi
   mkdirSync(directory, { recursive: true });
   const work = mkdtempSync(join(tmpdir(), "blanket-release-"));
   try {
+    const sumsFile = join(directory, "SHA256SUMS");
+    const earlier = existsSync(sumsFile) ? readFileSync(sumsFile, "utf8").split("\n") : [];
     let sums = "";
-    for (const arch of wanted) {
+    for (const arch of architectures) {
       const name = `blanket-${version}-linux-${arch}`;
       const archive = join(directory, `${name}.tar.gz`);
+      if (!wanted.includes(arch)) {
+        // Only this version's line, because the Containerfile needs one for each architecture.
+        const line = earlier.find((each) => each.endsWith(`  ${name}.tar.gz`));
+        if (line !== undefined && existsSync(archive)) sums += `${line}\n`;
+        continue;
+      }
       await writeTree(join(work, name), arch);
       console.log(`${archive}: ${writeArchive(join(work, name), archive)}`);
       const sum = createHash("sha256").update(readFileSync(archive)).digest("hex");
       sums += `${sum}  ${name}.tar.gz\n`;
     }
-    writeFileSync(join(directory, "SHA256SUMS"), sums);
+    writeFileSync(sumsFile, sums);
   } finally {
     rmSync(work, { recursive: true, force: true });
   }

@@ -87,6 +87,17 @@ test("it has the client, completions, a man page and the licences", async () => 
   expect(await run(node, "-e", program, join(tree, "dist/client/index.js"), url)).toBe("echo_task");
 });
 
+test("a build for one architecture keeps the checksum of the other's archive", async () => {
+  const directory = await tempDirectory();
+  const other = `blanket-${version}-linux-${process.arch === "x64" ? "arm64" : "x64"}.tar.gz`;
+  writeFileSync(join(directory, other), "built earlier");
+  const { stdout: line } = await runTool(directory, "sha256sum", [other]);
+  writeFileSync(join(directory, "SHA256SUMS"), `${line}0  gone.tar.gz\n`);
+  await buildArchive(directory);
+  const checked = await runTool(directory, "sha256sum", ["--strict", "-c", "SHA256SUMS"]);
+  expect(checked).toMatchObject({ code: 0, stdout: expect.stringMatching(/arm64.*OK\n.*x64.*OK/) });
+});
+
 test("a build at another path, time and umask is identical, and needs no network", async () => {
   needs("git", "faketime");
   const top = await tempDirectory();
