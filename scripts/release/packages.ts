@@ -11,6 +11,7 @@ interface Locked {
   readonly version: string;
   readonly integrity?: string;
   readonly license?: string;
+  readonly link?: boolean;
   readonly dev?: boolean;
   readonly cpu?: string | readonly string[];
   readonly hasInstallScript?: boolean;
@@ -26,7 +27,7 @@ function lockedPackages(): readonly Package[] {
     readonly packages: Readonly<Record<string, Locked>>;
   };
   return Object.entries(lock.packages)
-    .filter(([path]) => path.startsWith("node_modules/"))
+    .filter(([path, { link }]) => path.startsWith("node_modules/") && link !== true)
     .map(([path, locked]) => ({ ...locked, path, name: path.replace(/.*node_modules\//, "") }));
 }
 
