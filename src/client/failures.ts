@@ -1,8 +1,10 @@
+import { isUntrusted } from "../core/certificate.ts";
 import { BlanketError, errorKinds, type ErrorCode, type ErrorDetails } from "../core/errors.ts";
 
 /** Ends the message of every failure after which the node may have received the request. */
 const askAgain = "try again, or choose another node with -u or BLANKET_URL";
 const lookFirst = "the node may have accepted the task, so check `blanket ps` before you try again";
+const passCa = "pass its CA certificate with --ca FILE or BLANKET_CA";
 
 /** `cause` is the socket error. */
 export function unreachable(url: string, cause: unknown): BlanketError {
@@ -55,9 +57,12 @@ export function noneAnswers(failures: readonly { url: string; error: unknown }[]
     return { url, reason, text: `${url} (${String(ssh)})`, isPassing: mayPass(error) };
   });
   const { url, reason } = each.find(({ isPassing }) => isPassing) ?? each[0] ?? {};
+  const advice = each.some((one) => isUntrusted(one.reason))
+    ? `a certificate is not trusted, so ${passCa}`
+    : "check the addresses, and that a node is running";
   return new BlanketError(
     "NODE_UNREACHABLE",
-    `no node answers: ${each.map(({ text }) => text).join(", ")}; check the addresses, and that a node is running.`,
+    `no node answers: ${each.map(({ text }) => text).join(", ")}; ${advice}.`,
     { url, reason },
   );
 }
@@ -147,11 +152,15 @@ export function proxyError(url: string, proxy: string, error: Error): BlanketErr
   const reason = systemCode(error);
   const isProxy =
     syscall === "connect" || syscall === "getaddrinfo" || reason === "ERR_PROXY_TUNNEL";
-  if (!isProxy) return undefined;
+  const isUnknownCa = proxy.startsWith("https:") && isUntrusted(reason);
+  if (!isProxy && !isUnknownCa) return undefined;
+  const advice = isUnknownCa
+    ? "a certificate is not trusted, so pass the proxy's CA in SSL_CERT_FILE, or the node's with --ca"
+    : "check HTTP_PROXY and HTTPS_PROXY, or add the node's host to NO_PROXY";
   const { origin } = new URL(proxy);
   return new BlanketError(
     "NODE_UNREACHABLE",
-    `cannot reach ${url} through the proxy ${origin} (${reason}); check HTTP_PROXY and HTTPS_PROXY, or add the node's host to NO_PROXY.`,
+    `cannot reach ${url} through the proxy ${origin} (${reason}); ${advice}.`,
     { url, reason, proxy: origin },
     error,
   );
@@ -232,6 +241,7 @@ function codeOfStatus(status: number): ErrorCode {
 }
 
 function sentence(url: string, code: string): string {
+  if (isUntrusted(code)) return `the certificate of ${url} is not trusted; ${passCa}.`;
   switch (code) {
     case "ECONNREFUSED":
       return `cannot connect to ${url}. Start a node with \`blanket node\`, or choose another with -u or BLANKET_URL.`;
@@ -244,11 +254,6 @@ function sentence(url: string, code: string): string {
     case "ECONNRESET":
     case "EPIPE":
       return `the connection to ${url} was lost; ${askAgain}.`;
-    case "DEPTH_ZERO_SELF_SIGNED_CERT":
-    case "SELF_SIGNED_CERT_IN_CHAIN":
-    case "UNABLE_TO_GET_ISSUER_CERT_LOCALLY":
-    case "UNABLE_TO_VERIFY_LEAF_SIGNATURE":
-      return `the certificate of ${url} is not trusted; pass its CA certificate with --ca FILE or BLANKET_CA.`;
     case "ERR_TLS_CERT_ALTNAME_INVALID":
       return `the certificate of ${url} does not match the host name; connect with a name that the certificate lists, or replace the certificate.`;
     default:

@@ -62,7 +62,7 @@ export interface HttpOptions {
   readonly task?: string | undefined;
   /** The URL of a forward proxy. */
   readonly proxy?: string | undefined;
-  /** CA certificates (PEM) to trust instead of those built into Node.js. */
+  /** CA certificates (PEM) to trust instead of the defaults of the process. */
   readonly ca?: string | undefined;
   /** The ssh command, for an ssh:// address. */
   readonly ssh?: string;

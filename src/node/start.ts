@@ -20,6 +20,7 @@ import { createProcSockets } from "../adapters/sockets-proc/sockets-proc.ts";
 import { createTomlTypes } from "../adapters/types-toml/types-toml.ts";
 import { timetable } from "../calendar/calendar.ts";
 import { proxyFor } from "../client/proxy.ts";
+import { trustMachineCas } from "../config/trusted-cas.ts";
 import { shippedWeb, webDirectory } from "../config/web-files.ts";
 import { withKeyring, type KeptCluster } from "../contract/config/cluster.ts";
 import type { NodeConfig, NodeOptions, RunningNode } from "../contract/config/config.ts";
@@ -114,6 +115,8 @@ async function build(
   const { name, slotsMin } = config;
   const slots = { slots: config.slots, ...(slotsMin !== undefined && { slotsMin }) };
   const users = await findLocalUsers(config);
+  // Another store module may connect to a database server.
+  if (config.storeModule !== "level") trustMachineCas(options.environment);
   const { nodeId, cluster, ports, queues } = await openPorts(config, options, users, stops);
   const local = await openLocalPolicy(ports, config, users);
   const { network } = ports;
@@ -199,6 +202,11 @@ interface OpenPorts {
   readonly queues: Queues;
 }
 
+function courierWith(clock: EnginePorts["clock"], environment: NodeOptions["environment"]) {
+  const loadCas = () => trustMachineCas(environment);
+  return createCourier({ clock, loadCas, proxyFor: (url) => proxyFor(url, environment) });
+}
+
 /** Opens the data directory and creates the adapters. */
 async function openPorts(
   config: NodeConfig,
@@ -247,7 +255,7 @@ async function openPorts(
     clock,
     random,
     calendar: { timetable },
-    courier: createCourier({ clock, proxyFor: (url) => proxyFor(url, environment) }),
+    courier: courierWith(clock, environment),
     publish: queues.publish,
     cipher: createNodeCipher({ random }, () => knownSecrets(keyring.read())),
     network,

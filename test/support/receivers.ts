@@ -1,26 +1,31 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, type ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
 import { text } from "node:stream/consumers";
 
 import { SMTPServer } from "smtp-server";
 
 import type { Certificate } from "./certificate.ts";
 
-/** An HTTP server on loopback that records every request. */
+/** An HTTP server on loopback that records every request. With a certificate, it serves HTTPS. */
 export async function startHttpReceiver(
   respond = (_path: string, response: ServerResponse) => void response.end(),
+  tls?: Certificate,
 ) {
   const requests = [];
-  const server = createServer((request, response) => {
+  const server = tls
+    ? createTlsServer({ cert: tls.pem, key: readFileSync(tls.key) })
+    : createServer();
+  server.on("request", (request, response) => {
     void text(request).then((body) => {
       requests.push({ path: request.url, headers: request.headers, body });
       return respond(request.url, response);
     });
-  }).listen(0, "127.0.0.1");
-  await once(server, "listening");
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
   return {
-    url: `http://127.0.0.1:${server.address().port}`,
+    url: `${tls ? "https" : "http"}://127.0.0.1:${server.address().port}`,
     requests,
     close() {
       server.closeAllConnections();

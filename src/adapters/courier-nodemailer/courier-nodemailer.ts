@@ -6,11 +6,13 @@ interface CourierDeps {
   readonly clock: Clock;
   /** The forward proxy for this address, if any. */
   readonly proxyFor?: (url: URL) => string | undefined;
+  /** Called before a message that may need TLS, to bring the trusted CAs up to date. */
+  readonly loadCas?: () => void;
 }
 
 /** The senders load on first use, so that a node without channels starts no slower. */
 export function createCourier(
-  { clock, proxyFor }: CourierDeps,
+  { clock, proxyFor, loadCas }: CourierDeps,
   timeoutMs: number = limits.messageSendMsMax,
 ): Courier {
   return {
@@ -26,10 +28,12 @@ export function createCourier(
       allow(timeoutMs, "response");
       try {
         if (channel.kind === "mail") {
+          if (channel.tls !== "none") loadCas?.();
           const handedOver = () => allow(limits.mailConfirmMsMax, "confirmation of the mail");
           await (await import("./mail.ts")).sendMail(channel, message, signal, handedOver);
         } else {
           const facts = { now: clock.now(), signal, proxy: proxyFor?.(new URL(channel.url)) };
+          if ([channel.url, facts.proxy].some((url) => url?.startsWith("https:"))) loadCas?.();
           await (await import("./webhook.ts")).call(channel, message, facts);
         }
       } catch (error) {

@@ -8,9 +8,11 @@ import { bareAddress, type MailChannel } from "../../core/notify/channel.ts";
 import { messageText } from "../../core/notify/formats.ts";
 import type { Message } from "../../core/notify/message.ts";
 import { Refusal } from "../../ports/courier.ts";
+import { certificateProblem } from "./certificate.ts";
 
 /** Nodemailer's error for one recipient, or for the whole mail. */
 interface SmtpError extends NodeJS.ErrnoException {
+  readonly originalCode?: string | undefined;
   readonly responseCode?: number | undefined;
   readonly response?: string | undefined;
   readonly rejectedErrors?: readonly SmtpError[] | undefined;
@@ -83,11 +85,10 @@ function describe(channel: MailChannel, error: SmtpError): string {
   if (error.syscall !== undefined) {
     return `the connection failed: ${/\bE[A-Z_]{3,}\b/.exec(error.message)?.[0] ?? error.code}`;
   }
-  if (error.code !== "ESOCKET" || !/certificate/i.test(error.message))
-    return masked(channel, error.message);
-  const plain = channel.login === undefined ? ', or tls = "none" for a local server' : "";
-  const problem = error.message.replace(/[;:].*/s, "");
-  return `the server's certificate is not trusted (${problem}); set ca to its file${plain}`;
+  const problem = certificateProblem(error.originalCode, channel.ca);
+  if (problem === undefined) return masked(channel, error.message);
+  const plain = channel.login === undefined ? '; for a local server, you can set tls = "none"' : "";
+  return problem + plain;
 }
 
 /** A server may quote the credentials, plain or in base64, in its response. */

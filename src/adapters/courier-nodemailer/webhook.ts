@@ -3,10 +3,11 @@ import http, { type IncomingMessage, type OutgoingHttpHeaders, STATUS_CODES } fr
 import https from "node:https";
 
 import { limits } from "../../core/limits.ts";
-import type { HeartbeatChannel, WebhookChannel } from "../../core/notify/channel.ts";
+import type { Endpoint, HeartbeatChannel, WebhookChannel } from "../../core/notify/channel.ts";
 import { webhookBody } from "../../core/notify/chat.ts";
 import type { Message } from "../../core/notify/message.ts";
 import { Refusal } from "../../ports/courier.ts";
+import { certificateProblem } from "./certificate.ts";
 
 interface CallFacts {
   readonly now: number;
@@ -15,8 +16,8 @@ interface CallFacts {
 }
 
 /**
- * Sends a message. It follows no redirect and reads no response body, and its errors hold only
- * codes, because the URL is often the secret.
+ * Sends a message. It follows no redirect. Its errors hold only codes and none of the server's
+ * text, because the URL is often the secret.
  * @see https://www.standardwebhooks.com
  */
 export async function call(
@@ -27,8 +28,9 @@ export async function call(
   // Every monitor takes a GET, and some take nothing else.
   const { body, headers } = channel.kind === "webhook" ? contentOf(channel, message, facts) : {};
   const all = { "user-agent": "blanket", ...headers, ...channel.headers };
-  const response = await request(channel.url, all, body, facts);
+  const response = await request(channel, all, body, facts);
   const { statusCode: status = 0 } = response;
+  response.destroy();
   if (status >= 200 && status < 300) return;
   const problem = `the receiver responded with ${status} ${STATUS_CODES[status] ?? ""}`.trim();
   const retryAfterMs = delayOf(response.headers["retry-after"] ?? "", facts.now);
@@ -56,7 +58,7 @@ function contentOf(
 }
 
 function request(
-  url: string,
+  { url, ca }: Endpoint,
   headers: OutgoingHttpHeaders,
   body: string | undefined,
   { signal, proxy }: CallFacts,
@@ -71,14 +73,11 @@ function request(
   const method = body === undefined ? "GET" : "POST";
   const subject = agent ? "the request through the proxy" : "the request";
   return new Promise((resolve, reject) => {
-    const sent = protocol.request(url, { method, headers, signal, agent }, (response) => {
-      resolve(response);
-      response.destroy();
-    });
+    const sent = protocol.request(url, { method, headers, signal, agent, ca }, resolve);
     // A try in progress must not delay the node's exit; it is repeated after the restart.
     sent.on("socket", (socket) => socket.unref());
-    sent.on("error", ({ code }: NodeJS.ErrnoException) =>
-      reject(new Error(`${subject} failed: ${code ?? "unknown error"}`)),
+    sent.on("error", ({ code = "unknown error" }: NodeJS.ErrnoException) =>
+      reject(new Error(`${subject} failed: ${certificateProblem(code, ca) ?? code}`)),
     );
     // An unexpected protocol upgrade closes the request without a response or an error.
     sent.on("close", () => reject(new Error("the connection closed without a response")));

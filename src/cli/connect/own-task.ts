@@ -1,5 +1,6 @@
 import { type Client, createClient } from "../../client/client.ts";
 import { policies, withRetries } from "../../client/retry.ts";
+import { trustMachineCas } from "../../config/trusted-cas.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { say } from "../terminal/terminal.ts";
 import { configuredUrl } from "./configured-url.ts";
@@ -25,8 +26,9 @@ export function ownTask(command: string, flags: Parameters<typeof readConnection
   }
   const token = env["BLANKET_TASK_TOKEN"] || env["BLANKET_TOKEN"];
   const settings = readConnection(flags, { ...env, BLANKET_TOKEN: token }, configuredUrl);
+  const loadCas = () => trustMachineCas(env);
   return {
-    client: createClient({ url: settings.url, token: settings.token, ca: settings.ca }),
+    client: createClient({ url: settings.url, token: settings.token, ca: settings.ca, loadCas }),
     id,
     attempt: env["BLANKET_ATTEMPT"] ? { attempt: Number(env["BLANKET_ATTEMPT"]) } : {},
   };

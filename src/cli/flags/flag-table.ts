@@ -80,7 +80,7 @@ export const connectionFlags = {
     value: "FILE",
     summary: "CA certificates to trust for HTTPS (PEM).",
     environment: "BLANKET_CA",
-    fallback: "those built into Node.js",
+    fallback: "those of this machine and of Node.js",
   },
 } as const satisfies FlagTable;
 

@@ -18,8 +18,10 @@ export interface ClientOptions {
   readonly token?: string | undefined;
   /** The URL of a forward proxy. */
   readonly proxy?: string | undefined;
-  /** CA certificates (PEM) to trust instead of those built into Node.js. */
+  /** CA certificates (PEM) to trust instead of the defaults of the process. */
   readonly ca?: string | undefined;
+  /** Called if a connection will depend on those defaults, so that a program can load them late. */
+  readonly loadCas?: () => void;
   /**
    * The variables to read. By default, those of the process. If `url` stands alone, only the
    * credential of a task is read, and only for that task's node.
@@ -53,12 +55,14 @@ export function createTransport(options: ClientOptions): Http {
     const url = parseBaseUrl(address);
     const ofTask = settings.token === undefined ? submitterToken(url, variables) : undefined;
     const proxy = () => (ofTask === undefined ? proxyFor(new URL(url), environment) : undefined);
+    const route = url.startsWith("ssh:")
+      ? { ssh: environment["BLANKET_SSH"] || "ssh" }
+      : { ca, proxy: options.proxy ?? proxy() };
+    if ((url.startsWith("https:") && !ca) || route.proxy?.startsWith("https:")) options.loadCas?.();
     return createHttp({
       url,
       authorization: authorizationFor(address, settings.token ?? ofTask),
-      ...(url.startsWith("ssh:")
-        ? { ssh: environment["BLANKET_SSH"] || "ssh" }
-        : { ca, proxy: options.proxy ?? proxy() }),
+      ...route,
       task: environment["BLANKET_TASK_ID"],
       timeoutMs: options.timeoutMs ?? 30_000,
       onRetry: options.onRetry,

@@ -22,7 +22,11 @@ import { checked, described, type TableReader } from "./checked-table.ts";
 const closed = { additionalProperties: false } as const;
 const text = Type.String({ minLength: 1 });
 const kind = Type.Enum(["webhook", "mail", "task", "heartbeat"]);
-const endpoint = { url: text, headers: Type.Optional(Type.Record(Type.String(), Type.String())) };
+const endpoint = {
+  url: text,
+  headers: Type.Optional(Type.Record(Type.String(), Type.String())),
+  ca: Type.Optional(text),
+};
 const folding = {
   fold: Type.Optional(Type.Boolean()),
   remind: Type.Optional(Type.Unsafe<number | string>({ type: ["number", "string"] })),
@@ -68,7 +72,7 @@ const descriptions = {
   host: "The SMTP server.",
   port: "Default: 25, or 587 with a password, or 465 with implicit TLS.",
   tls: "How the connection is encrypted.",
-  ca: "A PEM file with the certificates to trust.",
+  ca: "A PEM file with the only CA certificates to trust. Default: those of the machine.",
   user: "The user name for the SMTP server.",
   password: "The password for the SMTP server.",
   from: "The sender's address.",
@@ -146,13 +150,15 @@ function readFolding(
 }
 
 function readEndpoint(
-  given: Pick<Static<typeof heartbeat>, "url" | "headers">,
+  given: Omit<Static<typeof heartbeat>, "kind">,
   reader: ChannelReader,
 ): Endpoint {
   const url = URL.parse(given.url.trim());
   if (url === null || !["http:", "https:"].includes(url.protocol)) {
     return reader.refuse("url", "url must be a URL that starts with https:// or http://.");
   }
+  if (given.ca !== undefined && url.protocol === "http:")
+    reader.refuse("ca", "ca needs a url that starts with https://; change the url, or remove ca.");
   const headers = Object.entries(given.headers ?? {}).map(([name, value]) => {
     if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name))
       reader.refuse("headers", 'a header name is invalid; write headers = { NAME = "VALUE" }.');
@@ -162,7 +168,11 @@ function readEndpoint(
       reader.refuse("headers", `the header ${name} must be one line of ASCII text.`);
     return [name.toLowerCase(), value.trim()] as const;
   });
-  return { url: url.href, ...(headers.length > 0 && { headers: Object.fromEntries(headers) }) };
+  return {
+    url: url.href,
+    ...(headers.length > 0 && { headers: Object.fromEntries(headers) }),
+    ...(given.ca && { ca: reader.readFile("ca", given.ca) }),
+  };
 }
 
 function readWebhook(given: Static<typeof webhook>, reader: ChannelReader): WebhookChannel {

@@ -17,6 +17,8 @@ export interface Endpoint {
   readonly url: string;
   /** The names are in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
+  /** The only CA certificates to trust, in PEM. */
+  readonly ca?: string;
 }
 
 export interface WebhookChannel extends Endpoint, Folding {
@@ -37,7 +39,7 @@ export interface MailChannel extends Folding {
   readonly port: number;
   /** `auto` uses STARTTLS if the server offers it, and never has a `login`. */
   readonly tls: "auto" | "starttls" | "implicit" | "none";
-  /** The CA certificates to trust, in PEM. */
+  /** The only CA certificates to trust, in PEM. */
   readonly ca?: string;
   readonly login?: { readonly user: string; readonly password: string };
   readonly from: string;

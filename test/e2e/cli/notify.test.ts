@@ -17,6 +17,7 @@ import { eventually } from "../../support/eventually.ts";
 import { needs } from "../../support/needs.ts";
 import { startTestNode } from "../../support/node.ts";
 import { startHttpReceiver, startMailReceiver } from "../../support/receivers.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
 
 needs("openssl");
 
@@ -107,6 +108,28 @@ test("notify test works through a node without the channel, and reports the real
   isDown = false;
   expect(failed).toMatchObject({ code: 1, err: expect.stringContaining("503") });
   expect((await viaOtter.blanket("notify", "ls")).out).toMatch(/ops\s+webhook\s+rabbit\s+0/);
+});
+
+test("a node trusts a CA that is added to SSL_CERT_FILE, and its tasks see nothing of it", async () => {
+  const home = await tempDirectory();
+  const certificate = makeCertificate(home);
+  const { url, close } = await startHttpReceiver(undefined, certificate);
+  onTestFinished(close);
+  const [config, trusted] = [join(home, "blanket.conf"), join(home, "trusted.pem")];
+  const channels = `lab = { kind = "webhook", url = "${url}" }
+own = { kind = "heartbeat", url = "${url}", ca = "cert.pem" }`;
+  writeFileSync(config, `[channels]\n${channels}`);
+  const node = await startTestNode({
+    args: ["--config", config],
+    environment: { SSL_CERT_FILE: trusted },
+  });
+  onTestFinished(() => node.dispose());
+  const { blanket } = createCli(node.url);
+  expect(await blanket("notify", "test", "own")).toMatchObject({ code: 0 });
+  expect((await blanket("notify", "test", "lab")).err).toContain("set ca");
+  writeFileSync(trusted, certificate.pem);
+  expect(await blanket("notify", "test", "lab")).toMatchObject({ code: 0 });
+  expect((await blanket("run", "--follow", "--", "env")).out).not.toMatch(/^(?:SSL_|NODE_)/m);
 });
 
 test("a schedule takes notify beside its task, and an edit merges it", async () => {

@@ -12,6 +12,7 @@ import { testMessage } from "../../../../src/core/notify/message.ts";
 import { makeCertificate } from "../../../support/certificate.ts";
 import { needs } from "../../../support/needs.ts";
 import { startHttpReceiver, startMailReceiver } from "../../../support/receivers.ts";
+import { tempDirectory } from "../../../support/temp-directory.ts";
 
 const clock = { now: Date.now };
 const courier = createCourier({ clock });
@@ -19,8 +20,8 @@ const impatient = createCourier({ clock }, 100);
 const message = { id: "msg_1", event: "failure", at: "2027-01-05T10:00:00.000Z", title: "größe ✗" };
 
 describe("a webhook", () => {
-  async function receiver(respond?) {
-    const started = await startHttpReceiver(respond);
+  async function receiver(respond?, tls?) {
+    const started = await startHttpReceiver(respond, tls);
     onTestFinished(started.close);
     return {
       ...started,
@@ -70,6 +71,16 @@ describe("a webhook", () => {
     await courier.send({ ...channel, headers }, message);
     await courier.send({ kind: "heartbeat", url: channel.url, headers }, message);
     expect(requests).toMatchObject([{ headers }, { headers, body: "" }]);
+  });
+
+  test.each(["webhook", "heartbeat"])("as a %s, trusts its ca, or asks for one", async (kind) => {
+    const certificate = makeCertificate(await tempDirectory());
+    const channel = { ...(await receiver(undefined, certificate)).channel, kind };
+    await courier.send({ ...channel, ca: certificate.pem }, message);
+    await expect(courier.send(channel, message)).rejects.toThrow("set ca");
+    await expect(courier.send({ ...channel, ca: "other" }, message)).rejects.toThrow(
+      "channel's ca",
+    );
   });
 
   test("goes through the proxy that the variables name", async () => {
@@ -183,6 +194,7 @@ describe("mail", () => {
   test.each([
     ["without STARTTLS", { disabledCommands: ["STARTTLS"] }, {}, /STARTTLS/],
     ["with an untrusted certificate", {}, { ca: undefined }, /certificate/],
+    ["with one on implicit TLS", { secure: true }, { ca: undefined, tls: "implicit" }, /set ca/],
   ])("sends no password to a server %s", async (_name, options, settings, reason) => {
     const { channel, logins } = await receiver(options);
     await expect(courier.send({ ...channel, ...settings }, message)).rejects.toThrow(reason);
