@@ -16,6 +16,15 @@ interface CallFacts {
 }
 
 /**
+ * Healthchecks answers a ping that it drops with status 200 and one of these bodies.
+ * @see https://healthchecks.io/docs/http_api/
+ */
+const droppedPings = new Map([
+  ["OK (not found)", "the monitor has no check with this URL; correct the channel's url"],
+  ["OK (rate limited)", "the monitor gets too many calls and ignored this one; call it less often"],
+]);
+
+/**
  * Sends a message. It follows no redirect. Its errors hold only codes and none of the server's
  * text, because the URL is often the secret.
  * @see https://www.standardwebhooks.com
@@ -30,11 +39,26 @@ export async function call(
   const all = { "user-agent": "blanket", ...headers, ...channel.headers };
   const response = await request(channel, all, body, facts);
   const { statusCode: status = 0 } = response;
+  const dropped = status === 200 ? await whyDropped(response) : undefined;
   response.destroy();
+  if (dropped !== undefined) throw new Error(dropped);
   if (status >= 200 && status < 300) return;
   const problem = `the receiver responded with ${status} ${STATUS_CODES[status] ?? ""}`.trim();
   const retryAfterMs = delayOf(response.headers["retry-after"] ?? "", facts.now);
   throw new Refusal(problem + adviceOn(status, body), { isFinal: status === 410, retryAfterMs });
+}
+
+/** Reads only as long as the body can still be one of `droppedPings`. */
+function whyDropped(response: IncomingMessage): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    let body = "";
+    response.setEncoding("utf8").on("data", (chunk: string) => {
+      body += chunk;
+      const canMatch = [...droppedPings.keys()].some((known) => `${known}\n`.startsWith(body));
+      if (!canMatch) response.destroy();
+    });
+    response.once("close", () => resolve(droppedPings.get(body.trim())));
+  });
 }
 
 function contentOf(

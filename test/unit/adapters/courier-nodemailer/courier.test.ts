@@ -83,6 +83,17 @@ describe("a webhook", () => {
     );
   });
 
+  test.each([
+    ["OK (not found)", /no check/],
+    ["OK (rate limited)\n", /too many/],
+    ["OK", /^delivered$/],
+    ["OK (not found) \u001B[2J", /^delivered$/],
+  ])("reads %j from a monitor as %s", async (body, outcome) => {
+    const { url } = await receiver((_path, response) => response.end(body));
+    const sent = courier.send({ kind: "heartbeat", url }, message);
+    expect(await sent.then(() => "delivered", String)).toMatch(outcome);
+  });
+
   test("goes through the proxy that the variables name", async () => {
     const { url: proxy, requests } = await receiver();
     const proxied = createCourier({
