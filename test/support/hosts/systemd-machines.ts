@@ -1,7 +1,15 @@
 /** Machines with real systemd, logind, journald and sshd, in namespaces. They have no Node.js. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  accessSync,
+  closeSync,
+  constants,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, join } from "node:path";
 
 import { parseOwnCgroups } from "../../../src/contract/keeper/own-cgroups.ts";
@@ -41,7 +49,7 @@ export interface Machines<Names extends readonly string[]> {
   readonly machines: Each<Names, SystemdMachine>;
   readonly network: HostNetwork<Names>;
   /** Like `archiveWith`, but returns the path that the archive has on every machine. */
-  archiveWith(build: string, code?: string, fields?: ReleaseFields): string;
+  archiveWith(this: void, build: string, code?: string, fields?: ReleaseFields): string;
   throwIfHung: HangWatch["throwIfHung"];
   dispose(): Promise<void>;
 }
@@ -63,9 +71,18 @@ const bootMsMax = 60_000;
 let boots = 0;
 
 /** The cgroup v2 directory of this process, in the hybrid layout or the pure one. */
-export function ownCgroup(): string | undefined {
+function ownCgroup(): string | undefined {
   const read = (name: string) => readFileSync(`/proc/self/${name}`, "utf8");
   return parseOwnCgroups(read("cgroup"), read("mountinfo")).unified;
+}
+
+export function canMakeCgroups(): boolean {
+  try {
+    accessSync(ownCgroup() ?? "", constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Their disks are in `directory`, which the caller removes after `dispose`. */

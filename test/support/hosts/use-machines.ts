@@ -1,4 +1,4 @@
-import { accessSync, constants, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -8,7 +8,7 @@ import { needs, needsFile, needsNamespaces, skipUnless } from "../needs.ts";
 import {
   type MachineOptions,
   type Machines,
-  ownCgroup,
+  canMakeCgroups,
   startMachines,
 } from "./systemd-machines.ts";
 
@@ -46,13 +46,4 @@ function needsMachines(): void {
   skipUnless(canMakeCgroups(), "needs root, to create a cgroup of version 2");
   needs("ssh", "ip", "ethtool", "sysctl", "loginctl", "dbus-daemon", "pkaction");
   needsFile("/usr/lib/*/security/pam_systemd.so");
-}
-
-function canMakeCgroups(): boolean {
-  try {
-    accessSync(ownCgroup() ?? "", constants.W_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }
