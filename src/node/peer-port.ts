@@ -15,7 +15,7 @@ export async function withUsableFamilies(config: NodeConfig, probe = whyNot): Pr
   return listen.length === 0 ? config : { ...config, listen };
 }
 
-/** The host name leads to the peer port only if that is open on whatever address the machine has. */
+/** The host name leads to the peer port only if that is open on all of the addresses. */
 export function announcedHostName({ listen, advertise }: NodeConfig): string | undefined {
   const isOnAll = listen.some((each) => /^[0.:]+$/.test(peerAddressOf(each).host));
   return isOnAll && advertise.length === 0 ? hostname() : undefined;
