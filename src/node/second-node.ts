@@ -40,11 +40,11 @@ function whyTaken({ code, details }: BlanketError, config: NodeConfig): string |
 async function secondNode(config: NodeConfig): Promise<string> {
   const host = listenedHost(config.http.host);
   const port = await freePort(host, config.http.port);
-  const listen = config.listen.map(peerAddressOf).map(async (address) => ({
-    ...address,
-    port: await freePort(address.host, address.port),
-  }));
-  const places = [{ host, port }, ...(await Promise.all(listen))] as const;
+  const places: [Place, ...Place[]] = [{ host, port }];
+  // One at a time, because a probe of IPv6 would find the port taken by the probe of IPv4.
+  for (const address of config.listen.map(peerAddressOf)) {
+    places.push({ ...address, port: await freePort(address.host, address.port) });
+  }
   return commandOf(config, places, `-${port}`, `-${port}`);
 }
 

@@ -7,11 +7,13 @@ import { hostname } from "node:os";
 import { expect, test } from "vitest";
 
 import type { NodeOptions } from "../../../src/contract/config/config.ts";
+import { BlanketError } from "../../../src/core/errors.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
 import { resolveConfig } from "../../../src/node/config/resolve-config.ts";
 import { announcedHostName, withUsableFamilies } from "../../../src/node/peer-port.ts";
-import { renamedNode } from "../../../src/node/second-node.ts";
+import { renamedNode, withSecondNode } from "../../../src/node/second-node.ts";
 import { asTemporary } from "../../../src/node/temporary/temporary-node.ts";
+import { freePort } from "../../support/node.ts";
 
 const configOf = (flags: NodeOptions["flags"] = {}) =>
   resolveConfig({ flags, environment: { BLANKET_CONFIG: "/dev/null" } });
@@ -31,6 +33,14 @@ test("a temporary node takes a free port in each family", () => {
 
 test("a printed command quotes an IPv6 address, which zsh would take for a pattern", () => {
   expect(renamedNode(configOf(), "abcd" as NodeId)).toContain(" --listen '[::]:8774' ");
+});
+
+test("a second node gets one port for both families", async () => {
+  const port = await freePort();
+  const given = configOf({ http: "0", listen: [`[::]:${port}`] });
+  const config = await withUsableFamilies({ ...given, sources: configOf().sources });
+  const error = await withSecondNode(new BlanketError("STORE_LOCKED", "locked."), config);
+  expect(String(error).split(`:${port}`)).toHaveLength(config.listen.length + 1);
 });
 
 test("a node announces its host name unless its addresses are fixed", () => {
