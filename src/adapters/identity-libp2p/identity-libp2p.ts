@@ -3,12 +3,12 @@ import { chmod, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 
 import { syncPath } from "../../archive/sync-path.ts";
+import { peerIdText } from "../../config/node-id.ts";
 import { assert, BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Log } from "../../ports/log.ts";
 import { readIfThere, unusable, writeSynced } from "./data-file.ts";
 import { publicKeyIn } from "./key-file.ts";
-import { peerIdText } from "./peer-id-text.ts";
 
 export interface Identity {
   readonly nodeId: NodeId;

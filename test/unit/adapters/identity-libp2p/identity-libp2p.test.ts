@@ -15,7 +15,7 @@ import {
   loadIdentity,
   mintIdentity,
 } from "../../../../src/adapters/identity-libp2p/identity-libp2p.ts";
-import { peerIdText } from "../../../../src/adapters/identity-libp2p/peer-id-text.ts";
+import { peerIdText } from "../../../../src/config/node-id.ts";
 import { createSilentLog } from "../../../doubles/silent-log.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";
 

@@ -1,3 +1,8 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { orUndefined } from "../core/errors.ts";
+
 /** Digits of base 58 as Bitcoin and libp2p write them. */
 const digits = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 
@@ -14,6 +19,11 @@ const prefix = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20);
  */
 export function peerIdText(publicKey: Uint8Array): string {
   return base58(Uint8Array.of(...prefix, ...publicKey));
+}
+
+/** The id of the node that a data directory belongs to. The key file ends with the public key. */
+export function storedNodeId(dataDirectory: string): string | undefined {
+  return orUndefined(() => peerIdText(readFileSync(join(dataDirectory, "node.key")).subarray(-32)));
 }
 
 /** Each leading zero byte is one leading zero digit; the rest is one large number. */
