@@ -4,7 +4,9 @@ import { createHash } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
+import { schemaVersion as schema } from "../../src/adapters/store-level/schema-version.ts";
 import type { Outlines } from "../../src/cli/outline/outline.ts";
+import type { Release } from "../../src/config/installed.ts";
 import type * as Version from "../../src/core/version.ts";
 import { code } from "./code.ts";
 import { type Files, pathsIn } from "./files.ts";
@@ -24,7 +26,8 @@ export async function writeTree(directory: string, arch: string): Promise<void> 
     ["THIRD-PARTY-LICENSES.md", thirdPartyLicenses(arch)],
     ["share/man/man1/blanket.1", manPage(outlines, version, day)],
   ];
-  const release = `${JSON.stringify({ version, commit, arch, build: hashOf(files) })}\n`;
+  const facts = { version, commit, arch, build: hashOf(files), time: commitTimeS(), schema };
+  const release = `${JSON.stringify(facts satisfies Release)}\n`;
   // Last, so that a tree with this file is complete.
   for (const [path, contents] of [...files, ["release.json", release] as const]) {
     const target = join(directory, path);

@@ -33,7 +33,8 @@ export function findConfigFile(
       note(`ignoring ${path} because it belongs to another user; pass it with --config to use it`);
       return false;
     };
-    const toml = join(directory, "blanket.toml");
+    const own = join(directory, machineConfigName());
+    const toml = directory !== here && isRead(own) ? own : join(directory, "blanket.toml");
     const json = join(directory, "blanket.json");
     const found = isRead(toml)
       ? readConfigFile(toml)
@@ -46,6 +47,11 @@ export function findConfigFile(
     return found;
   }
   return undefined;
+}
+
+/** Machines that share a home each have a file of this name, which wins over `blanket.toml`. */
+export function machineConfigName(): string {
+  return `blanket-${process.getBuiltinModule("node:os").hostname().split(".")[0]}.toml`;
 }
 
 function readNamed(path: string, here: string): ConfigText {

@@ -32,10 +32,23 @@ export interface InstallationRecord {
   readonly dataDirectory: string;
   /** The account of a system service. */
   readonly account?: string;
+  /** The variables of the login that installed it, which the node keeps. */
+  readonly variables: Readonly<Record<string, string>>;
   /** How ssh reaches it, as it was given to `add` or `upgrade`. */
   readonly destination?: string;
   /** The version that `upgrade --rollback` returns to, such as `0.3.0-3fa94c01b2d7`. */
   readonly previous?: string;
+}
+
+/** Older releases know only the default paths, and cannot try an `add` or go to another version. */
+export function knowsRecords(release: Release | undefined): boolean {
+  return release?.time !== undefined;
+}
+
+/** Of two builds of one version, the one with the earlier commit is older. */
+export function isOlder(a: Release, b: Release): boolean {
+  const order = a.version.localeCompare(b.version, "en", { numeric: true });
+  return (order || (a.time ?? 0) - (b.time ?? 0)) < 0;
 }
 
 export const recordName = "installation.json";

@@ -23,7 +23,11 @@ export function thisMachine(): MachineIdentity {
 /** A renamed machine keeps its id. A reinstalled or diskless one keeps its name. */
 export function isSameMachine(a: MachineIdentity, b: MachineIdentity): boolean {
   if (a.id !== undefined && b.id !== undefined) return a.id === b.id || a.name === b.name;
-  return a.name.split(".")[0] === b.name.split(".")[0];
+  return shortName(a.name) === shortName(b.name);
+}
+
+export function shortName(hostName: string): string {
+  return hostName.replace(/\..*/, "");
 }
 
 /** Includes the name, because machines that were cloned from one image may share an id. */

@@ -79,9 +79,17 @@ describe("machines over ssh", () => {
       await eventually("it runs", async () => (await json("show", id)).state === "RUNNING");
     const unused = ".local/lib/blanket/0.0.1-old";
     await site.on("otter", `mkdir ${unused}; echo '{"build": "old"}' >${unused}/release.json`);
-    expect(await site.overSsh("upgrade", "otter", "--dry-run")).toMatchObject({ code: 0 });
+    expect(await site.overSsh("upgrade", "otter", "--dry-run", ...nextArchive())).toMatchObject({
+      code: 0,
+    });
     expect(await site.on("otter", `ls ${unused}`)).toBe("release.json");
-    const upgraded = await site.overSsh("upgrade", "otter", "badger", ...nextArchive());
+    const upgraded = await site.overSsh(
+      "upgrade",
+      "otter",
+      "badger",
+      "--watch=0s",
+      ...nextArchive(),
+    );
     expect(upgraded).toMatchObject({
       code: 0,
       err: saying(/rerun/),

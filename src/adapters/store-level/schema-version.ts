@@ -6,7 +6,7 @@ import { seal, unseal } from "./envelope.ts";
 import { isTableKey, keyOf } from "./keys.ts";
 
 /** Covers the whole layout: key prefixes, the envelope, and how this number is stored. */
-const schemaVersion = 1;
+export const schemaVersion = 1;
 
 const schemaKey = keyOf("meta", "schema");
 const corruptedKey = keyOf("meta", "corrupted");

@@ -1,96 +1,160 @@
+import { isIPv6 } from "node:net";
+
+import { defaultUrl } from "../../client/base-url.ts";
 import type { Client } from "../../client/client.ts";
-import { until } from "../../client/retry.ts";
+import type { ConfigView } from "../../contract/config/config.ts";
+import { isLoopback } from "../../contract/config/peer-address.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
+import { logIn } from "../connect/log-in.ts";
 import { connectionFlags, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { nodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { readList, refuseFlags } from "../flags/read-flag.ts";
+import { invalidFlag, readList, refuseFlags, usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { openArchives } from "../install/archive.ts";
-import { whyClockWrong, whyUnfit } from "../install/host-facts.ts";
-import { archiveFlags, forEachHost, hostFlags, refuse } from "../install/hosts.ts";
-import { unreachable } from "../install/reach.ts";
-import type { Settings } from "../install/request.ts";
+import { addWork, type Wish } from "../install/add-hosts.ts";
+import { type Archives, openArchives } from "../install/archive.ts";
+import { archiveFlags, forEachHost, hostFlags, readHosts } from "../install/hosts.ts";
+import { failure } from "../install/request.ts";
+import { say } from "../terminal/terminal.ts";
 
 const withoutVariable = <T extends { environment: string }>({ environment: _name, ...flag }: T) =>
   flag;
 
-const countedMsMax = 5_000;
-
 const addFlags = {
+  self: {
+    kind: "switch",
+    summary: "Also make this machine's node a service, with its data, settings and running tasks.",
+  },
+  new: { kind: "switch", summary: "Found a cluster on the hosts, and log in to it over ssh." },
   name: withoutVariable(nodeFlags.name),
   tags: withoutVariable(nodeFlags.tags),
   slots: withoutVariable(nodeFlags.slots),
+  prefix: {
+    kind: "text",
+    value: "DIR",
+    summary: "Put the program and the data in this directory of each host, such as a local disk.",
+    fallback: "below ~/.local",
+  },
   ...archiveFlags,
   ...hostFlags,
   ...connectionFlags,
 } as const satisfies FlagTable;
 
+type Flags = GivenFlags<typeof addFlags>;
+type Hosts = ReturnType<typeof readHosts>;
+
 export class Add extends Command {
   static override summary = "Install Blanket on machines over SSH, and join them.";
   static override description = [
     "Copies this installation to each host with your own ssh, starts it as a service, joins it to the cluster of the node that you call, and runs a test task on it. A host needs Linux with glibc 2.28, and no Node.js, root or internet access.",
-    "A host that fails is left as it was, and does not stop the others; the exit code is then 1. Running the command again repairs a host or does nothing. See docs/install.md#over-ssh.",
+    "A host that fails is left as it was, and does not stop the others; the exit code is then 1. Running the command again repairs a host or does nothing. It also lets a removed machine join again. See docs/install.md#over-ssh.",
   ].join("\n\n");
-  static override usage = "add [USER@]HOST…";
+  static override usage = "add [--self | --new] [USER@]HOST…";
   static override examples = [
-    "blanket add otter badger",
+    "blanket add --self otter badger",
+    "blanket add --new otter badger mole",
     "blanket add root@gpu1 --system --tags gpu --slots 2",
     "blanket add pi@shed --archive release/blanket-0.4.0-linux-arm64.tar.gz",
   ];
   static override args = {
-    host: wordArgument({ required: true, multiple: true, description: "A destination for ssh." }),
+    host: wordArgument({ multiple: true, description: "A destination for ssh." }),
   };
   static override flags = oclifFlags(addFlags);
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Add);
-    if (args.host.length > 1) refuseFlags(flags, ["name"], "names one node; add each on its own");
-    const [archives, client] = [await openArchives(flags.archive), connect(flags)];
-    const [{ token }, nodes] = [await client.joinToken(), await client.nodes()];
-    const names = nodes.flatMap(({ name, state }) => (state === "alive" ? name : []));
-    const request = { action: "add", token, names, settings: settingsOf(flags) } as const;
-    await forEachHost(args.host, flags, "together", async (session, facts, note) => {
-      refuse(whyUnfit(facts), whyClockWrong(facts));
-      const load = archives.find(facts.arch);
-      const { current, prefix, isSystem } = facts;
-      if (flags["dry-run"]) {
-        const kind = isSystem ? "system" : "user";
-        const plan = current ? `check and repair ${current}` : `install a ${kind} service`;
-        return { result: "planned", text: `would ${plan} in ${prefix}` };
-      }
-      const archive = await load();
-      const keepsVersion = current !== "" && current !== archive.version;
-      if (keepsVersion)
-        note(`it keeps ${current}; \`blanket upgrade\` installs ${archive.version}.`);
-      const outcome = await session.run(request, facts, keepsVersion ? undefined : archive);
-      await untilCounted(client, outcome.node);
-      const blocked = outcome.addresses && (await unreachable(outcome.addresses));
-      if (blocked)
-        note(
-          `this machine cannot connect to ${blocked}. The node dials out, but other such nodes reach it only through a relay; open that port in its firewall.`,
-        );
-      return outcome;
-    });
+    const hosts = readHosts(args.host);
+    checkFlags(flags, hosts);
+    const archives = await openArchives(flags.archive);
+    if (flags.new) return found(archives, hosts, flags);
+    const client = connect(flags);
+    const isUp = !flags.self || (await addSelf(archives, client, flags));
+    if (hosts.length === 0) return;
+    const work = await addWork(archives, isUp ? client : undefined, wishOf(flags));
+    await forEachHost(hosts, flags, "together", work);
+    if (!flags.self) await suggestSelf(client).catch(() => undefined);
   }
 }
 
-/** The node that we call lets a new one vote only when it has heard that it is in sync. */
-async function untilCounted(client: Client, name: string | undefined): Promise<void> {
-  async function isCounted() {
-    const nodes = await client.nodes().catch(() => []);
-    const node = nodes.find((each) => each.name === name && each.state === "alive");
-    return node && !node.syncing && (node.clockOffsetMs !== null || node.evidence === "self");
-  }
-  await until(isCounted, { timeoutMs: countedMsMax });
+function checkFlags(flags: Flags, hosts: Hosts): void {
+  const { self, prefix } = flags;
+  if (flags.new)
+    refuseFlags(flags, ["self", "url", "port", "context"], "does not go together with --new");
+  if (hosts.length === 0 && !self)
+    throw usage("name a host, as in `blanket add otter`, or pass --self for this machine.");
+  if (hosts.length > (self ? 0 : 1))
+    refuseFlags(flags, ["name"], "names one node; add each on its own");
+  if (prefix !== undefined && !/^~?\/\P{Cc}+$/u.test(prefix))
+    throw invalidFlag("--prefix", prefix, "use an absolute path, such as /scratch/blanket");
 }
 
-/** The host checks the values, as it would those of its config file. */
-function settingsOf({ name, tags, slots }: GivenFlags<typeof addFlags>): Settings {
-  return {
+/** The host checks the settings, as it would those of its config file. */
+function wishOf({ name, tags, slots, prefix, "dry-run": isDryRun = false }: Flags): Wish {
+  const settings = {
     ...(name !== undefined && { name }),
     ...(tags !== undefined && { tags: readList(tags) }),
     ...(slots !== undefined && { slots: /^\d+$/.test(slots) ? Number(slots) : slots }),
   };
+  return { settings, isPrefixChosen: prefix !== undefined, isDryRun };
+}
+
+/** Starts a node here if none is running. Returns false if there still is none. */
+async function addSelf(archives: Archives, client: Client, flags: Flags): Promise<boolean> {
+  const config = isLocal(client) ? client.config() : undefined;
+  const called = (await config?.catch(undefinedIf("NODE_UNREACHABLE"))) as ConfigView | undefined;
+  const isUp = called !== undefined || !isLocal(client);
+  const work = await addWork(archives, isUp ? client : undefined, { ...wishOf(flags), called });
+  await forEachHost([{ host: undefined }], flags, "together", work);
+  return isUp || !flags["dry-run"];
+}
+
+async function suggestSelf(client: Client): Promise<void> {
+  const self = (await client.nodes()).find(({ evidence }) => evidence === "self");
+  // A unit from `service install` sets that key.
+  if (!self || self.installation || !isLocal(client) || (await client.config())["cgroupDelegated"])
+    return;
+  say(
+    `${self.name} will not start again after a reboot; \`blanket add --self\` makes it a service.`,
+  );
+}
+
+function isLocal({ url }: Client): boolean {
+  const { protocol, hostname } = new URL(url);
+  const host = hostname.replaceAll(/[[\]]/g, "");
+  return protocol !== "ssh:" && (host === "localhost" || isLoopback(host));
+}
+
+/** The first host founds the cluster, and the others join through it. */
+async function found(archives: Archives, hosts: Hosts, flags: Flags): Promise<void> {
+  const urls: string[] = [];
+  async function addAll(some: Hosts, client: Client | undefined): Promise<void> {
+    const work = await addWork(archives, client, wishOf(flags));
+    await forEachHost(some, flags, "together", async (session, facts, note, each) => {
+      const outcome = await work(session, facts, note, each);
+      urls.push(sshUrl(each.host, outcome.port));
+      return outcome;
+    });
+  }
+  if (flags["dry-run"]) return addAll(hosts, undefined);
+  if (flags.ssh !== undefined) process.env["BLANKET_SSH"] = flags.ssh;
+  await addAll(hosts.slice(0, 1), undefined);
+  const others = addAll(hosts.slice(1), connect({ ...flags, url: urls[0] }));
+  // Also if a host has failed, because the cluster exists.
+  await others.catch(() => undefined);
+  const addresses = urls.join(",");
+  const greeting = await logIn(addresses, {}).catch((error: unknown) => {
+    if (!(error instanceof BlanketError)) throw error;
+    throw failure(`the cluster runs, but \`blanket login ${addresses}\` failed: ${error.message}`);
+  });
+  say(greeting);
+  if (flags.ssh !== undefined) say("For later commands, set BLANKET_SSH to the value of --ssh.");
+  await others;
+}
+
+function sshUrl(destination: string, port: number | undefined): string {
+  const [, user = "", host = ""] = /^(?:ssh:\/\/)?(.*@)?(.*)$/.exec(destination) ?? [];
+  const path = port === undefined || String(port) === new URL(defaultUrl).port ? "" : `/${port}`;
+  return `ssh://${user}${isIPv6(host) ? `[${host}]` : host}${path}`;
 }

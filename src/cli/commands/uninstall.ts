@@ -1,7 +1,7 @@
 import { Command } from "../command.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { forEachHost, hostFlags, refuse } from "../install/hosts.ts";
+import { forEachHost, type Host, hostFlags, labelOf, readHosts, refuse } from "../install/hosts.ts";
 import { confirm } from "../terminal/terminal.ts";
 
 export class Uninstall extends Command {
@@ -24,10 +24,10 @@ export class Uninstall extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Uninstall);
-    const hosts = args.host?.length ? args.host : [undefined];
+    const hosts = args.host?.length ? readHosts(args.host) : [{ host: undefined }];
     if (flags.purge && !flags.yes)
-      await confirm(`Delete all tasks, logs and results on ${hosts.join(", ") || "this machine"}?`);
-    await forEachHost(hosts, flags, "together", (session, facts) => {
+      await confirm(`Delete all tasks, logs and results on ${hosts.map(labelOf).join(", ")}?`);
+    await forEachHost<Host>(hosts, flags, "together", (session, facts) => {
       refuse(facts.current === "" && "`blanket add` has not installed Blanket for this user.");
       return session.run({ action: "uninstall", isPurged: flags.purge }, facts);
     });

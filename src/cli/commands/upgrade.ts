@@ -1,47 +1,162 @@
+import { isOlder, knowsRecords } from "../../config/installed.ts";
+import { machineKey, shortName, thisMachine } from "../../config/machine.ts";
+import { buildName } from "../../core/membership/build.ts";
+import { counted } from "../../present/count.ts";
+import { harmless } from "../../present/harmless.ts";
 import { Command } from "../command.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { refuseFlags } from "../flags/read-flag.ts";
+import { readDurationFlag } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { openArchives } from "../install/archive.ts";
-import { whyUnfit } from "../install/host-facts.ts";
-import { archiveFlags, forEachHost, hostFlags, refuse } from "../install/hosts.ts";
-import { say } from "../terminal/terminal.ts";
+import { type Archive, type Archives, openArchives } from "../install/archive.ts";
+import { type HostFacts, whyUnfit } from "../install/host-facts.ts";
+import {
+  archiveFlags,
+  forEachHost,
+  type Host,
+  hostFlags,
+  labelOf,
+  readHosts,
+  refuse,
+} from "../install/hosts.ts";
+import { absence, failure, type Note, type Outcome } from "../install/request.ts";
+import { type Planned, planUpgrade } from "../install/upgrade-plan.ts";
+import { renderTable } from "../present/table.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { confirm, say } from "../terminal/terminal.ts";
 
 const aboutLeases =
   'Tasks keep running. One with on_lost = "rerun" restarts if its lease runs out, after its node has been away for 15 s.';
+const aboutUnmanaged = "`blanket add --self` on its machine makes a node a managed service";
+
+const upgradeFlags = {
+  rollback: { kind: "switch", summary: "Return to the version before the last upgrade." },
+  watch: {
+    kind: "text",
+    value: "DURATION",
+    summary: "How long each node must stay up before the next one is upgraded.",
+    fallback: "20s",
+  },
+  force: {
+    kind: "switch",
+    summary: "Also restart a node while another is down, or if that stops its tasks.",
+  },
+  yes: { kind: "switch", char: "y", summary: "Do not ask." },
+  ...archiveFlags,
+  ...hostFlags,
+  ...connectionFlags,
+} as const satisfies FlagTable;
+
+type Flags = GivenFlags<typeof upgradeFlags>;
 
 export class Upgrade extends Command {
   static override summary = "Bring machines to this version over SSH, one at a time.";
   static override description = [
-    "Restarts the node of each host with this version, while its tasks keep running. It goes on to the next host when the node is ready and in sync, so a cluster of three or more keeps working. The hosts must have been set up with `blanket add`.",
-    "If the new version does not start, the old one is put back and the command stops with exit code 1. See docs/install.md#upgrade.",
+    "Restarts the node of each host with this version, while its tasks keep running. It goes on to the next host when the node is in sync, has run a test task and has stayed up for a while, so a cluster of three or more keeps working. The hosts must have been set up with `blanket add`.",
+    "Without hosts, it shows a plan for the whole cluster of the node that you call, and asks. It exits with code 1 if a node remains on another build.",
+    "If the new version fails, the old one is put back and the command stops with exit code 1. See docs/install.md#upgrade.",
   ].join("\n\n");
-  static override usage = "upgrade [USER@]HOST…";
-  static override examples = ["blanket upgrade otter badger", "blanket upgrade otter --dry-run"];
+  static override usage = "upgrade [[USER@]HOST…]";
+  static override examples = [
+    "blanket upgrade",
+    "blanket upgrade otter --dry-run",
+    "blanket upgrade --rollback",
+  ];
   static override args = {
-    host: wordArgument({ required: true, multiple: true, description: "A destination for ssh." }),
+    host: wordArgument({
+      multiple: true,
+      description: "A destination for ssh. Omit it for the whole cluster.",
+    }),
   };
-  static override flags = oclifFlags({
-    force: {
-      kind: "switch",
-      summary: "Also restart a node while another is down, or if that stops its tasks.",
-    },
-    ...archiveFlags,
-    ...hostFlags,
-  });
+  static override flags = oclifFlags(upgradeFlags);
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Upgrade);
-    const archives = await openArchives(flags.archive);
-    const isDryRun = flags["dry-run"];
-    let isTold = false;
-    await forEachHost(args.host, flags, "inTurn", async (session, facts) => {
-      const absent = "`blanket add` has not installed Blanket for this user; run that instead.";
-      refuse(facts.current === "" && absent, whyUnfit(facts));
-      const load = archives.find(facts.arch);
-      if (!isTold) say(aboutLeases);
-      isTold = true;
-      const request = { action: "upgrade", isForced: flags.force, isDryRun } as const;
-      return session.run(request, facts, isDryRun ? undefined : await load());
-    });
+    if (flags.rollback) refuseFlags(flags, ["archive"], "does not go together with --rollback");
+    const watchMs =
+      flags.watch === undefined ? undefined : readDurationFlag("--watch", flags.watch);
+    const [named, archives] = [readHosts(args.host), await openArchives(flags.archive)];
+    const hosts = named.length > 0 ? named : await agreeOnPlan(archives, flags);
+    const outcomes = await upgradeAll(hosts, archives, flags, watchMs);
+    refuse(outcomes.length === 0 && `no host was upgraded; ${aboutUnmanaged}.`);
+    const { others = [] } = outcomes.at(-1) ?? {};
+    if (others.length === 0) return;
+    const text = harmless(`on another build: ${others.join(", ")}`);
+    if (named.length === 0) throw failure(`still ${text}. Upgrade by hand what is not managed.`);
+    say(`Still ${text}. \`blanket upgrade\` without hosts does the whole cluster.`);
   }
+}
+
+/** @throws INSTALL_FAILED if there is nothing to do, COMMAND_INVALID if the user declines */
+async function agreeOnPlan(archives: Archives, flags: Flags): Promise<readonly Planned[]> {
+  const machine = thisMachine();
+  const here = { key: machineKey(machine), name: shortName(machine.name) };
+  const { visits, unmanaged } = planUpgrade(
+    await connect(flags).nodes(),
+    here,
+    flags.rollback === true,
+  );
+  const none = flags.rollback
+    ? "no node has a previous version to return to."
+    : `no node was installed by \`blanket add\`; ${aboutUnmanaged}.`;
+  refuse(visits.length === 0 && none);
+  const rows = [];
+  for (const each of visits) {
+    const { name, build, installation } = each.node;
+    const goal = flags.rollback
+      ? installation?.previous
+      : (await archives.find(build?.arch ?? archives.arch)()).version;
+    rows.push([name, labelOf(each), buildName(each.node), goal ?? ""]);
+  }
+  rows.push(...unmanaged.map((node) => [node.name, "(not managed)", buildName(node), "-"]));
+  say(renderTable(["NODE", "HOST", "FROM", "TO"], rows, readScreen(process.env)).trimEnd());
+  if (unmanaged.length > 0) say(`${aboutUnmanaged}.`);
+  const verb = flags.rollback ? "Roll back" : "Upgrade";
+  if (!flags.yes && !flags["dry-run"]) await confirm(`${verb} ${counted(visits.length, "host")}?`);
+  return visits;
+}
+
+async function upgradeAll(
+  hosts: readonly (Host & Partial<Planned>)[],
+  archives: Archives,
+  flags: Flags,
+  watchMs: number | undefined,
+): Promise<readonly Outcome[]> {
+  const {
+    force: isForced = false,
+    rollback: isRollback = false,
+    "dry-run": isDryRun = false,
+  } = flags;
+  const outcomes: Outcome[] = [];
+  let mayAsk = process.stdin.isTTY && !flags.yes && !isDryRun;
+  await forEachHost(hosts, flags, "inTurn", async (session, facts, note, { node }) => {
+    if (facts.current === "")
+      throw absence("`blanket add` has not installed Blanket for this user; run that instead.");
+    refuse(isRollback ? whyNoRollback(facts) : whyUnfit(facts));
+    const archive = isRollback ? undefined : await archives.find(facts.arch)();
+    if (archive && noteIfOlder(archive, facts, note) && mayAsk) {
+      await confirm("Go back to it?");
+      mayAsk = false;
+    }
+    if (outcomes.length === 0) say(aboutLeases);
+    const earlier = outcomes.flatMap(({ upgraded }) => upgraded ?? []);
+    const request = { isForced, isDryRun, isRollback, watchMs, earlier, nodeId: node?.id };
+    const outcome = await session.run({ action: "upgrade", ...request }, facts, archive);
+    outcomes.push(outcome);
+    return outcome;
+  });
+  return outcomes;
+}
+
+function whyNoRollback({ current, release }: HostFacts): string | undefined {
+  if (knowsRecords(release)) return undefined;
+  return `${current} has kept no previous version; pass an older release with --archive instead.`;
+}
+
+function noteIfOlder(archive: Archive, { current, release }: HostFacts, note: Note): boolean {
+  if (release === undefined || !isOlder(archive.release, release)) return false;
+  note(`${archive.version} is older than the installed ${current}.`);
+  return true;
 }

@@ -24,7 +24,12 @@ export function configuredUrl(environment: Environment): string | undefined {
   const address = http ? reachable(readAddress(http, "BLANKET_HTTP")) : addressIn(file);
   if (address === undefined || address.port === 0) return undefined;
   const hasTls = Boolean(environment["BLANKET_TLS_CERT"] || file?.values["tls_cert"]);
-  return `${hasTls ? "https" : "http"}://${showPeerAddress(address)}`;
+  return localUrl(address, hasTls);
+}
+
+/** How a program on the node's machine reaches the address that it listens at. */
+export function localUrl(http: PeerAddress, hasTls: boolean): string {
+  return `${hasTls ? "https" : "http"}://${showPeerAddress(reachable(http))}`;
 }
 
 /** Ignores errors in a file that was not named explicitly: only the node may be able to read it. */

@@ -13,27 +13,28 @@ import {
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { createGzip } from "node:zlib";
 
+import { ownDirectory as root, type Release } from "../../config/installed.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { failure } from "./request.ts";
 
 export interface Archive {
   readonly path: string;
   readonly sizeBytes: number;
-  readonly arch: string;
+  readonly release: Release;
   /** The name of its directory on a host, such as `0.3.0-3fa94c01b2d7`. */
   readonly version: string;
 }
 
 export interface Archives {
+  /** That of the first archive, or else of this machine. */
+  readonly arch: string;
   /** @throws INSTALL_FAILED if there is none for this architecture */
   find(arch: string | undefined): () => Promise<Archive>;
 }
 
-const root = resolve(fileURLToPath(new URL("../../..", import.meta.url)));
 const releaseScript = join(root, "scripts/release/main.ts");
 const run = promisify(execFile);
 
@@ -42,8 +43,9 @@ export async function openArchives(paths: readonly string[] = []): Promise<Archi
   const given = await Promise.all(paths.map(readGiven));
   let own: Promise<Archive> | undefined;
   return {
+    arch: given[0]?.release.arch ?? process.arch,
     find(arch) {
-      const found = given.find((each) => each.arch === arch);
+      const found = given.find((each) => each.release.arch === arch);
       if (found !== undefined) return async () => found;
       const isNative = process.platform === "linux" && process.arch === arch;
       const canPack = [releaseScript, join(root, "release.json")].some((path) => existsSync(path));
@@ -73,14 +75,11 @@ async function readArchive(path: string): Promise<Archive> {
   return archiveOf(path, stdout);
 }
 
-function archiveOf(path: string, release: string): Archive {
-  const { version, build, arch } = JSON.parse(release) as Record<
-    "version" | "build" | "arch",
-    string
-  >;
-  const name = `${version}-${build}`;
-  if (!/^\d[\w.+-]*$/.test(name)) throw new Error(`${name} is not a version`);
-  return { path, sizeBytes: statSync(path).size, arch, version: name };
+function archiveOf(path: string, text: string): Archive {
+  const release = JSON.parse(text) as Release;
+  const version = `${release.version}-${release.build}`;
+  if (!/^\d[\w.+-]*$/.test(version)) throw new Error(`${version} is not a version`);
+  return { path, sizeBytes: statSync(path).size, release, version };
 }
 
 async function packOwn(): Promise<Archive> {

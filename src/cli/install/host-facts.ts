@@ -1,6 +1,8 @@
 // Whether a host can run a node, as far as its shell can tell.
 
+import type { Release } from "../../config/installed.ts";
 import { formatDuration } from "../../core/duration.ts";
+import { orUndefined } from "../../core/errors.ts";
 import { clockOffsetMsMax } from "../../present/health/nodes.ts";
 import type { Place } from "./request.ts";
 
@@ -16,6 +18,7 @@ export interface HostFacts extends Place {
   readonly clockOffsetMs: number;
   /** The installed version; empty if there is none. */
   readonly current: string;
+  readonly release: Release | undefined;
 }
 
 const architectures: Readonly<Record<string, string>> = {
@@ -42,6 +45,7 @@ export function readHostFacts(
     freeBytes: Number(free || Infinity) * 1_024,
     clockOffsetMs: at - Math.min(Math.max(at, askedAt), answeredAt),
     current,
+    release: orUndefined(() => JSON.parse(told["release"] ?? "") as Release),
     prefix,
     isSystem: scope === "system",
   };
@@ -54,7 +58,7 @@ export function whyUnfit({ system, arch, libc, freeBytes, prefix }: HostFacts): 
     return `it has ${libc || "no glibc"}, and this build needs glibc 2.${glibcMinorMin} or newer; upgrade the system, or see docs/install.md#alpine-macos-and-bsd.`;
   }
   if (freeBytes >= freeMegabytesMin * 1e6) return undefined;
-  return `the disk of ${prefix} has ${Math.floor(freeBytes / 1e6)} MB free, and a node needs ${freeMegabytesMin} MB; free some space.`;
+  return `the disk of ${prefix} has ${Math.floor(freeBytes / 1e6)} MB free, and a node needs ${freeMegabytesMin} MB; free some space, or choose another disk with \`add --prefix\`.`;
 }
 
 export function whyClockWrong({ clockOffsetMs }: HostFacts): string | undefined {

@@ -1,68 +1,126 @@
 // The part of an installation that runs before the host has Blanket. It needs only a POSIX shell
 // and coreutils. It describes the host, unpacks a version, runs it, and removes the unused ones.
 
+import { recordName } from "../../config/installed.ts";
 import { marker } from "./request.ts";
 
-export const hostScript = String.raw`
-say() { echo "${marker} $*"; }
+/**
+ * `entry` is where this machine's installation is looked for, and `prefix` is where it is. They
+ * differ after `--prefix`. Machines that share a home each have an entry with their name.
+ */
+const locate = String.raw`
+say() { printf '%s\n' "${marker} $*"; }
 fail() { say failed "$*"; exit 1; }
 # A relative path turns off the cache of compiled code, which would be left behind.
 export XDG_CACHE_HOME=none PATH="$PATH":/usr/sbin:/sbin
 cd || fail "the account has no home directory."
-scope=$1 prefix=$(pwd -P)/.local/lib/blanket
-[ -L "$prefix/current" ] || [ ! -L /opt/blanket/current ] || scope=system
+scope=$1 first=$(pwd -P)/.local/lib/blanket name=$(uname -n) id=$(cat /etc/machine-id 2>/dev/null)
+short() { echo "$1" | cut -d. -f1; }
+is_mine() {
+  owner=$(cat "$1/machine" 2>/dev/null) known=$(cat "$1/machine-id" 2>/dev/null)
+  if [ -n "$known" ] && [ -n "$id" ]; then [ "$known" = "$id" ] || [ "$owner" = "$name" ]
+  else [ "$(short "$owner")" = "$(short "$name")" ]; fi
+}
+named=$first-$(short "$name") entry=$first
+[ ! -s "$first/machine" ] || entry=$named
+for each in "$first" "$first"-*; do ! is_mine "$each" || entry=$each; done
+[ -L "$entry/current" ] || [ ! -L /opt/blanket/current ] || scope=system
 if [ "$scope" = system ]; then
-  prefix=/opt/blanket
+  first=/opt/blanket named=/opt/blanket entry=/opt/blanket
   umask 022
   if [ "$(id -u)" != 0 ]; then
     sudo -n true 2>/dev/null && exec sudo -n sh -c "$script" sh system
     fail "a system service needs root; log in as root, or as a user whose sudo asks for no password."
   fi
 fi
-above=$prefix
-until [ -d "$above" ]; do above=$(dirname "$above"); done
-current=$(readlink "$prefix/current")
+prefix=$entry
+[ ! -L "$entry" ] || prefix=$(readlink -m "$entry")
 
 say hello
-read -r _ || exit
+read -r wanted || exit
+case $wanted in "~/"*) wanted=$(echo "$wanted" | cut -c3-) ;; esac
+if [ -n "$wanted" ] && wanted=$(readlink -m -- "$wanted") && [ "$wanted" != "$prefix" ]; then
+  [ ! -L "$prefix/current" ] || fail "it is installed in $prefix; uninstall it there, or omit --prefix."
+  prefix=$wanted entry=$named
+  [ ! -e "$prefix" ] || [ -O "$prefix" ] || fail "$prefix belongs to another user; name a new directory in it."
+  [ -z "$(ls -A "$prefix" 2>/dev/null)" ] || [ -e "$prefix/machine" ] || [ -e "$prefix/data/cluster.json" ] ||
+    fail "$prefix holds other files; name a new directory in it."
+fi
+assert_mine() {
+  [ ! -s "$prefix/machine" ] || is_mine "$prefix" ||
+    fail "$prefix belongs to the machine $owner. If the two share it, pass --prefix with a local disk; if this machine was renamed, delete $prefix/machine."
+}
+[ "$prefix" = "$first" ] && [ "$scope" = user ] || assert_mine
+above=$prefix
+until [ -d "$above" ]; do above=$(dirname "$above"); done
+`;
+
+const describe = String.raw`
 say fact time "$(date +%s.%N)"
 say fact system "$(uname -s) $(uname -m)"
 say fact libc "$(getconf GNU_LIBC_VERSION 2>/dev/null)"
 say fact free "$(df -Pk "$above" | { read -r _; read -r _ _ _ free _; echo "$free"; })"
 say fact scope "$scope"
 say fact prefix "$prefix"
-say fact current "$current"
+say fact current "$(readlink "$prefix/current")"
+say fact release "$(cat "$prefix/current/release.json" 2>/dev/null)"
 say facts
-read -r version size is_dry_run || exit
+read -r version size runner is_dry_run || exit
+`;
 
-# The nodes of two machines must not share a data directory.
-mkdir -p "$prefix" && cd "$prefix" || fail "cannot create $prefix."
-(set -C; uname -n >machine) 2>/dev/null
-owner=$(cat machine)
-[ -z "$owner" ] || [ "$owner" = "$(uname -n)" ] ||
-  fail "$prefix belongs to the machine $owner. If the two share a home directory, use --system; if this machine was renamed, delete $prefix/machine."
+const install = String.raw`
+# Of two machines that come at once, only one can make the link.
+claim() {
+  mkdir -p "$prefix" && cd "$prefix" || fail "cannot create $prefix."
+  said=$(exec 2>&1; echo "$name" >".$name" && { ln ".$name" machine 2>/dev/null || [ -e machine ]; })
+  rm -f ".$name"
+  [ -e machine ] || fail "cannot write to $prefix: $said"
+}
 
 # Removes only what it has put there. A keeper runs from its own version until its last task ends.
 tidy() {
   for each in [0-9]*-*; do
     grep -qs "\"build\": *\"$(echo "$each" | sed 's/.*-//')\"" "$each/release.json" || continue
-    [ "$each" != "$(readlink current)" ] || continue
-    [ -L current ] && ls -l /proc/[0-9]*/exe 2>/dev/null | grep -qF "$prefix/$each/" || rm -rf "$each"
+    if [ -L current ]; then
+      [ "$each" != "$(readlink current)" ] && ! grep -qsF "\"$each\"" ${recordName} || continue
+      ! ls -l /proc/[0-9]*/exe 2>/dev/null | grep -qF "$prefix/$each/" || continue
+    fi
+    rm -rf "$each"
   done
   rm -rf ".new.$$" ".old.$$"
-  [ ! -L current ] && rm -f machine && cd / && rmdir "$prefix" 2>/dev/null || return
+  [ ! -L current ] || return
+  rm -f machine machine-id last-error ${recordName}
+  [ "$entry" = "$prefix" ] || rm -f "$entry"
+  cd / && rmdir "$prefix" 2>/dev/null || return
   until [ "$prefix" = "$above" ] || [ "$(dirname "$prefix")" = "$above" ]; do
     prefix=$(dirname "$prefix")
     rmdir "$prefix" 2>/dev/null
   done
 }
-[ -n "$is_dry_run" ] || trap tidy EXIT
+
 trap 'exit 1' HUP INT TERM PIPE
+into=$prefix
+if [ -z "$is_dry_run" ]; then
+  claim
+  if [ "$prefix" = "$first" ] && ! is_mine .; then prefix=$named entry=$named into=$named; claim; fi
+  assert_mine
+  [ -L current ] || [ "$owner" = "$name" ] ||
+    fail "it has the machine id of $owner, whose home it shares; give it its own (see machine-id(5)), or use --system."
+  trap tidy EXIT
+  echo "$id" >machine-id
+  [ "$entry" = "$prefix" ] || { mkdir -p "$(dirname "$entry")" && ln -sfnT "$prefix" "$entry"; } ||
+    fail "cannot link $entry to $prefix."
+elif [ "$size" != 0 ]; then
+  into=$(mktemp -d "$above/.blanket.XXXXXX") && cd "$into" || fail "cannot create $prefix."
+  trap 'cd /; rm -rf "$into"' EXIT
+fi
 
 if [ "$size" != 0 ]; then
   said=$(exec 2>&1; mkdir ".new.$$" && cd ".new.$$" &&
     head -c "$size" | tar -xzf - --strip-components=1 --no-same-owner) ||
     fail "cannot unpack into $prefix: $(echo "$said" | grep . | head -n 1)"
+  [ "$prefix" = "$first" ] || grep -qs '"time"' ".new.$$/release.json" ||
+    fail "version $version cannot use a shared home or --prefix; install a newer one."
   if ! diff -r ".new.$$" "$version" >/dev/null 2>&1; then
     said=$(".new.$$/bin/blanket" version 2>&1 </dev/null) ||
       fail "version $version does not start there, so nothing was changed: $(echo "$said" | grep -m 1 Error || echo "$said" | tail -n 1)"
@@ -70,9 +128,13 @@ if [ "$size" != 0 ]; then
     mv ".new.$$" "$version" || fail "cannot write to $prefix."
   fi
 fi
-say unpacked
-"$prefix/$version/bin/blanket" service setup
+say fact prefix "$prefix"
+say unpacked "$into/$version"
+[ "$runner" = "$version" ] && runner=$into/$runner || runner=$prefix/$runner
+"$runner/bin/blanket" service setup
 `;
+
+export const hostScript = `${locate}${describe}${install}`;
 
 /** One line that any login shell can read. `dd` leaves the rest of stdin to the script. */
 export function hostCommand(isSystem: boolean): string {

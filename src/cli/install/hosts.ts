@@ -16,6 +16,7 @@ export const hostFlags = {
     kind: "text",
     value: "COMMAND",
     summary: "Use this command instead of ssh, such as 'ssh -p 2222 -i key'.",
+    fallback: "$BLANKET_SSH",
   },
   system: {
     kind: "switch",
@@ -35,37 +36,54 @@ export const archiveFlags = {
   "dry-run": { kind: "switch", summary: "Check the hosts and print the plan. Change nothing." },
 } as const satisfies FlagTable;
 
-export type Work = (session: Session, facts: HostFacts, note: Note) => Promise<Outcome>;
+export interface Host {
+  /** Undefined for this machine. */
+  readonly host: string | undefined;
+  /** It is skipped if it cannot be reached, or has no installation. */
+  readonly isOptional?: boolean;
+}
+
+export type Work<H> = (session: Session, facts: HostFacts, note: Note, of: H) => Promise<Outcome>;
+
+type Report = Pick<Outcome, "text" | "node"> & { readonly result: string };
 
 /** sshd refuses more than 10 logins at once, and a jump host sees them all. */
 const hostsAtOnce = 8;
 
+/** @throws COMMAND_INVALID */
+export function readHosts(given: readonly string[] = []): readonly { readonly host: string }[] {
+  const odd = given.find((host) => /^(?:-|$)|[\s\p{Cc}]/u.test(host));
+  if (odd !== undefined) throw invalidFlag("the host", odd, "use HOST or USER@HOST");
+  return [...new Set(given)].map((host) => ({ host }));
+}
+
 /**
- * With `inTurn`, the first failure stops the rest. A host is undefined for this machine.
+ * With `inTurn`, the first failure stops the rest.
  * @throws INSTALL_FAILED after all reports, if a host failed
  */
-export async function forEachHost(
-  given: readonly (string | undefined)[],
-  flags: GivenFlags<typeof hostFlags>,
+export async function forEachHost<H extends Host>(
+  hosts: readonly H[],
+  flags: GivenFlags<typeof hostFlags> & { readonly prefix?: string | undefined },
   order: "together" | "inTurn",
-  work: Work,
+  work: Work<H>,
 ): Promise<void> {
-  const odd = given.find((host) => host !== undefined && /^-|[\s\p{Cc}]/u.test(host));
-  if (odd !== undefined) throw invalidFlag("the host", odd, "use HOST or USER@HOST");
-  const waiting = [...new Set(given)];
+  const waiting = [...hosts];
   const failed: string[] = [];
+  const connection = {
+    ssh: flags.ssh ?? (process.env["BLANKET_SSH"] || undefined),
+    isSystem: flags.system === true,
+    prefix: flags.prefix,
+  };
   let login: Promise<unknown> = Promise.resolve();
 
-  async function visit(host: string | undefined): Promise<Outcome> {
-    const note = (text: string): void => say(harmless(`${host ?? "blanket"}: ${text}`));
+  async function visit(each: H): Promise<Outcome> {
+    const note = (text: string): void => say(harmless(`${labelOf(each)}: ${text}`));
     // ssh may ask for a password, and must not do so for two hosts at once.
-    const turn = login.then(() =>
-      openSession({ host, ssh: flags.ssh, isSystem: flags.system === true }, note),
-    );
+    const turn = login.then(() => openSession({ ...connection, host: each.host }, note));
     const facts = turn.then((session) => session.facts());
     if (process.stdin.isTTY) login = facts.catch(() => undefined);
     try {
-      return await work(await turn, await facts, note);
+      return await work(await turn, await facts, note, each);
     } finally {
       await (await turn).close();
     }
@@ -74,25 +92,34 @@ export async function forEachHost(
   const isStopped = (): boolean => order === "inTurn" && failed.length > 0;
   async function takeHosts(): Promise<void> {
     while (waiting.length > 0 && !isStopped()) {
-      const host = waiting.shift();
-      const { result, text, node } = await visit(host).catch(asFailed);
-      const label = host ?? "this machine";
-      if (result === "failed") failed.push(label);
-      if (flags.json) await print(asJson({ host: host ?? null, node: node ?? null, result, text }));
-      else if (result === "failed") say(harmless(`${label}: failed: ${text}`));
-      else await print(`${harmless(`${label}: ${text}`)}\n`);
+      const each = waiting.shift() as H;
+      const outcome = await visit(each).catch((error: unknown) => asFailed(error, each));
+      if (outcome.result === "failed") failed.push(labelOf(each));
+      await report(each, outcome, flags.json === true);
     }
   }
 
   await Promise.all(Array.from({ length: order === "inTurn" ? 1 : hostsAtOnce }, takeHosts));
   if (failed.length === 0) return;
-  const rest = waiting.length > 0 ? ` Not tried: ${waiting.join(", ")}.` : "";
+  const rest = waiting.length > 0 ? ` Not tried: ${waiting.map(labelOf).join(", ")}.` : "";
   throw failure(`${counted(failed.length, "host")} failed: ${failed.join(", ")}.${rest}`);
 }
 
-function asFailed(error: unknown): { result: "failed"; text: string; node?: string } {
+export function labelOf({ host }: Host): string {
+  return host ?? "this machine";
+}
+
+async function report(each: Host, { result, text, node }: Report, isJson: boolean): Promise<void> {
+  if (isJson) await print(asJson({ host: each.host ?? null, node: node ?? null, result, text }));
+  else if (result === "failed" || result === "skipped")
+    say(harmless(`${labelOf(each)}: ${result}: ${text}`));
+  else await print(`${harmless(`${labelOf(each)}: ${text}`)}\n`);
+}
+
+function asFailed(error: unknown, { isOptional }: Host): Report {
   if (!(error instanceof BlanketError)) throw error;
-  return { result: "failed", text: error.message };
+  const result = isOptional && error.details["isAbsent"] ? "skipped" : "failed";
+  return { result, text: error.message };
 }
 
 /** @throws INSTALL_FAILED with the first of the problems */

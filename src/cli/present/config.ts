@@ -7,7 +7,7 @@ import { fromResourcesView, resourcesText } from "../../core/resources/resources
 import { renderTable, type Screen } from "./table.ts";
 
 /** Maps each config file key to its setting. */
-const settings: Readonly<
+export const settingOfKey: Readonly<
   Record<keyof ConfigFile, Exclude<keyof ConfigView, "sources" | "configFile">>
 > = {
   name: "name",
@@ -60,7 +60,7 @@ const settings: Readonly<
 
 /** One row per key, with its source and its effective value. */
 export function renderConfig(config: ConfigView, screen: Screen): string {
-  const rows = Object.entries(settings).map(([key, setting]) => {
+  const rows = Object.entries(settingOfKey).map(([key, setting]) => {
     const source = config.sources[setting] ?? "default";
     const from = source === "file" ? (config.configFile ?? source) : source;
     return [key, from, valueText(config, setting) || "-"];
@@ -68,7 +68,10 @@ export function renderConfig(config: ConfigView, screen: Screen): string {
   return renderTable(["KEY", "FROM", "VALUE"], rows, screen);
 }
 
-function valueText(config: ConfigView, setting: (typeof settings)[keyof ConfigFile]): string {
+export function valueText(
+  config: ConfigView,
+  setting: (typeof settingOfKey)[keyof ConfigFile],
+): string {
   if (setting === "http" || setting === "hookListen") return addressText(config[setting]);
   if (setting === "slots" && config.slotsMin !== undefined)
     return `auto:${config.slotsMin}-${config.slots}`;

@@ -1,10 +1,10 @@
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
-import { fileURLToPath } from "node:url";
 
 import { findAccount, type Account } from "../../config/accounts.ts";
 import { findConfigFile } from "../../config/find-config-file.ts";
+import { ownDirectory } from "../../config/installed.ts";
 import { defaultDataDirectory, userConfigDirectory, type Places } from "../../config/places.ts";
 import { readPath } from "../../config/read-setting.ts";
 import { orUndefined } from "../../core/errors.ts";
@@ -18,6 +18,8 @@ export interface ServiceOptions {
   readonly runAs: string | undefined;
   readonly data: string | undefined;
   readonly config: string | undefined;
+  /** The data directory, unless the config file sets one. */
+  readonly defaultData?: string | undefined;
 }
 
 export interface ServicePlan {
@@ -29,8 +31,7 @@ export interface ServicePlan {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Ends with a slash. The same relative path works from `src` and `dist`. */
-const root = fileURLToPath(new URL("../../..", import.meta.url));
+const root = `${ownDirectory}/`;
 
 /** Variables that are copied to the unit, or that only clients and tasks use. */
 const handledVariables = /^BLANKET_(?:DATA|CONFIG|URL|TOKEN|CA|CONTEXT|CONTEXTS_FILE|SSH|DEBUG)$/;
@@ -83,7 +84,8 @@ function findFiles(options: ServiceOptions, environment: Environment, places: Pl
     ? defaultDataDirectory(environment, places)
     : `${stateDirectory}/data`;
   // BLANKET_DATA in the unit would override the config file.
-  const implicit = file?.values["data"] === undefined ? fallback : undefined;
+  const implicit =
+    file?.values["data"] === undefined ? (options.defaultData ?? fallback) : undefined;
   const settings = file?.values ?? {};
   const { inherited, warnings } = inheritedVariables({ ...options, environment, settings });
   return {

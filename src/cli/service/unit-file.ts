@@ -14,6 +14,10 @@ export interface Service {
   readonly localAccess: "owner" | undefined;
   /** The variables of other programs that the node uses, such as a GPU mask. None is secret. */
   readonly inherited: Readonly<Record<string, string>>;
+  /** Where the node writes the error that ends it. */
+  readonly errorFile?: string;
+  /** The id and the host name of the only machine that may start it. Either is enough. */
+  readonly hosts?: readonly string[];
 }
 
 /** systemd creates this directory for the system service, because of `StateDirectory=`. */
@@ -33,13 +37,14 @@ const releaseControllers = [
 ].join("; ");
 
 export function variablesOf(service: Service): Readonly<Record<string, string>> {
-  const { searchPath, dataDirectory, configFile, localAccess } = service;
+  const { searchPath, dataDirectory, configFile, localAccess, errorFile } = service;
   return {
     ...service.inherited,
     PATH: searchPath.join(":"),
     ...(dataDirectory && { BLANKET_DATA: dataDirectory }),
     ...(configFile && { BLANKET_CONFIG: configFile }),
     ...(localAccess && { BLANKET_LOCAL_ACCESS: localAccess }),
+    ...(errorFile && { BLANKET_ERROR_FILE: errorFile }),
     BLANKET_CGROUP_DELEGATED: "true",
   };
 }
@@ -52,6 +57,7 @@ export function renderUnit(service: Service): string {
     "# Written by `blanket service install`.",
     "[Unit]",
     "Description=Blanket",
+    ...(service.hosts ?? []).map((host) => `ConditionHost=|${host}`),
     // A user's service manager has no network targets.
     ...(isSystem ? ["Wants=network-online.target", "After=network-online.target"] : []),
     "",

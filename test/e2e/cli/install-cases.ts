@@ -4,10 +4,12 @@ const here = `--ssh 'env -i HOME="$PWD" PATH="$PATH" sh -c "eval \\"\\$2\\"" sh'
 const installed = `p=.local/lib/blanket; mkdir -p $p
   ln -s "$(dirname "$(command -v blanket)")/.." $p/1; ln -s 1 $p/current`;
 
+const freePorts = `printf 'http = 0\\nlisten = ["127.0.0.1:0"]' >blanket.toml`;
+
 /** The `commandCases` of the commands that use ssh. test/faults/install.test.ts has real hosts. */
 export const installCases = {
   add: {
-    right: [`blanket add otter --dry-run ${here}`, 0],
+    right: [`${freePorts}; blanket add otter --name otter --dry-run ${here}`, 0],
     wrong: ["blanket add otter badger --name one", 2],
     boundary: ["blanket add otter --json --ssh false", 1],
   },

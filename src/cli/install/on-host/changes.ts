@@ -24,6 +24,8 @@ export interface Changes {
   directory(path: string, owner?: Owner, mode?: number): void;
   /** Writes it atomically, unless it has this text. */
   file(path: string, text: string, mode?: number, owner?: Owner): void;
+  /** Deletes the file, if it exists. */
+  remove(path: string): void;
   /** Points it there atomically. */
   link(path: string, target: string): void;
   /** Takes back all changes, the last one first. Returns the messages of those that failed. */
@@ -38,7 +40,8 @@ export function createChanges(): Changes {
     const parent = dirname(path);
     if (fs.existsSync(parent)) return;
     parentOf(parent);
-    fs.mkdirSync(parent);
+    // Another machine that shares the home may have made it just now.
+    fs.mkdirSync(parent, { recursive: true });
     undos.push(() => orUndefined(() => fs.rmdirSync(parent)));
   }
 
@@ -55,7 +58,7 @@ export function createChanges(): Changes {
     parentOf(path);
     const replace = (content: string): void => replaceFile(path, (at) => put(content, at));
     replace(after);
-    undos.push(() => (before === undefined ? fs.rmSync(path) : replace(before)));
+    undos.push(() => (before === undefined ? fs.rmSync(path, { force: true }) : replace(before)));
   }
 
   return {
@@ -71,6 +74,12 @@ export function createChanges(): Changes {
         fs.writeFileSync(at, content, { mode: stats?.mode ?? mode, flag: "wx", flush: true });
         if (owner) fs.lchownSync(at, owner.userId, owner.groupId);
       });
+    },
+    remove(path) {
+      const before = orUndefined(() => fs.readFileSync(path));
+      if (before === undefined) return;
+      fs.rmSync(path);
+      undos.push(() => replaceFile(path, (at) => fs.writeFileSync(at, before, { flush: true })));
     },
     link: (path, target) =>
       change(

@@ -3,24 +3,23 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { defaultUrl } from "../../../client/base-url.ts";
 import { type Client, createClient } from "../../../client/client.ts";
 import { until } from "../../../client/retry.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
-import { configuredUrl } from "../../connect/configured-url.ts";
+import { localUrl } from "../../connect/configured-url.ts";
 import { failure } from "../request.ts";
 import type { Installation } from "./installation.ts";
 import { daemonOf } from "./processes.ts";
-import type { Supervisor } from "./supervisor.ts";
+import type { Supervisor, WhyExited } from "./supervisor.ts";
 
 type Peers = readonly NodeView[] | "any";
 
 /** A first sync can take long. */
 const readyMsMax = 180_000;
 
-export function clientOf({ variables, config }: Installation): Client {
-  const url = configuredUrl(variables) ?? defaultUrl;
+export function clientOf({ config }: Installation): Client {
+  const url = localUrl(config.http, config.tlsCertificate !== undefined);
   // The certificate names the host, and this calls loopback. Nothing else is called from here.
   if (url.startsWith("https:")) process.env["NODE_TLS_REJECT_UNAUTHORIZED"] = "0";
   const path = join(config.dataDirectory, "local.token");
@@ -28,10 +27,20 @@ export function clientOf({ variables, config }: Installation): Client {
   return createClient({ url, token });
 }
 
+export async function selfOf(site: Installation): Promise<NodeView> {
+  return (await clientOf(site).nodes()).find(({ evidence }) => evidence === "self") as NodeView;
+}
+
 /** The other permanent nodes. */
 export async function peersOf(site: Installation): Promise<readonly NodeView[]> {
   const nodes = await clientOf(site).nodes();
   return nodes.filter(({ evidence, temporary }) => evidence !== "self" && !temporary);
+}
+
+/** @throws INSTALL_FAILED if a restart would end running tasks */
+export async function assertKeepsTasks(site: Installation, advice: string): Promise<void> {
+  if (site.config.stopTasks && (await clientOf(site).status()).queues.running > 0)
+    throw failure(`its config has stop_tasks, so a restart ends its tasks; ${advice}.`);
 }
 
 /**
@@ -41,14 +50,16 @@ export async function startNode(
   site: Installation,
   supervisor: Supervisor,
   peers: Peers = [],
-): Promise<void> {
-  await untilReady(site, peers, await supervisor.start());
+): Promise<WhyExited> {
+  const whyExited = await supervisor.start();
+  await untilReady(site, peers, whyExited);
+  return whyExited;
 }
 
 export async function untilReady(
   site: Installation,
   peers: Peers,
-  whyExited?: () => Promise<string | undefined>,
+  whyExited?: WhyExited,
 ): Promise<void> {
   let problem: string | undefined;
   async function isReady(): Promise<boolean> {

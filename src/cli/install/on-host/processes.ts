@@ -20,7 +20,11 @@ const stopMsMax = 60_000;
 const keeperMsMax = 15_000;
 
 /** The node that has the data directory's database open, whoever started it. */
-export function daemonOf({ config }: Installation): Daemon | undefined {
+export function daemonOf({
+  config,
+}: {
+  readonly config: { readonly dataDirectory: string };
+}): Daemon | undefined {
   const lock = orUndefined(() => statSync(join(config.dataDirectory, "store/LOCK")));
   const holders = readFileSync("/proc/locks", "utf8").matchAll(/ (\d+) \w+:\w+:(\d+) /g);
   const pid = [...holders]

@@ -11,7 +11,7 @@ export function withSettings(text: string, settings: Settings): string | undefin
   for (const [key, value] of Object.entries(settings)) {
     if (sameData(documentOf(result)?.[key], value)) continue;
     const line = formatToml({ [key]: value }).trim();
-    const old = new RegExp(String.raw`^${key}\s*=\s*(?:\[[^\]]*\]|"[^"\n]*"|'[^'\n]*'|\d+)`, "m");
+    const old = new RegExp(String.raw`^${key}\s*=\s*(?:\[[^\]]*\]|"[^"\n]*"|'[^'\n]*'|\w+)`, "m");
     const isSet = documentOf(result)?.[key] !== undefined;
     result = isSet ? result.replace(old, () => line) : `${line}\n${result}`;
   }

@@ -1,18 +1,18 @@
 // `blanket service setup`: reads one request on stdin, and carries out all of it or nothing.
 
-import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 
+import { readRecord } from "../../../config/installed.ts";
 import { readStdin } from "../../terminal/terminal.ts";
-import { marker, type Outcome, type Place, type Request } from "../request.ts";
+import { marker, type Outcome, type Request, type Visit } from "../request.ts";
 import { add } from "./add.ts";
 import { type Changes, createChanges } from "./changes.ts";
-import { configFileOf, readInstallation } from "./installation.ts";
+import { readInstallation } from "./installation.ts";
 import { uninstall } from "./uninstall.ts";
 import { upgrade } from "./upgrade.ts";
 
 export async function setUp(): Promise<void> {
-  const request = JSON.parse(await readStdin()) as Request & Place;
+  const request = JSON.parse(await readStdin()) as Request & Visit;
   // If the connection breaks, the work still ends one way or the other.
   for (const signal of ["SIGHUP", "SIGINT"] as const) process.on(signal, () => undefined);
   // The service does not have the variables of this login.
@@ -29,10 +29,9 @@ export async function setUp(): Promise<void> {
   }
 }
 
-async function carryOut(request: Request & Place, changes: Changes): Promise<Outcome> {
+async function carryOut(request: Request & Visit, changes: Changes): Promise<Outcome> {
   if (request.action === "add") return add(request, changes, note);
-  const path = configFileOf(request);
-  const site = await readInstallation(request, existsSync(path) ? path : "/dev/null");
+  const site = await readInstallation(request, readRecord(request.prefix) ?? {});
   if (request.action === "upgrade") return upgrade(site, request, changes, note);
   return uninstall(site, request.isPurged);
 }

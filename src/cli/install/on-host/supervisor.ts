@@ -1,20 +1,25 @@
 // Starts and stops an installation's node: through systemd, or else as a detached process.
 
 import { spawn } from "node:child_process";
-import { existsSync, openSync, readFileSync, statSync } from "node:fs";
+import { existsSync, openSync, readFileSync, rmSync, statSync } from "node:fs";
 import { homedir, userInfo } from "node:os";
 import { join } from "node:path";
 
 import { orUndefined } from "../../../core/errors.ts";
-import { stateDirectory } from "../../service/unit-file.ts";
-import { type Installation, run } from "./installation.ts";
+import { refreshUnit } from "../../service/refresh-unit.ts";
+import { renderUnit, stateDirectory } from "../../service/unit-file.ts";
+import type { Note } from "../request.ts";
+import type { Changes } from "./changes.ts";
+import { type Installation, isOwnUnit, run } from "./installation.ts";
 import { daemonOf, stopDaemon } from "./processes.ts";
+
+/** Undefined while the node that was started still runs. */
+export type WhyExited = () => Promise<string | undefined>;
 
 export interface Supervisor {
   /** Why the node is no service, and what would make it one. Undefined for systemd. */
   readonly whyDetached: string | undefined;
-  /** Returns a function that tells whether the node has exited, and why. */
-  start(): Promise<() => Promise<string | undefined>>;
+  start(): Promise<WhyExited>;
   stop(): Promise<void>;
 }
 
@@ -51,40 +56,60 @@ export function systemctl(
 }
 
 export async function installedSupervisor(site: Installation): Promise<Supervisor> {
-  const unit = orUndefined(() => readFileSync(site.unitPath, "utf8"));
-  return supervisorOf(site, isOwnUnit(unit) ? await whyNoService(site, false) : "it has no unit");
+  const isService = isOwnUnit(site.unitText);
+  return supervisorOf(site, isService ? await whyNoService(site, false) : "it has no unit");
 }
 
-export function isOwnUnit(unit = ""): boolean {
-  return unit.includes("/blanket/current/bin/blanket");
+/** Writes the unit, or brings it up to date. */
+export async function writeUnit(site: Installation, changes: Changes, note: Note): Promise<void> {
+  const { unitPath, unitText = "" } = site;
+  const { text, replaced } = refreshUnit(unitText, renderUnit(site.service));
+  if (text === unitText) return;
+  changes.made(() => systemctl(site, "daemon-reload"));
+  changes.file(unitPath, text);
+  await systemctl(site, "daemon-reload");
+  if (replaced.length > 0)
+    note(
+      `${unitPath} had ${replaced.join(" and ")}; a drop-in from \`systemctl edit\` would keep that.`,
+    );
 }
 
 export function supervisorOf(site: Installation, whyDetached: string | undefined): Supervisor {
   return {
     whyDetached,
-    start: () => (whyDetached === undefined ? startService(site) : startDetached(site)),
+    start() {
+      rmSync(site.errorFile, { force: true });
+      return whyDetached === undefined ? startService(site) : startDetached(site);
+    },
     async stop() {
-      if (whyDetached === undefined) await systemctl(site, "stop", "blanket");
-      // It may have been started detached, before the host could run a service.
+      if (whyDetached === undefined) await systemctl(site, "stop", site.unit);
+      // It may have been started by hand, or detached before the host could run a service.
       await stopDaemon(daemonOf(site));
     },
   };
 }
 
-async function startService(site: Installation): ReturnType<Supervisor["start"]> {
+async function startService(site: Installation): Promise<WhyExited> {
   const since = `--since=@${Math.floor(Date.now() / 1_000)}`;
-  await systemctl(site, "reset-failed", "blanket").catch(() => undefined);
-  await systemctl(site, "start", "blanket");
+  const show = async (key: string) =>
+    (await systemctl(site, "show", "--value", "-p", key, site.unit)).trim();
+  await systemctl(site, "reset-failed", site.unit).catch(() => undefined);
+  await systemctl(site, "start", site.unit);
+  const pid = await show("MainPID");
   return async () => {
-    const state = await systemctl(site, "show", "--property=SubState", "blanket");
-    if (state.trim() === "SubState=running") return undefined;
-    const unit = site.isSystem ? "--unit=blanket" : "--user-unit=blanket";
+    // systemd may have started it again since the last look.
+    if (pid !== "0" && (await show("MainPID")) === pid) return undefined;
+    const own = orUndefined(() => readFileSync(site.errorFile, "utf8").trim());
+    if (own) return own;
+    // An older version writes no such file, nor does a node that is killed.
+    const unit = `${site.isSystem ? "--unit" : "--user-unit"}=${site.unit}`;
     const log = await run("journalctl", [unit, since, "--output=cat", "--quiet"]).catch(() => "");
-    return causeIn(log) ?? `see \`journalctl ${unit}\``;
+    const end = `${await show("Result")} ${await show("ExecMainStatus")}`;
+    return causeIn(log) ?? `systemd reports "${end}"; see \`journalctl ${unit}\``;
   };
 }
 
-async function startDetached(site: Installation): ReturnType<Supervisor["start"]> {
+async function startDetached(site: Installation): Promise<WhyExited> {
   const { account, config, service, variables } = site;
   const path = join(config.dataDirectory, "node.log");
   const log = openSync(path, "a", 0o600);

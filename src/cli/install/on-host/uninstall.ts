@@ -1,7 +1,7 @@
 // Removes the service and the links. The host's script then deletes the versions.
 
-import { readlinkSync, rmdirSync, rmSync } from "node:fs";
-import { dirname } from "node:path";
+import { globSync, readlinkSync, realpathSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 
 import { orUndefined } from "../../../core/errors.ts";
 import { counted } from "../../../present/count.ts";
@@ -37,17 +37,25 @@ export async function uninstall(site: Installation, isPurged: boolean): Promise<
       `${node} is stopped, but still has running tasks; try again when they have ended.`,
     );
   if (supervisor.whyDetached === undefined) {
-    await systemctl(site, "disable", "blanket");
+    await systemctl(site, "disable", site.unit);
     rmSync(unitPath);
     await systemctl(site, "daemon-reload");
   }
-  if (orUndefined(() => readlinkSync(command)) === service.launcher) rmSync(command);
-  rmSync(site.cache, { recursive: true, force: true });
+  if (orUndefined(() => readlinkSync(command)) === service.launcher) passCommandOn(site);
+  for (const path of [site.cache, site.errorFile]) rmSync(path, { recursive: true, force: true });
   if (isPurged) purge(site);
   rmSync(site.current);
   const data = isPurged ? "with its data" : `and its data is in ${dataDirectory}`;
   const text = `${node} is uninstalled, ${data}. If it will not return, run \`blanket rm node ${node}\`.`;
   return { result: "removed", node, text };
+}
+
+/** The other machines that share the home still need the command. */
+function passCommandOn({ command, prefix, isSystem }: Installation): void {
+  rmSync(command);
+  const launchers = isSystem ? [] : globSync(".local/lib/blanket*/current/bin/blanket");
+  const other = launchers.find((path) => !realpathSync(path).startsWith(`${prefix}/`));
+  if (other !== undefined) symlinkSync(resolve(other), command);
 }
 
 function purge({ config, cache, service: { configFile }, isSystem }: Installation): void {

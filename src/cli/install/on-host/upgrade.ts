@@ -1,71 +1,191 @@
-// Moves the node of this host to the version that runs this code. @see docs/install.md#upgrade
+// Moves the node of this host to another version, and watches it. @see docs/install.md#upgrade
 
-import { readlinkSync } from "node:fs";
-import { basename } from "node:path";
+import { existsSync, readlinkSync } from "node:fs";
+import { basename, join } from "node:path";
 
+import { until } from "../../../client/retry.ts";
+import { knowsRecords, ownDirectory, readRelease } from "../../../config/installed.ts";
+import { formatDuration } from "../../../core/duration.ts";
+import { buildName, isSameBuild } from "../../../core/membership/build.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
-import { failure, type Note, type Outcome } from "../request.ts";
+import { failure, type Note, type Outcome, type Upgrade, type Visit } from "../request.ts";
 import type { Changes } from "./changes.ts";
-import { type Installation, ownDirectory } from "./installation.ts";
-import { clientOf, peersOf, startNode, untilReady } from "./own-node.ts";
+import { configOf, type Installation, writeRecord } from "./installation.ts";
+import { assertKeepsTasks, peersOf, selfOf, startNode, untilReady } from "./own-node.ts";
 import { daemonOf } from "./processes.ts";
-import { installedSupervisor } from "./supervisor.ts";
+import { installedSupervisor, type WhyExited, writeUnit } from "./supervisor.ts";
+import { runTestTask } from "./test-task.ts";
+
+type UpgradeRequest = Upgrade & Visit;
+
+const watchMsDefault = 20_000;
+/** A busy node may be suspected for a moment. */
+const suspectMsMax = 5_000;
 
 export async function upgrade(
   site: Installation,
-  { isForced, isDryRun }: { readonly isForced: boolean; readonly isDryRun: boolean },
+  request: UpgradeRequest,
   changes: Changes,
   note: Note,
 ): Promise<Outcome> {
   const { name: node } = site.config;
-  const [from, to, daemon] = [readlinkSync(site.current), basename(ownDirectory), daemonOf(site)];
-  const peers = daemon
-    ? await peersOf(site).catch((error: unknown) => unlessForced(isForced, error))
-    : [];
+  const target = request.isRollback ? previousOf(site) : (request.target ?? ownDirectory);
+  const [from, to, daemon] = [readlinkSync(site.current), basename(target), daemonOf(site)];
+  const isDone = from === to && daemon?.program.startsWith(`${site.prefix}/${to}/`) === true;
+  const peers = daemon ? await checkNode(site, request, isDone) : [];
   const alive = peers.filter(({ state }) => state === "alive");
-  if (!isDryRun && from === to && daemon?.program.startsWith(`${ownDirectory}/`)) {
-    await untilReady(site, alive);
-    return { result: "unchanged", node, text: `${node} already runs ${to}` };
-  }
-  if (daemon && !isForced) await assertMayStop(site, peers);
+  if (isDone) return leaveRunning(site, request, alive, { changes, note });
+  await checkTarget(site, target, note);
   if (daemon === undefined) note(`${node} is not running, and will be started.`);
   else if (peers.length < 2)
     note(
       "the cluster has fewer than three nodes, so tasks that depend on this one pause while it restarts.",
     );
-  if (isDryRun) return { result: "planned", node, text: `would upgrade ${node} from ${from}` };
+  if (request.isDryRun)
+    return { result: "planned", node, text: `would upgrade ${node} from ${from} to ${to}` };
 
-  const supervisor = await installedSupervisor(site);
+  const supervisor = await refreshedSupervisor(site, changes, note);
   await supervisor.stop();
   if (daemon) changes.finally(() => startNode(site, supervisor, alive));
   changes.link(site.current, to);
+  writeRecord(site, changes, newsOf(site, request, from === to ? site.layout.previous : from));
   changes.made(() => supervisor.stop());
-  await startNode(site, supervisor, alive).catch(({ message }: Error) => {
-    throw failure(`with ${to}, ${message.replace(/\.$/, "")}. It is back on ${from}.`);
-  });
-  return {
-    result: "upgraded",
-    node,
-    text: `${node} runs ${to} instead of ${from}, and is in sync`,
-  };
+  const proof = await startNode(site, supervisor, alive)
+    .then((whyExited) => watch(site, request, whyExited))
+    .catch(({ message }: Error) => {
+      throw failure(`with ${to}, ${message.replace(/\.$/, "")}. It is back on ${from}.`);
+    });
+  changes.keep();
+  const text = `${node} runs ${to} instead of ${from}, is in sync, ${proof}`;
+  return { result: "upgraded", node, text, ...(await viewOf(site)) };
 }
 
-function unlessForced(isForced: boolean, error: unknown): readonly NodeView[] {
-  if (isForced) return [];
+async function leaveRunning(
+  site: Installation,
+  { isDryRun }: Upgrade,
+  peers: readonly NodeView[],
+  { changes, note }: { readonly changes: Changes; readonly note: Note },
+): Promise<Outcome> {
+  const { name: node } = site.config;
+  const text = `${node} already runs ${readlinkSync(site.current)}`;
+  if (isDryRun) return { result: "planned", node, text };
+  await refreshedSupervisor(site, changes, note);
+  await untilReady(site, peers);
+  return { result: "unchanged", node, text, ...(await viewOf(site)) };
+}
+
+/** Fixes to the unit reach the host here. */
+async function refreshedSupervisor(site: Installation, changes: Changes, note: Note) {
+  const supervisor = await installedSupervisor(site);
+  if (supervisor.whyDetached === undefined) await writeUnit(site, changes, note);
+  return supervisor;
+}
+
+function newsOf({ layout }: Installation, request: UpgradeRequest, from: string | undefined) {
+  // A second rollback must not lead to the version that the first has left.
+  const previous = request.isRollback ? undefined : from;
+  return { previous, destination: layout.destination ?? request.destination };
+}
+
+function previousOf({ layout: { previous }, prefix, current }: Installation): string {
+  const path = join(prefix, previous ?? "");
+  if (previous && previous !== readlinkSync(current) && existsSync(path)) return path;
+  throw failure("it has no previous version; pass an older release with --archive instead.");
+}
+
+/** Returns the peers of the running node. @throws INSTALL_FAILED */
+async function checkNode(site: Installation, request: UpgradeRequest, isDone: boolean) {
+  const { isForced, isRollback, nodeId } = request;
+  const self = await selfOf(site).catch(({ message }: Error) => {
+    // The version that a rollback leaves may be broken.
+    if (isForced || isRollback) return undefined;
+    throw failure(`its node does not answer; pass --force to restart it (${message})`);
+  });
+  if (self === undefined) return [];
+  if (nodeId !== undefined && self.id !== nodeId)
+    throw failure(
+      `it runs ${self.name}, which is not the node of the plan; name the hosts yourself.`,
+    );
+  await checkEarlier(site, request);
+  const peers = await peersOf(site);
+  if (isDone || isForced) return peers;
+  if (!isRollback) assertQuorums(peers);
+  await assertKeepsTasks(site, "drain it, or pass --force");
+  return peers;
+}
+
+function assertQuorums(peers: readonly NodeView[]): void {
+  const away = peers.filter(({ state }) => state !== "alive").map(({ name }) => name);
+  if (peers.length < 2 || away.length === 0) return;
   throw failure(
-    `its node does not answer; pass --force to restart it (${(error as Error).message})`,
+    `${away.join(", ")} cannot be reached, so some tasks would have no quorum during the restart; start or remove that node first, or pass --force.`,
   );
 }
 
-async function assertMayStop(site: Installation, peers: readonly NodeView[]): Promise<void> {
-  const away = peers.filter(({ state }) => state !== "alive").map(({ name }) => name);
-  if (peers.length >= 2 && away.length > 0) {
+/** @throws INSTALL_FAILED if that version could not run this node */
+async function checkTarget(site: Installation, target: string, note: Note): Promise<void> {
+  const [installed, wanted, to] = [
+    readRelease(site.current),
+    readRelease(target),
+    basename(target),
+  ];
+  const [written, readable] = [installed?.schema ?? 1, wanted?.schema ?? 1];
+  if (written > readable)
     throw failure(
-      `${away.join(", ")} cannot be reached, so some tasks would have no quorum during the restart; start or remove that node first, or pass --force.`,
+      `its data has store schema ${written}, and ${to} reads only ${readable}. To go back, restore a backup from before the upgrade.`,
     );
+  if (target === ownDirectory) return;
+  if (!knowsRecords(wanted) && site.unit !== "blanket")
+    throw failure(`${to} cannot use a shared home or --prefix.`);
+  await configOf(target, site.variables).catch(({ message }: Error) => {
+    throw failure(`${to} does not accept its config: ${message}`);
+  });
+  if (wanted?.version !== installed?.version)
+    note(
+      `tasks that need a feature of ${installed?.version} cannot start on it; see the changelog.`,
+    );
+}
+
+/** Returns the end of a sentence about the node. @throws INSTALL_FAILED */
+async function watch(site: Installation, request: UpgradeRequest, whyExited: WhyExited) {
+  const { watchMs = watchMsDefault } = request;
+  const began = performance.now();
+  const test = runTestTask(site, "upgrade-test", watchMs);
+  let isTesting = true;
+  void test.catch(() => undefined).then(() => (isTesting = false));
+  const isOver = (): boolean => !isTesting && performance.now() - began >= watchMs;
+  const end = await until(async () => (await whyExited()) ?? isOver());
+  if (typeof end === "string") {
+    const seconds = Math.ceil((performance.now() - began) / 1_000);
+    throw failure(`the node exited ${formatDuration(seconds * 1_000)} after it was ready: ${end}`);
   }
-  if (site.config.stopTasks && (await clientOf(site).status()).queues.running > 0)
-    throw failure(
-      "its config has stop_tasks, so a restart ends its tasks; drain it, or pass --force.",
+  const proof = await test;
+  await untilReady(site, [], whyExited);
+  await checkEarlier(site, request);
+  return proof;
+}
+
+/** @throws INSTALL_FAILED if a node that was upgraded before this one has failed since */
+async function checkEarlier(site: Installation, { earlier = [] }: UpgradeRequest): Promise<void> {
+  let failed: readonly NodeView[] = [];
+  async function areUp(): Promise<boolean> {
+    failed = (await peersOf(site)).filter(({ id, state, boot }) =>
+      earlier.some((each) => each.id === id && (state !== "alive" || boot > each.boot)),
     );
+    return failed.length === 0;
+  }
+  if (await until(areUp, { timeoutMs: suspectMsMax })) return;
+  const names = failed.map(({ name }) => name).join(", ");
+  throw failure(
+    `${names} has stopped or restarted since its upgrade; \`blanket upgrade --rollback\` takes it back`,
+  );
+}
+
+async function viewOf(site: Installation): Promise<Pick<Outcome, "upgraded" | "others">> {
+  const self = await selfOf(site);
+  const others = (await peersOf(site)).filter((peer) => !isSameBuild(peer, self));
+  return {
+    upgraded: { id: self.id, boot: self.boot },
+    others: others.map((peer) => `${peer.name} (${buildName(peer)})`),
+  };
 }

@@ -1,0 +1,69 @@
+// Installs nodes on hosts, for `blanket add`. @see docs/install.md#over-ssh
+
+import type { Client } from "../../client/client.ts";
+import { until } from "../../client/retry.ts";
+import { knowsRecords } from "../../config/installed.ts";
+import type { Archives } from "./archive.ts";
+import { type HostFacts, whyClockWrong, whyUnfit } from "./host-facts.ts";
+import { type Host, refuse, type Work } from "./hosts.ts";
+import { unreachable } from "./reach.ts";
+import type { Addition, Note, Outcome } from "./request.ts";
+
+export type Wish = Pick<Addition, "settings" | "called" | "isPrefixChosen" | "isDryRun">;
+
+const countedMsMax = 5_000;
+
+/** The hosts join the cluster of `client`. Without one, a host founds a cluster. */
+export async function addWork(
+  archives: Archives,
+  client: Client | undefined,
+  wish: Wish,
+): Promise<Work<Host>> {
+  const [join, nodes = []] = [await client?.joinToken(), await client?.nodes()];
+  const request = {
+    action: "add",
+    ...wish,
+    token: join?.token,
+    names: nodes.flatMap(({ name, state }) => (state === "alive" ? name : [])),
+    members: nodes.map(({ id, name, state, evidence }) => ({ id, name, state, evidence })),
+  } as const;
+  return async (session, facts, note) => {
+    refuse(whyUnfit(facts), whyClockWrong(facts));
+    const archive = await archives.find(facts.arch)();
+    const keepsVersion = facts.current !== "" && facts.current !== archive.version;
+    if (keepsVersion)
+      note(`it keeps ${facts.current}; \`blanket upgrade\` installs ${archive.version}.`);
+    if (!knowsRecords(keepsVersion ? facts.release : archive.release)) {
+      if (wish.isDryRun) return unchecked(facts);
+      refuse(!join && "that version cannot found a cluster; use a newer one.");
+    }
+    const outcome = await session.run(request, facts, keepsVersion ? undefined : archive);
+    if (client && !wish.isDryRun) await untilCounted(client, outcome.node);
+    await noteIfBlocked(outcome, note);
+    return outcome;
+  };
+}
+
+/** An older version would take a dry run for a real one. */
+function unchecked({ current, prefix }: HostFacts): Outcome {
+  const plan = current ? `check and repair ${current}` : "install a service";
+  return { result: "planned", text: `would ${plan} in ${prefix}; that version has no more checks` };
+}
+
+/** The node that we call lets a new one vote only when it has heard that it is in sync. */
+async function untilCounted(client: Client, name: string | undefined): Promise<void> {
+  async function isCounted() {
+    const nodes = await client.nodes().catch(() => []);
+    const node = nodes.find((each) => each.name === name && each.state === "alive");
+    return node && !node.syncing && (node.clockOffsetMs !== null || node.evidence === "self");
+  }
+  await until(isCounted, { timeoutMs: countedMsMax });
+}
+
+async function noteIfBlocked({ addresses }: Outcome, note: Note): Promise<void> {
+  const blocked = addresses && (await unreachable(addresses));
+  if (blocked)
+    note(
+      `this machine cannot connect to ${blocked}. The node dials out, but other such nodes reach it only through a relay; open that port in its firewall.`,
+    );
+}

@@ -1,0 +1,128 @@
+// Chooses the config file, the data directory and the unit of a new installation. The first
+// machine in a home has the plain names, and the others have their host names added.
+// @see docs/install.md#machines-that-share-a-home
+
+import { existsSync, readFileSync } from "node:fs";
+import { homedir } from "node:os";
+import { dirname, join } from "node:path";
+
+import { machineConfigName } from "../../../config/find-config-file.ts";
+import { isSameMachine, ownerOf, shortName, thisMachine } from "../../../config/machine.ts";
+import { storedNodeId } from "../../../config/node-id.ts";
+import { formatToml, parseToml } from "../../../config/parse-toml.ts";
+import {
+  commandPlaces,
+  defaultDataDirectory,
+  userConfigDirectory,
+} from "../../../config/places.ts";
+import { orUndefined } from "../../../core/errors.ts";
+import { unitHosts } from "../../service/refresh-unit.ts";
+import { type Addition, failure, type Place } from "../request.ts";
+import { type Installation, isOwnUnit, type Layout, readInstallation } from "./installation.ts";
+import { daemonOf } from "./processes.ts";
+
+export interface Choice {
+  readonly layout: Layout;
+  /** What the config file starts with, if it does not exist. */
+  readonly seed?: string | undefined;
+}
+
+/** They describe one machine, so the copy of a config file for another leaves them out. */
+const machineKeys = ["name", "tags", "slots", "advertise"];
+
+/** `running` is the layout of a node that `--self` takes over. @throws INSTALL_FAILED */
+export async function chooseLayout(request: Addition & Place, running?: Layout): Promise<Choice> {
+  const base = running ?? { variables: process.env as Record<string, string> };
+  const usual = await readInstallation(request, base);
+  const ownData =
+    running?.dataDirectory ?? (request.isPrefixChosen ? `${request.prefix}/data` : undefined);
+  const isTakenOver = running !== undefined && isByHand(usual.unitText);
+  const isApart = !request.isSystem && !isTakenOver && needsOwnNames(usual, request);
+  if (!isTakenOver) assertNoOtherUnit(usual, isApart);
+  if (!isApart) return { layout: { ...base, dataDirectory: ownData } };
+
+  const places = commandPlaces(process.env);
+  const suffix = `-${shortName(thisMachine().name)}`;
+  const isOthers = otherOwner(usual, request) !== undefined;
+  const keepsData = !isOthers && hasData(usual);
+  const configFile =
+    running?.configFile?.startsWith(`${dirname(ownConfigFile())}/`) === false
+      ? running.configFile
+      : ownConfigFile();
+  const dataDirectory =
+    ownData ?? (keepsData ? undefined : defaultDataDirectory(process.env, places) + suffix);
+  const dropped = isOthers || request.isPrefixChosen ? [...machineKeys, "data"] : machineKeys;
+  const seed = copyOf(usual, running ? [] : dropped);
+  return { layout: { ...base, unit: `blanket${suffix}`, configFile, dataDirectory }, seed };
+}
+
+function needsOwnNames(usual: Installation, request: Addition): boolean {
+  const hosts = unitHosts(usual.unitText ?? "");
+  const isOthersUnit =
+    hosts.length > 0 && !hosts.some((host) => usual.service.hosts?.includes(host));
+  const isFirst = usual.prefix.endsWith("/.local/lib/blanket");
+  return (
+    request.isPrefixChosen === true ||
+    existsSync(ownConfigFile()) ||
+    isOthersUnit ||
+    otherOwner(usual, request) !== undefined ||
+    !(isFirst || hasData(usual))
+  );
+}
+
+function hasData({ config }: Installation): boolean {
+  return storedNodeId(config.dataDirectory) !== undefined;
+}
+
+function ownConfigFile(): string {
+  const directory = userConfigDirectory(process.env, commandPlaces({ HOME: homedir() }));
+  return join(directory, "blanket", machineConfigName());
+}
+
+function isByHand(unit: string | undefined): boolean {
+  return unit?.startsWith("# Written by `blanket service install`") === true && !isOwnUnit(unit);
+}
+
+/** A unit without a condition would start here too. */
+function assertNoOtherUnit({ unitPath, unitText }: Installation, isApart: boolean): void {
+  if (unitText === undefined || unitHosts(unitText).length > 0) return;
+  if (!isOwnUnit(unitText))
+    throw failure(
+      `${unitPath} starts another installation; run \`blanket add --self\` where its node runs, or disable and delete it.`,
+    );
+  if (isApart)
+    throw failure(
+      `${unitPath} would start another machine's node here; run \`blanket upgrade\` for that machine first. If this machine was only renamed, delete ~/.local/lib/blanket/machine.`,
+    );
+}
+
+/** The name of the other machine whose data directory the node would use. */
+export function otherOwner(
+  site: Installation,
+  { members, settings }: Addition,
+): string | undefined {
+  const { dataDirectory, name } = site.config;
+  if (daemonOf(site)) return undefined;
+  const [owner, here, id] = [ownerOf(dataDirectory), thisMachine(), storedNodeId(dataDirectory)];
+  if (owner && !isSameMachine(owner, here)) return owner.name;
+  const member = members?.find((each) => each.id === id);
+  // Clones of one image have one machine id.
+  if (owner) return member?.state === "alive" && owner.name !== here.name ? owner.name : undefined;
+  // Version 0.3.0 records no owner.
+  const isOwn = [name, settings["name"], shortName(here.name)].includes(member?.name);
+  return isOwn && (member?.state !== "alive" || existsSync(site.current))
+    ? undefined
+    : member?.name;
+}
+
+function copyOf({ configFile, current }: Installation, dropped: readonly string[]) {
+  const reading = orUndefined(() => parseToml(readFileSync(configFile)));
+  if (reading?.kind !== "document") return undefined;
+  const kept = Object.entries(reading.document).filter(([key]) => !dropped.includes(key));
+  const text = formatToml(Object.fromEntries(kept)).trimStart();
+  // The shipped types of another machine's installation may go away.
+  const own = text.replace(/"[^"]*\/current\/task-types"/, () =>
+    JSON.stringify(`${current}/task-types`),
+  );
+  return `# This machine reads this file instead of ${configFile}.\n${own}`;
+}
