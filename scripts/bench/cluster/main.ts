@@ -4,6 +4,7 @@ import { five, serf, ten } from "./crowd.ts";
 import { cutCable } from "./cut-cable.ts";
 import { data, loopbackData, smallFileData } from "./data/data.ts";
 import { evacuation } from "./evacuation.ts";
+import { machines } from "./machines.ts";
 import { pools } from "./pools.ts";
 import { reconcile } from "./reconcile.ts";
 import { members } from "./scale/members.ts";
@@ -37,6 +38,7 @@ await runBench([
   reconcile,
   evacuation,
   badNode,
+  machines,
   members,
   manyNodes,
 ]);
