@@ -217,8 +217,10 @@ describe("a cluster without a local node", () => {
       /^\/var\/tmp\/blanket\/data\/results\//,
     );
     expect(await ada.output("du -sm .local | cut -f1")).toBe("1");
-    await ada.output("blanket uninstall otter badger --purge -y");
-    expect(await hosts[0].ada.output("find .local/lib /var/tmp -mindepth 1")).toBe("");
+    await ada.output("blanket uninstall badger --purge -y");
+    expect(await ada.output("ls .local/lib")).toBe("blanket-otter");
+    await ada.output("blanket uninstall otter --purge -y");
+    expect(await hosts[0].ada.output("ls -A .local/lib /var/tmp")).not.toContain("blanket");
   });
 
   test("machines that are added at once choose separate places, and add suggests --self", async () => {

@@ -23,7 +23,8 @@ is_mine() {
 }
 named=$first-$(short "$name") entry=$first
 [ ! -s "$first/machine" ] || entry=$named
-for each in "$first" "$first"-*; do ! is_mine "$each" || entry=$each; done
+# After one --prefix for several machines, their links all lead to this one's disk.
+for each in "$first" "$first"-* "$named"; do ! is_mine "$each" || entry=$each; done
 [ -L "$entry/current" ] || [ ! -L /opt/blanket/current ] || scope=system
 if [ "$scope" = system ]; then
   first=/opt/blanket named=/opt/blanket entry=/opt/blanket
@@ -46,11 +47,19 @@ if [ -n "$wanted" ] && wanted=$(readlink -m -- "$wanted") && [ "$wanted" != "$pr
   [ -z "$(ls -A "$prefix" 2>/dev/null)" ] || [ -e "$prefix/machine" ] || [ -e "$prefix/data/cluster.json" ] ||
     fail "$prefix holds other files; name a new directory in it."
 fi
-assert_mine() {
-  [ ! -s "$prefix/machine" ] || is_mine "$prefix" ||
-    fail "$prefix belongs to the machine $owner. If the two share it, pass --prefix with a local disk; if this machine was renamed, delete $prefix/machine."
+# A node that runs has locked its database.
+runs_here() {
+  while read -r _ _ _ _ pid _; do readlink "/proc/$pid/exe"; done </proc/locks | grep -qF "$prefix/"
 }
-[ "$prefix" = "$first" ] && [ "$scope" = user ] || assert_mine
+assert_mine() {
+  [ -s "$prefix/machine" ] || return 0
+  is_mine "$prefix" ||
+    fail "$prefix belongs to the machine $owner. If the two share it, pass --prefix with a local disk; if this machine was renamed, delete $prefix/machine."
+  # Clones of one image have one id. Unlike a clone, a renamed machine runs the installed node.
+  [ "$scope" = system ] || [ "$(short "$owner")" = "$(short "$name")" ] || runs_here ||
+    fail "it has the machine id of $owner, which $prefix belongs to. If the two share a home, give it its own id (see machine-id(5)); if it was renamed, write its name to $prefix/machine."
+}
+[ "$prefix" = "$first" ] && [ "$scope" = user ] && ! is_mine "$prefix" || assert_mine
 above=$prefix
 until [ -d "$above" ]; do above=$(dirname "$above"); done
 `;
@@ -90,7 +99,7 @@ tidy() {
   rm -rf ".new.$$" ".old.$$"
   [ ! -L current ] || return
   rm -f machine machine-id last-error ${recordName}
-  [ "$entry" = "$prefix" ] || rm -f "$entry"
+  [ "$entry" = "$prefix" ] || [ "$entry" != "$named" ] || rm -f "$entry"
   cd / && rmdir "$prefix" 2>/dev/null || return
   until [ "$prefix" = "$above" ] || [ "$(dirname "$prefix")" = "$above" ]; do
     prefix=$(dirname "$prefix")
@@ -104,10 +113,9 @@ if [ -z "$is_dry_run" ]; then
   claim
   if [ "$prefix" = "$first" ] && ! is_mine .; then prefix=$named entry=$named into=$named; claim; fi
   assert_mine
-  [ -L current ] || [ "$owner" = "$name" ] ||
-    fail "it has the machine id of $owner, whose home it shares; give it its own (see machine-id(5)), or use --system."
   trap tidy EXIT
   echo "$id" >machine-id
+  [ "$owner" = "$name" ] || echo "$name" >machine
   [ "$entry" = "$prefix" ] || { mkdir -p "$(dirname "$entry")" && ln -sfnT "$prefix" "$entry"; } ||
     fail "cannot link $entry to $prefix."
 elif [ "$size" != 0 ]; then

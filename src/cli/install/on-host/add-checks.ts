@@ -18,7 +18,7 @@ import { isLoopback, peerAddressOf } from "../../../contract/config/peer-address
 import { errnoOf } from "../../../core/errors.ts";
 import type { Hash } from "../../../core/ids.ts";
 import { unreachable } from "../reach.ts";
-import { type Addition, failure } from "../request.ts";
+import { type Addition, failure, type Place } from "../request.ts";
 import type { Installation } from "./installation.ts";
 import { otherOwner } from "./layout.ts";
 import { assertKeepsTasks, peersOf } from "./own-node.ts";
@@ -32,7 +32,7 @@ const sha256: Hash = (data) => hash("sha256", data, "hex");
  */
 export async function checkHost(
   site: Installation,
-  request: Addition,
+  request: Addition & Place,
   runningData: string | undefined,
 ): Promise<string | undefined> {
   const { dataDirectory } = site.config;

@@ -17,7 +17,7 @@ import {
 } from "../../../config/places.ts";
 import { orUndefined } from "../../../core/errors.ts";
 import { unitHosts } from "../../service/refresh-unit.ts";
-import { type Addition, failure, type Place } from "../request.ts";
+import { type Addition, failure, type Place, type Visit } from "../request.ts";
 import { type Installation, isOwnUnit, type Layout, readInstallation } from "./installation.ts";
 import { daemonOf } from "./processes.ts";
 
@@ -39,24 +39,30 @@ export async function chooseLayout(request: Addition & Place, running?: Layout):
   const isTakenOver = running !== undefined && isByHand(usual.unitText);
   const isApart = !request.isSystem && !isTakenOver && needsOwnNames(usual, request);
   if (!isTakenOver) assertNoOtherUnit(usual, isApart);
-  if (!isApart) return { layout: { ...base, dataDirectory: ownData } };
+  const layout = { ...base, dataDirectory: ownData };
+  return isApart ? withOwnNames({ ...usual, layout }, request, running) : { layout };
+}
 
+function withOwnNames(usual: Installation, request: Addition & Place, running?: Layout): Choice {
+  const { layout } = usual;
   const places = commandPlaces(process.env);
   const suffix = `-${shortName(thisMachine().name)}`;
   const isOthers = otherOwner(usual, request) !== undefined;
+  assertOwnId(usual);
   const keepsData = !isOthers && hasData(usual);
   const configFile =
     running?.configFile?.startsWith(`${dirname(ownConfigFile())}/`) === false
       ? running.configFile
       : ownConfigFile();
   const dataDirectory =
-    ownData ?? (keepsData ? undefined : defaultDataDirectory(process.env, places) + suffix);
+    layout.dataDirectory ??
+    (keepsData ? undefined : defaultDataDirectory(process.env, places) + suffix);
   const dropped = isOthers || request.isPrefixChosen ? [...machineKeys, "data"] : machineKeys;
   const seed = copyOf(usual, running ? [] : dropped);
-  return { layout: { ...base, unit: `blanket${suffix}`, configFile, dataDirectory }, seed };
+  return { layout: { ...layout, unit: `blanket${suffix}`, configFile, dataDirectory }, seed };
 }
 
-function needsOwnNames(usual: Installation, request: Addition): boolean {
+function needsOwnNames(usual: Installation, request: Addition & Place): boolean {
   const hosts = unitHosts(usual.unitText ?? "");
   const isOthersUnit =
     hosts.length > 0 && !hosts.some((host) => usual.service.hosts?.includes(host));
@@ -67,6 +73,17 @@ function needsOwnNames(usual: Installation, request: Addition): boolean {
     isOthersUnit ||
     otherOwner(usual, request) !== undefined ||
     !(isFirst || hasData(usual))
+  );
+}
+
+/** Its unit would start on the other machine too, which would take its data for its own. */
+function assertOwnId({ config }: Installation): void {
+  const owner = ownerOf(config.dataDirectory);
+  const here = thisMachine();
+  if (owner?.id === undefined || owner.id !== here.id) return;
+  if (shortName(owner.name) === shortName(here.name) || daemonOf({ config })) return;
+  throw failure(
+    `it has the machine id of ${owner.name}, whose home it shares; give it its own id (see machine-id(5)), or use --system.`,
   );
 }
 
@@ -97,22 +114,30 @@ function assertNoOtherUnit({ unitPath, unitText }: Installation, isApart: boolea
 }
 
 /** The name of the other machine whose data directory the node would use. */
-export function otherOwner(
-  site: Installation,
-  { members, settings }: Addition,
-): string | undefined {
-  const { dataDirectory, name } = site.config;
+export function otherOwner(site: Installation, request: Addition & Place): string | undefined {
+  const { dataDirectory } = site.config;
   if (daemonOf(site)) return undefined;
   const [owner, here, id] = [ownerOf(dataDirectory), thisMachine(), storedNodeId(dataDirectory)];
-  if (owner && !isSameMachine(owner, here)) return owner.name;
-  const member = members?.find((each) => each.id === id);
+  if (owner === undefined) return id && unrecordedOwner(site, request, id);
+  if (!isSameMachine(owner, here)) return owner.name;
   // Clones of one image have one machine id.
-  if (owner) return member?.state === "alive" && owner.name !== here.name ? owner.name : undefined;
-  // Version 0.3.0 records no owner.
-  const isOwn = [name, settings["name"], shortName(here.name)].includes(member?.name);
-  return isOwn && (member?.state !== "alive" || existsSync(site.current))
-    ? undefined
-    : member?.name;
+  const isAlive = request.members?.some((each) => each.id === id && each.state === "alive");
+  return isAlive && owner.name !== here.name ? owner.name : undefined;
+}
+
+/** Version 0.3.0 records no owner, so the cluster's name for the node decides. */
+function unrecordedOwner(
+  { config: { name }, current, isSystem }: Installation,
+  { members, settings, token, destination }: Addition & Visit,
+  id: string,
+): string | undefined {
+  const isInstalled = existsSync(current);
+  // With `--new`, there is no cluster to ask.
+  const isFounding = token === undefined && destination !== undefined;
+  if (isFounding && !isSystem && !isInstalled) return "that last used it";
+  const member = members?.find((each) => each.id === id);
+  const isOwn = [name, settings["name"], shortName(thisMachine().name)].includes(member?.name);
+  return isOwn && (member?.state !== "alive" || isInstalled) ? undefined : member?.name;
 }
 
 function copyOf({ configFile, current }: Installation, dropped: readonly string[]) {
