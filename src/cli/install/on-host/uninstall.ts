@@ -1,13 +1,14 @@
 // Removes the service and the links. The host's script then deletes the versions.
 
 import { globSync, readlinkSync, realpathSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 
+import { recordName } from "../../../config/installed.ts";
 import { orUndefined } from "../../../core/errors.ts";
 import { counted } from "../../../present/count.ts";
 import { stateDirectory } from "../../service/unit-file.ts";
 import { failure, type Outcome } from "../request.ts";
-import type { Installation } from "./installation.ts";
+import { configFileOf, type Installation } from "./installation.ts";
 import { clientOf } from "./own-node.ts";
 import { daemonOf, keepersEnded } from "./processes.ts";
 import { installedSupervisor, systemctl } from "./supervisor.ts";
@@ -15,11 +16,7 @@ import { installedSupervisor, systemctl } from "./supervisor.ts";
 export async function uninstall(site: Installation, isPurged: boolean): Promise<Outcome> {
   const { config, service, unitPath, command } = site;
   const { name: node, dataDirectory } = config;
-  // A directory that the user chose may hold other things.
-  if (isPurged && service.dataDirectory === undefined)
-    throw failure(
-      `${service.configFile} chooses ${dataDirectory}; omit --purge, and delete it yourself.`,
-    );
+  if (isPurged) assertMayPurge(site);
   const status =
     daemonOf(site) &&
     (await clientOf(site)
@@ -42,12 +39,25 @@ export async function uninstall(site: Installation, isPurged: boolean): Promise<
     await systemctl(site, "daemon-reload");
   }
   if (orUndefined(() => readlinkSync(command)) === service.launcher) passCommandOn(site);
-  for (const path of [site.cache, site.errorFile]) rmSync(path, { recursive: true, force: true });
+  // The script of version 0.3.0 does not know the last two.
+  const records = [recordName, "machine-id"].map((name) => join(site.prefix, name));
+  for (const path of [site.cache, site.errorFile, ...records])
+    rmSync(path, { recursive: true, force: true });
   if (isPurged) purge(site);
   rmSync(site.current);
   const data = isPurged ? "with its data" : `and its data is in ${dataDirectory}`;
   const text = `${node} is uninstalled, ${data}. If it will not return, run \`blanket rm node ${node}\`.`;
   return { result: "removed", node, text };
+}
+
+/** A directory that the user chose, in the config or in the unit, may hold other things. */
+function assertMayPurge({ config: { dataDirectory }, service, prefix }: Installation): void {
+  const isUsual =
+    [`${prefix}/data`, `${stateDirectory}/data`].includes(dataDirectory) ||
+    /^blanket(?:-|$)/.test(basename(dataDirectory));
+  if (isUsual && service.dataDirectory === dataDirectory) return;
+  const chooser = service.dataDirectory === undefined ? service.configFile : "its unit";
+  throw failure(`${chooser} chooses ${dataDirectory}; omit --purge, and delete it yourself.`);
 }
 
 /** The other machines that share the home still need the command. */
@@ -58,12 +68,16 @@ function passCommandOn({ command, prefix, isSystem }: Installation): void {
   if (other !== undefined) symlinkSync(resolve(other), command);
 }
 
-function purge({ config, cache, service: { configFile }, isSystem }: Installation): void {
+function purge(site: Installation): void {
+  const { config, cache, isSystem } = site;
+  const { configFile } = site.service;
   rmSync(config.dataDirectory, { recursive: true, force: true });
   for (const path of isSystem ? [dirname(cache), stateDirectory] : [])
     orUndefined(() => rmdirSync(path));
   // A user's node may read the machine's file.
   if (!configFile?.endsWith(".toml") || configFile.startsWith("/etc/") !== isSystem) return;
+  // `--self` may have found it in a project.
+  if (configFile !== configFileOf(site)) return;
   rmSync(configFile);
   if (dirname(configFile).endsWith("/blanket")) orUndefined(() => rmdirSync(dirname(configFile)));
 }

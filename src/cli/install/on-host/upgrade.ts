@@ -10,7 +10,7 @@ import { buildName, isSameBuild } from "../../../core/membership/build.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import { failure, type Note, type Outcome, type Upgrade, type Visit } from "../request.ts";
 import type { Changes } from "./changes.ts";
-import { configOf, type Installation, writeRecord } from "./installation.ts";
+import { configFileOf, configOf, type Installation, writeRecord } from "./installation.ts";
 import { assertKeepsTasks, peersOf, selfOf, startNode, untilReady } from "./own-node.ts";
 import { daemonOf } from "./processes.ts";
 import { installedSupervisor, type WhyExited, writeUnit } from "./supervisor.ts";
@@ -135,8 +135,9 @@ async function checkTarget(site: Installation, target: string, note: Note): Prom
       `its data has store schema ${written}, and ${to} reads only ${readable}. To go back, restore a backup from before the upgrade.`,
     );
   if (target === ownDirectory) return;
-  if (!knowsRecords(wanted) && site.unit !== "blanket")
-    throw failure(`${to} cannot use a shared home or --prefix.`);
+  // Its `uninstall --purge` would delete what is in the default places.
+  if (!knowsRecords(wanted) && (site.unit !== "blanket" || site.configFile !== configFileOf(site)))
+    throw failure(`${to} cannot use a shared home, --prefix or the config ${site.configFile}.`);
   await configOf(target, site.variables).catch(({ message }: Error) => {
     throw failure(`${to} does not accept its config: ${message}`);
   });
