@@ -131,9 +131,10 @@ async function upgradeAll(
   } = flags;
   const outcomes: Outcome[] = [];
   let mayAsk = process.stdin.isTTY && !flags.yes && !isDryRun;
-  await forEachHost(hosts, flags, "inTurn", async (session, facts, note, { node }) => {
+  await forEachHost(hosts, flags, "inTurn", async (session, facts, note, { host, node }) => {
+    const advice = host === undefined ? "`blanket add --self`" : "that instead";
     if (facts.current === "")
-      throw absence("`blanket add` has not installed Blanket for this user; run that instead.");
+      throw absence(`\`blanket add\` has not installed Blanket for this user; run ${advice}.`);
     refuse(isRollback ? whyNoRollback(facts) : whyUnfit(facts));
     const archive = isRollback ? undefined : await archives.find(facts.arch)();
     if (archive && noteIfOlder(archive, facts, note) && mayAsk) {

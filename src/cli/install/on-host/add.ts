@@ -148,7 +148,9 @@ async function restart(
   await supervisor.stop();
   if (wasRunning)
     changes.finally(() => {
-      if (isNew) throw new Error("the node that ran there is stopped; start it again.");
+      // A unit from `service install` has been put back, and can start it.
+      if (isNew && site.unitText === undefined)
+        throw new Error("the node that ran there is stopped; start it again.");
       return startNode(site, supervisor);
     });
   // Running `add` is the consent that a removed node waits for.

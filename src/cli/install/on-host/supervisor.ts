@@ -68,9 +68,12 @@ export async function writeUnit(site: Installation, changes: Changes, note: Note
   changes.made(() => systemctl(site, "daemon-reload"));
   changes.file(unitPath, text);
   await systemctl(site, "daemon-reload");
-  if (replaced.length > 0)
+  // Nobody has chosen the machine's former name, or the program that `--self` replaces.
+  const expected = isOwnUnit(unitText) ? /^ConditionHost=/ : /^ExecStart=/;
+  const edits = replaced.filter((line) => !expected.test(line));
+  if (edits.length > 0)
     note(
-      `${unitPath} had ${replaced.join(" and ")}; a drop-in from \`systemctl edit\` would keep that.`,
+      `${unitPath} had ${edits.join(" and ")}; a drop-in from \`systemctl edit\` would keep that.`,
     );
 }
 
