@@ -204,7 +204,7 @@ describe("machines over ssh", () => {
     expect(await filesOf("mole")).toBe(before);
   });
 
-  test("add refuses a machine of another cluster, and a home that two machines share", async () => {
+  test("add refuses a machine of another cluster, and a prefix that two machines share", async () => {
     const data = ".local/share/blanket";
     const text = formatClusterFile({ ...clusterOf(sha256, new Uint8Array(32)), seeds: [] });
     await site.on("mole", `mkdir -p ${data}; echo '${text}' >${data}/cluster.json`);
@@ -213,12 +213,12 @@ describe("machines over ssh", () => {
       err: saying(/another cluster/),
     });
     expect(await site.on("mole", `cat ${data}/*; rm -r .local`)).toBe(text.trim());
-    await site.on("mole", `mkdir -p ${prefix}; echo otter >${prefix}/machine`);
-    expect(await site.overSsh("add", "mole", ...nextArchive())).toMatchObject({
+    await site.on("mole", "mkdir shared; echo otter >shared/machine");
+    expect(await site.overSsh("add", "mole", ...nextArchive(), "--prefix=~/shared")).toMatchObject({
       code: 1,
       err: saying(/belongs to the machine otter/),
     });
-    await site.on("mole", `rm -r ${prefix}`);
+    await site.on("mole", "rm -r shared");
   });
 
   test("a failed add keeps what else is in its directory", async () => {

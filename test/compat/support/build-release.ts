@@ -32,7 +32,7 @@ export default async function setup(project: TestProject): Promise<() => void> {
   const directory = mkdtempSync(join(tmpdir(), "blanket-releases-"));
   const remove = () => rmSync(directory, { recursive: true, force: true });
   const builds = releaseCommits.map(({ version, commit }) =>
-    build(join(directory, version), commit),
+    buildCommit(join(directory, version), commit),
   );
   // All must have ended before their directory can be removed.
   const failed = (await Promise.allSettled(builds)).find(({ status }) => status === "rejected");
@@ -54,7 +54,7 @@ export function requireCommit(repository: string, commit: string): void {
   );
 }
 
-async function build(directory: string, commit: string): Promise<void> {
+export async function buildCommit(directory: string, commit: string): Promise<void> {
   const run = (command: string, ...args: readonly string[]) =>
     execa(command, args, { cwd: directory, stdin: "ignore" });
   mkdirSync(directory);

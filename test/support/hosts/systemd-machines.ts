@@ -48,6 +48,8 @@ export interface SystemdMachine {
 export interface Machines<Names extends readonly string[]> {
   readonly machines: Each<Names, SystemdMachine>;
   readonly network: HostNetwork<Names>;
+  /** The directory that every machine sees as /mnt/archives. */
+  readonly archives: string;
   /** Like `archiveWith`, but returns the path that the archive has on every machine. */
   archiveWith(this: void, build: string, code?: string, fields?: ReleaseFields): string;
   throwIfHung: HangWatch["throwIfHung"];
@@ -115,6 +117,7 @@ export async function startMachines<const Names extends readonly string[]>(
   return {
     machines: machines as Each<Names, SystemdMachine>,
     network,
+    archives,
     archiveWith: (build, code = "", fields = {}) =>
       join("/mnt/archives", basename(archiveWith(archives, build, code, fields))),
     throwIfHung: hangs.throwIfHung,
