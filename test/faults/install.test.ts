@@ -182,13 +182,14 @@ describe("machines over ssh", () => {
   });
 
   test("add explains a blocked peer port and a taken name, and a dry run changes nothing", async () => {
-    const [before, [rabbit]] = [await filesOf("mole"), site.network.hosts];
-    rabbit.run(
+    const before = await filesOf("mole");
+    const mole = site.network.hosts[3];
+    mole.run(
       "nft -f -",
-      "table ip wall { chain in { type filter hook input priority 0; ip saddr 10.77.0.4 tcp dport 8774 drop; }; }",
+      "table inet wall { chain out { type filter hook output priority 0; tcp dport 8774 drop; }; }",
     );
     const blocked = await site.overSsh("add", "mole", ...nextArchive());
-    rabbit.run("nft delete table ip wall");
+    mole.run("nft delete table inet wall");
     expect(blocked).toMatchObject({
       code: 1,
       err: saying(/cannot connect .*10\.77\.0\.1:8774.*firewall/),
