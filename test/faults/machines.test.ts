@@ -182,7 +182,7 @@ describe("three machines that share a home", () => {
   });
 
   test("add lets it join again, and uninstall leaves the command to the others", async () => {
-    expect(await run("blanket add badger")).toMatchObject({ code: 0 });
+    expect(await run("blanket add badger")).toMatchObject({ code: 0, out: saying(/again/) });
     await untilAllAlive();
     await output("blanket uninstall");
     expect(await machine("otter").ada.output(".local/bin/blanket ls nodes")).toMatch(
@@ -217,6 +217,15 @@ describe("a cluster without a local node", () => {
       /^\/var\/tmp\/blanket\/data\/results\//,
     );
     expect(await ada.output("du -sm .local | cut -f1")).toBe("1");
+    const ids = `blanket ls nodes --json -u ssh://badger | grep '"id"' | sort`;
+    const known = await ada.output(ids);
+    await ada.output("blanket uninstall otter");
+    await hosts[1].ada.output(".local/bin/blanket ps -u ssh://badger");
+    const again = `blanket add otter ${archive.replace(/ --prefix.*/, "")} -u ssh://badger`;
+    const both = await Promise.all([ada.run(again), ada.run(again)]);
+    expect(both).toMatchObject([{ code: 0 }, { code: 0 }]);
+    expect(both[0].err + both[1].err).toMatch(/waiting for another add/);
+    expect(await ada.output(ids)).toBe(known);
     await ada.output("blanket uninstall badger --purge -y");
     expect(await ada.output("ls .local/lib")).toBe("blanket-otter");
     await ada.output("blanket uninstall otter --purge -y");
@@ -237,7 +246,7 @@ describe("a cluster without a local node", () => {
       out: saying(/already in.*\n.*already in/),
       err: expect.not.stringContaining("PATH"),
     });
-    expect(await ada.run(`blanket upgrade -y ${archive}`)).toMatchObject({ code: 0 });
+    expect(await ada.run(`blanket upgrade ${archive}`)).toMatchObject({ code: 0 });
     await site().machines[1].root.output("hostname otter.lab.example");
     expect(await ada.output(`blanket upgrade otter ${archive}`)).toMatch(/already runs/);
   });

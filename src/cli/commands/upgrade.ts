@@ -102,7 +102,7 @@ async function agreeOnPlan(archives: Archives, flags: Flags): Promise<readonly P
     ? "no node has a previous version to return to."
     : `no node was installed by \`blanket add\`; ${aboutUnmanaged}.`;
   refuse(visits.length === 0 && none);
-  const rows = [];
+  const rows: string[][] = [];
   for (const each of visits) {
     const { name, build, installation } = each.node;
     const goal = flags.rollback
@@ -110,11 +110,13 @@ async function agreeOnPlan(archives: Archives, flags: Flags): Promise<readonly P
       : (await archives.find(build?.arch ?? archives.arch)()).version;
     rows.push([name, labelOf(each), buildName(each.node), goal ?? ""]);
   }
+  const count = rows.filter(([, , from, to]) => from !== to).length;
   rows.push(...unmanaged.map((node) => [node.name, "(not managed)", buildName(node), "-"]));
   say(renderTable(["NODE", "HOST", "FROM", "TO"], rows, readScreen(process.env)).trimEnd());
   if (unmanaged.length > 0) say(`${aboutUnmanaged}.`);
   const verb = flags.rollback ? "Roll back" : "Upgrade";
-  if (!flags.yes && !flags["dry-run"]) await confirm(`${verb} ${counted(visits.length, "host")}?`);
+  if (count > 0 && !flags.yes && !flags["dry-run"])
+    await confirm(`${verb} ${counted(count, "host")}?`);
   return visits;
 }
 

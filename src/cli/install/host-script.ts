@@ -43,6 +43,7 @@ case $wanted in "~/"*) wanted=$(echo "$wanted" | cut -c3-) ;; esac
 if [ -n "$wanted" ] && wanted=$(readlink -m -- "$wanted") && [ "$wanted" != "$prefix" ]; then
   [ ! -L "$prefix/current" ] || fail "it is installed in $prefix; uninstall it there, or omit --prefix."
   prefix=$wanted entry=$named
+  [ ! -e "$prefix" ] || [ -d "$prefix" ] || fail "$prefix is not a directory."
   [ ! -e "$prefix" ] || [ -O "$prefix" ] || fail "$prefix belongs to another user; name a new directory in it."
   [ -z "$(ls -A "$prefix" 2>/dev/null)" ] || [ -e "$prefix/machine" ] || [ -e "$prefix/data/cluster.json" ] ||
     fail "$prefix holds other files; name a new directory in it."
@@ -98,7 +99,10 @@ tidy() {
   done
   rm -rf ".new.$$" ".old.$$"
   [ ! -L current ] || return
-  rm -f machine machine-id last-error ${recordName}
+  rm -f last-error ${recordName}
+  # The next installation must find the data that was kept here.
+  [ ! -e data/cluster.json ] || return
+  rm -f machine machine-id
   [ "$entry" = "$prefix" ] || [ "$entry" != "$named" ] || rm -f "$entry"
   cd / && rmdir "$prefix" 2>/dev/null || return
   until [ "$prefix" = "$above" ] || [ "$(dirname "$prefix")" = "$above" ]; do
@@ -113,6 +117,13 @@ if [ -z "$is_dry_run" ]; then
   claim
   if [ "$prefix" = "$first" ] && ! is_mine .; then prefix=$named entry=$named into=$named; claim; fi
   assert_mine
+  # Two runs would delete each other's versions. Some file systems have no locks.
+  exec 9>>machine
+  flock -n -E 75 9 2>/dev/null
+  if [ $? = 75 ]; then
+    say note "waiting for another add, upgrade or uninstall there."
+    flock -w 600 9 || fail "another add, upgrade or uninstall does not end there."
+  fi
   trap tidy EXIT
   echo "$id" >machine-id
   [ "$owner" = "$name" ] || echo "$name" >machine
@@ -130,6 +141,8 @@ if [ "$size" != 0 ]; then
   [ "$prefix" = "$first" ] || grep -qs '"time"' ".new.$$/release.json" ||
     fail "version $version cannot use a shared home or --prefix; install a newer one."
   if ! diff -r ".new.$$" "$version" >/dev/null 2>&1; then
+    [ -x ".new.$$/bin/blanket" ] ||
+      fail "version $version does not start there, because programs are denied in $prefix (noexec); choose another disk with --prefix."
     said=$(".new.$$/bin/blanket" version 2>&1 </dev/null) ||
       fail "version $version does not start there, so nothing was changed: $(echo "$said" | grep -m 1 Error || echo "$said" | tail -n 1)"
     [ ! -e "$version" ] || mv "$version" ".old.$$"

@@ -6,7 +6,7 @@ import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { type FlagTable, type GivenFlags, jsonFlag } from "../flags/flag-table.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
-import { print, say } from "../terminal/terminal.ts";
+import { interruptedExitCode, print, say } from "../terminal/terminal.ts";
 import type { HostFacts } from "./host-facts.ts";
 import { failure, type Note, type Outcome } from "./request.ts";
 import { openSession, type Session } from "./session.ts";
@@ -99,10 +99,19 @@ export async function forEachHost<H extends Host>(
     }
   }
 
+  process.once("SIGINT", interrupt);
   await Promise.all(Array.from({ length: order === "inTurn" ? 1 : hostsAtOnce }, takeHosts));
+  process.off("SIGINT", interrupt);
   if (failed.length === 0) return;
   const rest = waiting.length > 0 ? ` Not tried: ${waiting.map(labelOf).join(", ")}.` : "";
   throw failure(`${counted(failed.length, "host")} failed: ${failed.join(", ")}.${rest}`);
+}
+
+function interrupt(): void {
+  say(
+    "\nA host that has begun finishes or goes back by itself. Run the command again for the rest.",
+  );
+  process.exit(interruptedExitCode);
 }
 
 export function labelOf({ host }: Host): string {

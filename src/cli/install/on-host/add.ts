@@ -36,20 +36,21 @@ export async function add(request: AddRequest, changes: Changes, note: Note): Pr
   const site = await configure(draft, changes);
   for (const warning of isNew ? site.warnings : []) note(warning);
   const { name: node, dataDirectory, http } = site.config;
-  const isFirstStart = storedNodeId(dataDirectory) === undefined;
+  const formerId = storedNodeId(dataDirectory);
   if (clusterFile)
     changes.file(join(dataDirectory, "cluster.json"), clusterFile, 0o600, site.account);
   const supervisor = await install(site, request, changes, note);
   const isOwn = daemonOf(site)?.program.startsWith(`${ownDirectory}/`);
   const isIntact = isOwn && !changes.any() && clusterFile === undefined;
   await (isIntact ? untilReady(site, []) : restart(site, supervisor, changes, isNew));
-  if (isFirstStart) await assertNameStillFree(site);
+  if (formerId === undefined) await assertNameStillFree(site);
   linkCommand(site, changes, isNew ? note : undefined);
   const about = { node, port: http.port };
   if (isIntact) return { ...about, result: "unchanged", text: `${node} is already in the cluster` };
   // It may have votes from here on, so nothing is taken back.
   changes.keep();
-  const { result, news } = newsOf(request, { isNew, isFirstStart, isTakenOver: Boolean(running) });
+  const hasNewId = storedNodeId(dataDirectory) !== formerId;
+  const { result, news } = newsOf(request, { isNew, hasNewId, isTakenOver: Boolean(running) });
   const text = `${node} ${news}, ${await runTestTask(site, "add-test")}`;
   return { ...about, result, text, ...(await addressesOf(site, note)) };
 }
@@ -76,10 +77,14 @@ async function assertNameStillFree(site: Installation): Promise<void> {
 
 function newsOf(
   { token }: Addition,
-  { isNew, isFirstStart, isTakenOver }: Record<"isNew" | "isFirstStart" | "isTakenOver", boolean>,
+  { isNew, hasNewId, isTakenOver }: Record<"isNew" | "hasNewId" | "isTakenOver", boolean>,
 ): { readonly result: Outcome["result"]; readonly news: string } {
-  if (!isNew) return { result: "repaired", news: "was restarted" };
-  const stays = isFirstStart ? "has founded a cluster" : "is now managed";
+  if (!isNew)
+    return {
+      result: "repaired",
+      news: hasNewId ? "has joined the cluster again" : "was restarted",
+    };
+  const stays = hasNewId ? "has founded a cluster" : "is now managed";
   return { result: "added", news: isTakenOver || !token ? stays : "has joined the cluster" };
 }
 

@@ -34,8 +34,10 @@ const machineKeys = ["name", "tags", "slots", "advertise"];
 export async function chooseLayout(request: Addition & Place, running?: Layout): Promise<Choice> {
   const base = running ?? { variables: process.env as Record<string, string> };
   const usual = await readInstallation(request, base);
-  const ownData =
-    running?.dataDirectory ?? (request.isPrefixChosen ? `${request.prefix}/data` : undefined);
+  const beside = `${request.prefix}/data`;
+  // `uninstall` may have left it there.
+  const isBeside = request.isPrefixChosen === true || existsSync(beside);
+  const ownData = running?.dataDirectory ?? (isBeside ? beside : undefined);
   const isTakenOver = running !== undefined && isByHand(usual.unitText);
   const isApart = !request.isSystem && !isTakenOver && needsOwnNames(usual, request);
   if (!isTakenOver) assertNoOtherUnit(usual, isApart);

@@ -1,7 +1,7 @@
 // Removes the service and the links. The host's script then deletes the versions.
 
-import { globSync, readlinkSync, realpathSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { globSync, readFileSync, readlinkSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 
 import { recordName } from "../../../config/installed.ts";
 import { orUndefined } from "../../../core/errors.ts";
@@ -61,11 +61,16 @@ function assertMayPurge({ config: { dataDirectory }, service, prefix }: Installa
 }
 
 /** The other machines that share the home still need the command. */
-function passCommandOn({ command, prefix, isSystem }: Installation): void {
+function passCommandOn({ command, unit, unitPath, isSystem }: Installation): void {
   rmSync(command);
-  const launchers = isSystem ? [] : globSync(".local/lib/blanket*/current/bin/blanket");
-  const other = launchers.find((path) => !realpathSync(path).startsWith(`${prefix}/`));
-  if (other !== undefined) symlinkSync(resolve(other), command);
+  const others = isSystem ? [] : globSync(join(dirname(unitPath), "blanket*.service"));
+  const launchers = others
+    .filter((path) => basename(path) !== `${unit}.service`)
+    .flatMap(
+      (path) =>
+        /^ExecStart="?(\/.*\/current\/bin\/blanket)/m.exec(readFileSync(path, "utf8"))?.[1] ?? [],
+    );
+  if (launchers[0] !== undefined) symlinkSync(launchers[0], command);
 }
 
 function purge(site: Installation): void {

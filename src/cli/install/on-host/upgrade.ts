@@ -29,7 +29,7 @@ export async function upgrade(
   note: Note,
 ): Promise<Outcome> {
   const { name: node } = site.config;
-  const target = request.isRollback ? previousOf(site) : (request.target ?? ownDirectory);
+  const target = request.isRollback ? previousOf(site, request) : (request.target ?? ownDirectory);
   const [from, to, daemon] = [readlinkSync(site.current), basename(target), daemonOf(site)];
   const isDone = from === to && daemon?.program.startsWith(`${site.prefix}/${to}/`) === true;
   const peers = daemon ? await checkNode(site, request, isDone) : [];
@@ -87,9 +87,14 @@ function newsOf({ layout }: Installation, request: UpgradeRequest, from: string 
   return { previous, destination: layout.destination ?? request.destination };
 }
 
-function previousOf({ layout: { previous }, prefix, current }: Installation): string {
+function previousOf(
+  { layout: { previous }, prefix, current }: Installation,
+  { nodeId }: Upgrade,
+): string {
   const path = join(prefix, previous ?? "");
   if (previous && previous !== readlinkSync(current) && existsSync(path)) return path;
+  // The plan said otherwise, so an interrupted rollback has just ended here.
+  if (nodeId !== undefined) return join(prefix, readlinkSync(current));
   throw failure("it has no previous version; pass an older release with --archive instead.");
 }
 
