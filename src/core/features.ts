@@ -49,6 +49,9 @@ export const packsFeature = "packs";
  */
 export const pipelinesFeature = "pipelines";
 
+/** The step keys `uses` and `if = "no_failure"`, and retries that move or name single members. */
+export const preciseRetriesFeature = "precise-retries";
+
 /** The node gives a `private` upload to its owner alone. */
 export const privateFilesFeature = "private-files";
 
@@ -122,6 +125,7 @@ export const supportedFeatures: readonly string[] = [
   oomPolicyFeature,
   commandsFeature,
   fileTimesFeature,
+  preciseRetriesFeature,
 ];
 
 /** A spec, or anything else that may require features. */
