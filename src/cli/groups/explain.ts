@@ -1,7 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { hasCode } from "../../client/failures.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
-import type { Condition } from "../../core/group/dependency.ts";
+import type { StepCondition } from "../../core/group/dependency.ts";
 import type { DependencyView } from "../../core/group/view.ts";
 import type { Why } from "../../core/placement/explanation.ts";
 import { stepNamesOf, writtenGates, writtenNeeds } from "../../core/task-type/type-view.ts";
@@ -55,7 +55,7 @@ export async function graphOf(client: Client, word: string): Promise<string> {
     if (!hasCode(error, "TASK_UNKNOWN")) throw error;
     const type = await client.taskType(word).catch(undefinedIf("TYPE_NOT_FOUND", "SCOPE_EXCEEDED"));
     if (type?.valid !== true || stepNamesOf(type).length === 0) throw error;
-    const steps = Object.entries(type.steps as Readonly<Record<string, { if?: Condition }>>);
+    const steps = Object.entries(type.steps as Readonly<Record<string, { if?: StepCondition }>>);
     return renderMermaid(
       stepNodes(
         steps.map(([name, step]) => ({

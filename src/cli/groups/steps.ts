@@ -79,6 +79,7 @@ function answerText({ approval }: StepView): string {
 }
 
 function conditionText({ if: condition, state, reason }: StepView): string {
+  if (condition === "no_failure") return "runs unless a step that it needs fails";
   if (condition !== "always") return condition === "failure" ? "runs on failure" : "";
   if (state !== "SKIPPED") return "always runs";
   return reason === runCancelled ? "only `cancel --teardown` runs it" : "";

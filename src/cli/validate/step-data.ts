@@ -1,6 +1,7 @@
 // Finds the steps that use variables, results or files which will not reach them.
 
 import type { Client } from "../../client/client.ts";
+import { mayRunAfterFailure } from "../../core/group/dependency.ts";
 import { mayBeTable } from "../../core/group/item-file.ts";
 import { variablePrefix } from "../../core/group/plan.ts";
 import { placeholdersIn } from "../../core/group/step-controls.ts";
@@ -79,7 +80,7 @@ export function skippedDataProblems(workflow: TaskType | undefined): readonly Ty
   if (workflow?.steps?.some(({ creates }) => creates !== undefined) !== true) return [];
   const problems = new Map<string, TypeProblem>();
   for (const placed of placedSteps(workflow)) {
-    if (placed.step.condition !== "success") continue;
+    if (mayRunAfterFailure(placed.step.condition)) continue;
     for (const other of placed.above) {
       if (other.creates === undefined || !usesData(placed, other)) continue;
       const { name } = other;

@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 
+import { stepConditions } from "../../core/group/dependency.ts";
 import { limits } from "../../core/limits.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import type { Route } from "../rest/route.ts";
@@ -12,6 +13,7 @@ const maybeInteger = (description: string) =>
   Type.Union([Type.Integer(), Type.Null()], { description });
 
 const Condition = Type.Enum(["success", "failure", "always"]);
+const StepCondition = Type.Enum([...stepConditions]);
 
 const countProperties = {
   total: count("The members of an array, or the steps of a workflow."),
@@ -158,7 +160,7 @@ export const Step = Type.Object(
       description: "The steps that must end before it starts.",
       examples: [["list"]],
     }),
-    if: Condition,
+    if: StepCondition,
     isArray: Type.Boolean({ description: "Whether it runs once for each of several items." }),
     allowFailure: Type.Boolean({ description: "Whether the run can succeed if it fails." }),
     approval: Type.Union(
@@ -211,7 +213,7 @@ export const listSteps = {
 export const StepRetry = Type.Object(
   {
     name: Type.String({ description: "Empty for an array.", examples: ["resize"] }),
-    if: Condition,
+    if: StepCondition,
     action: Type.Enum(["run", "keep", "drop"], {
       description: "`drop` is for a step that the workflow no longer has.",
     }),

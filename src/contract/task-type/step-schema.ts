@@ -2,6 +2,7 @@ import Type, { type Static } from "typebox";
 import { Compile } from "typebox/compile";
 
 import { durationAdvice } from "../../core/duration.ts";
+import { stepConditions } from "../../core/group/dependency.ts";
 import { variablePrefix } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
 import { packSizes } from "../../core/pack/pack.ts";
@@ -37,7 +38,7 @@ export const stepSchema = Type.Object(
     poll: Type.Optional(duration("The time between the tries of wait_for. Default: 30s.")),
     needs: Type.Optional(Type.Array(Type.String(), { description: "Steps that must end first." })),
     if: Type.Optional(
-      Type.Enum(["success", "failure", "always"], {
+      Type.Enum([...stepConditions], {
         description: "How the steps in needs must end. Default: success.",
       }),
     ),

@@ -2,6 +2,7 @@
 
 import { batchDriverNames } from "../../core/driver/choice.ts";
 import { ruleShortfall } from "../../core/gang/pool.ts";
+import { mayRunAfterFailure } from "../../core/group/dependency.ts";
 import { limits } from "../../core/limits.ts";
 import { packConflict } from "../../core/pack/refusals.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
@@ -176,11 +177,14 @@ function checkKeys({ name, table, note }: StepSource): void {
 }
 
 function checkCondition(name: string, table: StepTable, note: Note): void {
-  if (eachSourceOf(table)?.kind === "follow" && (table.if ?? "success") !== "success") {
+  if (eachSourceOf(table)?.kind === "follow" && mayRunAfterFailure(table.if ?? "success")) {
     note("if", "a member that follows another runs only if that one succeeded: remove if.");
   }
   if (table.if === "failure" && needsOf(table).length === 0) {
     note("if", `the step ${name} would never run: list the steps that may fail in needs.`);
+  }
+  if (table.if === "no_failure" && needsOf(table).length === 0) {
+    note("if", `the step ${name} would start at once: list the steps that must not fail in needs.`);
   }
 }
 

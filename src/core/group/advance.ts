@@ -2,6 +2,7 @@
 
 import { withPackEnd } from "../pack/tally.ts";
 import type { Decided } from "../task/record.ts";
+import { mayRunAfterFailure } from "./dependency.ts";
 import type { StateOf } from "./member-state.ts";
 import type { Plan, PlanStep } from "./plan.ts";
 import { type Active, type Progress, stepCodes, type Tally } from "./progress.ts";
@@ -66,7 +67,7 @@ function codeOfPending(progress: Progress, number: number, step: PlanStep): stri
 /** Whether a teardown stops the step. A timeout is a failure, and a cancellation is not. */
 export function isTornDown({ teardown }: Progress, { condition }: PlanStep): boolean {
   if (teardown === undefined || condition === "always") return false;
-  return condition === "success" || teardown === "cancelled";
+  return !mayRunAfterFailure(condition) || teardown === "cancelled";
 }
 
 function isFollowing({ follows }: PlanStep, { steps }: Progress): boolean {
@@ -127,10 +128,16 @@ export function verdictOn(step: PlanStep, progress: Progress): string {
     if (code !== pending && tallies[need] !== undefined && step.follows?.includes(need)) continue;
     if (isUnfinished(code)) return pending;
     hasFailure ||= isBad(code);
-    hasUnneeded ||= code === unneeded;
+    hasUnneeded ||= code === unneeded && isSkippedWith(step, need);
   }
   const verdict = verdictAfter(step, steps, hasFailure, hasUnneeded);
   return verdict !== "run" && isFollowing(step, progress) ? pending : verdict;
+}
+
+/** Whether a skip of `need` passes on. Without the source of its items, a step has no work. */
+export function isSkippedWith({ condition, items }: PlanStep, need: number): boolean {
+  if (condition !== "no_failure") return condition === "success";
+  return items !== undefined && "step" in items && items.step === need;
 }
 
 function verdictAfter(
@@ -139,7 +146,7 @@ function verdictAfter(
   hasFailure: boolean,
   hasUnneeded: boolean,
 ): string {
-  if (condition === "success" && (hasFailure || hasUnneeded))
+  if (!mayRunAfterFailure(condition) && (hasFailure || hasUnneeded))
     return hasFailure ? stranded : unneeded;
   if (condition === "failure" && !hasFailure) return unneeded;
   const check = sensor === undefined ? succeeded : steps[sensor];

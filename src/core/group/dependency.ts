@@ -7,6 +7,15 @@ import { type NodeId, shortIdDigits, type TaskId } from "../ids.ts";
  */
 export type Condition = "success" | "failure" | "always";
 
+/** With `no_failure`, a step also runs after steps that were skipped although nothing failed. */
+export type StepCondition = Condition | "no_failure";
+
+export const stepConditions = ["success", "no_failure", "failure", "always"] as const;
+
+export function mayRunAfterFailure(condition: StepCondition): boolean {
+  return condition === "failure" || condition === "always";
+}
+
 /** A dependency as a user submits it. `task` is an id, a unique prefix, a name or a key. */
 export type DependencyRequest = { readonly task: string; readonly on: Condition };
 

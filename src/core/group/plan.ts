@@ -3,7 +3,7 @@ import type { Environment } from "../task-type/environment.ts";
 import { type FileReference, type ListedUpload, listedUploads } from "../task/file-reference.ts";
 import { noRetry, type TaskSpec } from "../task/spec.ts";
 import type { ArrayLimits, ArraySpec, StepItems } from "./array.ts";
-import type { Condition } from "./dependency.ts";
+import type { StepCondition } from "./dependency.ts";
 import type { StepControls } from "./step-controls.ts";
 
 /** A step with its task type resolved. Steps refer to each other by their number in the plan. */
@@ -11,7 +11,7 @@ export interface PlanStep extends ArrayLimits, StepControls {
   /** Empty in the single step of an array. */
   readonly name: string;
   readonly needs: readonly number[];
-  readonly condition: Condition;
+  readonly condition: StepCondition;
   /** A further step that must succeed first. */
   readonly sensor?: number;
   readonly items?: ArraySpec["items"] | StepItems<number>;

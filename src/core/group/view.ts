@@ -2,7 +2,7 @@ import type { Rights } from "../access/owner.ts";
 import type { PackSize } from "../pack/pack.ts";
 import type { TaskEdit } from "../task/edit.ts";
 import type { TaskState } from "../task/state.ts";
-import type { Condition } from "./dependency.ts";
+import type { Condition, StepCondition } from "./dependency.ts";
 
 /** The members of an array or the steps of a workflow, by state. The rest add up to `total`. */
 export interface GroupCounts {
@@ -42,7 +42,7 @@ export interface StepView {
   readonly name: string;
   readonly type: string;
   readonly needs: readonly string[];
-  readonly if: Condition;
+  readonly if: StepCondition;
   readonly isArray: boolean;
   readonly allowFailure: boolean;
   /** Set once a step with `approve` has asked. `by` and `at` are null until it has its answer. */
@@ -89,7 +89,7 @@ export interface RetryOptions {
 /** What the retry of a group does with one step. An array has one step, whose name is empty. */
 export interface StepRetryView {
   readonly name: string;
-  readonly if: Condition;
+  readonly if: StepCondition;
   /** `drop` is for a step that the workflow no longer has. */
   readonly action: "run" | "keep" | "drop";
   /** Why it runs. `unfinished` did not succeed, and `stale` comes after a step that runs. */

@@ -1,7 +1,7 @@
 import type { CleanupRule } from "../cleanup/rule.ts";
 import type { TypeDriver } from "../driver/choice.ts";
 import type { ArrayLimits, InlineItems, StepItems } from "../group/array.ts";
-import type { Condition } from "../group/dependency.ts";
+import type { StepCondition } from "../group/dependency.ts";
 import type { StepControls } from "../group/step-controls.ts";
 import type { Hook } from "../hook/hook.ts";
 import type { NotifyRule } from "../notify/rule.ts";
@@ -126,7 +126,7 @@ export interface Step extends ArrayLimits, StepControls {
   readonly work: StepWork;
   /** Includes the steps that `each` and `same_node_as` name. */
   readonly needs: readonly string[];
-  readonly condition: Condition;
+  readonly condition: StepCondition;
   /** Makes the step an array. */
   readonly items?: InlineItems | StepItems<string>;
   readonly sameNodeAs?: string;

@@ -9,6 +9,7 @@ import {
   streamsFeature,
   oomPolicyFeature,
   packsFeature,
+  preciseRetriesFeature,
 } from "../../core/features.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
 import { describeUnavailable } from "../../core/hook/hook.ts";
@@ -127,6 +128,9 @@ function featuresOfKeys(type: TaskType): readonly string[] {
     ...(type.hasPipelineKeys ? [pipelinesFeature] : []),
     ...(hasShmSize ? [shmSizeFeature] : []),
     ...(type.steps?.some(({ pack }) => pack) ? [packsFeature] : []),
+    ...(type.steps?.some(({ condition }) => condition === "no_failure")
+      ? [preciseRetriesFeature]
+      : []),
     ...(type.hooks ? [hooksFeature] : []),
     ...(type.schedules?.some(({ definition }) => isAlways(definition)) ? [alwaysFeature] : []),
     ...([type, ...steps].some((each) => (each.tty ?? each.ports) !== undefined)

@@ -2,6 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { withCode } from "../../core/group/advance.ts";
 import { withApproval } from "../../core/group/approval.ts";
 import { failedSteps } from "../../core/group/counts.ts";
+import { mayRunAfterFailure } from "../../core/group/dependency.ts";
 import type { Items } from "../../core/group/items.ts";
 import type { Earlier } from "../../core/group/launch.ts";
 import { stepVariables, wiredVariables } from "../../core/group/member-records.ts";
@@ -95,7 +96,8 @@ async function dataFor(deps: InputsDeps, of: StepOf, plan: Plan): Promise<Inputs
 
 /** @throws FILE_UNKNOWN if the step names the data of one that `creates` has skipped */
 export function assertNotSkipped({ step }: StepOf, other: StepOf, { skipped }: Inputs): void {
-  if (!skipped || step.condition !== "success" || !step.reliesOn?.includes(other.number)) return;
+  if (!skipped || mayRunAfterFailure(step.condition) || !step.reliesOn?.includes(other.number))
+    return;
   const { name } = other.step;
   const message = `it uses the files or results of ${name}, which has none (${skipped}); read that path instead, or retry with --from ${name}.`;
   throw new BlanketError("FILE_UNKNOWN", message);
@@ -103,7 +105,7 @@ export function assertNotSkipped({ step }: StepOf, other: StepOf, { skipped }: I
 
 /** Tells a step that may run after a failure how the run has gone so far. */
 function runState({ step }: StepOf, plan: Plan, progress: Progress): Environment {
-  if (step.condition === "success") return {};
+  if (!mayRunAfterFailure(step.condition)) return {};
   const failed = failedSteps(progress, plan);
   const stopped = progress.teardown && (progress.teardown === "timeout" ? "TIMEDOUT" : "STOPPED");
   return {

@@ -1,4 +1,4 @@
-import { countEnds, isBad, isUnfinished } from "../../core/group/advance.ts";
+import { countEnds, isBad, isSkippedWith, isUnfinished } from "../../core/group/advance.ts";
 import { describeAnswer, openQuestions } from "../../core/group/approval.ts";
 import { arrayCounts, describeCounts } from "../../core/group/counts.ts";
 import { stepVariables } from "../../core/group/member-records.ts";
@@ -143,8 +143,10 @@ function unlaunched(
   isOver: boolean,
 ): Status {
   const codeOf = (each: number): string => progress?.steps[each] ?? stepCodes.pending;
-  const those = (matches: (code: string) => boolean): string =>
-    needs.flatMap((need) => (matches(codeOf(need)) ? (plan[need]?.name ?? "") : [])).join(", ");
+  const those = (matches: (code: string, need: number) => boolean): string =>
+    needs
+      .flatMap((need) => (matches(codeOf(need), need) ? (plan[need]?.name ?? "") : []))
+      .join(", ");
   if (codeOf(number) === stepCodes.unneeded) return skipped(whyUnneeded(step, those));
   if (codeOf(number) === stepCodes.stranded)
     return skipped(whyStopped(group.decided.spec) ?? `${those(isBad)} did not succeed`);
@@ -159,10 +161,10 @@ function unlaunched(
 
 function whyUnneeded(
   step: PlanStep,
-  those: (matches: (code: string) => boolean) => string,
+  those: (matches: (code: string, need: number) => boolean) => string,
 ): string {
   if (step.condition === "failure" && those(isBad) === "") return "no step that it needs failed";
-  const absent = step.condition === "success" ? those((code) => code === stepCodes.unneeded) : "";
+  const absent = those((code, need) => code === stepCodes.unneeded && isSkippedWith(step, need));
   const isOwn = step.onlyIf !== undefined && (absent === "" || absent === `${step.name}.wait`);
   return isOwn ? `it runs only if ${describeCondition(step)}` : `${absent} did not run`;
 }

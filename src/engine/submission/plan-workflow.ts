@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import { pipelinesFeature, packsFeature } from "../../core/features.ts";
+import { pipelinesFeature, packsFeature, preciseRetriesFeature } from "../../core/features.ts";
 import { nestingProblem } from "../../core/group/nesting.ts";
 import { isPlanFile, type Plan, planPath, type PlanStep } from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
@@ -60,6 +60,7 @@ export async function planWorkflow(
     { ...spec, files, workflow: { plan: sha256, steps: plan.length, ...workflow } },
     ...featuresOf(plan),
     ...(plan.some(({ pack }) => pack) ? [packsFeature] : []),
+    ...(plan.some(({ condition }) => condition === "no_failure") ? [preciseRetriesFeature] : []),
     ...(isPinned ? [pipelinesFeature] : []),
   );
 }

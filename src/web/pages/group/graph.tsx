@@ -155,6 +155,7 @@ function tooltipOf({ name, needs, reason, note, gates = [] }: GraphStep): string
 function conditionsOf({ if: condition, allowFailure, gates = [] }: GraphStep): string {
   return [
     condition === "failure" && "on failure",
+    condition === "no_failure" && "unless failed",
     condition === "always" && "always",
     allowFailure && "may fail",
     gates.length > 0 && "conditional",

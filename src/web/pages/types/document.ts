@@ -1,5 +1,6 @@
 // Reads the keys of a type's file. The file may be invalid, so any key can have any value.
 
+import { stepConditions } from "../../../core/group/dependency.ts";
 import { isTable } from "../../../core/input/is-table.ts";
 import { masked } from "../../../core/task-type/mask.ts";
 import {
@@ -54,8 +55,6 @@ export function variablesOf(type: object): readonly DeclaredVariable[] {
   });
 }
 
-const conditions = ["success", "failure", "always"] as const;
-
 /** The steps of a workflow, for its graph. */
 export function stepsOf({ steps }: Pick<TaskTypeView, "steps">) {
   return Object.entries(isTable(steps) ? steps : {}).map(([name, value]) => {
@@ -75,7 +74,7 @@ export function stepsOf({ steps }: Pick<TaskTypeView, "steps">) {
     return {
       name,
       isArray,
-      if: conditions.find((known) => known === condition) ?? "success",
+      if: stepConditions.find((known) => known === condition) ?? "success",
       needs: writtenNeeds(value),
       gates: writtenGates(value),
       allowFailure: allowFailure === true,

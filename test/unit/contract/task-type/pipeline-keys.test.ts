@@ -71,6 +71,7 @@ test.each([
   ['each = { follow = "one" }', "each.follow", "not an array"],
   ['each = { step = "many", files = "*" }', "each.step", "is an array"],
   ['if = "always"\neach.follow = "many"', "if", "remove if"],
+  ['if = "no_failure"', "if", "would start at once"],
   ['as = "A"', "as", "only to an array"],
   ['as = "1A"\neach = ["a"]', "as", "not a valid variable name"],
   ['as = "BLANKET_A"\neach = ["a"]', "as", "reserved"],
