@@ -6,6 +6,7 @@ import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted, countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
+import { itemLines } from "../../present/item-notes.ts";
 import { sizeText, taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 
@@ -104,7 +105,10 @@ export function planLines({ group, steps }: Retried): readonly string[] {
     }))
     .filter(({ those }) => those.length > 0);
   const width = Math.max(...rows.map(({ heading }) => heading.length));
-  const lines = rows.map(({ heading, those }) => `  ${heading.padEnd(width)}  ${namesOf(those)}`);
+  const lines = [
+    ...rows.map(({ heading, those }) => `  ${heading.padEnd(width)}  ${namesOf(those)}`),
+    ...itemLines(steps),
+  ];
   const repeated = steps.filter((step) => step.if === "always" && step.why === "stale");
   if (repeated.length === 0 || !steps.some(({ action }) => action === "keep")) return lines;
   return [

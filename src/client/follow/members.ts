@@ -74,7 +74,7 @@ export async function* membersOf(
   const { following, pageSize = limits.listPage } = walk;
   const ask = <T>(request: () => Promise<T>) => patiently(request, following);
   const query = { ...walk.filter, parent: group.id, retried: false };
-  const list = { source, pageSize, following, ask };
+  const list = { source, pageSize, following, ask, isRetried: group.attempt > 0 };
   if (group.group?.kind !== "workflow") {
     const hasEnded = async () => isFinal((await ask(() => source.task(group.id))).state);
     return yield* inIndexOrder({ ...list, query, hasEnded });
@@ -125,19 +125,27 @@ interface List {
   readonly query: TaskQuery;
   readonly pageSize: number;
   readonly following: AbortSignal | undefined;
+  /** A retry may have moved members without replacing any. */
+  readonly isRetried: boolean;
   ask<T>(request: () => Promise<T>): Promise<T>;
   /** Whether no further member will be launched. */
   hasEnded(): Promise<boolean>;
 }
+
+/** Each run takes a request and a page of memory, and a sheet that was reversed has one a row. */
+const runsMax = 20;
 
 /**
  * A node lists members in launch order, in which indexes ascend until a retry of the group starts
  * over. This merges the ascending runs.
  */
 async function* inIndexOrder(list: List): AsyncGenerator<TaskView> {
-  const starts = await runStarts(list);
+  const all = await runStarts(list);
+  const isShuffled = all.length > runsMax;
+  const starts = isShuffled ? [undefined, all.at(-1)] : all;
   const runs = starts.map((cursor, number) => {
     const next = starts[number + 1];
+    if (isShuffled && number === 0) return sortedRun(list, next);
     return next === undefined && list.following ? liveRun(list, cursor) : run(list, cursor, next);
   });
   const heads = await Promise.all(runs.map(async (one) => (await one.next()).value));
@@ -160,7 +168,7 @@ async function runStarts(list: List): Promise<readonly Cursor[]> {
   const { parent, step } = list.query;
   const starts: Cursor[] = [undefined];
   const replaced = await list.ask(() => list.source.countTasks({ parent, step, retried: true }));
-  if (replaced === 0) return starts;
+  if (replaced === 0 && !list.isRetried) return starts;
   let last: TaskView | undefined;
   for await (const member of run(list, undefined, undefined)) {
     if (last !== undefined && indexOf(member) <= indexOf(last)) starts.push(cursorAfter(last));
@@ -185,6 +193,13 @@ async function* run({ source, query, pageSize, ask }: List, from: Cursor, to: Cu
       yield member;
     }
   }
+}
+
+/** The members up to the one at the cursor `to`, sorted in memory. */
+async function* sortedRun(list: List, to: Cursor): Run {
+  const members: TaskView[] = [];
+  for await (const member of run(list, undefined, to)) members.push(member);
+  yield* members.toSorted((a, b) => indexOf(a) - indexOf(b));
 }
 
 /** The members after the cursor `from`, including those that are launched later. */

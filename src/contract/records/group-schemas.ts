@@ -167,6 +167,7 @@ const progress = Type.Object({
   redone: Type.Optional(
     Type.Record(text, listOf(Type.Immutable(Type.Tuple([count, count, count])))),
   ),
+  renumberings: Type.Optional(fileReference),
   earlier: Type.Optional(listOf(taskId)),
   deadline: Type.Optional(milliseconds),
   teardown: Type.Optional(Type.Union([Type.Literal("cancelled"), Type.Literal("timeout")])),

@@ -60,7 +60,7 @@ export const groupProperties = {
   ),
   parent: maybeText("The group, if this task is one of its members."),
   step: maybeText("For a member of a workflow run: its step."),
-  index: maybeInteger("For a member of an array: its `BLANKET_INDEX`."),
+  index: maybeInteger("For a member of an array: its `BLANKET_INDEX`, or where a retry moved it."),
   item: maybeText("For a member of an array: its `BLANKET_ITEM`, or `pack of N`."),
   pack: Type.Optional(
     Type.Object(
@@ -209,6 +209,21 @@ export const listSteps = {
   errors: ["NODE_AWAY"],
 } as const satisfies Route;
 
+const itemNotes = {
+  moved: Type.Optional(
+    Type.Object({
+      count: count("The kept members whose item has another index now."),
+      first: Type.Array(Type.Object({ from: Type.Integer(), to: Type.Integer() })),
+    }),
+  ),
+  usesIndex: Type.Optional(
+    Type.Boolean({ description: "Moved members run again, as the step names `BLANKET_INDEX`." }),
+  ),
+  columns: Type.Optional(
+    Type.Array(Type.String(), { description: "Added or removed, so every row runs again." }),
+  ),
+};
+
 /** Mirrors `StepRetryView` in core. */
 export const StepRetry = Type.Object(
   {
@@ -224,7 +239,7 @@ export const StepRetry = Type.Object(
       },
     ),
     members: Type.Union(
-      [Type.Object({ total: Type.Integer(), kept: Type.Integer() }), Type.Null()],
+      [Type.Object({ total: Type.Integer(), kept: Type.Integer(), ...itemNotes }), Type.Null()],
       {
         description: "Set for an array that keeps its successful members.",
       },

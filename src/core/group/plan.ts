@@ -4,6 +4,7 @@ import { type FileReference, type ListedUpload, listedUploads } from "../task/fi
 import { noRetry, type TaskSpec } from "../task/spec.ts";
 import type { ArrayLimits, ArraySpec, StepItems } from "./array.ts";
 import type { StepCondition } from "./dependency.ts";
+import type { Renumbering } from "./moves.ts";
 import type { StepControls } from "./step-controls.ts";
 
 /** A step with its task type resolved. Steps refer to each other by their number in the plan. */
@@ -33,6 +34,10 @@ export interface PlanStep extends ArrayLimits, StepControls {
   readonly defaults?: Environment;
   /** The included files of the workflow, if its items may be among them. */
   readonly includes?: readonly FileReference[];
+  /** Set in an array whose text does not name `BLANKET_INDEX`. Its members can change places. */
+  readonly ignoresIndex?: true;
+  /** Oldest first. They belong to one run, so they are added when the plan is read. */
+  readonly renumberings?: readonly Renumbering[];
 }
 
 /**

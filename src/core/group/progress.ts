@@ -128,6 +128,8 @@ export type Progress = {
   readonly since?: readonly number[];
   /** By step number: the exceptions from `since`, because their items or nested steps changed. */
   readonly redone?: Readonly<Record<string, readonly Redone[]>>;
+  /** A blob with the `Renumbering`s of each step, by name. They all come after its `redone`. */
+  readonly renumberings?: FileReference;
   /** The runs that this nested run continues, oldest first. Their members count as its own. */
   readonly earlier?: readonly TaskId[];
   /** When the round exceeds its `run_timeout`, in Unix milliseconds. */

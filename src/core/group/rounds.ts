@@ -1,8 +1,9 @@
 // What a retry of a group keeps, and what it runs again. @see docs/protocol.md#groups
 
+import { type ItemChange, keptIndex, renumbered } from "./moves.ts";
 import type { Plan, PlanStep } from "./plan.ts";
 import { type Progress, type Redone, stepCodes, type Tally } from "./progress.ts";
-import type { StepRetryView } from "./view.ts";
+import type { ItemNotes, StepRetryView } from "./view.ts";
 
 const { pending, succeeded, excused, unneeded } = stepCodes;
 
@@ -21,14 +22,15 @@ export interface StepChange {
   readonly later?: readonly number[];
 }
 
-export interface Redo {
-  /** Ranges of the indexes of those members. */
-  readonly ranges: readonly (readonly [first: number, last: number])[];
+export interface Redo extends ItemChange {
   /** For an array: its new size, and its successful members outside the ranges. */
   readonly total: number;
   readonly kept: number;
   /** Set if some of them are repeated because their outputs are gone. */
   readonly isLost?: true;
+  /** Set if it goes into the group's `renumberings` instead of `redone`. */
+  readonly isRenumbering?: true;
+  readonly notes?: ItemNotes;
 }
 
 /** Whether the step ended in a way that a retry leaves alone. */
@@ -75,7 +77,7 @@ export function plannedProgress(
   changes: readonly StepChange[],
   round: number,
 ): Progress {
-  const { startedAt, launchedAt, earlier = [], steps, since } = progress;
+  const { startedAt, launchedAt, earlier = [], steps, since, renumberings } = progress;
   const isRerun = (change: StepChange): boolean => runsAgain(steps, change);
   /** By the new numbers, for the steps that keep any members. */
   function carried<T>(valueOf: (was: number, change: StepChange) => T | false | undefined) {
@@ -90,7 +92,8 @@ export function plannedProgress(
     approvals: carried((was, change) => !isRerun(change) && progress.approvals?.[was]),
     problems: carried((was, change) => !isRerun(change) && progress.problems?.[was]),
     redone: carried((was, { redo }) => {
-      const added = redo?.ranges.map(([first, last]): Redone => [first, last, round]) ?? [];
+      const ranges = redo === undefined || redo.isRenumbering ? [] : redo.ranges;
+      const added = ranges.map(([first, last]): Redone => [first, last, round]);
       const all = [...(progress.redone?.[was] ?? []), ...added];
       return all.length > 0 && all;
     }),
@@ -99,6 +102,7 @@ export function plannedProgress(
     ...Object.fromEntries(
       Object.entries(optional).filter(([, one]) => Object.keys(one).length > 0),
     ),
+    ...(renumberings && { renumberings }),
     round: progress.round,
     plannedRound: round,
     startedAt,
@@ -139,13 +143,12 @@ export function retryViews(
     const change = changes[number] ?? {};
     const why = whyRun(steps, change);
     const tally = change.cause === undefined ? tallies[change.was ?? -1] : undefined;
-    const counts = change.redo ?? (tally && { total: tally.total, kept: tally.succeeded });
     return {
       name: step.name,
       if: step.condition,
       action: why === null ? "keep" : "run",
       why,
-      members: tally && counts ? { total: counts.total, kept: counts.kept } : null,
+      members: tally ? membersView(tally, change) : null,
       resumes: why !== null && !change.cause && step.spec.workflow?.given !== undefined,
     };
   });
@@ -153,6 +156,10 @@ export function retryViews(
   const gone = { action: "drop", why: null, members: null, resumes: false } as const;
   const dropped = lastPlan.filter((_, number) => !kept.has(number));
   return [...views, ...dropped.map(({ name, condition }) => ({ name, if: condition, ...gone }))];
+}
+
+function membersView({ total, succeeded: kept }: Tally, { redo }: StepChange) {
+  return redo ? { total: redo.total, kept: redo.kept, ...redo.notes } : { total, kept };
 }
 
 function whyRun(steps: string, { was = -1, cause, redo }: StepChange): StepRetryView["why"] {
@@ -175,4 +182,14 @@ export function firstRoundOf(progress: Progress | undefined, step: number, index
   const since = progress?.since?.[step] ?? 0;
   const redone = progress?.redone?.[step];
   return redone?.findLast(([first, last]) => first <= index && index <= last)?.[2] ?? since;
+}
+
+/** Whether a member of the step still counts, or a retry has decided to repeat or drop it. */
+export function stillCounts(
+  progress: Progress | undefined,
+  { number, step }: { readonly number: number; readonly step: PlanStep },
+  member: { readonly round?: number; readonly index?: number },
+): boolean {
+  if ((member.round ?? 0) < firstRoundOf(progress, number, member.index ?? 0)) return false;
+  return renumbered(step.renumberings, member, keptIndex) !== undefined;
 }

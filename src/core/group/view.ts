@@ -86,6 +86,19 @@ export interface RetryOptions {
   readonly rights?: Rights | undefined;
 }
 
+/** What a retry has found in the items of an array. */
+export interface ItemNotes {
+  /** The kept members whose item has another index now, and the first few of them. */
+  readonly moved?: {
+    readonly count: number;
+    readonly first: readonly { readonly from: number; readonly to: number }[];
+  };
+  /** Members whose item has moved run again, because the step names `BLANKET_INDEX`. */
+  readonly usesIndex?: boolean;
+  /** The columns that were added or removed. Every row runs again, as a script may read them. */
+  readonly columns?: readonly string[];
+}
+
 /** What the retry of a group does with one step. An array has one step, whose name is empty. */
 export interface StepRetryView {
   readonly name: string;
@@ -95,7 +108,7 @@ export interface StepRetryView {
   /** Why it runs. `unfinished` did not succeed, and `stale` comes after a step that runs. */
   readonly why: "unfinished" | "new" | "changed" | "requested" | "lost" | "stale" | null;
   /** For an array that keeps its successful members. */
-  readonly members: { readonly total: number; readonly kept: number } | null;
+  readonly members: ({ readonly total: number; readonly kept: number } & ItemNotes) | null;
   /** It is a nested workflow, which keeps its own successful steps. */
   readonly resumes: boolean;
 }

@@ -11,8 +11,8 @@ export function outputsOf(record: TaskRecord): Outcome["outputs"] {
 
 /**
  * The blobs that must be kept as long as the record is: its uploads, its outputs, the checkpoint
- * that an attempt, a cleanup or a retry may need, and the inputs of the members that a group is
- * about to create. Lists are not expanded.
+ * that an attempt, a cleanup or a retry may need, a group's renumberings, and the inputs of the
+ * members that it is about to create. Lists are not expanded.
  */
 export function referencedFiles(record: TaskRecord): readonly FileReference[] {
   const { progress } = record.decided.spec;
@@ -20,11 +20,12 @@ export function referencedFiles(record: TaskRecord): readonly FileReference[] {
   const outputs = outputsOf(record);
   const launches = progress?.outbox?.launches;
   const results = finalOutcome(record)?.pack?.results;
-  if ((outputs ?? results ?? launches) === undefined) return files;
+  if ((outputs ?? results ?? launches ?? progress?.renumberings) === undefined) return files;
   return [
     ...files,
     ...(outputs === undefined ? [] : [{ path: "outputs", ...outputs }]),
     ...(results === undefined ? [] : [{ path: "results", ...results }]),
+    ...(progress?.renumberings ? [progress.renumberings] : []),
     ...(launches ?? []).flatMap(({ inputs = [] }) => inputs),
   ];
 }

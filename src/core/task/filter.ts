@@ -1,4 +1,5 @@
 import { userTags } from "../features.ts";
+import type { Membership } from "../group/progress.ts";
 import type { TaskId } from "../ids.ts";
 import { maskVariables, runVariables } from "../task-type/run-variables.ts";
 import type { TaskRecord } from "./record.ts";
@@ -39,8 +40,8 @@ export interface TaskFilter {
   readonly step?: string;
   /** Includes the members of all groups, which are otherwise left out unless `parent` is set. */
   readonly members?: boolean;
-  /** Set by the engine: the first round in which a member of `parent` still counts. */
-  readonly firstRound?: (step: string, index: number) => number;
+  /** Set by the engine: whether a member of `parent` still counts. */
+  readonly counts?: (member: Membership) => boolean;
   /** Set by the engine: the runs that `parent` continues, whose members count as its own. */
   readonly earlierParents?: readonly TaskId[];
   /** Selects only the newest matching successful run of each schedule. */

@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isPack } from "../../core/group/plan.ts";
-import { firstRoundOf } from "../../core/group/rounds.ts";
+import type { Membership } from "../../core/group/progress.ts";
+import { stillCounts } from "../../core/group/rounds.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
 import { runLine } from "../../core/stream/run-line.ts";
@@ -31,6 +32,7 @@ import {
 import { memberViews } from "../groups/member-views.ts";
 import { revisedSpec } from "../groups/replan.ts";
 import { withKeptWork } from "../groups/retry/continuation.ts";
+import { showOne, showRenumbered } from "../groups/retry/renumbering.ts";
 import { stepViews, type StepViewsDeps } from "../groups/step-views.ts";
 import type { Health } from "../health/health.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
@@ -101,7 +103,7 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       const { folds: _folds, ...selection } = await resolved(deps, filter);
       return listing.count(selection);
     },
-    find: async (idOrPrefix) => presenter.show(await deps.lookup.record(idOrPrefix)),
+    find: async (idOrPrefix) => showOne(deps, await deps.lookup.record(idOrPrefix)),
     async why(idOrPrefix) {
       const record = await deps.lookup.record(idOrPrefix);
       const holders = holdersAhead(deps, record);
@@ -112,7 +114,7 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       memberViews(deps, await deps.lookup.record(idOrPrefix), query),
     async wait(id, signal) {
       assertLoaded(deps);
-      return presenter.show(await taskActions.closed(id, signal));
+      return showOne(deps, await taskActions.closed(id, signal));
     },
     cancel: async (idOrPrefix, isForced, revisions) =>
       change(idOrPrefix, (id) => taskActions.cancel(id, isForced, revisions)),
@@ -160,7 +162,8 @@ async function list(
   const records = asksForLast(selection, page)
     ? await newestTask(deps, selection)
     : await deps.listing.page(selection, page);
-  return deps.presenter.showAll(records).map((task) => {
+  const views = await showRenumbered(deps, records, selection.parent as TaskId | undefined);
+  return views.map((task) => {
     const foldedRuns = folds?.get(task.id);
     return foldedRuns ? Object.assign(task, { foldedRuns }) : task;
   });
@@ -218,12 +221,13 @@ async function resolved(deps: TaskApiDeps, { folded, ...filter }: TaskFilter): P
   if (progress?.since === undefined) return { ...filter, parent: id };
   const parents = { parent: id, ...(progress.earlier && { earlierParents: progress.earlier }) };
   if (filter.retried === undefined) return { ...filter, ...parents };
-  const numbers = new Map((await plans.of(decided.spec)).map(({ name }, step) => [name, step]));
-  function firstRound(step: string, index: number): number {
-    const number = numbers.get(step);
-    return number === undefined ? Infinity : firstRoundOf(progress, number, index);
+  const plan = await plans.of(decided.spec);
+  const steps = new Map(plan.map((step, number) => [step.name, { number, step }]));
+  function counts(member: Membership): boolean {
+    const step = steps.get(member.step ?? "");
+    return step !== undefined && stillCounts(progress, step, member);
   }
-  return { ...filter, ...parents, firstRound };
+  return { ...filter, ...parents, counts };
 }
 
 async function retry(

@@ -23,6 +23,7 @@ import { type LauncherDeps, planLaunches, type Planned, type PreparedSteps } fro
 import { type Proposal, propose } from "./propose.ts";
 import { readItems } from "./read-items.ts";
 import { withCheckpoint } from "./retry/member-checkpoints.ts";
+import { withProgress } from "./retry/renumbering.ts";
 
 interface AdvancerDeps extends LauncherDeps, GangChangeDeps, StoreOnQuorumDeps {
   readonly memberStates: MemberStates;
@@ -141,7 +142,7 @@ async function currentProgress(
 async function nextChange(
   deps: AdvancerDeps,
   group: TaskRecord,
-  plan: Plan,
+  lastPlan: Plan,
   prepared: PreparedSteps,
 ): Promise<Proposal | undefined> {
   const { ports, options, session, memberStates, startGate } = deps;
@@ -149,8 +150,12 @@ async function nextChange(
   const isCancelled = spec.cancelledIn === value.n;
   const now = ports.clock.now();
   const stateOf = memberStates.snapshot(spec.progress);
-  const current = await currentProgress(deps, group, plan, stateOf);
+  const current = await currentProgress(deps, group, lastPlan, stateOf);
   if (current === undefined) return undefined;
+  // A nested run gets its renumberings when it begins.
+  const plan = current.renumberings
+    ? await deps.plans.of({ ...spec, progress: current })
+    : lastPlan;
   const counted = concludeSteps(current, plan, isCancelled);
   const mayLaunch = !isCancelled && startGate.blocker(group)?.kind === "group";
   const planned: Planned = mayLaunch
@@ -164,8 +169,9 @@ async function nextChange(
   if (sameData(planned.progress, spec.progress) && !hasEnded(counted)) return undefined;
   const launcher = { origin: options.nodeId, boot: session.boot, voters: votersOf(group), now };
   const launched = withLaunches(planned.progress, planned.launches, launcher);
-  const next = { ...spec, progress: concludeSteps(launched, plan, isCancelled) };
-  if (!hasEnded(next.progress)) return { spec: next };
+  const progress = concludeSteps(launched, plan, isCancelled);
+  const next = withProgress(spec, progress);
+  if (!hasEnded(progress)) return { spec: next };
   return { spec: next, end: { why: "done", outcome: groupOutcome(next, plan, now) } };
 }
 

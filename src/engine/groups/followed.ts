@@ -24,15 +24,15 @@ export function createFollowed(replica: Replica, of: StepOf): Followed {
   function search(index: number): void {
     findNewest(replica, of, (row) => {
       const isFinal = row.bucket === "SUCCESS" || (row.finishedAt > 0 && roundOf(row) === round);
-      if (isFinal && !ended.has(indexOf(row))) ended.set(indexOf(row), row);
-      return indexOf(row) === index;
+      if (isFinal && !ended.has(indexOf(of, row))) ended.set(indexOf(of, row), row);
+      return indexOf(of, row) === index;
     });
   }
 
   function complete(progress: Progress): void {
     const decided = { ...group.decided, spec: { ...group.decided.spec, progress } };
     const rows = successfulRows(replica, { ...of, group: { ...group, decided } });
-    for (const row of rows) ended.set(indexOf(row), row);
+    for (const row of rows) ended.set(indexOf(of, row), row);
     isComplete = true;
   }
 

@@ -7,9 +7,8 @@ import { pipelinesFeature } from "../../core/features.ts";
 import { isGang } from "../../core/gang/gang.ts";
 import { countEnds, hasBegun } from "../../core/group/advance.ts";
 import type { Plan } from "../../core/group/plan.ts";
-import type { Progress } from "../../core/group/progress.ts";
 import { reopened } from "../../core/group/reopen.ts";
-import { plannedProgress, retryViews, type StepChange } from "../../core/group/rounds.ts";
+import { retryViews, type StepChange } from "../../core/group/rounds.ts";
 import type { RetryOptions, StepRetryView } from "../../core/group/view.ts";
 import { shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
@@ -27,6 +26,7 @@ import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { propose, type ProposeDeps } from "./propose.ts";
 import { type ReplanDeps, revisedSpec } from "./replan.ts";
+import { plannedRound, withProgress } from "./retry/renumbering.ts";
 import { stepChanges } from "./step-changes.ts";
 import type { TaskTakeover } from "./task-takeover.ts";
 
@@ -146,27 +146,25 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   // A gang keeps none of its members.
   const steps = retryViews(isGang(spec) ? { ...last, tallies: {} } : progress, ...plans, changes);
   const next = withChanger(withProgress(spec, progress), options.by);
-  return { spec: plannedSpec(deps, group, next, changes), steps, isPlain };
+  return { spec: await plannedSpec(deps, group, next, changes), steps, isPlain };
 }
 
 /** The group's own spec if its voters must plan the round. */
-function plannedSpec(
+async function plannedSpec(
   deps: RetryGroupDeps,
-  { decided }: TaskRecord,
+  group: TaskRecord,
   spec: TaskSpec,
   changes: readonly StepChange[],
-): TaskSpec {
+): Promise<TaskSpec> {
+  const { decided } = group;
   const [{ progress }, round] = [spec, decided.value.n + 1];
   // An older node would ignore the order of the members.
   const isMixed = featuresSomeNodeLacks(deps, { requires: [pipelinesFeature] }).length > 0;
   if (progress === undefined) return decided.spec;
   if (isGang(spec)) return withProgress(spec, { ...progress, plannedRound: round });
   if (isMixed || progress.active.length > 0) return decided.spec;
-  return requiring(withProgress(spec, plannedProgress(progress, changes, round)), pipelinesFeature);
-}
-
-function withProgress(spec: TaskSpec, progress: Progress): TaskSpec {
-  return { ...spec, progress };
+  const planned = await plannedRound(deps, group, progress, changes, round);
+  return requiring(withProgress(spec, planned), pipelinesFeature);
 }
 
 /** @throws FIELD_INVALID */

@@ -134,8 +134,8 @@ async function memberData(deps: InputsDeps, of: StepOf) {
   let skipped: string | undefined;
   for (const row of rows) {
     const own = await inputsFromMember(deps, row.id);
-    files.push(below(String(indexOf(row)), own.files));
-    results.set(indexOf(row), own.variables);
+    files.push(below(String(indexOf(of, row)), own.files));
+    results.set(indexOf(of, row), own.variables);
     skipped ??= own.skipped;
   }
   return { files: files.flat(), ends: await endsOf(deps, of, results), skipped };

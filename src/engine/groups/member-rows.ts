@@ -1,8 +1,9 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { Earlier } from "../../core/group/launch.ts";
+import { movedIndex, renumbered } from "../../core/group/moves.ts";
 import type { PlanStep } from "../../core/group/plan.ts";
 import { stepCodes } from "../../core/group/progress.ts";
-import { firstRoundOf } from "../../core/group/rounds.ts";
+import { stillCounts } from "../../core/group/rounds.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { RowList } from "../replica/rows/row-list.ts";
@@ -16,8 +17,9 @@ export interface StepOf {
   readonly step: PlanStep;
 }
 
-export function indexOf(row: Row): number {
-  return row.details?.member?.index ?? 0;
+/** The index that the member's item has now. It is -1 if another item has taken its place. */
+export function indexOf({ step }: StepOf, row: Row): number {
+  return renumbered(step.renumberings, row.details?.member ?? {}, movedIndex) ?? -1;
 }
 
 export function roundOf(row: Row): number {
@@ -57,10 +59,10 @@ function belongsTo({ step }: StepOf, row: Row): boolean {
 }
 
 /** Members no longer count if their step runs anew with other inputs, or their gang tries again. */
-function counts({ group, number }: StepOf, row: Row): boolean {
-  const { progress } = group.decided.spec;
+function counts(of: StepOf, row: Row): boolean {
+  const { progress } = of.group.decided.spec;
   if (progress?.gang) return row.details?.member?.gang?.number === progress.gang.number;
-  return roundOf(row) >= firstRoundOf(progress, number, indexOf(row));
+  return stillCounts(progress, of, row.details?.member ?? {});
 }
 
 /** The step's newest member for each index. */
@@ -84,7 +86,7 @@ export function forEachStanding(
   for (const list of listsOf(replica, of)) {
     for (const row of list) {
       if (!belongsTo(of, row) || !counts(of, row)) continue;
-      if (roundOf(row) >= round || !isReplaced(row)) visit(row, indexOf(row));
+      if (roundOf(row) >= round || !isReplaced(row)) visit(row, indexOf(of, row));
     }
   }
 }
@@ -96,7 +98,7 @@ function newestRows(replica: Replica, of: StepOf, isWanted: (row: Row) => boolea
     return newest === undefined ? [] : [newest];
   }
   const rows = rowsOf(replica, of).filter((row) => counts(of, row) && isWanted(row));
-  return [...new Map(rows.map((row) => [indexOf(row), row])).values()];
+  return [...new Map(rows.map((row) => [indexOf(of, row), row])).values()];
 }
 
 /**
@@ -135,11 +137,11 @@ export function earlierMembers(replica: Replica, of: StepOf): Earlier {
   if (round === 0) return new Map();
   const kept = of.step.items === undefined || of.step.pack ? [] : successfulRows(replica, of);
   return new Map([
-    ...rowsOf(replica, of).map((row) => earlierEntry(row, false)),
-    ...kept.map((row) => earlierEntry(row, true)),
+    ...rowsOf(replica, of).map((row) => earlierEntry(of, row, false)),
+    ...kept.map((row) => earlierEntry(of, row, true)),
   ]);
 }
 
-function earlierEntry(row: Row, isKept: boolean) {
-  return [indexOf(row), { id: row.id, round: roundOf(row), isKept }] as const;
+function earlierEntry(of: StepOf, row: Row, isKept: boolean) {
+  return [indexOf(of, row), { id: row.id, round: roundOf(row), isKept }] as const;
 }

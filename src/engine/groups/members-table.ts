@@ -49,10 +49,13 @@ export async function endsOf(
 ): Promise<ReadonlyMap<number, End>> {
   const ends = new Map<number, End>();
   for (const [index, result] of successes) ends.set(index, { state: "SUCCESS", result });
-  for (const row of currentRows(replica, of).filter((each) => !successes.has(indexOf(each)))) {
+  for (const row of currentRows(replica, of).filter((each) => !successes.has(indexOf(of, each)))) {
     const record = await replica.fetch(row.id);
     if (record === undefined || !isFinal(ownState(record))) continue;
-    ends.set(indexOf(row), { state: ownState(record), result: finalOutcome(record)?.result ?? {} });
+    ends.set(indexOf(of, row), {
+      state: ownState(record),
+      result: finalOutcome(record)?.result ?? {},
+    });
   }
   return ends;
 }

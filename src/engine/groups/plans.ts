@@ -1,7 +1,9 @@
 import { BlanketError } from "../../core/errors.ts";
+import type { Renumbering } from "../../core/group/moves.ts";
 import { arrayPlan, type Plan, planPath } from "../../core/group/plan.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
-import { readWhole } from "../files/blob-text.ts";
+import { readWhole, readWholeBlob } from "../files/blob-text.ts";
 import type { Replica } from "../replica/replica.ts";
 import { type BlobDeps, requireBlob } from "./availability.ts";
 
@@ -19,20 +21,38 @@ const plansCachedMax = 64;
 
 export function createPlans(deps: PlansDeps): Plans {
   const cached = new Map<string, Plan>();
+  async function remembered(key: string, read: () => Promise<Plan>): Promise<Plan> {
+    const known = cached.get(key);
+    if (known !== undefined) return known;
+    const plan = await read();
+    if (cached.size >= plansCachedMax) cached.clear();
+    cached.set(key, plan);
+    return plan;
+  }
   return {
     async of(spec) {
       if (spec.array !== undefined) return arrayPlan(spec, spec.array);
       const sha256 = spec.workflow?.plan ?? "";
-      const known = cached.get(sha256);
-      if (known !== undefined) return known;
-      const bytes = await readOwnFile(deps, spec, planPath(sha256), "the plan of the workflow");
-      // Only nodes write plans, and the hash protects the content.
-      const plan = JSON.parse(new TextDecoder().decode(bytes)) as Plan;
-      if (cached.size >= plansCachedMax) cached.clear();
-      cached.set(sha256, plan);
-      return plan;
+      const plan = await remembered(sha256, async () => {
+        const bytes = await readOwnFile(deps, spec, planPath(sha256), "the plan of the workflow");
+        // Only nodes write plans, and the hash protects the content.
+        return JSON.parse(new TextDecoder().decode(bytes)) as Plan;
+      });
+      const file = spec.progress?.renumberings;
+      if (file === undefined) return plan;
+      return remembered(sha256 + file.sha256, () => withRenumberings(deps, plan, file));
     },
   };
+}
+
+async function withRenumberings(deps: PlansDeps, plan: Plan, file: FileReference): Promise<Plan> {
+  await requireBlob(deps, file, "the order of the run's items");
+  const text = new TextDecoder().decode(await readWholeBlob(deps.ports, file.sha256));
+  const histories = new Map(JSON.parse(text) as [step: string, Renumbering[]][]);
+  return plan.map((step) => {
+    const renumberings = histories.get(step.name);
+    return renumberings ? { ...step, renumberings } : step;
+  });
 }
 
 export async function readOwnFile(

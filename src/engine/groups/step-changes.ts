@@ -1,19 +1,21 @@
 import { canonicalText } from "../../core/canonical.ts";
-import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { preciseRetriesFeature } from "../../core/features.ts";
 import { indexesOf } from "../../core/group/inline-items.ts";
-import type { Items } from "../../core/group/items.ts";
 import { accepted } from "../../core/group/member-records.ts";
+import { movedIndex } from "../../core/group/moves.ts";
 import { isGroupFile, type Plan, type PlanStep } from "../../core/group/plan.ts";
 import type { Progress } from "../../core/group/progress.ts";
 import { type Redo, runsAgain, type StepChange, withStaleSteps } from "../../core/group/rounds.ts";
 import { undated } from "../../core/task/file-reference.ts";
 import { type TaskRecord, withSpec } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
+import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { currentRows, indexOf, type StepOf, successfulRows } from "./member-rows.ts";
 import { allPacks } from "./packs/rows.ts";
 import { readItems } from "./read-items.ts";
+import { compareItems, passedOn, redoFor } from "./retry/item-changes.ts";
 import { lostOutputs } from "./retry/lost-outputs.ts";
 
 /** A group that has ended, and the spec and plan with which it continues. */
@@ -27,7 +29,7 @@ interface Versions {
   readonly lost: ReadonlyMap<number, readonly number[]>;
 }
 
-/** Both are stored in the group's spec. With more ranges, the whole step runs again. */
+/** Both are stored in the group's spec. More ranges go into its renumberings. */
 const rangesMax = 50;
 const laterMax = 100;
 
@@ -97,7 +99,9 @@ async function compareSteps(
     else {
       const old = { group: last, number: was, step: before };
       const followed = changes[step.follows?.[0] ?? -1]?.redo;
-      changes.push(withRedo(progress, was, await redoOf(deps, versions, old, number, followed)));
+      changes.push(
+        withRedo(deps, progress, old, await redoOf(deps, versions, old, number, followed)),
+      );
     }
   }
   return changes;
@@ -137,10 +141,23 @@ function inputOf(group: TaskSpec, { digest, declared }: PlanStep): string {
   return canonicalText({ variables, own: digest ?? { uploads, cwd, stdin, outputs, image } });
 }
 
-function withRedo({ redone }: Progress, was: number, redo: Redo | undefined): StepChange {
+function withRedo(
+  deps: InputsDeps,
+  { redone }: Progress,
+  { number: was, step }: StepOf,
+  redo: Redo | undefined,
+): StepChange {
   if (redo === undefined) return { was };
-  const count = (redone?.[was]?.length ?? 0) + redo.ranges.length;
-  return count > rangesMax ? { was, cause: redo.isLost ? "lost" : "changed" } : { was, redo };
+  const isLarge = (redone?.[was]?.length ?? 0) + redo.ranges.length > rangesMax;
+  if (redo.moves ?? step.renumberings ?? (isLarge && mayRenumber(deps, step)))
+    return { was, redo: { ...redo, isRenumbering: true } };
+  return isLarge ? { was, cause: redo.isLost ? "lost" : "changed" } : { was, redo };
+}
+
+/** Only the plan of a workflow can carry renumberings, and older nodes would ignore them. */
+function mayRenumber(deps: InputsDeps, { name }: PlanStep): boolean {
+  const lacking = featuresSomeNodeLacks(deps, { requires: [preciseRetriesFeature] });
+  return name !== "" && lacking.length === 0;
 }
 
 /** The members of an unchanged step that must run again. */
@@ -153,17 +170,17 @@ async function redoOf(
 ): Promise<Redo | undefined> {
   const tally = versions.progress.tallies[old.number];
   const total = tally?.total ?? 0;
-  let change = followed ?? (tally && (await changedItems(deps, versions, old, number)));
+  let change = followed
+    ? passedOn(followed)
+    : tally && (await changedItems(deps, versions, old, number));
   if (old.step.spec.workflow?.digest !== versions.plan[number]?.spec.workflow?.digest) {
-    change = { ranges: [[0, Number.MAX_SAFE_INTEGER]], total: change?.total ?? total };
+    change = { total, ...change, ranges: [[0, Number.MAX_SAFE_INTEGER]] };
   }
   // A group whose successful members are missing could not tell them from the others.
   const rows = old.step.items === undefined ? [] : successfulRows(deps.replica, old);
   change = withLost(change, versions.lost.get(number), total);
-  if (change === undefined) return undefined;
-  const { ranges } = change;
-  const isKept = (index: number) => !ranges.some(([first, end]) => first <= index && index <= end);
-  return { ...change, kept: rows.map(indexOf).filter(isKept).length };
+  const successes = rows.map((row) => indexOf(old, row));
+  return change && redoFor(versions.plan[number], change, successes);
 }
 
 function withLost(
@@ -188,24 +205,7 @@ async function changedItems(
   const group = withSpec(last, spec);
   const before = await readItems(deps, old, lastPlan);
   const after = await readItems(deps, { group, number, step }, plan);
-  return before && after && compareItems(before, after);
-}
-
-/** The indexes whose items have changed or gone. Undefined if the two arrays are equal. */
-function compareItems(before: Items, after: Items): Omit<Redo, "kept"> | undefined {
-  const ranges: [number, number][] = [];
-  let [other, wasKept] = [0, true];
-  for (let position = 0; position < before.count; position += 1) {
-    const index = before.indexAt(position);
-    while (other < after.count && after.indexAt(other) < index) other += 1;
-    const isThere = other < after.count && after.indexAt(other) === index;
-    const isKept = isThere && sameData(before.at(position), after.at(other));
-    if (!isKept) ranges.push([(wasKept ? undefined : ranges.pop()?.[0]) ?? index, index]);
-    wasKept = isKept;
-  }
-  return ranges.length > 0 || after.count !== before.count
-    ? { ranges, total: after.count }
-    : undefined;
+  return before && after && compareItems(before, after, mayRenumber(deps, step));
 }
 
 /** With `maxFailures`, a member that fails again would stop those that have never run. */
@@ -220,9 +220,11 @@ function laterOf(
   if (!before || step?.maxFailures === undefined || cause || !runsAgain(progress.steps, change))
     return {};
   if (step.pack !== undefined) return {};
-  const rows = currentRows(replica, { group: last, number: was, step: before });
+  const old = { group: last, number: was, step: before };
   const failed = new Set(
-    rows.filter(({ bucket }) => bucket !== "SUCCESS" && bucket !== "STOPPED").map(indexOf),
+    currentRows(replica, old)
+      .filter(({ bucket }) => bucket !== "SUCCESS" && bucket !== "STOPPED")
+      .map((row) => movedIndex(redo ?? {}, indexOf(old, row))),
   );
   const indexAt = indexesOf(plan, step);
   const total = redo?.total ?? progress.tallies[was]?.total ?? 0;

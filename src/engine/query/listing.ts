@@ -216,9 +216,9 @@ function nodeMatches(deps: ListingDeps, { node }: Row, { nodes }: TaskFilter): b
 }
 
 /** A retry also replaces the members of a step that then runs with fewer items, or not at all. */
-function isRetried({ replica }: ListingDeps, row: Row, { firstRound }: TaskFilter): boolean {
-  const { round = 0, step = "", index = 0 } = row.details?.member ?? {};
-  return round < (firstRound?.(step, index) ?? 0) || replica.rows.retriedBy(row.id) !== undefined;
+function isRetried({ replica }: ListingDeps, row: Row, { counts }: TaskFilter): boolean {
+  const member = row.details?.member;
+  return (member && counts?.(member)) === false || replica.rows.retriedBy(row.id) !== undefined;
 }
 
 /** The state of an open or claimed task is computed, so its row holds the whole record. */

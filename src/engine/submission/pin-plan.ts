@@ -4,6 +4,7 @@ import { canonicalText } from "../../core/canonical.ts";
 import { imageFor } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature } from "../../core/features.ts";
+import { hasIndex, namesIndex } from "../../core/group/names-index.ts";
 import { isGroup, isInputFile, type Plan, planPath, type PlanStep } from "../../core/group/plan.ts";
 import type { WorkflowSpec } from "../../core/group/progress.ts";
 import { filesOfSteps, textOf } from "../../core/group/step-text.ts";
@@ -74,6 +75,9 @@ export async function pinPlan(
   const declared = steps.map(([{ step }]) => step);
   const stepFiles = filesOfSteps(declared, texts, files, variables);
   const numbers = new Map(steps.map(([{ step }], number) => [step.name, number]));
+  const typeOf = (name: string) => (pins.get(name)?.entry ?? deps.ports.types.lookup(name))?.type;
+  const ignoresIndex = (step: Step) =>
+    step.items !== undefined && !hasIndex(variables) && !namesIndex(step, typeOf);
   const linked = steps.map(([inRun, planned], number): PlanStep => {
     const { spec } = planned;
     const { entry, version: typeVersion = "" } = pins.get(spec.type) ?? {};
@@ -82,6 +86,7 @@ export async function pinPlan(
       ...planned,
       ...controlsOf(run, inRun, (name) => numbers.get(name) ?? 0),
       ...(takesFiles(inRun.step) && { includes }),
+      ...(ignoresIndex(inRun.step) && { ignoresIndex: true }),
       digest: deps.ports.hash(definitionOf(inRun, planned, used)),
       spec: spec.workflow ? spec : { ...spec, typeVersion },
     };

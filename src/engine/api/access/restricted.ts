@@ -29,7 +29,6 @@ import type { EventItem } from "../../../ports/control/events.ts";
 import type { RestrictedControl, RestrictionControl } from "../../../ports/control/restricted.ts";
 import { requireBlob } from "../../groups/availability.ts";
 import type { Plans, PlansDeps } from "../../groups/plans.ts";
-import type { TaskPresenter } from "../../query/task-view.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { Lookup } from "../../replication/lookup.ts";
 import { arrayUploads, arrayVariables, storedArrayInput } from "../array-input.ts";
@@ -39,7 +38,6 @@ interface RestrictedApiDeps extends InputRulesDeps, PlansDeps {
   readonly plans: Plans;
   readonly replica: Replica;
   readonly lookup: Lookup;
-  readonly presenter: TaskPresenter;
 }
 
 interface Restriction {
@@ -83,7 +81,7 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
     list: async (filter, page) => api.list(await visible(filter), page),
     count: async (filter) => api.count(await visible(filter)),
     archived: (filter, page, signal) => api.archived(narrowed(filter), page, signal),
-    find: async (idOrPrefix) => deps.presenter.show(await deps.lookup.record(idOrPrefix, types)),
+    find: async (idOrPrefix) => api.find((await deps.lookup.record(idOrPrefix, types)).id),
     async why(idOrPrefix) {
       const {
         holders = [],

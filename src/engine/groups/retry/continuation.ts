@@ -2,7 +2,7 @@ import { undefinedIf } from "../../../core/errors.ts";
 import { pipelinesFeature } from "../../../core/features.ts";
 import { isGang } from "../../../core/gang/gang.ts";
 import type { Progress } from "../../../core/group/progress.ts";
-import { plannedProgress, retryViews } from "../../../core/group/rounds.ts";
+import { retryViews } from "../../../core/group/rounds.ts";
 import type { StepRetryView } from "../../../core/group/view.ts";
 import { type TaskRecord, withSpec } from "../../../core/task/record.ts";
 import { requiring, type TaskSpec } from "../../../core/task/spec.ts";
@@ -10,6 +10,7 @@ import { featuresSomeNodeLacks } from "../../membership/feature-gate.ts";
 import type { InputsDeps } from "../inputs.ts";
 import { stepChanges } from "../step-changes.ts";
 import { knownProgress, type KnownProgressDeps } from "./known-progress.ts";
+import { plannedRound, withProgress } from "./renumbering.ts";
 
 export type ContinuationDeps = InputsDeps & KnownProgressDeps;
 
@@ -38,7 +39,7 @@ export async function continuing(
   const changes = await stepChanges(deps, group, known, { ...next, isForced: isGivenUp });
   const own = { earlier: [...(known.earlier ?? []), last.id], startedAt: deps.ports.clock.now() };
   return {
-    progress: plannedProgress({ ...known, ...own }, changes, round),
+    progress: await plannedRound(deps, last, { ...known, ...own }, changes, round),
     steps: retryViews(known, lastPlan, plan, changes),
   };
 }
@@ -61,5 +62,5 @@ export async function withKeptWork(
   if ((await deps.plans.of(spec).catch(undefinedIf("FILES_GONE"))) === undefined) return whole;
   const next = { spec: copy, from, round: value.n + 1 };
   const { progress, steps } = await continuing(deps, original, spec.progress, next);
-  return { spec: requiring({ ...copy, progress }, pipelinesFeature), steps };
+  return { spec: requiring(withProgress(copy, progress), pipelinesFeature), steps };
 }

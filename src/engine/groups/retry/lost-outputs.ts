@@ -33,7 +33,7 @@ export async function lostOutputs(
     } catch (error) {
       const code = error instanceof BlanketError ? error.code : undefined;
       if (code !== "NODE_AWAY" && code !== "FILES_GONE") throw error;
-      if (isForced || code === "FILES_GONE") lost.push(indexOf(row));
+      if (isForced || code === "FILES_GONE") lost.push(indexOf(of, row));
     }
   }
   return lost;

@@ -2,7 +2,7 @@
 // docs/protocol.md#checkpoint-files
 
 import { undefinedIf } from "../../../core/errors.ts";
-import { firstRoundOf } from "../../../core/group/rounds.ts";
+import { stillCounts } from "../../../core/group/rounds.ts";
 import type { TaskId } from "../../../core/ids.ts";
 import { passedOn } from "../../../core/output/checkpoint.ts";
 import type { TaskRecord } from "../../../core/task/record.ts";
@@ -34,17 +34,24 @@ async function predecessorOf(
   const last = await read(deps, record.retryOf);
   if (last === undefined) return undefined;
   const isContinued = group
-    ? await stillCounts(deps, group, last)
+    ? await isContinuedIn(deps, group, last)
     : freshIn === undefined && ownState(last) !== "SUCCESS";
   return isContinued ? last : undefined;
 }
 
 /** False if the step has had other inputs, or a fresh retry, since the member was created. */
-async function stillCounts({ plans }: Deps, group: TaskRecord, last: TaskRecord): Promise<boolean> {
+async function isContinuedIn(
+  { plans }: Deps,
+  group: TaskRecord,
+  last: TaskRecord,
+): Promise<boolean> {
   const { spec } = group.decided;
-  const { round = 0, step = "", index = 0 } = last.decided.spec.member ?? {};
-  const number = (await plans.of(spec)).findIndex(({ name }) => name === step);
-  return round >= Math.max(firstRoundOf(spec.progress, number, index), spec.freshIn ?? 0);
+  const { member } = last.decided.spec;
+  const plan = await plans.of(spec);
+  const number = plan.findIndex(({ name }) => name === (member?.step ?? ""));
+  const step = plan[number];
+  if (step === undefined || (member?.round ?? 0) < (spec.freshIn ?? 0)) return false;
+  return stillCounts(spec.progress, { number, step }, member ?? {});
 }
 
 /** The last members of the gang that this one replaces, as a step or in a forced retry. */

@@ -5,6 +5,7 @@ import type { StepView } from "../../../core/group/view.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { openApprovals } from "../../../present/approvals.ts";
+import { itemLines } from "../../../present/item-notes.ts";
 import { api } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { useLoader } from "../../api/use-query.ts";
@@ -67,9 +68,13 @@ export function RetryFrom({ run, step }: { readonly run: TaskView; readonly step
         verb: "Retry the run",
       }}
       run={async () => {
-        const { task } = await api("POST /task/:id/retry", { id: run.id }, { from: [step.name] });
+        const { task, steps } = await api(
+          "POST /task/:id/retry",
+          { id: run.id },
+          { from: [step.name] },
+        );
         if (task.id !== run.id) route(link("tasks", task.id));
-        return `Retrying from ${step.name}.`;
+        return [`Retrying from ${step.name}.`, ...itemLines(steps)].join(" ");
       }}
     />
   );

@@ -74,6 +74,13 @@ test("the current members come in item order after any retries", async () => {
   );
 });
 
+test.each([3, 50])("%i members that a retry has reversed come in item order", async (length) => {
+  const indexes = Array.from({ length }, (_, position) => position + 1);
+  const source = sourceOf(launched(indexes.toReversed().map((index) => ({ index }))));
+  const found = await Array.fromAsync(membersOf(source, { ...array, attempt: 1 }, { pageSize: 7 }));
+  expect(found.map(({ index }) => index)).toEqual(indexes);
+});
+
 test("a follower waits for a member whose record arrives late", async () => {
   const all = launched([{ index: 1 }, { index: 2 }, { index: 3 }]);
   let looks = 0;

@@ -1,0 +1,20 @@
+import type { StepRetryView } from "../core/group/view.ts";
+import { counted } from "./count.ts";
+import { harmless } from "./harmless.ts";
+
+/** What a retry has found in the items of its steps, in sentences. */
+export function itemLines(steps: readonly StepRetryView[]): readonly string[] {
+  const lines = steps.flatMap(({ name, members }) => {
+    const { moved, usesIndex, columns } = members ?? {};
+    if (columns)
+      return `${name} repeats every row, because a script may read the columns that were added or removed: ${columns.join(", ")}.`;
+    if (usesIndex) return `${name} names BLANKET_INDEX, so it repeats the members that have moved.`;
+    if (moved === undefined) return [];
+    const places = moved.first.map(({ from, to }) => `${from} is now ${to}`);
+    const more = moved.count > places.length ? ", …" : "";
+    return `${name} keeps ${counted(moved.count, "moved member")} (${places.join(", ")}${more}).`;
+  });
+  const advice =
+    "If a script reads BLANKET_INDEX, or saves a path below inputs/, repeat its step with --from STEP.";
+  return [...lines.map(harmless), ...(steps.some(({ members }) => members?.moved) ? [advice] : [])];
+}
