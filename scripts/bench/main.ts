@@ -10,6 +10,7 @@ import { dependents } from "./groups/dependents.ts";
 import { gangStart } from "./groups/gang-start.ts";
 import { largeArray } from "./groups/large-array.ts";
 import { memberRate } from "./groups/member-rate.ts";
+import { movedRows } from "./groups/moved-rows.ts";
 import { packedSize } from "./groups/packed-size.ts";
 import { sealedArray } from "./groups/sealed-array.ts";
 import { split } from "./groups/split.ts";
@@ -57,6 +58,7 @@ await runBench([
   memberRate,
   dependents,
   stepScaling,
+  movedRows,
   split,
   checkpoints,
   gangStart,
