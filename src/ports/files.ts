@@ -1,7 +1,7 @@
 import type { TaskId } from "../core/ids.ts";
 import type { LogHole } from "../core/log/hole.ts";
 import type { LogTail } from "../core/log/tail.ts";
-import type { TreeEntry } from "../core/output/match-tree.ts";
+import type { HashedEntry, TreeEntry } from "../core/output/match-tree.ts";
 import type { ExportedTask, UnpackQuota } from "../core/task/exported-task.ts";
 import type { FileReference, Slice } from "../core/task/file-reference.ts";
 import type { ArchivePart, DirectoryEntry, LogStream } from "../core/task/results.ts";
@@ -156,6 +156,8 @@ export interface Files extends BlobFiles {
   openInTree(sha256: string, path: string): Promise<TreeFile | undefined>;
   /** The entries of a local tree part, in its order. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   listTree(sha256: string): Promise<readonly TreeEntry[]>;
+  /** Like `listTree`, with what each entry contains. */
+  hashTree(sha256: string): Promise<readonly HashedEntry[]>;
   /** Like `open`, in a tar file of outputs. Follows the links in it. @throws UPLOAD_INVALID */
   openInTar(tar: StoredTar, path: string): Promise<ResultNode | undefined>;
   /** Compresses with gzip. Equal input gives equal bytes. */

@@ -184,6 +184,7 @@ export function createMemoryFiles(
       const node = blob && nodeAt(await untarred(blob.bytes, blob.modifiedAt), path);
       return node?.kind === "file" ? node : undefined;
     },
+    hashTree: (sha256) => listTree(files.readBlob(sha256), true),
     listTree: (sha256) => listTree(files.readBlob(sha256)),
     openInTar,
     async *compress(bytes) {

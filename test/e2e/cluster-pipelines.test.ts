@@ -43,9 +43,11 @@ if [ "$label" = ${hungry} ]; then ${process.execPath} -e '${hog}' || exit; fi\n`
     expect(ended, line).toMatchObject({ code });
     return ended.out.trim();
   }
-  await type(`cp ${shipped}/${name}_example.toml ${name}.toml && cp ${shipped}/samples.csv .`);
+  await type(
+    `cp ${shipped}/${name}_example.toml ${name}.toml && cp -r ${shipped}/samples ${shipped}/samples.csv .`,
+  );
   const apply = (edit = "") => type(`sed -i '${edit}' ${name}.toml && blanket apply ${name}.toml`);
-  await apply();
+  await apply(String.raw`s/^uses = \[/&"$BASH_ENV", /`);
   return {
     type,
     apply,
@@ -61,20 +63,21 @@ if [ "$label" = ${hungry} ]; then ${process.execPath} -e '${hog}' || exit; fi\n`
 }
 
 test("the sample sheet pipeline", async () => {
-  const { type, apply, submit, starts, place } = await applyExample("samples", "simulate/heart");
+  const { type, apply, submit, starts, place } = await applyExample("samples", "trim/heart");
   const run = await submit();
   await type(`blanket wait --timeout 60s ${run}`, 1);
   expect(await type(`blanket show ${run}`)).toMatch(/out of memory.*128/);
   expect((await starts()).toSorted()).toEqual([
     "count/liver",
     "count/lung",
-    "simulate/heart",
-    "simulate/heart",
-    "simulate/liver",
-    "simulate/lung",
+    "reference",
+    "trim/heart",
+    "trim/heart",
+    "trim/liver",
+    "trim/lung",
   ]);
 
-  await type("echo kidney,100 >> samples.csv");
+  await type("echo ACGTAC > samples/kidney.txt && echo kidney,samples/kidney.txt >> samples.csv");
   await apply("s/64MB/400MB/");
   await type(`blanket retry ${run} --wait`);
   expect((await starts()).toSorted()).toEqual([
@@ -82,12 +85,12 @@ test("the sample sheet pipeline", async () => {
     "count/kidney",
     "merge",
     "report",
-    "simulate/heart",
-    "simulate/kidney",
+    "trim/heart",
+    "trim/kidney",
   ]);
   await type(`blanket get ${run} got --step report --outputs`);
   expect(readFileSync(await type(`find ${place}/got -name report.txt`), "utf8")).toMatch(
-    /^liver: \d+ of 1200 .*\nheart: \d+ of 800 .*\nlung: .*\nkidney: .*\n3600 reads in 4 samples\n$/,
+    /^liver: \d+ of 4 .*\nheart: \d+ of 3 .*\nlung: .*\nkidney: .*\n13 reads in 4 samples\n$/,
   );
 }, 120_000);
 

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
+import { limits } from "../../core/limits.ts";
 import { logName } from "../../core/log/live.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
@@ -104,8 +105,21 @@ function isEmpty({ files, include }: DirectoryPlan): boolean {
 
 const trees = () => import("./inputs/trees.ts");
 
-function treeAccess(blobs: Blobs): Pick<Files, "openInTree" | "listTree" | "storeIncludes"> {
+/** Each step of a run asks for the same trees, and a retry compares two versions of them. */
+const hashedPartsMax = 2 * limits.uploadFilesMax;
+
+function treeAccess(
+  blobs: Blobs,
+): Pick<Files, "openInTree" | "listTree" | "hashTree" | "storeIncludes"> {
+  const hashed = new Map<string, Awaited<ReturnType<Files["hashTree"]>>>();
   return {
+    async hashTree(sha256) {
+      const entries =
+        hashed.get(sha256) ?? (await (await trees()).listTree(blobs.readBlob(sha256), true));
+      if (hashed.size >= hashedPartsMax) hashed.clear();
+      hashed.set(sha256, entries);
+      return entries;
+    },
     openInTree: async (sha256, path) =>
       (await trees()).openInTree(() => blobs.readBlob(sha256), path),
     listTree: async (sha256) => (await trees()).listTree(blobs.readBlob(sha256)),

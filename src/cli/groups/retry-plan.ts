@@ -7,6 +7,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { counted, countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { itemLines } from "../../present/item-notes.ts";
+import { changeLines } from "../../present/step-changes.ts";
 import { sizeText, taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 
@@ -107,6 +108,7 @@ export function planLines({ group, steps }: Retried): readonly string[] {
   const width = Math.max(...rows.map(({ heading }) => heading.length));
   const lines = [
     ...rows.map(({ heading, those }) => `  ${heading.padEnd(width)}  ${namesOf(those)}`),
+    ...changeLines(steps),
     ...itemLines(steps),
   ];
   const repeated = steps.filter((step) => step.if === "always" && step.why === "stale");

@@ -200,6 +200,7 @@ export const groupFields = {
   workflow: Type.Optional(workflow),
   resumes: Type.Optional(Type.Literal(true)),
   typeVersion: Type.Optional(text),
+  usesOnly: Type.Optional(Type.Literal(true)),
   optionalOutputs: Type.Optional(texts),
   checksFor: Type.Optional(needs),
   progress: Type.Optional(progress),

@@ -245,6 +245,18 @@ export const StepRetry = Type.Object(
       },
     ),
     resumes: Type.Boolean({ description: "It is a nested run that keeps its successful steps." }),
+    changes: Type.Optional(
+      Type.Array(
+        Type.Object({
+          kind: Type.Enum(["file", "variable", "key", "unknown"]),
+          name: Type.String(),
+        }),
+        { description: "Set if `why` is `changed`: the first of the things that have changed." },
+      ),
+    ),
+    isPrecaution: Type.Optional(
+      Type.Boolean({ description: "It has no `uses`, and names none of `changes`." }),
+    ),
   },
   { title: "StepRetry" },
 );

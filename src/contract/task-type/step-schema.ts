@@ -93,6 +93,13 @@ export const stepSchema = Type.Object(
     ),
     approve: text("A question that a person must answer before the step runs."),
     same_node_as: text("The step runs on the node that ran this step."),
+    uses: Type.Optional(
+      Type.Array(Type.String(), {
+        maxItems: limits.uploadFilesMax,
+        description:
+          "The only uploads, included files and $VARIABLES of the run that the step gets.",
+      }),
+    ),
     outputs: typeKeys.outputs,
     optional_outputs: typeKeys.optional_outputs,
     strict_shell: typeKeys.strict_shell,
@@ -199,6 +206,8 @@ function stepWords(root: string): KeyWords {
     if (key === "array") return 'array must be a string of ranges, such as "1-10".';
     if (key === "matrix") return "matrix must be a table, such as { SIZE = [320, 640] }.";
     if (key === "each") return `each must be ${eachForms}.`;
+    if (key === "uses")
+      return `uses must be a list of up to ${limits.uploadFilesMax} strings, such as ["plot.R", "$TITLE"].`;
     if (key === "only_if") return 'only_if must be a table, such as { CHECK_CHANGED = "yes" }.';
     if (key === "approve") return 'approve must be a question, such as "Deploy {{.BUILD_TAG}}?".';
     // The advice names table headers, which start with the step's path here.

@@ -3,6 +3,7 @@
 import { batchDriverNames } from "../../core/driver/choice.ts";
 import { ruleShortfall } from "../../core/gang/pool.ts";
 import { mayRunAfterFailure } from "../../core/group/dependency.ts";
+import { usedPaths } from "../../core/group/uses.ts";
 import { limits } from "../../core/limits.ts";
 import { packConflict } from "../../core/pack/refusals.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
@@ -27,6 +28,7 @@ import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./
 import { readApproval, readConditions, readTemplates } from "./step-controls.ts";
 import { eachSourceOf, itemsStepOf, readArray, readGang } from "./step-items.ts";
 import type { StepTable } from "./step-schema.ts";
+import { readUses, usedVariables } from "./step-uses.ts";
 import type { Note } from "./variables.ts";
 
 const pollMsDefault = 30_000;
@@ -82,8 +84,8 @@ export function readStep(
   }
   const start = readStart(source);
   const members = { ...readArray(table, note), ...readGang(table, note) };
-  const step = { name, ...start, ...members, ...readApproval(table, note) };
-  const settings = withDefaults(workflow, source);
+  const { settings, ...used } = withUses(withDefaults(workflow, source), source);
+  const step = { name, ...start, ...members, ...readApproval(table, note), ...used };
   checkDriverKeys(table, [settings.driver], note);
   if (own.concurrency) checkPer(own.concurrency, settings, note);
   const work = readWork(settings, source, outputs);
@@ -106,9 +108,27 @@ export function readStep(
   const read = own.variables.filter((variable) => table.wait_for?.includes(variable.name));
   const first = step.items?.kind === "follow" ? { ...plain, ...readTemplates(read) } : start;
   return [
-    { name: sensor, ...first, work: inline(sensorType({ ...light, variables }, source), []) },
+    {
+      name: sensor,
+      ...first,
+      ...sensorUses(step),
+      work: inline(sensorType({ ...light, variables }, source), []),
+    },
     { ...step, work, sensor },
   ];
+}
+
+function withUses(settings: Settings, { table, own, note }: StepSource) {
+  const { per } = settings.concurrency ?? {};
+  const named = [...own.variables.map(({ name }) => name), ...(per === undefined ? [] : [per])];
+  const uses = readUses(table, named, note);
+  if (uses === undefined) return { settings };
+  return { settings: { ...settings, variables: usedVariables(settings.variables, uses) }, uses };
+}
+
+/** The sensor runs once, so it lacks the files that an array's items name. */
+function sensorUses(step: Pick<Step, "uses" | "items">): Pick<Step, "uses"> {
+  return step.uses ? { uses: { ...step.uses, files: usedPaths(step).shared } } : {};
 }
 
 /** The keys that a step shares with its sensor. */
@@ -132,9 +152,9 @@ function checkGangFits(work: StepWork, { table, own, note }: StepSource): void {
 }
 
 /** A submission also checks the step's driver, which it can replace, and the other types. */
-function checkPackable({ work, items, creates }: Step, { note }: StepSource): void {
+function checkPackable({ work, items, creates, uses }: Step, { note }: StepSource): void {
   const { driver: _driver, ...settings } = work.kind === "inline" ? work.type : work.overrides;
-  const conflict = packConflict({ ...settings, creates }, items?.kind);
+  const conflict = packConflict({ ...settings, creates }, items?.kind, uses);
   if (conflict !== undefined) note("pack", conflict);
 }
 

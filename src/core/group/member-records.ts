@@ -14,7 +14,7 @@ import {
   requiring,
 } from "../task/spec.ts";
 import type { Item, Items } from "./items.ts";
-import { isGroupFile, isPlanFile, type Plan, type PlanStep } from "./plan.ts";
+import { isGroupFile, isPlanFile, isRunFile, type Plan, type PlanStep } from "./plan.ts";
 import type { Launch, Membership } from "./progress.ts";
 import { filled } from "./step-controls.ts";
 
@@ -74,7 +74,10 @@ function memberSpec(
   const { file, node = launch.node } = place?.item ?? {};
   const notBefore = spec.progress?.gang?.notBefore;
   const isNested = step.spec.workflow !== undefined;
-  const shared = spec.files.filter((each) => !isGroupFile(each) || (isNested && isPlanFile(each)));
+  // With `uses`, the launch has the uploads.
+  const shared = spec.files.filter((each) =>
+    isGroupFile(each) ? isNested && isPlanFile(each) : !(step.uses && isRunFile(spec, each)),
+  );
   const files = [...shared, ...inputs, ...(file ? [file] : [])];
   const inherited = { ...spec.inherited, ...contextOf(spec), ...variables };
   const tags = [...step.spec.tags, ...spec.tags, ...(node === undefined ? [] : [nodeTag(node)])];

@@ -18,10 +18,12 @@ export interface PlanStep extends ArrayLimits, StepControls {
   readonly items?: ArraySpec["items"] | StepItems<number>;
   /** The spec of its members, without the group's variables and uploads. */
   readonly spec: TaskSpec;
-  /** Set if its type is strict: the only variables of the group that its members get. */
+  /** Set if it has `uses`, or its type is strict: the only variables of the group that its members get. */
   readonly declared?: readonly string[];
   /** Changes with anything that could change its result, except variables and items. */
   readonly digest?: string;
+  /** A short hash of each key, `$VARIABLE` and `/file` in `digest`, to name what has changed. */
+  readonly parts?: Readonly<Record<string, string>>;
   /** The arrays whose members it waits for one by one: the one that it follows, and so on. */
   readonly follows?: readonly number[];
   /** The steps above it whose results or files it names. */
@@ -32,7 +34,7 @@ export interface PlanStep extends ArrayLimits, StepControls {
   readonly sameNodeAs?: number;
   /** The defaults of its variables, if it has a key that reads them. */
   readonly defaults?: Environment;
-  /** The included files of the workflow, if its items may be among them. */
+  /** The included files of the workflow, if its items or `uses` may be among them, or it is first. */
   readonly includes?: readonly FileReference[];
   /** Set in an array whose text does not name `BLANKET_INDEX`. Its members can change places. */
   readonly ignoresIndex?: true;
@@ -73,6 +75,11 @@ export function isInputFile({ path }: FileReference): boolean {
   return [inputsDirectory, tablesDirectory].includes(path.split("/", 1)[0] ?? "");
 }
 
+/** An upload of a run, as opposed to its own files and the outputs of what it waited for. */
+export function isRunFile({ after, member }: TaskSpec, file: FileReference): boolean {
+  return !isGroupFile(file) && !((after ?? member) !== undefined && isInputFile(file));
+}
+
 export function isGroup({ array, workflow }: TaskSpec): boolean {
   return array !== undefined || workflow !== undefined;
 }
@@ -109,6 +116,7 @@ export function arrayPlan(group: TaskSpec, { total: _total, isGang, ...array }: 
     ...(group.cleanup && { cleanup: group.cleanup }),
     ...(group.step !== undefined && { step: group.step }),
     ...(group.typeVersion !== undefined && { typeVersion: group.typeVersion }),
+    ...(group.usesOnly && { usesOnly: true as const }),
     ...(group.optionalOutputs && { optionalOutputs: group.optionalOutputs }),
     submittedBy,
     environment: {},

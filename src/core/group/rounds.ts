@@ -20,6 +20,7 @@ export interface StepChange {
   readonly redo?: Redo;
   /** The positions of its members that failed. */
   readonly later?: readonly number[];
+  readonly reasons?: Pick<StepRetryView, "changes" | "isPrecaution"> | undefined;
 }
 
 export interface Redo extends ItemChange {
@@ -150,6 +151,7 @@ export function retryViews(
       why,
       members: tally ? membersView(tally, change) : null,
       resumes: why !== null && !change.cause && step.spec.workflow?.given !== undefined,
+      ...(why === "changed" && change.reasons),
     };
   });
   const kept = new Set(changes.map(({ was }) => was));

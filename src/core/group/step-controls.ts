@@ -6,7 +6,15 @@ import { readActions } from "../task-type/template-actions.ts";
 
 type Environment = Readonly<Record<string, string>>;
 
+/** All that a step gets of its run. */
+export type Uses = {
+  /** Files, directories or globs, in which `{{.NAME}}` stands for a variable. */
+  readonly files: readonly string[];
+  readonly variables: readonly string[];
+};
+
 export interface StepControls {
+  readonly uses?: Uses;
   /** If it fails, the run goes on as if it had succeeded. */
   readonly allowsFailure?: true;
   /** It is skipped unless each of these variables has one of its values. */

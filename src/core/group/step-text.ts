@@ -15,6 +15,7 @@ export function textOf(step: Step, target?: TaskType): string {
     ...(type ? textsOfType(type) : []),
     ...(work.kind === "type" ? Object.values(work.overrides.environment) : []),
     ...Object.keys(onlyIf),
+    ...(step.uses?.variables ?? []),
     approve,
     creates,
     items?.kind === "glob" ? items.files : "",
@@ -112,7 +113,7 @@ export function filesOfSteps(
   });
 }
 
-function expands(text: string, variable: string): boolean {
+export function expands(text: string, variable: string): boolean {
   return ["$", "${", "{{.", "{{ .", "%"].some((start) => text.includes(start + variable));
 }
 

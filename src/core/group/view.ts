@@ -111,6 +111,16 @@ export interface StepRetryView {
   readonly members: ({ readonly total: number; readonly kept: number } & ItemNotes) | null;
   /** It is a nested workflow, which keeps its own successful steps. */
   readonly resumes: boolean;
+  /** Set if `why` is `changed`: the first of the things that have changed. */
+  readonly changes?: readonly InputChange[];
+  /** Set with `changes`. True if it has no `uses`, and names none of them. */
+  readonly isPrecaution?: boolean;
+}
+
+/** `unknown` has no name: an earlier version is gone, or only its digest was stored. */
+export interface InputChange {
+  readonly kind: "file" | "variable" | "key" | "unknown";
+  readonly name: string;
 }
 
 /** Selects members of an array by their position in it, which counts from 0. */

@@ -10,6 +10,8 @@ export const fileLimits = {
   diskReserveBytes: 256 * 1024 * 1024,
   /** Uploaded files per task. */
   uploadFilesMax: 100,
+  /** For one step in the plan of a retry. A new directory could add thousands. */
+  namedChangesMax: 20,
   /** Files, directories and links in a task's uploaded trees. Their names are held in memory. */
   treeEntriesMax: 500_000,
   /** The list of a tree's modification times, compressed or not. It is read whole. */

@@ -8,6 +8,16 @@ export interface TreeEntry {
   readonly slice: Slice;
 }
 
+export interface HashedEntry extends TreeEntry {
+  /** A file's SHA-256, followed by `x` if it is executable, or a link's target. */
+  readonly content: string;
+}
+
+/** Whether a tree that is cut to `part` has the entry. */
+export function isWithin({ slice }: TreeEntry, part: Slice | undefined): boolean {
+  return part === undefined || (part[0] <= slice[0] && slice[1] <= part[1]);
+}
+
 /** The files and directories among `paths`, or above them, that a glob matches. In item order. */
 export async function matchPaths(glob: string, paths: readonly string[]): Promise<string[]> {
   const directories = new Map<string, Set<string>>();

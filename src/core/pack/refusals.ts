@@ -21,10 +21,10 @@ export function assertNotPack({ id, decided }: TaskRecord, action: string, advic
   throw new BlanketError("TRANSITION_ILLEGAL", message, { id });
 }
 
-function conflictOf({ pack, items, spec }: PlanStep, plan: Plan): string | undefined {
+function conflictOf({ pack, items, spec, uses }: PlanStep, plan: Plan): string | undefined {
   if (items?.kind === "follow" && (pack ?? plan[items.step]?.pack) !== undefined)
     return refusal("each.follow, in either of the two steps");
-  return pack === undefined ? undefined : packConflict(spec, items?.kind);
+  return pack === undefined ? undefined : packConflict(spec, items?.kind, uses);
 }
 
 /** The fields of a spec, or of a step in a type file, that may rule out packs. */
@@ -35,7 +35,11 @@ type Settings = Partial<Pick<TaskSpec, "driver" | "retry" | "ports" | "oomPolicy
 };
 
 /** A message about the first setting that works only by task. `kind` is that of the items. */
-export function packConflict(spec: Settings, kind: string | undefined): string | undefined {
+export function packConflict(
+  spec: Settings,
+  kind: string | undefined,
+  uses?: PlanStep["uses"],
+): string | undefined {
   const { driver = keeperDriverName, retry } = spec;
   const conflicts = {
     "members that are workflow runs or gangs": spec.workflow ?? spec.array,
@@ -49,6 +53,7 @@ export function packConflict(spec: Settings, kind: string | undefined): string |
     "retry.memory_growth": retry?.memoryPercent,
     "the OOM policy continue": spec.oomPolicy === "continue",
     "one member on every node": kind === "nodes",
+    "a placeholder in uses": uses?.files.some((path) => path.includes("{{")),
     "items that are files": kind === "uploads" || kind === "parts" || kind === "glob",
   };
   const found = Object.entries(conflicts).find(([, isUsed]) => Boolean(isUsed));

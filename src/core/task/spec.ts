@@ -134,6 +134,8 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly creates?: string;
   /** Set in a step: the version of its type from which the run was planned. */
   readonly typeVersion?: string;
+  /** Set in a step with `uses`: its type adds no included files to `files`. */
+  readonly usesOnly?: true;
   /** Those of `outputs` that need not match a file. */
   readonly optionalOutputs?: readonly string[];
   /** Set in a sensor: what the work needs that will follow it on the same node. */

@@ -128,7 +128,7 @@ function featuresOfKeys(type: TaskType): readonly string[] {
     ...(type.hasPipelineKeys ? [pipelinesFeature] : []),
     ...(hasShmSize ? [shmSizeFeature] : []),
     ...(type.steps?.some(({ pack }) => pack) ? [packsFeature] : []),
-    ...(type.steps?.some(({ condition }) => condition === "no_failure")
+    ...(type.steps?.some(({ condition, uses }) => condition === "no_failure" || uses)
       ? [preciseRetriesFeature]
       : []),
     ...(type.hooks ? [hooksFeature] : []),

@@ -170,12 +170,8 @@ async function fetchUploads(
   wanted: readonly FileReference[],
 ): Promise<readonly FileReference[] | undefined> {
   if (wanted.length === 0) return wanted;
-  const files: FileReference[] = [];
-  for (const file of wanted) {
-    const whole = file.slice ? await fetchSlice(deps, file) : file;
-    if (whole === undefined) return undefined;
-    files.push(whole);
-  }
+  const files = await withSlicesCut(deps, wanted);
+  if (files === undefined) return undefined;
   // A cluster type's included files are on the voters of its own record.
   const type = deps.replica.live(namedId(deps.ports.hash, "type", working.decided.spec.type));
   const likely = [working.origin, ...votersOf(working), ...(type ? votersOf(type.working) : [])];
@@ -183,7 +179,7 @@ async function fetchUploads(
   const { expanded, unreachable } = await fetchFiles(deps, files, likely);
   if (unreachable.length === 0) {
     const path = expanded.find(({ isList }) => isList)?.path;
-    if (path === undefined) return expanded;
+    if (path === undefined) return withSlicesCut(deps, expanded);
     const message = `no node has the list of files for ${path} any more; submit the task again.`;
     throw new BlanketError("FILE_UNKNOWN", message, { path });
   }
@@ -193,6 +189,16 @@ async function fetchUploads(
     nodes,
   });
   return undefined;
+}
+
+async function withSlicesCut(deps: AttemptPlanDeps, wanted: readonly FileReference[]) {
+  const files: FileReference[] = [];
+  for (const file of wanted) {
+    const whole = file.slice ? await fetchSlice(deps, file) : file;
+    if (whole === undefined) return undefined;
+    files.push(whole);
+  }
+  return files;
 }
 
 function isTransient(error: unknown): boolean {

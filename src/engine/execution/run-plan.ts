@@ -262,10 +262,10 @@ function planDirectory(
   return {
     id: record.id,
     attempt,
-    files: withIncludes(uploads, entry.includes),
+    files: spec.usesOnly ? uploads : withIncludes(uploads, entry.includes),
     ...(spec.cwd !== undefined && checksCwd && { cwd: spec.cwd }),
     isForKeeper: traits.usesDirectory,
-    include: entry.includes === undefined ? type.filesToInclude : [],
+    include: entry.includes === undefined && !spec.usesOnly ? type.filesToInclude : [],
     includeFrom: entry.configFile.slice(0, entry.configFile.lastIndexOf("/")),
     ...(isSensor(spec.retry)
       ? { dropsPrevious: true }

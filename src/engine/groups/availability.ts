@@ -1,17 +1,8 @@
 import { BlanketError, errorKinds } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
-import { everyNode, fetchBlobs } from "../files/fetch-blobs.ts";
-import { holdersAway } from "../files/result-files.ts";
-import type { Members } from "../membership/members.ts";
 
-export interface BlobDeps {
-  readonly ports: EnginePorts;
-  readonly options: EngineOptions;
-  readonly members: Members;
-}
+export { type BlobDeps, requireBlob } from "../files/require-blob.ts";
 
 /** This node has yet to receive a record that it needs. Anti-entropy will deliver it. */
 export function lagging(what: string): BlanketError {
@@ -19,19 +10,6 @@ export function lagging(what: string): BlanketError {
     "NODE_SYNCING",
     `this node does not have ${what} yet; try again in a moment.`,
   );
-}
-
-/** Fetches a blob unless it is here. @throws NODE_AWAY, FILES_GONE */
-export async function requireBlob(
-  deps: BlobDeps,
-  blob: Pick<FileReference, "sha256" | "sizeBytes">,
-  what: string,
-): Promise<void> {
-  if (await deps.ports.files.hasBlob(blob.sha256)) return;
-  const unreachable = await fetchBlobs(deps, [blob], everyNode(deps));
-  if (unreachable.length > 0) throw holdersAway(deps, unreachable);
-  if (await deps.ports.files.hasBlob(blob.sha256)) return;
-  throw new BlanketError("FILES_GONE", `no node has ${what} any longer.`);
 }
 
 /** A damaged record counts, because anti-entropy replaces it if another node has a copy. */

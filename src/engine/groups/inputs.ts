@@ -162,19 +162,38 @@ export async function placeInputs(
   const { variables, tables = [] } = inputs;
   assertInheritable(variables);
   const made = tables.map((file) => ({ ...file, path: `${tablesDirectory}/${file.path}.tsv` }));
-  let files: Inputs["files"] = [...below(inputsDirectory, inputs.files), ...made];
-  if (Math.max(inputs.files.length, tables.length) > inlineFilesMax) {
-    const { sha256, sizeBytes } = await storeText(deps.ports, formatFileList(files));
-    const list = { path: inputsDirectory, sha256, sizeBytes };
-    // Copied as a plain file, because the outputs that it lists are on two nodes already.
-    made.push(list);
-    files = [{ ...list, isList: true }];
-  }
-  for (const batch of chunksOf(made, limits.uploadFilesMax)) {
+  const files = [...below(inputsDirectory, inputs.files), ...made];
+  await copyToQuorum(deps, made, voters);
+  const isMany = Math.max(inputs.files.length, tables.length) > inlineFilesMax;
+  return { files: isMany ? await listed(deps, inputsDirectory, files, voters) : files, variables };
+}
+
+/** For uploads of a run. @throws NODE_AWAY */
+export async function listedIfMany(
+  deps: InputsDeps,
+  files: Inputs["files"],
+  voters: readonly NodeId[],
+) {
+  return files.length > inlineFilesMax ? listed(deps, ".", files, voters) : files;
+}
+
+async function listed(
+  deps: InputsDeps,
+  path: string,
+  files: Inputs["files"],
+  voters: readonly NodeId[],
+): Promise<Inputs["files"]> {
+  const { sha256, sizeBytes } = await storeText(deps.ports, formatFileList(files));
+  // Copied as a plain file, because the files that it lists are on two nodes already.
+  await copyToQuorum(deps, [{ path, sha256, sizeBytes }], voters);
+  return [{ path, sha256, sizeBytes, isList: true }];
+}
+
+async function copyToQuorum(deps: InputsDeps, files: Inputs["files"], voters: readonly NodeId[]) {
+  for (const batch of chunksOf(files, limits.uploadFilesMax)) {
     if (!(await replicateBlobs(deps, voters, batch)))
       throw new BlanketError("NODE_AWAY", "a list of inputs could not be copied to a quorum.");
   }
-  return { files, variables };
 }
 
 /** @throws SPEC_TOO_LARGE */

@@ -109,11 +109,12 @@ interface Due {
   readonly start: Progress;
 }
 
-/** Members that follow others each get a launch, because each has its own inputs. */
+/** Members that follow others, or name files, each get a launch, because their inputs differ. */
 async function fill(deps: LauncherDeps, draft: Draft, due: Due, opening: Opening): Promise<void> {
-  const { items, earlier, followed } = due.ready;
+  const { items, earlier, followed, used } = due.ready;
+  const isSingly = followed.length > 0 || used.at !== undefined;
   for (let left = opening.room; left > 0 && draft.members > 0 && draft.bytes > 0;) {
-    const room = followed.length > 0 ? 1 : Math.min(left, draft.members);
+    const room = isSingly ? 1 : Math.min(left, draft.members);
     const { progress, positions } = takeItems(
       draft.progress,
       { ...opening, room },
@@ -127,7 +128,7 @@ async function fill(deps: LauncherDeps, draft: Draft, due: Due, opening: Opening
     draft.launches.push(launch);
     draft.members -= positions.length;
     draft.bytes -= canonicalBytes(launch).length;
-    left = followed.length > 0 ? left - 1 : 0;
+    left = isSingly ? left - 1 : 0;
   }
 }
 
@@ -186,6 +187,7 @@ async function launchOf(
   const [index = 0] = indexes;
   const inputs = await withFollowed(deps, due, index);
   assertWired(due, inputs, positions[0] ?? 0);
+  const files = [...(await usedAt(ready, positions)), ...inputs.files];
   const seq = deps.session.seq + 1;
   deps.session.seq += positions.length;
   const replaces = indexes.map((each) => ready.earlier.get(each)?.id ?? "");
@@ -199,12 +201,16 @@ async function launchOf(
     seq,
     positions,
     ...(replaces.some((id) => id !== "") && { replaces }),
-    ...(inputs.files.length > 0 && { inputs: inputs.files }),
+    ...(files.length > 0 && { inputs: files }),
     ...(Object.keys(inputs.variables).length > 0 && { variables: inputs.variables }),
     ...(fast !== undefined && { fast }),
     ...(node !== undefined && { node }),
     ...nestedFields(due, indexes),
   };
+}
+
+async function usedAt({ used }: Prepared, [position = 0]: readonly number[]) {
+  return [...used.shared, ...((await used.at?.(position)) ?? [])];
 }
 
 /**

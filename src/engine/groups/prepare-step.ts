@@ -30,11 +30,13 @@ import {
 } from "./member-rows.ts";
 import { allPacks, newestPacks, type PackRow } from "./packs/rows.ts";
 import { readItems } from "./read-items.ts";
+import { type UsedFiles, usedFiles } from "./used-files.ts";
 
 /** All that a step's members need. It stays the same during a round. */
 export interface Prepared {
   readonly items: Items | undefined;
   readonly inputs: Inputs;
+  readonly used: UsedFiles;
   readonly earlier: Earlier;
   /** In a packed array: the newest pack of earlier rounds at each position. */
   readonly packs: ReadonlyMap<number, PackRow>;
@@ -61,8 +63,10 @@ export async function prepareStep(
     const held = await holdBack(deps, of, plan, progress, inputs.variables);
     if (held !== undefined) return held;
   }
+  const items = await readItems(deps, of, plan);
   return {
-    items: await readItems(deps, of, plan),
+    items,
+    used: await usedFiles(deps, of, items),
     inputs: await placeInputs(deps, inputs, votersOf(group)),
     earlier: earlierMembers(deps.replica, of),
     packs: newestPacks(step.pack ? allPacks(deps.replica, of, "earlier") : []),

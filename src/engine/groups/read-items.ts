@@ -7,7 +7,7 @@ import { stepVariables } from "../../core/group/member-records.ts";
 import { inputsDirectory, isGroupFile, itemsPath, type Plan } from "../../core/group/plan.ts";
 import { assertDefined, filledWhole } from "../../core/group/step-controls.ts";
 import { limits } from "../../core/limits.ts";
-import { matchPaths, slicesOf } from "../../core/output/match-tree.ts";
+import { isWithin, matchPaths, slicesOf } from "../../core/output/match-tree.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
 import { type FileReference, parseFileList, undated } from "../../core/task/file-reference.ts";
 import { pathBelow, type TaskSpec } from "../../core/task/spec.ts";
@@ -141,10 +141,10 @@ async function splitOutputs(
 
 /** The files that the step's members get from the run. The last one with a path wins. */
 async function filesOf(deps: PlansDeps, { group, step }: StepOf) {
-  const uploads = undated(group.decided.spec.files).filter((file) => !isGroupFile(file));
+  const uploads = group.decided.spec.files.filter((file) => !isGroupFile(file));
   for (const list of uploads.filter(({ isList }) => isList))
     await requireBlob(deps, list, list.path);
-  return [...(step.includes ?? []), ...(await expandLists(deps.ports, uploads))];
+  return [...(step.includes ?? []), ...undated(await expandLists(deps.ports, uploads))];
 }
 
 async function readSheet(deps: PlansDeps, of: StepOf, { file }: Source<"sheet">): Promise<Items> {
@@ -182,8 +182,14 @@ async function openIn(
   const inner = upload.unpack ? pathBelow(upload.path, path) : undefined;
   if (upload.unpack ? inner === undefined : upload.path !== path) return undefined;
   await requireBlob(deps, upload, upload.path);
+  if (upload.slice && !(await entriesOf(deps, upload)).some((entry) => entry.path === inner))
+    return undefined;
   if (inner !== undefined) return files.openInTree(upload.sha256, inner);
   return { sizeBytes: upload.sizeBytes, read: () => files.readBlob(upload.sha256) };
+}
+
+async function entriesOf({ ports }: PlansDeps, { sha256, slice }: FileReference) {
+  return (await ports.files.listTree(sha256)).filter((entry) => isWithin(entry, slice));
 }
 
 /** A column such as BASH_ENV would let a restricted token run its own code. */
@@ -200,7 +206,7 @@ async function matchFiles(deps: PlansDeps, of: StepOf, { files }: Source<"glob">
   const paths: (readonly string[])[] = [];
   for (const upload of await filesOf(deps, of)) {
     if (upload.unpack) await requireBlob(deps, upload, upload.path);
-    const entries = upload.unpack ? await deps.ports.files.listTree(upload.sha256) : [{ path: "" }];
+    const entries = upload.unpack ? await entriesOf(deps, upload) : [{ path: "" }];
     const root = upload.path === "." ? "" : upload.path;
     paths.push(entries.map(({ path }) => [root, path].filter(Boolean).join("/")));
   }

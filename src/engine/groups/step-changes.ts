@@ -15,6 +15,7 @@ import type { InputsDeps } from "./inputs.ts";
 import { currentRows, indexOf, type StepOf, successfulRows } from "./member-rows.ts";
 import { allPacks } from "./packs/rows.ts";
 import { readItems } from "./read-items.ts";
+import { type InputChanges, inputChanges, withChangedFiles } from "./retry/input-changes.ts";
 import { compareItems, passedOn, redoFor } from "./retry/item-changes.ts";
 import { lostOutputs } from "./retry/lost-outputs.ts";
 
@@ -27,6 +28,7 @@ interface Versions {
   readonly plan: Plan;
   /** By the new step numbers: the indexes of the successful members whose outputs are gone. */
   readonly lost: ReadonlyMap<number, readonly number[]>;
+  readonly inputs: ReadonlyMap<number, InputChanges>;
 }
 
 /** Both are stored in the group's spec. More ranges go into its renumberings. */
@@ -54,7 +56,8 @@ export async function stepChanges(
 ): Promise<readonly StepChange[]> {
   const [lastPlan, plan] = [await deps.plans.of(last.decided.spec), await deps.plans.of(spec)];
   const lost = new Map<number, readonly number[]>();
-  const versions = { last, progress, lastPlan, spec, plan, lost };
+  const inputs = await inputChanges(deps, { last, lastPlan, spec, plan }, isForced);
+  const versions = { last, progress, lastPlan, spec, plan, lost, inputs };
   for (;;) {
     const changes = withStaleSteps(progress, plan, await compareSteps(deps, versions, from));
     const rerun = plan.filter((_, number) => runsAgain(progress.steps, changes[number] ?? {}));
@@ -70,6 +73,7 @@ export async function stepChanges(
     if (!hasLost)
       return changes.map((change, number) => ({
         ...change,
+        reasons: inputs.get(number)?.reasons,
         ...laterOf(deps, versions, number, change),
       }));
   }
@@ -80,7 +84,7 @@ async function compareSteps(
   versions: Versions,
   from: readonly string[],
 ): Promise<readonly StepChange[]> {
-  const { last, progress, lastPlan, spec, plan, lost } = versions;
+  const { last, progress, lastPlan, plan, lost } = versions;
   const numbers = new Map(lastPlan.map(({ name }, number) => [name, number]));
   const changes: StepChange[] = [];
   for (const [number, step] of plan.entries()) {
@@ -88,8 +92,7 @@ async function compareSteps(
     const before = lastPlan[was];
     if (before === undefined) changes.push({ cause: "new" });
     else if (from.includes(step.name)) changes.push({ was, cause: "requested" });
-    else if (inputOf(last.decided.spec, before) !== inputOf(spec, step))
-      changes.push({ was, cause: "changed" });
+    else if (hasChanged(versions, before, step, number)) changes.push({ was, cause: "changed" });
     else if (before.items === undefined && lost.get(number)?.length)
       changes.push({ was, cause: "lost" });
     else if (before.pack ?? step.pack)
@@ -131,6 +134,16 @@ async function packedChange(
   if (tally.succeeded === 0 || last.decided.spec.member) return { was, cause: "changed" };
   const message = `the step ${name} cannot keep its successful items, because its packed items have changed, or pack was added or removed; undo that, or repeat all of them with --from ${name}.`;
   throw new BlanketError("FIELD_INVALID", message, { field: "pack" });
+}
+
+function hasChanged(
+  { last, spec, inputs }: Versions,
+  before: PlanStep,
+  step: PlanStep,
+  number: number,
+): boolean {
+  if (inputs.get(number)?.isChanged) return true;
+  return inputOf(last.decided.spec, before) !== inputOf(spec, step);
 }
 
 /** All that a step's result depends on, except its items and the steps above it. */
@@ -178,6 +191,7 @@ async function redoOf(
   }
   // A group whose successful members are missing could not tell them from the others.
   const rows = old.step.items === undefined ? [] : successfulRows(deps.replica, old);
+  change = withChangedFiles(change, versions.inputs.get(number), total);
   change = withLost(change, versions.lost.get(number), total);
   const successes = rows.map((row) => indexOf(old, row));
   return change && redoFor(versions.plan[number], change, successes);

@@ -1,9 +1,9 @@
 // Ties a plan to one version of its files, and adds what only nodes with `pipelines` understand.
 
-import { canonicalText } from "../../core/canonical.ts";
+import { type Canonical, canonicalText } from "../../core/canonical.ts";
 import { imageFor } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { pipelinesFeature } from "../../core/features.ts";
+import { pipelinesFeature, preciseRetriesFeature } from "../../core/features.ts";
 import { hasIndex, namesIndex } from "../../core/group/names-index.ts";
 import { isGroup, isInputFile, type Plan, planPath, type PlanStep } from "../../core/group/plan.ts";
 import type { WorkflowSpec } from "../../core/group/progress.ts";
@@ -20,6 +20,7 @@ import { callNode } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
 import type { Pin, TypeVersions } from "../replica/type-versions.ts";
 import { optionsForSteps, type Run, type StepInRun } from "./plan-step.ts";
+import { assertUsedFiles } from "./plan-uses.ts";
 
 export interface PinPlanDeps {
   readonly ports: EnginePorts;
@@ -68,27 +69,35 @@ export async function pinPlan(
   steps: readonly (readonly [StepInRun, PlanStep])[],
 ): Promise<Pinned> {
   const { type, submission } = run;
-  const includes = await includesOf(deps, run, pins.get(type.name));
-  const files = [...includes, ...undated(submission.files).filter((file) => !isInputFile(file))];
+  const { includes, tracked } = await includesOfRun(deps, run, pins.get(type.name));
+  const uploads = undated(submission.files).filter((file) => !isInputFile(file));
+  const ofTargets = await includesOfTargets(deps, type, pins);
   const texts = steps.map(([{ step, target }]) => textOf(step, target));
   const variables = mergedEnvironment(type, submission.environment);
   const declared = steps.map(([{ step }]) => step);
-  const stepFiles = filesOfSteps(declared, texts, files, variables);
+  const stepFiles = filesOfSteps(declared, texts, [...tracked, ...uploads], variables);
   const numbers = new Map(steps.map(([{ step }], number) => [step.name, number]));
   const typeOf = (name: string) => (pins.get(name)?.entry ?? deps.ports.types.lookup(name))?.type;
   const ignoresIndex = (step: Step) =>
     step.items !== undefined && !hasIndex(variables) && !namesIndex(step, typeOf);
   const linked = steps.map(([inRun, planned], number): PlanStep => {
-    const { spec } = planned;
-    const { entry, version: typeVersion = "" } = pins.get(spec.type) ?? {};
-    const used = [...(stepFiles[number] ?? []), ...((inRun.target && entry?.includes) ?? [])];
+    const { step, target } = inRun;
+    const { entry, version: typeVersion = "" } = pins.get(planned.spec.type) ?? {};
+    const own = (target && (step.uses ? ofTargets.get(target.name) : entry?.includes)) ?? [];
+    // A retry compares the files of `uses` by their content.
+    const used = step.uses ? own : [...(stepFiles[number] ?? []), ...own];
+    const spec = planned.spec.workflow ? planned.spec : { ...planned.spec, typeVersion };
+    const definition = definitionOf(inRun, planned, used);
     return {
       ...planned,
       ...controlsOf(run, inRun, (name) => numbers.get(name) ?? 0),
-      ...(takesFiles(inRun.step) && { includes }),
+      ...((takesFiles(step) || step.uses || number === 0) && { includes }),
+      digest: deps.ports.hash(canonicalText(definition)),
+      parts: partsOf(deps, definition),
+      spec: step.uses
+        ? requiring({ ...spec, usesOnly: true, files: own }, preciseRetriesFeature)
+        : spec,
       ...(ignoresIndex(inRun.step) && { ignoresIndex: true }),
-      digest: deps.ports.hash(definitionOf(inRun, planned, used)),
-      spec: spec.workflow ? spec : { ...spec, typeVersion },
     };
   });
   const plan = withSensorsPlaced(linked, run);
@@ -99,43 +108,68 @@ export async function pinPlan(
     items,
   ]);
   const workflow = {
-    digest: deps.ports.hash(JSON.stringify(parts) + canonicalText(files)),
+    digest: deps.ports.hash(JSON.stringify(parts) + canonicalText([...includes, ...uploads])),
     given: { ...optionsForSteps(submission), tags: submission.tags },
     ...(type.runTimeoutMs !== undefined && { timeoutMs: type.runTimeoutMs }),
     ...(type.maxRuns !== undefined && { maxRuns: type.maxRuns }),
   };
-  return { plan, workflow, kept: await keep(deps, [...pins.values()], includes) };
+  return {
+    plan,
+    workflow,
+    kept: await keep(deps, [...pins.values()], [...includes, ...[...ofTargets.values()].flat()]),
+  };
 }
 
 function takesFiles({ items }: Step): boolean {
   return items?.kind === "sheet" || items?.kind === "glob";
 }
 
-/** The files that a node's own type includes are stored only if they may hold items. */
-async function includesOf(
-  { ports }: PinPlanDeps,
-  { type }: Run,
-  pin: Pin | undefined,
-): Promise<readonly FileReference[]> {
-  const { includes, configFile = "" } = pin?.entry ?? {};
-  if (includes !== undefined || type.filesToInclude.length === 0) return includes ?? [];
-  if (type.steps?.some(takesFiles) !== true) return [];
-  return ports.files.storeIncludes(
-    configFile.slice(0, configFile.lastIndexOf("/")),
-    type.filesToInclude,
-  );
+/**
+ * The files that a node's own type includes are stored only if they may hold items, or for `uses`.
+ * The steps without `uses` depend on those that are `tracked`.
+ */
+async function includesOfRun(deps: PinPlanDeps, run: Run, pin: Pin | undefined) {
+  const { steps = [] } = run.type;
+  const isTracked = pin?.entry.includes !== undefined || steps.some(takesFiles);
+  const isStored = isTracked || steps.some(({ uses }) => uses);
+  const includes = isStored ? await storedIncludes(deps, pin) : [];
+  await assertUsedFiles(deps, run, includes);
+  return { includes, tracked: isTracked ? includes : [] };
+}
+
+/** A type's included files are part of its command, so a step with `uses` gets them too. */
+async function includesOfTargets(deps: PinPlanDeps, { steps = [] }: TaskType, pins: Pins) {
+  const names = steps.flatMap(({ work, uses }) => (uses && work.kind === "type" ? work.name : []));
+  const includes = new Map<string, readonly FileReference[]>();
+  for (const pin of [...new Set(names)].map((name) => pins.get(name))) {
+    if (pin && !pin.entry.type?.steps)
+      includes.set(pin.entry.name, await storedIncludes(deps, pin));
+  }
+  return includes;
+}
+
+async function storedIncludes({ ports }: PinPlanDeps, pin: Pin | undefined) {
+  const { name = "", type, includes, configFile = "" } = pin?.entry ?? {};
+  if (includes !== undefined || !type?.filesToInclude.length) return includes ?? [];
+  if (ports.types.lookup(name) === undefined) {
+    const message = `a step with uses runs ${name}, whose included files are only on another node; \`blanket apply\` that type, or remove uses.`;
+    throw new BlanketError("TYPE_INVALID", message, { type: name });
+  }
+  const directory = configFile.slice(0, configFile.lastIndexOf("/"));
+  return ports.files.storeIncludes(directory, type.filesToInclude);
 }
 
 function controlsOf(
-  { type }: Run,
+  { type, submission: { stdin } }: Run,
   { step, follows, reads, reliesOn }: StepInRun,
   numberOf: (name: string) => number,
 ): Partial<PlanStep> {
-  const { allowsFailure, onlyIf, approve, itemName, templates, sameNodeAs, items } = step;
-  const readsVariables = onlyIf ?? approve ?? templates ?? (takesFiles(step) || undefined);
+  const { allowsFailure, onlyIf, approve, itemName, templates, sameNodeAs, items, uses } = step;
+  const readsVariables = uses ?? onlyIf ?? approve ?? templates ?? (takesFiles(step) || undefined);
   const numbers = (steps: readonly Step[]) =>
     steps.length > 0 ? steps.map(({ name }) => numberOf(name)) : undefined;
   const optional = {
+    uses: uses && stdin !== undefined ? { ...uses, files: [...uses.files, stdin] } : uses,
     allowsFailure,
     onlyIf,
     approve,
@@ -164,13 +198,24 @@ function definitionOf(
   { step, target }: StepInRun,
   { spec }: PlanStep,
   files: readonly FileReference[],
-): string {
+) {
   const { needs, condition, onlyIf, templates, itemName, sameNodeAs, items, gang, work } = step;
   const source = items && ("step" in items ? items : "items");
   const wiring = { needs: needs.toSorted(), condition, onlyIf, templates, itemName, sameNodeAs };
   const { type: name, environment, cwd, stdin, outputs, creates } = spec;
-  const own = { ...wiring, source, gang, name, environment, cwd, stdin, outputs, creates };
-  if (spec.workflow !== undefined) return canonicalText(own);
+  const own = {
+    ...wiring,
+    uses: step.uses,
+    source,
+    gang,
+    name,
+    environment,
+    cwd,
+    stdin,
+    outputs,
+    creates,
+  };
+  if (spec.workflow !== undefined) return { ...own, files: undefined, command: undefined };
   const type = work.kind === "inline" ? work.type : target;
   const command = type && {
     text: type.command.source,
@@ -180,7 +225,36 @@ function definitionOf(
     secrets: type.secrets,
     image: imageFor(type, spec),
   };
-  return canonicalText({ ...own, files, command });
+  return { ...own, files, command };
+}
+
+/** By the names that a user knows. */
+function partsOf({ ports }: PinPlanDeps, definition: ReturnType<typeof definitionOf>) {
+  const { command, environment, templates, files = [], ...own } = definition;
+  const { condition, onlyIf, itemName, sameNodeAs, source, name, ...keys } = own;
+  const variables = Object.entries({ ...command?.defaults, ...environment, ...templates });
+  const uploads = Map.groupBy(files, ({ path }) => `/${path}`);
+  const parts: Record<string, Canonical | undefined> = {
+    ...keys,
+    if: condition,
+    only_if: onlyIf,
+    as: itemName,
+    same_node_as: sameNodeAs,
+    each: source,
+    type: name,
+    command: command?.text,
+    executor: command?.executor,
+    strict_shell: command?.isStrictShell,
+    secrets: command?.secrets,
+    "container.image": command?.image,
+    ...Object.fromEntries(variables.map(([variable, value]) => [`$${variable}`, value])),
+    ...Object.fromEntries(uploads),
+  };
+  return Object.fromEntries(
+    Object.entries(parts).flatMap(([part, value]) =>
+      value === undefined ? [] : [[part, ports.hash(canonicalText(value)).slice(0, 8)]],
+    ),
+  );
 }
 
 /** A sensor checks on the nodes that can run its work, and the work stays where it succeeded. */

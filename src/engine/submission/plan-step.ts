@@ -56,7 +56,7 @@ export async function planStep(
   inRun: StepInRun,
   check: CheckStep,
 ): Promise<Pick<PlanStep, "spec" | "declared">> {
-  const { work, creates, name } = inRun.step;
+  const { work, creates, name, uses } = inRun.step;
   const { deferred = [], within = [] } = run.context;
   const context = {
     deferred: [...deferred, ...deferredIn(inRun)],
@@ -68,10 +68,11 @@ export async function planStep(
     return { ...planned, spec: { ...planned.spec, ...own } };
   }
   // It reads the defaults of its variables from the type when it runs.
-  const given = submissionOf(run, inRun, run.submission.environment, work.type);
+  const only = uses ? { declared: uses.variables } : {};
+  const given = submissionOf(run, inRun, accepted(only, run.submission.environment), work.type);
   const checked = await check(given, { ...context, step: name });
   const spec = isSensor(work.type.retry) ? asSensor(checked, work.type.retry) : checked;
-  return { spec: { ...spec, ...own, environment: {}, step: name } };
+  return { ...only, spec: { ...spec, ...own, environment: {}, step: name } };
 }
 
 async function planTypeStep(
@@ -81,7 +82,7 @@ async function planTypeStep(
   check: (submission: PlainSubmission) => Promise<TaskSpec>,
 ): Promise<Pick<PlanStep, "spec" | "declared">> {
   const { target, step } = inRun;
-  const strict = target?.isStrict ? { declared: target.variables.map((each) => each.name) } : {};
+  const strict = variablesFor(step, target);
   const { environment, concurrency, image, tags } = overrides;
   const fields = pickUserFields({ ...overrides, outputs: [] });
   const defaults = accepted(strict, { ...mergedEnvironment(run.type, {}), ...environment });
@@ -105,6 +106,12 @@ async function planTypeStep(
   });
   const pooled = concurrency ? inStepPool(checked, concurrency, target) : checked;
   return { ...strict, spec: overridden({ ...pooled, environment: defaults }, overrides) };
+}
+
+function variablesFor({ uses }: Step, target: TaskType | undefined): Pick<PlanStep, "declared"> {
+  if (!target?.isStrict) return uses ? { declared: uses.variables } : {};
+  const names = target.variables.map(({ name }) => name);
+  return { declared: names.filter((name) => uses?.variables.includes(name) ?? true) };
 }
 
 function overridden(checked: TaskSpec, overrides: StepOverrides): TaskSpec {
@@ -161,7 +168,8 @@ function submissionOf(
     type: type.name,
     environment: { ...environment, ...firstVariables(follows.at(-1) ?? step) },
     tags: [],
-    files: submission.files,
+    // The plan of a nested run must not change with files that the run does not get.
+    files: submission.files.filter(({ path }) => !step.uses || path === submission.stdin),
     ...(step.gang !== undefined && { gang: step.gang }),
   };
 }

@@ -13,6 +13,7 @@ import { storeText } from "../files/blob-text.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import { pinPlan, type PinPlanDeps, pinsFor } from "./pin-plan.ts";
 import { type CheckStep, planStep, type Run, type StepInRun } from "./plan-step.ts";
+import { ignoresUses, inStep } from "./plan-uses.ts";
 
 /**
  * Checks every step as if it were submitted now, and stores the result as the run's plan. While an
@@ -21,13 +22,16 @@ import { type CheckStep, planStep, type Run, type StepInRun } from "./plan-step.
  */
 export async function planWorkflow(
   deps: PinPlanDeps,
-  run: Run,
+  given: Run,
   check: CheckStep,
 ): Promise<TaskSpec> {
+  const isLoose = ignoresUses(deps, given.type);
+  const run = isLoose ? withoutUses(given) : given;
   const { type, spec } = run;
   assertPlannable(run);
   const isPinned =
     type.hasPipelineKeys === true ||
+    type.steps?.some(({ uses }) => uses) === true ||
     featuresSomeNodeLacks(deps, { requires: [pipelinesFeature] }).length === 0;
   const pins = isPinned ? await pinsFor(deps, type) : undefined;
   const steps = stepsInRun(
@@ -38,11 +42,8 @@ export async function planWorkflow(
   const checked: (readonly [StepInRun, PlanStep])[] = [];
   const nested = new Map<string, FileReference>();
   for (const inRun of steps) {
-    const { name } = inRun.step;
     const planned = await planStep(run, inRun, check).catch((error: unknown) => {
-      if (!(error instanceof BlanketError)) throw error;
-      const message = `step ${name} of ${type.name}: ${error.message}`;
-      throw new BlanketError(error.code, message, { ...error.details, step: name });
+      throw inStep(error, type, inRun.step);
     });
     for (const file of planned.spec.files.filter(isPlanFile)) nested.set(file.path, file);
     const links = linksOf(inRun.step, numbers);
@@ -52,7 +53,10 @@ export async function planWorkflow(
     ? await pinPlan(deps, run, pins, checked)
     : { plan: checked.map(([, step]) => step), kept: [], workflow: {} };
   assertPackable(plan);
-  const { sha256, sizeBytes } = await storeText(deps.ports, JSON.stringify(plan));
+  const { sha256, sizeBytes } = await storeText(
+    deps.ports,
+    JSON.stringify(isLoose ? plan.map(onNewNodes) : plan),
+  );
   for (const file of [...kept, { path: planPath(sha256), sha256, sizeBytes }])
     nested.set(file.path, file);
   const files = [...spec.files, ...nested.values()];
@@ -63,6 +67,17 @@ export async function planWorkflow(
     ...(plan.some(({ condition }) => condition === "no_failure") ? [preciseRetriesFeature] : []),
     ...(isPinned ? [pipelinesFeature] : []),
   );
+}
+
+function withoutUses(run: Run): Run {
+  const steps = (run.type.steps ?? []).map(({ uses: _uses, ...step }) => step);
+  return { ...run, type: { ...run.type, steps } };
+}
+
+/** An older node has another version of the file, if any. It can still advance the run. */
+function onNewNodes(step: PlanStep): PlanStep {
+  const isInline = step.spec.step !== undefined;
+  return isInline ? { ...step, spec: requiring(step.spec, preciseRetriesFeature) } : step;
 }
 
 function featuresOf(plan: Plan): readonly string[] {

@@ -38,6 +38,7 @@ import { storeOnVoters } from "../replication/seed-voters.ts";
 import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
+import { usesWarnings } from "./plan-uses.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
 
@@ -217,6 +218,7 @@ function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
     ...startWarnings(deps, spec),
     ...perWarnings(spec),
     ...oomPolicyWarnings(spec),
+    ...usesWarnings(deps, spec),
     ...(spec.workflow && !spec.workflow.given ? [olderRules] : []),
     ...(deps.named.get("pause", spec.type) ? [describePausedType(spec.type)] : []),
     ...unknown.map(

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join, posix } from "node:path";
 import { buffer } from "node:stream/consumers";
@@ -10,7 +11,7 @@ import { BlanketError } from "../../../core/errors.ts";
 import { shownName } from "../../../core/file-name.ts";
 import { isReservedPath } from "../../../core/input/upload-path.ts";
 import { limits } from "../../../core/limits.ts";
-import type { TreeEntry } from "../../../core/output/match-tree.ts";
+import type { HashedEntry } from "../../../core/output/match-tree.ts";
 import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { TreeFile } from "../../../ports/files.ts";
 import type { Blobs } from "../blobs/blobs.ts";
@@ -135,18 +136,30 @@ async function* readPart(...args: Parameters<typeof readTar>): AsyncGenerator<Na
   }
 }
 
-/** See `Files.listTree`. */
-export async function listTree(bytes: AsyncIterable<Uint8Array>): Promise<readonly TreeEntry[]> {
-  const entries: NamedEntry[] = [];
+/** See `Files.listTree` and `Files.hashTree`. */
+export async function listTree(
+  bytes: AsyncIterable<Uint8Array>,
+  isHashed = false,
+): Promise<readonly HashedEntry[]> {
+  const entries: (readonly [NamedEntry, string])[] = [];
   const offsets = [0];
   for await (const entry of readPart(bytes, (end) => offsets.push(end))) {
-    if (entries.push(entry) > limits.treeEntriesMax) throw tooManyEntries();
+    const content = isHashed ? await hashOf(entry) : "";
+    if (entries.push([entry, content]) > limits.treeEntriesMax) throw tooManyEntries();
   }
-  return entries.map(({ name, kind }, place) => ({
+  return entries.map(([{ name, kind }, content], place) => ({
     path: innerPath(name) ?? "",
     isDirectory: kind === "directory",
     slice: [offsets[place] ?? 0, offsets[place + 1] ?? 0],
+    content,
   }));
+}
+
+async function hashOf(entry: NamedEntry): Promise<string> {
+  if (entry.kind !== "file") return "target" in entry ? `${entry.kind}:${entry.target}` : "";
+  const hash = createHash("sha256");
+  for await (const chunk of contentOf(entry)) hash.update(chunk);
+  return hash.digest("hex") + (entry.isExecutable ? "x" : "");
 }
 
 /** Finds a regular file in a part. A tar file has no index, so each `read` searches again. */

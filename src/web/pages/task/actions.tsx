@@ -2,9 +2,9 @@ import type { ComponentProps } from "preact";
 import { useLocation } from "preact-iso";
 import { useState } from "preact/hooks";
 
-import type { Params } from "../../../client/api/endpoint.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { changeLines } from "../../../present/step-changes.ts";
 import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { can, canChange } from "../../app/caller.ts";
@@ -58,10 +58,11 @@ type Buttons = Record<
 function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
   const { id } = task;
   const put = (verb: "pause" | "resume") => api(`PUT /task/:id/${verb}`, { id });
-  const retry = (params: Params<"PUT /task/:id/retry">) => async () => {
-    const retried = await api("PUT /task/:id/retry", params);
+  const retry = (params: { id: string; fresh?: true; force?: true }) => async () => {
+    const { id: target, ...options } = params;
+    const { task: retried, steps } = await api("POST /task/:id/retry", { id: target }, options);
     if (retried.id !== task.id) go(link("tasks", retried.id));
-    if (retried.group) return "Retrying what did not succeed.";
+    if (retried.group) return ["Retrying what did not succeed.", ...changeLines(steps)].join("\n");
     return `Submitted a retry${retried.checkpoint === null ? "" : " that resumes from the checkpoint"}.`;
   };
   const cancel = (force?: true) => async () => {

@@ -1,0 +1,80 @@
+// What a submission does for the steps that have `uses`.
+
+import { BlanketError } from "../../core/errors.ts";
+import { preciseRetriesFeature } from "../../core/features.ts";
+import { placeholdersIn } from "../../core/group/step-controls.ts";
+import { requireFiles } from "../../core/group/uses.ts";
+import type { Step, TaskType } from "../../core/task-type/task-type.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import type { BlobDeps } from "../files/require-blob.ts";
+import { readIndex } from "../files/run-files.ts";
+import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
+import type { Run } from "./plan-step.ts";
+
+/** So that a node's own file, such as a shipped example, keeps running during an upgrade. */
+export function ignoresUses(deps: BlobDeps, { name, steps = [] }: TaskType): boolean {
+  if (!steps.some(({ uses }) => uses) || deps.ports.types.lookup(name)?.source === "cluster")
+    return false;
+  return featuresSomeNodeLacks(deps, { requires: [preciseRetriesFeature] }).length > 0;
+}
+
+/**
+ * Paths with placeholders, and those of a nested run, are checked when their step is due.
+ * @throws FILE_UNKNOWN
+ */
+export async function assertUsedFiles(
+  deps: BlobDeps,
+  { type, submission, context }: Run,
+  includes: readonly FileReference[],
+): Promise<void> {
+  const paths = type.steps?.flatMap(fixedOf) ?? [];
+  if (paths.length === 0 || context.within?.length) return;
+  const index = await readIndex(deps, [...includes, ...submission.files], paths);
+  for (const step of type.steps ?? []) {
+    try {
+      for (const path of fixedOf(step)) requireFiles(index, path);
+    } catch (error) {
+      throw inStep(error, type, step);
+    }
+  }
+}
+
+function fixedOf({ uses }: Step): readonly string[] {
+  return (uses?.files ?? []).filter((path) => placeholdersIn(path).length === 0);
+}
+
+export function inStep(error: unknown, type: TaskType, { name, uses }: Step): unknown {
+  if (!(error instanceof BlanketError)) return error;
+  const isHidden = uses !== undefined && error.code === "VARIABLE_MISSING";
+  const advice = isHidden ? " The step gets only the variables that its uses lists." : "";
+  const message = `step ${name} of ${type.name}: ${error.message}${advice}`;
+  return new BlanketError(error.code, message, { ...error.details, step: name });
+}
+
+export function usesWarnings(deps: BlobDeps, spec: TaskSpec): readonly string[] {
+  const { type, source } = (spec.workflow && deps.ports.types.lookup(spec.type)) ?? {};
+  if (type?.steps === undefined) return [];
+  if (ignoresUses(deps, type))
+    return ["this run ignores uses, because a node is too old for it; upgrade that node"];
+  const defaults = type.variables.filter(({ value }) => value !== undefined);
+  const set = [...Object.keys(spec.environment), ...defaults.map(({ name }) => name)];
+  const inline = type.steps.flatMap(({ name, uses, work }) =>
+    work.kind === "inline" ? { name, uses, command: work.type.command.source } : [],
+  );
+  // A forgotten file fails at once, but a shell takes a forgotten variable for an empty one.
+  const forgotten = inline.flatMap(({ name, uses, command }) => {
+    const read = command.match(/(?<=\$\{?)\w+/g) ?? [];
+    const variable = uses && read.find((one) => set.includes(one) && !uses.variables.includes(one));
+    return variable
+      ? `the step ${name} does not get ${variable}; add "$${variable}" to its uses`
+      : [];
+  });
+  const isLive = source !== "cluster" && type.filesToInclude.length > 0;
+  const loose = isLive ? inline.find(({ uses }) => uses === undefined) : undefined;
+  if (loose === undefined) return forgotten;
+  return [
+    ...forgotten,
+    `steps without uses, such as ${loose.name}, read the included files of ${type.name} when they start, and a retry may miss an edit; add uses, or \`blanket apply\` the type`,
+  ];
+}

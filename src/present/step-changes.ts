@@ -1,0 +1,32 @@
+import type { InputChange, StepRetryView } from "../core/group/view.ts";
+import { harmless } from "./harmless.ts";
+
+const namedMax = 5;
+
+/** Says what has changed for the steps of a retry. Steps with the same changes share a line. */
+export function changeLines(steps: readonly StepRetryView[]): readonly string[] {
+  const changed = steps.filter(({ changes = [] }) => changes.length > 0);
+  const byText = Map.groupBy(changed, ({ changes = [] }) => listOf(changes.map(changeText)));
+  const lines = [...byText].map(([text, those]) => `Changed for ${namesOf(those)}: ${text}`);
+  const guessed = steps.filter(({ isPrecaution }) => isPrecaution);
+  if (guessed.length === 0) return lines;
+  return [
+    ...lines,
+    `Repeated only to be safe: ${namesOf(guessed)}. List a step's files and variables in its key uses, and later retries keep it unless those change.`,
+  ];
+}
+
+function changeText({ kind, name }: InputChange): string {
+  if (kind === "unknown") return "possibly a key or file whose earlier version is unknown";
+  return kind === "variable" ? `$${name}` : `the ${kind} ${name}`;
+}
+
+function namesOf(steps: readonly StepRetryView[]): string {
+  return listOf(steps.map(({ name }) => name));
+}
+
+function listOf(names: readonly string[]): string {
+  return (
+    harmless(names.slice(0, namedMax).join(", ")) + (names.length > namedMax ? " and more" : "")
+  );
+}
