@@ -1,5 +1,9 @@
 import type { Environment } from "../task-type/environment.ts";
+import { runVariables } from "../task-type/run-variables.ts";
 import { readActions } from "../task-type/template-actions.ts";
+import type { TaskRecord } from "../task/record.ts";
+import { isSensor } from "../task/spec.ts";
+import { ownState } from "../task/state.ts";
 
 export type CreatedPath =
   | { readonly kind: "path"; readonly path: string }
@@ -18,4 +22,16 @@ export function createdPath(creates: string, environment: Environment): CreatedP
   if (path.startsWith("/")) return { kind: "path", path };
   const reason = `creates is ${JSON.stringify(path.slice(0, 200))}, which is not an absolute path: start it with /.`;
   return { kind: "problem", reason };
+}
+
+/** The path of `creates`, if an attempt of the task may have written to it. A sensor only reads. */
+export function writtenPath(record: TaskRecord): string | undefined {
+  const { spec } = record.decided;
+  if (spec.creates === undefined || isSensor(spec.retry)) return undefined;
+  const start = Object.values(record.started).at(-1);
+  // A node can be lost before it has reported the start.
+  if (start === undefined && ownState(record) !== "LOST") return undefined;
+  const variables = { ...runVariables(undefined, spec).given, ...start?.typeEnvironment };
+  const created = createdPath(spec.creates, variables);
+  return created.kind === "path" ? created.path : undefined;
 }

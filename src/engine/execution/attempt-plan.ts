@@ -139,7 +139,7 @@ export async function fillDirectory(
   const { files, clock, log } = deps.ports;
   for (;;) {
     try {
-      if (plan.creates !== undefined && (await files.pathExists(plan.creates))) {
+      if (plan.creates !== undefined && (await isCreated(deps, plan.creates))) {
         // Readers of logs and results expect every ended task to have a directory.
         const { cwd: _cwd, ...directory } = plan.directory;
         await files.prepare({ ...directory, files: [], include: [] });
@@ -157,6 +157,15 @@ export async function fillDirectory(
       if (!isWanted(deps, task)) return { kind: "abandoned" };
     }
   }
+}
+
+/** Whether the path exists, and is not what an attempt left that failed or has not ended. */
+async function isCreated({ ports, replica }: AttemptPlanDeps, path: string): Promise<boolean> {
+  if (!(await ports.files.pathExists(path))) return false;
+  const writers = replica.rows.writersOf(path);
+  if (writers.some(({ finishedAt }) => finishedAt === 0)) return false;
+  const last = writers.toSorted((a, b) => a.finishedAt - b.finishedAt).at(-1);
+  return last === undefined || last.bucket === "SUCCESS";
 }
 
 /**

@@ -26,6 +26,8 @@ export interface TaskIndex {
   byName(name: string): readonly TaskId[];
   /** The runs of a schedule, in no particular order. */
   bySchedule(name: string): readonly Row[];
+  /** The steps that have started with this path in `creates`, in no particular order. */
+  writersOf(path: string): readonly Row[];
   /** The cleanups of the attempts of a task, in no particular order. */
   cleanupsOf(id: TaskId): readonly Row[];
   /** The newest task that is a manual retry of this one. */
@@ -64,6 +66,7 @@ interface State {
   readonly cleanups: IdGroups;
   readonly names: IdGroups;
   readonly schedules: IdGroups;
+  readonly writers: IdGroups;
   /** Manual retries, by the id of the original task. */
   readonly retries: IdGroups;
   /** The number of references to each blob. */
@@ -103,6 +106,7 @@ export function createTaskIndex(): TaskIndex {
     byPrefix: (prefix, limit) => byPrefix(state, prefix, limit),
     byName: (name) => state.names.get(name),
     bySchedule: (name) => rowsOf(state.schedules.get(name)),
+    writersOf: (path) => rowsOf(state.writers.get(path)),
     cleanupsOf: (id) => rowsOf(state.cleanups.get(id)),
     retriedBy: (id) => retriedBy(state, id),
     ownerOf: (task) => ownerOf(state, task),
@@ -136,6 +140,7 @@ function emptyState(): State {
     cleanups: createIdGroups(),
     names: createIdGroups(),
     schedules: createIdGroups(),
+    writers: createIdGroups(),
     retries: createIdGroups(),
     blobs: new Map(),
     fileLists: new Map(),
@@ -204,6 +209,7 @@ function regroup(state: State, change: "add" | "remove", id: TaskId, shape: Shap
   if (details === undefined) return;
   if (details.name !== undefined) state.names[change](details.name, id);
   if (details.schedule !== undefined) state.schedules[change](details.schedule.name, id);
+  if (details.wrote !== undefined) state.writers[change](details.wrote, id);
   if (details.retryOf !== undefined) state.retries[change](details.retryOf, id);
   if (details.cleanupOf !== undefined) state.cleanups[change](details.cleanupOf.id, id);
   for (const dependency of details.awaits ?? []) state.dependents[change](dependency, id);

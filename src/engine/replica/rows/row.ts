@@ -3,6 +3,7 @@ import { userTags } from "../../../core/features.ts";
 import { unended } from "../../../core/group/dependency.ts";
 import type { Membership } from "../../../core/group/progress.ts";
 import type { NodeId, TaskId } from "../../../core/ids.ts";
+import { writtenPath } from "../../../core/output/creates.ts";
 import { referencedFiles } from "../../../core/output/referenced-files.ts";
 import { type KnownPack, knownPack } from "../../../core/pack/states.ts";
 import type { Value } from "../../../core/register/value.ts";
@@ -48,6 +49,8 @@ interface RowDetails {
   readonly retryOf?: TaskId;
   readonly schedule?: NonNullable<TaskSpec["schedule"]>;
   readonly member?: Omit<Membership, "item" | "isLimited" | "pack"> & { readonly pack?: KnownPack };
+  /** The path of a step's `creates`, once an attempt may have written to it. */
+  readonly wrote?: string;
   /** The dependencies that an unfinished task still waits for. */
   readonly awaits?: readonly TaskId[];
   readonly cleanupOf?: CleanupOf;
@@ -133,7 +136,8 @@ function detailsOf(record: TaskRecord): RowDetails | undefined {
   const { member, awaits } = linksOf(record);
   if ((name ?? labels ?? retryOf ?? schedule ?? member ?? awaits ?? cleanupOf) === undefined)
     return flags;
-  return { name, labels, retryOf, schedule, member, awaits, cleanupOf, ...flags } as RowDetails;
+  const own = { name, labels, retryOf, schedule, member, awaits, cleanupOf };
+  return { ...own, wrote: writtenPath(record), ...flags } as RowDetails;
 }
 
 function linksOf(record: TaskRecord) {

@@ -21,6 +21,36 @@ test("creates ignores what a failed attempt has left, in both kinds of retry", a
   expect([(await ended(await retry(run))).state, runs.length]).toEqual(["ERROR", 4]);
 });
 
+test("creates ignores what an earlier run has left, until a step has succeeded", async () => {
+  const { machines, restartAll, script, workflow, submit, ended, started, at, runs, runsOf } =
+    await startGroupCluster(["rabbit", "otter"]);
+  machines.rabbit.files().pathExists = async () => runsOf("make").length > 0;
+  machines.otter.files().pathExists = async () => true;
+  script.make = { exits: [1] };
+  const toml = `environment.default = [{ name = "DAY", value = "1" }]
+steps.make = { wait_for = "ready", command = "make", creates = "/x{{.DAY}}" }`;
+  await restartAll();
+  await ended(await workflow(toml, { tags: ["rabbit"] }));
+  await restartAll();
+  const next = (environment = {}) => submit({ type: "flow", tags: ["otter"], environment });
+  async function starts(environment = {}) {
+    runs.length = 0;
+    await ended(await next(environment));
+    return runsOf("make").length;
+  }
+  expect([await starts({ DAY: "2" }), await starts()]).toEqual([0, 1]);
+
+  runs.length = 0;
+  script.make = { runMs: 60_000 };
+  const slow = await next();
+  await started("make");
+  script.make = {};
+  expect(await starts()).toBe(1);
+  await at((control) => control.cancel(slow.id));
+  await ended(slow);
+  expect([await starts(), await starts(), await starts()]).toEqual([1, 0, 0]);
+});
+
 test("a sensor ends at the run's timeout, whatever the run's retries", async () => {
   const { script, workflow, ended, runs } = await startGroupCluster(alone);
   script.probe = { exits: [1] };
