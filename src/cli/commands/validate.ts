@@ -42,7 +42,7 @@ export class Validate extends Command {
     const known = all ?? (read.some(isNodeWorkflow) ? await connect(flags).taskTypes() : []);
     const types = validateNesting(read, known);
     const warningsOn = (type: TypeReport) =>
-      type.valid ? typeWarnings(type, isNodeWorkflow(type) ? known : undefined) : [];
+      type.valid ? typeWarnings(type, isNodeWorkflow(type) ? known : undefined, types) : [];
     const answers = types.map((type) => {
       const { name, configFile, valid, problems } = type;
       const notes = notesOn(type);

@@ -12,14 +12,17 @@ import { dataWarnings, isSensor, skippedDataProblems } from "./step-data.ts";
 interface KnownType {
   readonly name: string;
   readonly resources?: unknown;
+  readonly steps?: unknown;
 }
 
 /**
  * Likely mistakes in a valid type. `types` are those that exist, or undefined if no node was asked.
+ * `nearby` are the other files that are being checked.
  */
 export function typeWarnings(
   { name, document, type }: Partial<Pick<LoadedType, "document" | "type">> & { name: string },
   types?: readonly KnownType[],
+  nearby: readonly KnownType[] = [],
 ): readonly string[] {
   const literal = literalPlaceholders(document, "").map((problem) => `${name} ${problem}`);
   if (type?.steps === undefined) return literal;
@@ -31,6 +34,7 @@ export function typeWarnings(
       globInList(step),
       roundedDefault(step, type),
       idleGrowth(step, types),
+      ...nestedKeys(step, document, [...nearby, ...(types ?? [])]),
     ].flatMap((problem) =>
       problem && !isSensor(step) ? `the step ${step.name} of ${name} ${problem}` : [],
     ),
@@ -72,6 +76,24 @@ function missingType({ work }: Step, types?: readonly KnownType[]): string | und
   const close = didYouMean(work.name, names);
   const advice = close === undefined ? "fix the name" : `change it to ${close}`;
   return `runs the type ${work.name}, which this node does not have; ${advice}, or add that type before you submit the workflow`;
+}
+
+/** The keys that do not do for a workflow what they do for a command. */
+function nestedKeys({ name, work }: Step, document: unknown, types: readonly KnownType[]) {
+  if (work.kind !== "type" || !isTable(types.find((type) => type.name === work.name)?.steps))
+    return [];
+  const steps = isTable(document) ? document["steps"] : undefined;
+  const table = isTable(steps) ? steps[name] : undefined;
+  const ignored = `which has no effect, because ${work.name} is a workflow; set it in the steps of ${work.name}`;
+  const effects = {
+    timeout: `which replaces the timeout of each step of ${work.name}; to limit them together, set run_timeout in ${work.name}`,
+    creates: ignored,
+    outputs: ignored,
+    optional_outputs: ignored,
+  };
+  return Object.entries(effects).flatMap(([key, effect]) =>
+    isTable(table) && key in table ? `has ${key}, ${effect}` : [],
+  );
 }
 
 function barePlaceholder({ work, items }: Step): string | undefined {

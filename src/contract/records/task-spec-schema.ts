@@ -14,6 +14,21 @@ import {
 } from "./spec-schemas.ts";
 import { rights } from "./token-schema.ts";
 
+export const retryPolicy = Type.Object({
+  attempts: count,
+  backoff: Type.Union([
+    Type.Literal("constant"),
+    Type.Literal("linear"),
+    Type.Literal("exponential"),
+  ]),
+  delayMs: milliseconds,
+  delayMsMax: milliseconds,
+  jitterPercent: Type.Number(),
+  onExit: Type.Optional(Type.Immutable(Type.Array(Type.Integer()))),
+  withinMs: Type.Optional(milliseconds),
+  memoryPercent: Type.Optional(count),
+});
+
 /** A task's spec, as stored and sent: do not rename its fields. */
 export const taskSpec = Type.Object({
   type: text,
@@ -25,20 +40,7 @@ export const taskSpec = Type.Object({
   nonce: Type.Optional(text),
   ...userFields.properties,
   requires: Type.Optional(texts),
-  retry: Type.Object({
-    attempts: count,
-    backoff: Type.Union([
-      Type.Literal("constant"),
-      Type.Literal("linear"),
-      Type.Literal("exponential"),
-    ]),
-    delayMs: milliseconds,
-    delayMsMax: milliseconds,
-    jitterPercent: Type.Number(),
-    onExit: Type.Optional(Type.Immutable(Type.Array(Type.Integer()))),
-    withinMs: Type.Optional(milliseconds),
-    memoryPercent: Type.Optional(count),
-  }),
+  retry: retryPolicy,
   grownAfter: Type.Optional(count),
   concurrency: Type.Optional(
     Type.Object({

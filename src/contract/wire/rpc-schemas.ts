@@ -14,6 +14,7 @@ import {
   userFields,
 } from "../records/spec-schemas.ts";
 import { ballot, spec, taskRecord } from "../records/task-schemas.ts";
+import { retryPolicy } from "../records/task-spec-schema.ts";
 import { accessToken } from "../records/token-schema.ts";
 import { listOf } from "../schema/list-of.ts";
 import { registerReply, registerRequest } from "./register-schemas.ts";
@@ -45,6 +46,7 @@ const checkContext = Type.Object({
   deferred: Type.Optional(texts),
   step: Type.Optional(text),
   within: Type.Optional(texts),
+  retry: Type.Optional(retryPolicy),
 });
 
 const workerKind = Type.Union([Type.Literal("added"), Type.Literal("attached")]);

@@ -3,6 +3,7 @@ import type { Requirements } from "../features.ts";
 import type { ArrayRequest } from "../group/array.ts";
 import type { DependencyRequest } from "../group/dependency.ts";
 import type { FileReference } from "./file-reference.ts";
+import type { RetryPolicy } from "./spec.ts";
 import type { UserFields } from "./user-fields.ts";
 
 /** A submission that has passed schema validation only. Times are in unix milliseconds. */
@@ -48,4 +49,6 @@ export interface CheckContext {
   readonly step?: string;
   /** The workflows that it is a step of, outermost first. */
   readonly within?: readonly string[];
+  /** The policy of the step that runs this workflow, for the steps that have none. */
+  readonly retry?: RetryPolicy;
 }

@@ -64,15 +64,31 @@ export async function planStep(
   };
   const own = creates === undefined ? {} : { creates };
   if (work.kind === "type") {
-    const planned = await planTypeStep(run, inRun, work, (given) => check(given, context));
-    return { ...planned, spec: { ...planned.spec, ...own } };
+    const retry = work.overrides.retry ?? run.context.retry;
+    const inner = { ...context, ...(retry && { retry }) };
+    const planned = await planTypeStep(run, inRun, work, (given) => check(given, inner));
+    const spec = withOuterRetry(run, planned.spec, { ...inRun.target, ...work.overrides });
+    return { ...planned, spec: { ...spec, ...own } };
   }
   // It reads the defaults of its variables from the type when it runs.
   const only = uses ? { declared: uses.variables } : {};
   const given = submissionOf(run, inRun, accepted(only, run.submission.environment), work.type);
   const checked = await check(given, { ...context, step: name });
-  const spec = isSensor(work.type.retry) ? asSensor(checked, work.type.retry) : checked;
+  const spec = isSensor(work.type.retry)
+    ? asSensor(checked, work.type.retry)
+    : withOuterRetry(run, checked, work.type);
   return { ...only, spec: { ...spec, ...own, environment: {}, step: name } };
+}
+
+/** A step of a nested workflow that sets no attempts takes the `retry` of the step above. */
+function withOuterRetry(
+  { context: { retry } }: Run,
+  spec: TaskSpec,
+  own: Partial<Pick<TaskType, "retry" | "forbidsRetries">>,
+): TaskSpec {
+  if (retry === undefined || own.forbidsRetries || (own.retry?.attempts ?? 1) > 1) return spec;
+  const features = retry.memoryPercent === undefined ? [] : [pipelinesFeature];
+  return requiring(withOptionsApplied({ ...spec, retry }), ...features);
 }
 
 async function planTypeStep(

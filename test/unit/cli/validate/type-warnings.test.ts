@@ -131,3 +131,15 @@ test.each([
   expect(validateView(view as unknown as TaskTypeView).valid).toBe(valid);
   expect(warnings(daily(keys))).toHaveLength(problems.length);
 });
+
+test.each([
+  ['timeout = "1m"', /has timeout.*each step of inner.*run_timeout/],
+  ['creates = "/x"', /has creates, which has no effect/],
+  ['outputs = ["x"]', /has outputs, which has no effect/],
+])("a step that runs a workflow gets a warning for %s", (key, warning) => {
+  const loaded = load(`[steps.s]\ntype = "inner"\n${key}`);
+  const inner = { name: "inner", steps: {} };
+  expect(typeWarnings(loaded, [inner])).toEqual([expect.stringMatching(warning)]);
+  expect(typeWarnings(loaded, undefined, [inner])).toHaveLength(1);
+  expect(typeWarnings(loaded, [{ name: "inner" }])).toEqual([]);
+});
