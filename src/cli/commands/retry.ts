@@ -14,6 +14,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags, usage } from "../flags/read-flag.ts";
 import { argumentsBeforeEnd, type Word } from "../flags/read-words.ts";
 import { planLines, type Retried, resumeLine, retrySentence } from "../groups/retry-plan.ts";
+import { skippedBehind } from "../groups/skipped-behind.ts";
 import { shortId } from "../present/short-id.ts";
 import { interruptedExitCode, say } from "../terminal/terminal.ts";
 import { editFlags, readChanges } from "./edit.ts";
@@ -94,6 +95,7 @@ export class Retry extends Command {
       }),
     );
     if (!flags.fresh && !quiet && !json) await sayResumed(client, tasks, dryRun);
+    await saySkipped(client, tasks, args.id, flags);
     await checkUploads(client, tasks[0], flags);
     if (flags.follow) {
       for (const task of tasks) {
@@ -137,6 +139,21 @@ async function retryAll(
   });
   if (!isDryRun && !flags.quiet && !flags.json) sayPlans(tasks, flags);
   return tasks;
+}
+
+async function saySkipped(
+  client: Client,
+  tasks: readonly Retried[],
+  words: readonly string[],
+  flags: GivenFlags<typeof retryFlags>,
+): Promise<void> {
+  if (flags["dry-run"]) return;
+  const filters = words.includes("all") ? flags : undefined;
+  // The retry has been accepted, so a failure here must not fail the command.
+  const line = await skippedBehind(client, tasks, filters).catch(
+    () => "could not look for tasks that stay skipped; see `blanket ps -s SKIPPED`",
+  );
+  if (line !== undefined) say(line);
 }
 
 async function sayResumed(client: Client, tasks: readonly Retried[], isDryRun: boolean) {

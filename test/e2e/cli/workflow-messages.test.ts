@@ -112,3 +112,19 @@ test("a run that timed out at an approval suggests a retry", async () => {
 test("show says that the timeout of a run is that of its steps", async () => {
   expect(await cli.output("show", await cli.submitted("hasty"))).toMatch(/^timeout +1h .*steps/m);
 });
+
+test("retry names the tasks that stay skipped, and its command runs them", async () => {
+  const gate = join(directory, "loaded");
+  const run = (name: string, ...words: string[]) =>
+    cli.blanket("run", "--name", name, "--label", "chain=1", ...words);
+  await run("load", "--", "test", "-e", gate);
+  await run("publish", "--after", "load", "--", "true");
+  await run("announce", "--after", "publish", "--wait", "--", "true");
+  expect((await cli.blanket("retry", "load", "--wait")).err).toMatch(/blanket retry \w{8} \w{8}\n/);
+  writeFileSync(gate, "");
+  const { code, err } = await cli.blanket("retry", "all", "--label", "chain", "-y", "--wait");
+  const advice = "retry all -s SKIPPED --label chain";
+  expect(code).toBe(0);
+  expect(err).toContain(`(publish, announce); to run them: blanket ${advice}\n`);
+  expect((await cli.blanket(...advice.split(" "), "-y", "--wait")).code).toBe(0);
+});
