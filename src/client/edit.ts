@@ -45,7 +45,7 @@ export function editTask(
 
 /** The request body of a retry with changes. */
 export interface RetryChanges extends TaskChanges {
-  /** Steps that run again even if they succeeded, with all steps after them. */
+  /** Steps or members, such as `align/7`, that run again with all that depends on them. */
   readonly from?: readonly string[];
   readonly dryRun?: boolean;
   /** Starts over instead of resuming from checkpoints. */

@@ -24,8 +24,8 @@ const { name: _name, label: _label, ...editableFlags } = editFlags;
 const retryFlags = {
   from: {
     kind: "texts",
-    value: "STEP",
-    summary: "Also repeat this step of a workflow run, and the steps after it; repeatable.",
+    value: "PATH",
+    summary: "Also repeat this step or member, and what depends on it; repeatable.",
   },
   fresh: { kind: "switch", summary: "Start over instead of resuming from checkpoints." },
   "dry-run": { kind: "switch", summary: "Print what would run, and change nothing." },
@@ -48,6 +48,7 @@ export class Retry extends Command {
   static override description = [
     "Submits a copy of each task and prints the new id. `all` selects every ERROR, TIMEDOUT, STOPPED or LOST task that has not been retried yet; with --force, it selects every HELD task instead.",
     "A group keeps its id. An array reruns only the members that did not succeed, unless the retry changes a variable or a file that they use. A workflow run is planned again from its current file, keeps the successful steps that have not changed, and prints its plan on stderr.",
+    "--from takes the paths that `logs` prints, such as build, align/7, sub/step or an index of an array. align/failed names the members that failed under allow_failure.",
     "A task or member that did not succeed resumes from its checkpoint, if it saved one.",
     "The flags of `edit`, such as --memory, -e and -f, change the retry. --name and --label are filters here.",
     heldAdvice,
@@ -133,7 +134,7 @@ async function retryAll(
       return { ...task, steps };
     },
     tell: (task) =>
-      [retrySentence(task, isDryRun), ...(isDryRun ? planLines(task) : [])].join("\n"),
+      [retrySentence(task, isDryRun), ...(isDryRun ? planLines(task, flags.from) : [])].join("\n"),
     // stdout is reserved for the output of the tasks.
     isSilent: follow,
   });
@@ -165,10 +166,10 @@ async function sayResumed(client: Client, tasks: readonly Retried[], isDryRun: b
 
 function sayPlans(
   tasks: readonly Retried[],
-  { force, follow }: GivenFlags<typeof retryFlags>,
+  { force, follow, from }: GivenFlags<typeof retryFlags>,
 ): void {
   for (const task of tasks) {
-    const plan = force ? [] : planLines(task);
+    const plan = force ? [] : planLines(task, from);
     if (follow) say(retrySentence(task, false));
     else if (plan.length > 0 && tasks.length > 1) say(`${shortId(task.id)}:`);
     for (const line of plan) say(line);
@@ -186,6 +187,6 @@ function previewOf(changes: RetryChanges, files: readonly UploadFile[]) {
       .catch(() => undefined);
     if (!planned?.task.group) return;
     const task = { ...planned.task, steps: planned.steps };
-    for (const line of [retrySentence(task, true), ...planLines(task)]) say(line);
+    for (const line of [retrySentence(task, true), ...planLines(task, changes.from)]) say(line);
   };
 }

@@ -97,8 +97,9 @@ const headings = {
 } as const;
 
 /** The steps of a workflow run, with one line for each thing that the retry does with them. */
-export function planLines({ group, steps }: Retried): readonly string[] {
-  if (group?.kind !== "workflow") return [];
+export function planLines(task: Retried, from: readonly string[] = []): readonly string[] {
+  if (task.group?.kind !== "workflow") return [];
+  const steps = task.steps.map((step) => withPaths(step, from));
   const rows = Object.entries(headings)
     .map(([key, heading]) => ({
       heading,
@@ -108,8 +109,8 @@ export function planLines({ group, steps }: Retried): readonly string[] {
   const width = Math.max(...rows.map(({ heading }) => heading.length));
   const lines = [
     ...rows.map(({ heading, those }) => `  ${heading.padEnd(width)}  ${namesOf(those)}`),
-    ...changeLines(steps),
-    ...itemLines(steps),
+    ...changeLines(task.steps),
+    ...itemLines(task.steps),
   ];
   const repeated = steps.filter((step) => step.if === "always" && step.why === "stale");
   if (repeated.length === 0 || !steps.some(({ action }) => action === "keep")) return lines;
@@ -117,6 +118,13 @@ export function planLines({ group, steps }: Retried): readonly string[] {
     ...lines,
     `If ${namesOf(repeated)} has undone what a kept step set up, retry with --from STEP to repeat that step.`,
   ];
+}
+
+/** Names a step by the paths that the user gave, if only those parts of it run again. */
+function withPaths(step: StepRetryView, from: readonly string[]): StepRetryView {
+  const paths = from.filter((path) => path.startsWith(`${step.name}/`));
+  const isPartial = step.why === "requested" && (step.members !== null || step.resumes);
+  return isPartial && paths.length > 0 ? { ...step, name: paths.join(", ") } : step;
 }
 
 function namesOf(steps: readonly StepRetryView[]): string {

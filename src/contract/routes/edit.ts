@@ -128,7 +128,8 @@ export const retryTask = {
 export const RetryFields = Type.Object({
   from: Type.Optional(
     Type.Array(Type.String(), {
-      description: "Steps that run again even if they succeeded, with all steps after them.",
+      description:
+        "Steps or members that run again even if they succeeded, with all that depends on them: `build`, `align/7`, `align/failed`, `sub/step`, or an index of an array.",
       examples: [["build"]],
     }),
   ),

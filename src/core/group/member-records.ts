@@ -1,7 +1,7 @@
 import { withRightsOf } from "../access/rights.ts";
 import { keeperDriverName } from "../driver/names.ts";
 import { assert } from "../errors.ts";
-import { packsFeature } from "../features.ts";
+import { packsFeature, preciseRetriesFeature } from "../features.ts";
 import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
 import { nodeTag, scheduleVariables } from "../schedule/runs.ts";
 import type { Environment } from "../task-type/environment.ts";
@@ -39,7 +39,7 @@ export function memberRecords(
       const place = placeIn(items.get(launch.step), position);
       const spec = launch.packs
         ? packSpec(group, step, launch, offset, place)
-        : memberSpec(group, step, launch, place);
+        : withRepeats(group, launch, offset, memberSpec(group, step, launch, place));
       const seq = launch.seq + offset;
       const id = taskIdOf(hash, { kind: "origin", origin, boot, seq });
       const createdAt = outbox.createdAt + records.length;
@@ -52,6 +52,13 @@ export function memberRecords(
     }
   }
   return records;
+}
+
+/** Hands a nested run the paths that a retry has named inside the run that it replaces. */
+function withRepeats(group: TaskRecord, launch: Launch, offset: number, spec: TaskSpec): TaskSpec {
+  const inner = group.decided.spec.progress?.inner?.[launch.step] ?? [];
+  const repeats = inner.flatMap(([run, path]) => (run === launch.replaces?.[offset] ? path : []));
+  return repeats.length > 0 ? requiring({ ...spec, repeats }, preciseRetriesFeature) : spec;
 }
 
 export interface Place {

@@ -59,6 +59,12 @@ export type Tally = {
 /** Members with an index from `first` to `last` count only from this round on. */
 export type Redone = readonly [first: number, last: number, round: number];
 
+/** A nested run, and a path inside it that the run which continues it must repeat. */
+export type InnerPath = readonly [run: TaskId, path: string];
+
+/** The path that names all steps of a nested run. */
+export const wholeRun = "";
+
 /** A step's question for a person. Times are in Unix milliseconds. */
 export type Approval = {
   readonly question: string;
@@ -130,6 +136,8 @@ export type Progress = {
   readonly redone?: Readonly<Record<string, readonly Redone[]>>;
   /** A blob with the `Renumbering`s of each step, by name. They all come after its `redone`. */
   readonly renumberings?: FileReference;
+  /** By step number: what `retry --from` has named inside the step's nested runs. */
+  readonly inner?: Readonly<Record<string, readonly InnerPath[]>>;
   /** The runs that this nested run continues, oldest first. Their members count as its own. */
   readonly earlier?: readonly TaskId[];
   /** When the round exceeds its `run_timeout`, in Unix milliseconds. */

@@ -2,7 +2,7 @@
 
 import { type ItemChange, keptIndex, renumbered } from "./moves.ts";
 import type { Plan, PlanStep } from "./plan.ts";
-import { type Progress, type Redone, stepCodes, type Tally } from "./progress.ts";
+import { type InnerPath, type Progress, type Redone, stepCodes, type Tally } from "./progress.ts";
 import type { ItemNotes, StepRetryView } from "./view.ts";
 
 const { pending, succeeded, excused, unneeded } = stepCodes;
@@ -18,6 +18,9 @@ export interface StepChange {
   readonly cause?: Cause;
   /** Set if only some must run again, or if they are runs that can keep some of their own steps. */
   readonly redo?: Redo;
+  /** Set if `redo` comes from a path of `retry --from`, in this step or one that it follows. */
+  readonly why?: "requested" | "stale";
+  readonly inner?: readonly InnerPath[];
   /** The positions of its members that failed. */
   readonly later?: readonly number[];
   readonly reasons?: Pick<StepRetryView, "changes" | "isPrecaution"> | undefined;
@@ -92,6 +95,12 @@ export function plannedProgress(
     earlier,
     approvals: carried((was, change) => !isRerun(change) && progress.approvals?.[was]),
     problems: carried((was, change) => !isRerun(change) && progress.problems?.[was]),
+    inner: carried((was, { inner = [] }) => {
+      // A round that was stopped may not have launched the runs that it was asked to.
+      const left = steps[was] === succeeded ? [] : (progress.inner?.[was] ?? []);
+      const all = [...left, ...inner];
+      return all.length > 0 && all;
+    }),
     redone: carried((was, { redo }) => {
       const ranges = redo === undefined || redo.isRenumbering ? [] : redo.ranges;
       const added = ranges.map(([first, last]): Redone => [first, last, round]);
@@ -164,8 +173,9 @@ function membersView({ total, succeeded: kept }: Tally, { redo }: StepChange) {
   return redo ? { total: redo.total, kept: redo.kept, ...redo.notes } : { total, kept };
 }
 
-function whyRun(steps: string, { was = -1, cause, redo }: StepChange): StepRetryView["why"] {
+function whyRun(steps: string, { was = -1, cause, redo, why }: StepChange): StepRetryView["why"] {
   if (cause !== undefined && cause !== "stale") return cause;
+  if (why !== undefined) return why;
   if (redo !== undefined && cause === undefined) return redo.isLost ? "lost" : "changed";
   return isSettled(steps[was]) ? (cause ?? null) : "unfinished";
 }

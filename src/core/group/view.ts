@@ -72,7 +72,7 @@ export interface StepView {
 /** How a retry differs from the task that it repeats. */
 export interface RetryOptions {
   readonly edit?: TaskEdit;
-  /** Steps that run again even if they succeeded, with all steps after them. */
+  /** Steps or members, such as `align/7`, that run again with all that depends on them. */
   readonly from?: readonly string[];
   /** Checkpoints are not passed on. */
   readonly isFresh?: boolean | undefined;

@@ -77,6 +77,8 @@ export const workLimits = {
   stepNameBytesMax: 64,
   /** Steps of a workflow that are arrays. Each has its counts in the run's spec. */
   arrayStepsMax: 50,
+  /** Members and inner steps that one retry names. They are stored in the run's spec. */
+  retryPathsMax: 50,
   /** Workflows inside one another. */
   workflowDepthMax: 5,
   /** Unfinished members of one group. The group's spec lists them. */

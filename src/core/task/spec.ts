@@ -153,6 +153,8 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly workflow?: WorkflowSpec;
   /** Set in a nested run that keeps the successful steps of the run that it replaces. */
   readonly resumes?: true;
+  /** With `resumes`: the paths of `retry --from` that it repeats although they succeeded. */
+  readonly repeats?: readonly string[];
   /** Set once a group has started. */
   readonly progress?: Progress;
   /** The last round that a retry began without the checkpoints of earlier members. */

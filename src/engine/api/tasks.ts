@@ -24,7 +24,6 @@ import type { Cascade } from "../groups/cascade.ts";
 import {
   assertNotContinued,
   assertNotMember,
-  assertSteps,
   isResumable,
   retryGroup,
   type RetryGroupDeps,
@@ -32,6 +31,7 @@ import {
 import { memberViews } from "../groups/member-views.ts";
 import { revisedSpec } from "../groups/replan.ts";
 import { withKeptWork } from "../groups/retry/continuation.ts";
+import { withPathsChecked } from "../groups/retry/from-paths.ts";
 import { showOne, showRenumbered } from "../groups/retry/renumbering.ts";
 import { stepViews, type StepViewsDeps } from "../groups/step-views.ts";
 import type { Health } from "../health/health.ts";
@@ -256,8 +256,8 @@ async function retry(
   assertNotInteractive(deps, found, revised);
   assertSpecSize(revised);
   if (isStrict(deps, spec.type)) await assertDeclared(deps, revised);
-  if (from.length > 0) assertSteps(spec.workflow ? await deps.plans.of(revised) : [], from);
-  const { spec: copy, steps } = await withKeptWork(deps, found, revised, from);
+  const checked = await withPathsChecked(deps, found, revised, from);
+  const { spec: copy, steps } = await withKeptWork(deps, found, checked, from);
   if (options.isDryRun) return { ...presenter.show(found), steps };
   async function resubmit(original: TaskRecord) {
     return { ...presenter.show((await submitter.retry(original, copy, isFresh)).record), steps };

@@ -31,13 +31,14 @@ export async function beginRound(
 /** What a nested run keeps of the run that it replaces. Undefined if it starts from nothing. */
 async function resumed(deps: ContinuationDeps, group: TaskRecord): Promise<Progress | undefined> {
   const { spec, value } = group.decided;
-  const last = await lastStarted(deps, group);
+  const from: string[] = [];
+  const last = await lastStarted(deps, group, from);
   const progress = last?.decided.spec.progress;
   if (last === undefined || progress === undefined) return undefined;
   if (progress.active.length > 0 && !last.forced) return undefined;
   if (!sameData(last.decided.spec.member?.item, spec.member?.item)) return undefined;
   try {
-    return (await continuing(deps, last, progress, { spec, round: value.n })).progress;
+    return (await continuing(deps, last, progress, { spec, from, round: value.n })).progress;
   } catch (error) {
     if (isTemporary(error)) throw error;
     // The step that has the problem reports it when it is due.
@@ -45,16 +46,19 @@ async function resumed(deps: ContinuationDeps, group: TaskRecord): Promise<Progr
   }
 }
 
+/** Adds to `from` what the runs since then were to repeat. */
 async function lastStarted(
   deps: ContinuationDeps,
   { decided, retryOf }: TaskRecord,
+  from: string[],
 ): Promise<TaskRecord | undefined> {
   const { replica } = deps;
+  from.push(...(decided.spec.repeats ?? []));
   if (!decided.spec.resumes || retryOf === undefined || replica.damaged.has(retryOf))
     return undefined;
   const last = await replica.fetch(retryOf).catch(undefinedIf("RECORD_DAMAGED"));
   if (last?.removed) return undefined;
   if (last === undefined || (last.decided.value.phase !== "CLOSED" && !last.forced))
     throw lagging(`the end of the run ${retryOf}`);
-  return last.decided.spec.progress === undefined ? lastStarted(deps, last) : last;
+  return last.decided.spec.progress === undefined ? lastStarted(deps, last, from) : last;
 }

@@ -1,12 +1,10 @@
 import { withChanger } from "../../core/access/caller.ts";
 import { isLimited } from "../../core/access/owner.ts";
 import { sameData } from "../../core/compare.ts";
-import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature } from "../../core/features.ts";
 import { isGang } from "../../core/gang/gang.ts";
 import { countEnds, hasBegun } from "../../core/group/advance.ts";
-import type { Plan } from "../../core/group/plan.ts";
 import { reopened } from "../../core/group/reopen.ts";
 import { retryViews, type StepChange } from "../../core/group/rounds.ts";
 import type { RetryOptions, StepRetryView } from "../../core/group/view.ts";
@@ -26,6 +24,7 @@ import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { propose, type ProposeDeps } from "./propose.ts";
 import { type ReplanDeps, revisedSpec } from "./replan.ts";
+import { repeatAdvice, withPathsChecked } from "./retry/from-paths.ts";
 import { plannedRound, withProgress } from "./retry/renumbering.ts";
 import { stepChanges } from "./step-changes.ts";
 import type { TaskTakeover } from "./task-takeover.ts";
@@ -74,8 +73,8 @@ export async function retryGroup(
     return retryGroup(deps, await takenOver(deps, group), options);
   const { spec, steps, isPlain } = await planRetry(deps, group, options);
   if (ownState(group) === "SUCCESS" && !steps.some(({ action }) => action === "run")) {
-    const again = spec.array ? "submit it again" : "use --from STEP, or submit it again";
-    throw refused(group, `succeeded, so it has nothing to retry; ${again} to repeat it`);
+    const advice = repeatAdvice(await deps.plans.of(decided.spec), decided.spec);
+    throw refused(group, `succeeded, so it has nothing to retry; ${advice}`);
   }
   if (options.isDryRun) return { record: group, steps };
   const next = reopened(group);
@@ -127,10 +126,10 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   const asked = { ...timeless, ...(inherits && { inherits }), ...fresh };
   // Members do not inherit types alone, and storing them would make this a retry with changes.
   const rights = isLimited(options.rights) ? options.rights : undefined;
-  const spec = underRights(deps, await revisedSpec(deps, group, asked, edit), rights);
+  const revised = underRights(deps, await revisedSpec(deps, group, asked, edit), rights);
+  const spec = await withPathsChecked(deps, group, revised, from);
   const { progress: last, ...definition } = spec;
   if (last === undefined) throw refused(group, "has not started");
-  assertSteps(await deps.plans.of(spec), from);
   const progress = countEnds(last, deps.memberStates.snapshot(last));
   const isPlain = from.length === 0 && sameData(spec, timeless);
   if (!isPlain) {
@@ -165,20 +164,6 @@ async function plannedSpec(
   if (isMixed || progress.active.length > 0) return decided.spec;
   const planned = await plannedRound(deps, group, progress, changes, round);
   return requiring(withProgress(spec, planned), pipelinesFeature);
-}
-
-/** @throws FIELD_INVALID */
-export function assertSteps(plan: Plan, from: readonly string[]): void {
-  const names = plan.flatMap(({ name }) => name || []);
-  const unknown = from.find((name) => !names.includes(name));
-  if (unknown === undefined) return;
-  const close = didYouMean(unknown, names);
-  const advice = close === undefined ? "see `blanket show`." : `did you mean ${close}?`;
-  const message =
-    names.length === 0
-      ? "only a workflow run has steps; leave out from."
-      : `the workflow has no step ${JSON.stringify(unknown.slice(0, 80))}; ${advice}`;
-  throw new BlanketError("FIELD_INVALID", message, { field: "from" });
 }
 
 /** The voters wait for this change before they begin the round. Returns whether it was decided. */

@@ -5,7 +5,7 @@ import { indexesOf } from "../../core/group/inline-items.ts";
 import { accepted } from "../../core/group/member-records.ts";
 import { movedIndex } from "../../core/group/moves.ts";
 import { isGroupFile, type Plan, type PlanStep } from "../../core/group/plan.ts";
-import type { Progress } from "../../core/group/progress.ts";
+import { type Progress, wholeRun } from "../../core/group/progress.ts";
 import { type Redo, runsAgain, type StepChange, withStaleSteps } from "../../core/group/rounds.ts";
 import { undated } from "../../core/task/file-reference.ts";
 import { type TaskRecord, withSpec } from "../../core/task/record.ts";
@@ -15,6 +15,7 @@ import type { InputsDeps } from "./inputs.ts";
 import { currentRows, indexOf, type StepOf, successfulRows } from "./member-rows.ts";
 import { allPacks } from "./packs/rows.ts";
 import { readItems } from "./read-items.ts";
+import { asRequested, type Request, requestOf, withRequest } from "./retry/from-paths.ts";
 import { type InputChanges, inputChanges, withChangedFiles } from "./retry/input-changes.ts";
 import { compareItems, passedOn, redoFor } from "./retry/item-changes.ts";
 import { lostOutputs } from "./retry/lost-outputs.ts";
@@ -37,7 +38,7 @@ const laterMax = 100;
 
 interface Next {
   readonly spec: TaskSpec;
-  /** These steps run again anyway. */
+  /** The steps and members with these paths run again anyway. */
   readonly from?: readonly string[];
   /** Outputs on unreachable nodes count as lost. */
   readonly isForced?: boolean;
@@ -91,20 +92,21 @@ async function compareSteps(
     const was = numbers.get(step.name) ?? -1;
     const before = lastPlan[was];
     if (before === undefined) changes.push({ cause: "new" });
-    else if (from.includes(step.name)) changes.push({ was, cause: "requested" });
+    else if (from.includes(step.name) || from.includes(wholeRun))
+      changes.push({ was, cause: "requested" });
     else if (hasChanged(versions, before, step, number)) changes.push({ was, cause: "changed" });
     else if (before.items === undefined && lost.get(number)?.length)
       changes.push({ was, cause: "lost" });
-    else if (before.pack ?? step.pack)
-      changes.push(
-        await packedChange(deps, versions, { group: last, number: was, step: before }, number),
-      );
     else {
       const old = { group: last, number: was, step: before };
-      const followed = changes[step.follows?.[0] ?? -1]?.redo;
-      changes.push(
-        withRedo(deps, progress, old, await redoOf(deps, versions, old, number, followed)),
-      );
+      const request = requestOf(deps.replica, old, from);
+      const followed = changes[step.follows?.[0] ?? -1];
+      const given = { followed: followed?.redo, request };
+      const change =
+        (before.pack ?? step.pack)
+          ? await packedChange(deps, versions, old, number)
+          : withRedo(deps, progress, old, await redoOf(deps, versions, old, number, given));
+      changes.push(asRequested(progress, change, request, followed));
     }
   }
   return changes;
@@ -112,7 +114,7 @@ async function compareSteps(
 
 /**
  * Packs keep their bounds, so a packed step with other items can only run again as a whole. A user
- * has to ask for that, except in a nested run, whose steps `from` cannot name.
+ * has to ask for that, except in a nested run, which compares its steps only when it starts.
  * @throws FIELD_INVALID
  */
 async function packedChange(
@@ -179,7 +181,7 @@ async function redoOf(
   versions: Versions,
   old: StepOf,
   number: number,
-  followed: Redo | undefined,
+  { followed, request }: { followed: Redo | undefined; request: Request | undefined },
 ): Promise<Redo | undefined> {
   const tally = versions.progress.tallies[old.number];
   const total = tally?.total ?? 0;
@@ -193,6 +195,7 @@ async function redoOf(
   const rows = old.step.items === undefined ? [] : successfulRows(deps.replica, old);
   change = withChangedFiles(change, versions.inputs.get(number), total);
   change = withLost(change, versions.lost.get(number), total);
+  change = withRequest(change, request, total);
   const successes = rows.map((row) => indexOf(old, row));
   return change && redoFor(versions.plan[number], change, successes);
 }

@@ -171,6 +171,7 @@ async function copyOf(
     member: _member,
     typeVersion: _version,
     resumes: _resumes,
+    repeats: _repeats,
     startBy: _startBy,
     hours: _hours,
     freshIn: _freshIn,
