@@ -21,11 +21,11 @@ export function createUnstarted(): Unstarted {
   const open = { which: "have not started", named: [] as string[], count: 0 };
   const ended = { which: "ended without running", named: [] as string[], count: 0 };
   return {
-    add({ task, path }) {
+    add({ task, path, columns }) {
       const list = isFinal(task.state) ? ended : open;
       const why = list === ended ? ` [${harmless(statedReason(task) ?? task.state)}]` : "";
       list.count += 1;
-      if (list.count <= namedMax) list.named.push(memberLabel(task, path) + why);
+      if (list.count <= namedMax) list.named.push(memberLabel(task, path, columns) + why);
     },
     report(what, task) {
       for (const { which, named, count } of [ended, open]) {

@@ -1,8 +1,9 @@
 import type { Client } from "../../client/client.ts";
 import { placeOf, type MemberSource } from "../../client/follow/members.ts";
-import type { StepView } from "../../core/group/view.ts";
+import { type Failure, type FailureSource, firstFailures } from "../../core/group/failures.ts";
+import { itemLabel } from "../../core/group/item-label.ts";
 import { itemCodes } from "../../core/pack/pack.ts";
-import { hasFailed, isFinal, taskStates } from "../../core/task/state.ts";
+import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -12,57 +13,49 @@ import { shortId } from "../present/short-id.ts";
 import { fit } from "../present/width.ts";
 import { say } from "../terminal/terminal.ts";
 
-const shownMax = 5;
 const itemColumnsMax = 60;
 const errorColumnsMax = 200;
 /** The summary must not wait long for a node that is unreachable. */
 const errorWaitMs = 2_000;
 
-/** Such as `resize/3 (cat.jpg)`. The item of a range is its index, so it is not repeated. */
-export function memberLabel(task: TaskView, path = placeOf(task)): string {
-  const { item, index } = task;
-  const isTelling = item !== null && item !== String(index);
-  return harmless(path.join("/") + (isTelling ? ` (${fit(item, itemColumnsMax)})` : ""));
+/** Such as `resize/3 (cat.jpg)`. */
+export function memberLabel(
+  task: TaskView,
+  path = placeOf(task),
+  columns?: readonly string[],
+): string {
+  return placeLabel({ path, item: itemLabel(task, columns) });
+}
+
+function placeLabel({ path, item }: Pick<Failure, "path" | "item">): string {
+  return harmless(path.join("/") + (item === null ? "" : ` (${fit(item, itemColumnsMax)})`));
 }
 
 /** One line for each of a group's first failures, then one that counts the rest. */
 export async function failureLines(
-  source: MemberSource,
-  { id, group }: TaskView,
+  client: MemberSource,
+  group: TaskView,
   linesAfter?: (member: TaskView) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
-  if (!group) return [];
-  const query = { parent: id, retried: false, states: taskStates.filter(hasFailed) };
-  const first = await source.tasks({ ...query, limit: shownMax });
-  const steps = group.kind === "workflow" ? await source.steps(id) : [];
-  const allowed = new Set<string | null>(
-    steps.flatMap((step) => (step.allowFailure ? step.name : [])),
-  );
-  const described = first
-    .toSorted((a, b) => (a.step === b.step ? (a.index ?? 0) - (b.index ?? 0) : 0))
-    .map(async (task) => {
-      const note = allowed.has(task.step) ? " (allowed to fail)" : "";
-      const line = `${memberLabel(task)}: ${taskSentence(task, Date.now())}${note}`;
-      return [line].concat((await linesAfter?.(task)) ?? []);
-    });
-  const lines = [...unlaunchedFailures(steps), ...(await Promise.all(described)).flat()];
-  const more = first.length < shownMax ? 0 : (await source.countTasks(query)) - shownMax;
-  if (more > 0) {
-    lines.push(
-      `and ${countText(more)} more${group.pack ? " packs" : ""}: blanket ps --group ${shortId(id)} -s failed`,
-    );
-  }
-  const cause = first.find(({ step }) => !allowed.has(step));
+  const source: FailureSource = {
+    steps: (id) => client.steps(id),
+    members: (query) => client.tasks({ ...query, retried: false }),
+  };
+  const { first, more } = await firstFailures(source, group, true);
+  const described = first.map(async (failure) => {
+    const { task, reason, isAllowed } = failure;
+    const end = task
+      ? taskSentence(task, Date.now())
+      : harmless(reason ?? "failed before it started");
+    const line = `${placeLabel(failure)}: ${end}${isAllowed ? " (allowed to fail)" : ""}`;
+    return [line].concat((task && (await linesAfter?.(task))) ?? []);
+  });
+  const lines = (await Promise.all(described)).flat();
+  if (more > 0)
+    lines.push(`and ${countText(more)} more: blanket ps --group ${shortId(group.id)} -s failed`);
+  const cause = first.find(({ task, isAllowed }) => task && !isAllowed)?.task;
   const hint = cause && failureHint(cause);
   return hint === undefined ? lines : [...lines, `${hint}.`];
-}
-
-/** A step can fail without a task, for example if its file of items is invalid. */
-function unlaunchedFailures(steps: readonly StepView[]): readonly string[] {
-  return steps
-    .filter(({ state, task, counts }) => hasFailed(state) && task === null && !counts?.failed)
-    .slice(0, shownMax)
-    .map(({ name, reason }) => harmless(`${name}: ${reason ?? "failed before it started"}`));
 }
 
 /** Returns undefined unless the group timed out, or ended with failed or cancelled members. */

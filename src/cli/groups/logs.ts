@@ -100,10 +100,10 @@ async function* itemLines(leaf: Leaf, options: GroupLogOptions): AsyncGenerator<
   }
 }
 
-function header({ task, path }: Leaf): string {
+function header({ task, path, columns }: Leaf): string {
   const isFailure = isFinal(task.state) && task.state !== "SUCCESS";
   const end = isFailure ? `, ${harmless(taskDetail(task, Date.now())) || task.state}` : "";
-  return `==> ${memberLabel(task, path)}: ${shortId(task.id)}${end} <==`;
+  return `==> ${memberLabel(task, path, columns)}: ${shortId(task.id)}${end} <==`;
 }
 
 function printAsJson(client: Client, leaf: Leaf, options: GroupLogOptions): Promise<void> {

@@ -30,6 +30,8 @@ export interface Walk {
 export interface Leaf {
   readonly task: TaskView;
   readonly path: readonly string[];
+  /** The `columns` of its group. */
+  readonly columns?: readonly string[] | undefined;
   /** It is followed together with the other ranks of its gang. */
   readonly isRank?: true;
   /** Set for an item of a pack, whose output is a part of the log of `task`. */
@@ -52,7 +54,7 @@ export async function* leavesOf(
     const path = [...above, ...placeOf(task)];
     if (task.group)
       yield* leavesOf(source, task, { ...walk, filter: { ...walk.filter, step: undefined } }, path);
-    else yield { task, path };
+    else yield { task, path, columns: group.group?.columns };
   }
 }
 

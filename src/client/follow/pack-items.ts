@@ -2,15 +2,10 @@ import { text as readText } from "node:stream/consumers";
 
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { holeText } from "../../core/log/hole.ts";
+import { itemView } from "../../core/pack/item-view.ts";
 import { decodeCodes, itemCodes } from "../../core/pack/pack.ts";
-import {
-  type ItemRun,
-  parseReport,
-  type ReportedItem,
-  reportName,
-} from "../../core/pack/report.ts";
+import { type ItemRun, parseReport, reportName } from "../../core/pack/report.ts";
 import { stateOfCode } from "../../core/pack/states.ts";
-import { causeOf } from "../../core/task/causes.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -69,6 +64,7 @@ async function ownItems(
       const item = report.get(offset);
       if (item === undefined) throw missingReport(task.id, offsets.length);
       return {
+        ...leaf,
         task: itemView(task, item, stateOf(task, codes.charAt(offset), item.run)),
         path: [...path.slice(0, -1), String(item.index)],
         async output() {
@@ -108,29 +104,6 @@ async function wholeLog(client: OutputSource, id: string): Promise<readonly Outp
 function stateOf(pack: TaskView, code: string, run: ItemRun | undefined): TaskState {
   if (isFinal(pack.state)) return stateOfCode(code) ?? "SKIPPED";
   return run === undefined ? "WAITING" : (stateOfCode(run.code ?? "") ?? "RUNNING");
-}
-
-function itemView(
-  { pack: _pack, ...task }: TaskView,
-  { index, text, run }: ReportedItem,
-  state: TaskState,
-): TaskView {
-  const own: Partial<ItemRun> = stateOfCode(run?.code ?? "") === state ? { ...run } : {};
-  const isOfPack = own.code === undefined && state !== "SKIPPED";
-  const reason = isOfPack ? task.reason : own.reason;
-  const cause = causeOf(isOfPack ? task : { ...own, state });
-  return {
-    ...task,
-    index,
-    item: text,
-    state,
-    reason: reason ?? null,
-    cause: reason ? cause : null,
-    exitCode: state === "SUCCESS" ? 0 : (own.exitCode ?? null),
-    signal: own.signal ?? null,
-    result: own.result ?? null,
-    ...(run ? { attempt: run.attempt } : { attempt: 0, startedAt: null }),
-  };
 }
 
 /** The item's part of the pack's log. */

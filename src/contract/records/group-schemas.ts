@@ -107,6 +107,7 @@ const tally = Type.Object({
   cancelled: count,
   skipped: Type.Optional(count),
   later: Type.Optional(listOf(count)),
+  columns: Type.Optional(listOf(text)),
   packs: Type.Optional(
     Type.Object({
       active: Type.Record(text, count),

@@ -41,6 +41,11 @@ export const groupProperties = {
         maxParallel: maybeInteger("How many members may run at once."),
         maxFailures: maybeInteger("After how many failures no further member starts."),
         pack,
+        columns: Type.Optional(
+          Type.Array(Type.String(), {
+            description: "The variables that tell apart members with the same `item`.",
+          }),
+        ),
         gang: Type.Union(
           [
             Type.Object({

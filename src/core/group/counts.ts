@@ -21,10 +21,12 @@ export function groupView(spec: TaskSpec, isOver: boolean, seen: StateOf): Group
   const unstarted = { total, ...none, [isOver ? "skipped" : "waiting"]: total };
   const counts =
     progress && (array ? arrayCounts(progress, 0, stateOf) : stepCounts(progress, stateOf));
+  const columns = Object.values(progress?.tallies ?? {}).flatMap((tally) => tally.columns ?? []);
   return {
     kind: array === undefined ? "workflow" : "array",
     ...(counts ?? unstarted),
     ...limitsView(spec),
+    ...(columns.length > 0 && { columns: [...new Set(columns)] }),
     gang: gangView(spec),
   };
 }

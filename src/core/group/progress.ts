@@ -54,6 +54,8 @@ export type Tally = {
   /** The positions that come after all others, because they have failed before. Ascending. */
   readonly later?: readonly number[];
   readonly packs?: PackTally;
+  /** In a table whose first column repeats: the further columns that tell its rows apart. */
+  readonly columns?: readonly string[];
 };
 
 /** Members with an index from `first` to `last` count only from this round on. */

@@ -22,6 +22,8 @@ export interface GroupView extends GroupCounts {
   readonly maxFailures: number | null;
   /** Set if the array is packed. Its counts are still by item. */
   readonly pack?: PackSize;
+  /** The variables that tell apart members with the same item, in any of its arrays. */
+  readonly columns?: readonly string[];
   /** Set if the array is a gang. `hosts` is by rank, and is empty until its latest try starts. */
   readonly gang: { readonly tries: number; readonly hosts: readonly string[] } | null;
 }

@@ -1,5 +1,6 @@
 // The two files through which a node talks to the runner of a pack. @see docs/protocol.md#packs
 
+import { isTable } from "../input/is-table.ts";
 import type { Outcome } from "../register/value.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { outcomeCause } from "../task/causes.ts";
@@ -16,6 +17,8 @@ export interface ManifestItem {
   readonly offset: number;
   readonly index: number;
   readonly text: string;
+  /** The masked cells of `Tally.columns`. */
+  readonly row?: Environment;
   /** Set if it differs from the pack's. */
   readonly argv?: readonly string[];
   readonly variables?: Environment;
@@ -39,7 +42,10 @@ export interface Manifest {
 export type ItemDetails = Pick<Outcome, "exitCode" | "signal" | "reason" | "result">;
 
 /** The report's first line: the items to run. One whose text is its index is only that number. */
-export type HeadLine = readonly (number | readonly [index: number, text: string])[];
+export type HeadLine = readonly (
+  | number
+  | readonly [index: number, text: string, row?: Environment]
+)[];
 /** A start is a line with the item's offset. Its end has the number of bytes that it logged. */
 export type EndLine = readonly [
   code: string,
@@ -64,6 +70,7 @@ export interface ItemRun extends ItemDetails {
 export interface ReportedItem {
   readonly index: number;
   readonly text: string;
+  readonly row?: Environment;
   /** Absent if it has not started. */
   run?: ItemRun;
 }
@@ -105,9 +112,13 @@ function readHead(head: unknown, codes: string): Map<number, ReportedItem> {
   const report = new Map<number, ReportedItem>();
   if (!Array.isArray(head)) return report;
   for (const [place, offset] of offsets.entries()) {
-    const [index, text = String(index)]: unknown[] = [head[place]].flat();
+    const [index, text = String(index), row]: unknown[] = [head[place]].flat();
     if (!Number.isSafeInteger(index) || typeof text !== "string") return new Map();
-    report.set(offset, { index: Number(index), text });
+    report.set(offset, {
+      index: Number(index),
+      text,
+      ...(isTable(row) && { row: row as Environment }),
+    });
   }
   return report;
 }

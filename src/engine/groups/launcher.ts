@@ -1,5 +1,6 @@
 import { canonicalBytes } from "../../core/canonical.ts";
 import { failStep, withCode } from "../../core/group/advance.ts";
+import { withColumns } from "../../core/group/item-label.ts";
 import {
   type Fate,
   type Opening,
@@ -91,6 +92,8 @@ export async function planLaunches(
       else {
         if (ready.items !== undefined) prepared.set(opening.step, ready);
         await (step.pack ? fillPacks : fill)(deps, draft, { of, ready, plan, start }, opening);
+        if (start.steps[opening.step] === stepCodes.pending)
+          draft.progress = withColumns(draft.progress, opening.step, ready.items);
       }
     } catch (error) {
       // Other steps go on while this one waits for its data.

@@ -40,7 +40,12 @@ const secrets = manifest.masked.flatMap((name) => shared[name] || []).flatMap(fo
 const directories = createDirectories(process.cwd(), manifest, secrets);
 const runner = createItemRunner(await import("koffi"), manifest, shared, secrets);
 const report = openSync(reportName, "ax");
-note(manifest.items.map(({ index, text }) => (text === String(index) ? index : [index, text])));
+note(
+  manifest.items.map(({ index, text, row }) => {
+    if (row) return [index, text, row];
+    return text === String(index) ? index : [index, text];
+  }),
+);
 const isSuccess = await runAll();
 directories.close();
 process.exit(isSuccess ? 0 : 1);

@@ -4,6 +4,7 @@ import type { Membership } from "../../../core/group/progress.ts";
 import { hexOf } from "../../../core/ids.ts";
 import { decodeCodes, itemCodes, type Pack } from "../../../core/pack/pack.ts";
 import { type Manifest, type ManifestItem, shieldPrefix } from "../../../core/pack/report.ts";
+import { maskValue } from "../../../core/task-type/mask.ts";
 import type { TaskSpec } from "../../../core/task/spec.ts";
 import type { RunRequest } from "../../../ports/runner.ts";
 import { errorMessage } from "../../base/session.ts";
@@ -92,7 +93,9 @@ function planItem(
     environment: memberEnvironment(group.decided.spec, step, spec.inherited, { index, item }),
     ...(spec.member && { member: { ...spec.member, index, item: item.text } }),
   });
-  const own = { offset, index, text: item.text };
+  const { columns } = group.decided.spec.progress?.tallies[source.number] ?? {};
+  const cells = columns?.map((name) => [name, maskValue(name, item.variables[name] ?? "")]);
+  const own = { offset, index, text: item.text, ...(cells && { row: Object.fromEntries(cells) }) };
   if (problem !== undefined) return { ...own, problem };
   const { BLANKET_ITEM: _item, BLANKET_INDEX: _index, ...others } = merged;
   const changed = Object.entries(others).filter(
