@@ -27,6 +27,7 @@ export interface VirtualMember extends Pick<
   | "capacity"
   | "channels"
   | "courier"
+  | "publish"
   | "drivers"
   | "borrowing"
   | "fairShare"
@@ -125,6 +126,7 @@ export async function startVirtualCluster<Name extends string>(
           capacity: members[name].capacity,
           channels: members[name].channels,
           courier: members[name].courier,
+          publish: members[name].publish,
           drivers: members[name].drivers,
           borrowing: members[name].borrowing,
           fairShare: members[name].fairShare,

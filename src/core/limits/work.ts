@@ -39,6 +39,8 @@ export const workLimits = {
   summaryListedMax: 10,
   /** A title, a reason or a delivery error. */
   messageLineCharactersMax: 200,
+  /** The item of a failed member. Five of them must leave room for the log in a chat message. */
+  messageItemCharactersMax: 100,
   /** The end of the log in a message, and in one whose rule has the event `output`. */
   messageLogCharactersMax: 2_500,
   messageOutputCharactersMax: 25_000,

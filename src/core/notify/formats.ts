@@ -24,8 +24,20 @@ export function messageText(message: Message): string {
   );
   const more = count - messages.length;
   if (listed.length > 0 && more > 0) listed.push(`and ${more} more`);
-  const parts = [fields.join("\n"), listed.join("\n"), log.trimEnd()];
+  const parts = [fields.join("\n"), listed.join("\n"), failedText(message), log.trimEnd()];
   return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
+}
+
+function failedText({ failed = [], moreFailed = 0, log }: Message): string {
+  const lines = failed.map(({ path, item, node, exitCode, reason, state }) => {
+    const code = exitCode ? `exit code ${exitCode}` : null;
+    const why = [...new Set([code, reason])].filter(Boolean).join(": ") || state;
+    return `${path}${item ? ` (${item})` : ""}${node ? ` on ${node}` : ""}: ${why}`;
+  });
+  if (moreFailed > 0) lines.push(`and ${moreFailed} more`);
+  const logged = failed.find(({ node }) => node !== null);
+  if (logged && log) lines.push("", `The log of ${logged.path} ends with:`);
+  return lines.join("\n");
 }
 
 /** Every variable is always set, so that a type may require it. */

@@ -1,3 +1,5 @@
+import { describeCounts, withoutCounts } from "../group/counts.ts";
+import type { Failure } from "../group/failures.ts";
 import { limits } from "../limits.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { importedCommand } from "../schedule/imported.ts";
@@ -33,12 +35,22 @@ export interface Message {
   readonly command?: string;
   /** For a failure or a recovery: the failures in a row, if they are counted. */
   readonly failures?: number;
+  /** For a failed group: its first failures, and the number of further ones. */
+  readonly failed?: readonly FailedMember[];
+  readonly moreFailed?: number;
+  /** For a failed group, that of the first in `failed` that has a node. */
   readonly log?: string;
   /** For `missed`, the number of ticks. For `summary`, the number of messages. */
   readonly count?: number;
   /** For `summary`: the number of messages of each event, and the first few of them. */
   readonly events?: Readonly<Record<string, number>>;
   readonly messages?: readonly Message[];
+}
+
+interface FailedMember extends Pick<TaskView, "item" | "state" | "exitCode" | "reason" | "node"> {
+  /** Such as `align/7`. */
+  readonly path: string;
+  readonly task: string | null;
 }
 
 const verbs: Readonly<Record<NotifyEvent, string>> = {
@@ -55,7 +67,7 @@ const verbs: Readonly<Record<NotifyEvent, string>> = {
 /** How long the latest attempt ran, or has been running. Undefined if it has not started. */
 export function attemptDurationMs(record: TaskRecord, now: number): number | undefined {
   const { n } = record.decided.value;
-  const startedAt = record.started[n]?.at;
+  const startedAt = record.started[n]?.at ?? record.decided.spec.progress?.startedAt;
   return startedAt && Math.max(0, (finishedAt(record) || (record.ended[n]?.at ?? now)) - startedAt);
 }
 
@@ -67,7 +79,7 @@ export function taskMessage(
   failures = 0,
 ): Message {
   const { name, type, schedule, scheduledAt, state, exitCode, node, attempt } = task;
-  const given = statedReason(task) ?? reasonOf(task);
+  const given = workflowReason(task) ?? statedReason(task) ?? reasonOf(task);
   const reason = given && oneLine(given, limits.messageLineCharactersMax);
   const isExplained = reason && ["failure", "lost", "approval"].includes(notice.event);
   const command = importedCommand({ labels: task.labels, environment: task.defaultEnv });
@@ -90,6 +102,28 @@ export function taskMessage(
     duration: durationMs === undefined ? null : durationMs / 1_000,
     ...(command !== undefined && { command: oneLine(command, 1_000) }),
     ...(failures > 0 && { failures }),
+  };
+}
+
+/** Bare counts would read like those of samples. */
+function workflowReason({ group, reason }: TaskView): string | undefined {
+  if (group?.kind !== "workflow") return undefined;
+  const why = withoutCounts(reason, group);
+  if (why === reason) return undefined;
+  const steps = `${group.total} ${group.total === 1 ? "step" : "steps"}: ${describeCounts(group)}`;
+  return why === "" ? steps : `${why} (${steps})`;
+}
+
+export function failedMember({ path, item, state, reason, task }: Failure): FailedMember {
+  const why = statedReason({ reason }) ?? (task && reasonOf(task)) ?? reason;
+  return {
+    path: oneLine(path.join("/"), limits.messageLineCharactersMax),
+    item: item && oneLine(item, limits.messageItemCharactersMax),
+    task: task?.id ?? null,
+    state,
+    exitCode: task?.exitCode ?? null,
+    reason: why && oneLine(why, limits.messageLineCharactersMax),
+    node: task?.node ?? null,
   };
 }
 

@@ -28,4 +28,6 @@ export interface QueueOutcome {
   readonly reason: string | null;
   readonly node: string | null;
   readonly ended_at: string;
+  /** For a failed group: as in a message, but with `exit_code`. */
+  readonly failed?: readonly object[] | null;
 }

@@ -40,7 +40,7 @@ async function collectPack(deps: CollectDeps, run: EndedRun, { items }: Pack): P
 }
 
 export async function readReport(
-  { files }: EnginePorts,
+  { files }: { readonly files: Pick<EnginePorts["files"], "open"> },
   { record, attempt }: Pick<EndedRun, "record" | "attempt">,
   items: string,
 ): Promise<Report> {

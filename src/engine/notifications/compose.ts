@@ -4,6 +4,7 @@ import { limits } from "../../core/limits.ts";
 import {
   alarmMessage,
   attemptDurationMs,
+  failedMember,
   type Message,
   missedMessage,
   summaryMessage,
@@ -13,14 +14,11 @@ import {
 import { type Notice, summaryId } from "../../core/notify/notices.ts";
 import type { SeriesFacts } from "../../core/notify/series.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
-import type { TaskPresenter } from "../query/task-view.ts";
+import { type CausesDeps, causesOf, firstLogEnd, isFailedGroup } from "./causes.ts";
 
-export interface ComposeDeps {
-  readonly ports: EnginePorts;
-  readonly presenter: TaskPresenter;
+export interface ComposeDeps extends CausesDeps {
   readonly copies: Copies;
 }
 
@@ -39,6 +37,7 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
   const [only] = batch;
   if (only !== undefined && batch.length === 1) {
     const message = messageOf(deps, only);
+    if (isFailedGroup(only.record, only.notice)) return withCauses(deps, message, only.record);
     return typeof message.node === "string"
       ? withLog(message, await logEnd(deps, only.record), logCharactersMax(only.record))
       : message;
@@ -74,6 +73,22 @@ function messageOf(
   );
 }
 
+/** The message is sent even if its causes cannot be read, and then says so. */
+async function withCauses(deps: ComposeDeps, message: Message, group: TaskRecord) {
+  try {
+    const { first, more } = await causesOf(deps, group);
+    const max = logCharactersMax(group);
+    const log = await firstLogEnd(deps, first, 4 * max).catch(missingLog);
+    return withLog({ ...message, failed: first.map(failedMember), moreFailed: more }, log, max);
+  } catch (error) {
+    return withLog(message, `[the failures are not available: ${errorMessage(error)}]`);
+  }
+}
+
+function missingLog(error: unknown): string {
+  return `[the log is not available: ${errorMessage(error)}]`;
+}
+
 function logCharactersMax({ decided }: TaskRecord): number {
   const isWhole = decided.spec.notify?.on.includes("output") === true;
   return isWhole ? limits.messageOutputCharactersMax : limits.messageLogCharactersMax;
@@ -82,7 +97,5 @@ function logCharactersMax({ decided }: TaskRecord): number {
 /** A missing log must not delay the message. */
 export function logEnd({ copies }: ComposeDeps, record: TaskRecord): Promise<string> {
   // No character has more bytes than this, so a log that was cut here is also marked as cut.
-  return copies
-    .logEnd(record, 4 * logCharactersMax(record))
-    .catch((error: unknown) => `[the log is not available: ${errorMessage(error)}]`);
+  return copies.logEnd(record, 4 * logCharactersMax(record)).catch(missingLog);
 }

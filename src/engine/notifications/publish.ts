@@ -1,15 +1,17 @@
-import { taskMessage } from "../../core/notify/message.ts";
+import { failedMember, taskMessage } from "../../core/notify/message.ts";
 import { messageIdOf, type QueueOutcome } from "../../core/plugin/queue.ts";
+import { causesOf, isFailedGroup } from "./causes.ts";
 import type { ComposeDeps, Owed } from "./compose.ts";
 
 /** Sends outcomes to the queue plug-in that submitted their tasks. @throws if it did not confirm */
 export async function publishOutcomes(
-  { ports, presenter }: ComposeDeps,
+  deps: ComposeDeps,
   channel: string,
   batch: readonly Owed[],
 ): Promise<void> {
+  const { ports, presenter } = deps;
   if (ports.publish === undefined) throw new Error(`this node does not have ${channel}`);
-  const outcomes = batch.map(({ id, record, notice }): QueueOutcome => {
+  const outcomes = batch.map(async ({ id, record, notice }): Promise<QueueOutcome> => {
     const task = presenter.show(record);
     const { reason = null, at } = taskMessage(id, notice, task, undefined);
     return {
@@ -20,7 +22,15 @@ export async function publishOutcomes(
       reason,
       node: task.node,
       ended_at: at,
+      ...(isFailedGroup(record, notice) && { failed: await failedIn(deps, record) }),
     };
   });
-  await ports.publish(channel, outcomes);
+  await ports.publish(channel, await Promise.all(outcomes));
+}
+
+/** Null if they cannot be read, which must not hold up the queue. */
+async function failedIn(deps: ComposeDeps, group: Owed["record"]) {
+  const causes = await causesOf(deps, group).catch(() => null);
+  const failed = causes?.first.map(failedMember);
+  return failed?.map(({ exitCode, ...rest }) => ({ ...rest, exit_code: exitCode })) ?? null;
 }

@@ -10,18 +10,12 @@ import {
   type SeriesPolicy,
 } from "../../core/notify/series.ts";
 import { finishedAt } from "../../core/task/leaves-at.ts";
-import type { EngineOptions } from "../base/ports.ts";
-import type { Members } from "../membership/members.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import { readRecords } from "../replica/read-records.ts";
-import type { Replica } from "../replica/replica.ts";
 import type { RunHistory } from "../schedules/run-history.ts";
 import { type ComposeDeps, logEnd, type Owed } from "./compose.ts";
 
 export interface VerdictDeps extends ComposeDeps {
-  readonly options: EngineOptions;
-  readonly replica: Replica;
-  readonly members: Members;
   readonly noticeIndex: NoticeIndex;
   readonly runHistory: RunHistory;
 }

@@ -100,6 +100,36 @@ test("a type's failure reaches every kind of channel", async () => {
   expect((await cli.blanket("show", id)).out).toContain("failure to mail: delivered by rabbit");
 });
 
+test.for([[[]], [["--pack", "3"]]])(
+  "a failed array names its row, with that row's log %j",
+  async ([flags]) => {
+    const sheet = join(directory, "sheet.csv");
+    writeFileSync(sheet, "sample,lane\nA,1\nA,2\nB,1\n");
+    const command = 'test "$lane" = 1 || { echo disk full >&2; exit 3; }; echo fine >&2';
+    const { out } = await cli.blanket(
+      "run",
+      "--each",
+      sheet,
+      ...flags,
+      "--notify",
+      "ops",
+      "--json",
+      "--",
+      command,
+    );
+    const { id } = JSON.parse(out);
+    await delivered(id, 1);
+    expect(bodiesFor(id)).toMatchObject([
+      {
+        failed: [{ path: "2", item: "A, lane=2", exitCode: 3 }],
+        moreFailed: 0,
+        log: "disk full\n",
+      },
+    ]);
+    expect((await cli.blanket("logs", id)).err).toContain("==> 2 (A, lane=2)");
+  },
+);
+
 test("notify test works through a node without the channel, and reports the real error", async () => {
   const viaOtter = createCli(otter.url);
   expect(await viaOtter.blanket("notify", "test", "mail")).toMatchObject({ code: 0 });

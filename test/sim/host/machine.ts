@@ -134,6 +134,7 @@ export interface MachineOptions {
   readonly retention?: NodeRetention;
   readonly channels?: Readonly<Record<string, ChannelConfig>>;
   readonly courier?: Courier;
+  readonly publish?: (channel: string, outcomes: readonly object[]) => Promise<void>;
   /** Opens the configured drivers, at each start of the daemon. */
   readonly drivers?: ((clock: Clock, runner: Runner) => readonly Driver[]) | undefined;
   readonly transfers?: Transfers | undefined;
@@ -203,6 +204,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       clock: clock.of(process),
       random,
       calendar: createSimCalendar(machine.hasOtherZoneData),
+      publish: options.publish,
       courier: options.courier ?? { send: () => Promise.resolve() },
       cipher: {
         ...createNodeCipher({ random }, () => knownSecrets(keyring.read())),
