@@ -115,7 +115,19 @@ groups:
           summary: "{{ $labels.instance }} responds slowly."
           description: "Give it fewer slots, or more CPU."
 
-      # The series appears with the first failure, which increase() alone would miss.
+      # These series appear with the first failure, which increase() alone would miss.
+      - alert: BlanketDeliveriesFailed
+        expr: |
+          sum by (job, hook) (
+            increase(blanket_hook_deliveries_total{outcome="failed"}[1h]) > 0
+            or (blanket_hook_deliveries_total{outcome="failed"} unless blanket_hook_deliveries_total offset 1h)
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: "A delivery to the hook {{ $labels.hook }} started no task."
+          description: "See `blanket ls hooks`, fix the cause, and deliver it again."
+
       - alert: BlanketNotificationsLost
         expr: |
           sum by (job, channel) (

@@ -145,6 +145,10 @@ export const limits = {
   hookNameBytesMax: 64,
   /** A delivery stays in memory until it is verified. Six fit `incompleteBodiesBytesMax`. */
   hookBodyBytesMax: 5 * 1024 * 1024,
+  /** A value up to this size is never cut, because it may be an id, a path or a URL. */
+  hookValueBytesMin: 256,
+  /** `doctor` reports a failed delivery for this long, so that one on a Friday is seen. */
+  failedDeliveryShownMs: 3 * 86_400_000,
   /** For one hook on one node. It slows a sender that loops, and lets a burst of pushes in. */
   hookTasksPerMinuteMax: 600,
   /** The tolerance for a signed timestamp, as in the libraries of Standard Webhooks. */

@@ -101,7 +101,7 @@ export function createNodeServices(
     statsHistory: lifecycle.add(createStatsHistory(ports.clock)),
     secrets,
     appliedHooks: createAppliedHooks({ types, named, secrets }),
-    deliveryLog: createDeliveryLog(ports.clock, options.name),
+    deliveryLog: createDeliveryLog(ports, options.name),
     trie,
     gone,
     cleanupIndex: lifecycle.add(createCleanupIndex({ hash: ports.hash, replica, gone })),

@@ -26,6 +26,10 @@ export const counters = {
     help: "Messages that this node delivered, tried to send with an error, or gave up as failed.",
     labelNames: ["channel", "result"],
   },
+  hook_deliveries_total: {
+    help: "Deliveries to this node's webhooks. A failed one was verified, but started no task.",
+    labelNames: ["hook", "outcome"],
+  },
   store_batches_total: { help: "Synced batches written to the store.", labelNames: [] },
   store_failures_total: { help: "Times the store failed and was closed.", labelNames: [] },
   records_conflicting_total: {

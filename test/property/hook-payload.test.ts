@@ -1,6 +1,6 @@
 /**
  * Goal: a hook reads exactly the value that was sent, or says why it does not.
- * Method: random values under random keys, as JSON and as a form, and payloads that lack them.
+ * Method: random values under random keys, as JSON and as forms, and payloads that lack them.
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -21,19 +21,28 @@ const scalar = fc.oneof(
 );
 const path = fc.array(fc.oneof(text, fc.constantFrom(1, "__proto__", "length")), { minLength: 1 });
 
+const part = (name: string, value: string) =>
+  `--a.b\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n`;
+const encodings = [
+  (payload: string) => payload,
+  (payload: string) => new URLSearchParams({ payload }).toString(),
+  (payload: string) => `${part("payload", payload)}--a.b--\r\n`,
+];
+
 test("a value arrives as it was written, and matches only itself", () => {
   fc.assert(
-    fc.property(path, scalar, fc.boolean(), (keys, [source, value], isForm) => {
+    fc.property(path, scalar, fc.constantFrom(...encodings), (keys, [source, value], encode) => {
       const payload = keys.reduceRight(
         (inner, key) => (key === 1 ? `[null, ${inner}]` : `{${JSON.stringify(key)}: ${inner}}`),
         source,
       );
-      const body = isForm ? new URLSearchParams({ payload }).toString() : payload;
+      const body = encode(payload);
       const tokens = keys.map((key) => `${key}`.replaceAll("~", "~0").replaceAll("/", "~1"));
       const pointer = `/${tokens.join("/")}`;
       const hook = { match: { [pointer]: ["other", value] }, variables: { A: pointer } };
       expect(read(body, hook)).toEqual({ kind: "task", environment: { A: value }, unset: [] });
       expect(read(body, { match: { [pointer]: [`${value}0`] } }).kind).toBe("ignored");
+      expect(read(body, { matchNot: { [pointer]: [value] } }).kind).toBe("ignored");
     }),
   );
 });
@@ -59,6 +68,9 @@ test.each([
   ['{"a": "\\ud800"}', "ENVIRONMENT_INVALID"],
   ["a=1", "BODY_MALFORMED"],
   ["payload=%ff", "BODY_MALFORMED"],
+  [`${part("payload2", "{}")}--a.b--`, "BODY_MALFORMED"],
+  [`${part("payload", "{}")}${part("payload", "{}")}--a.b--`, "BODY_MALFORMED"],
+  [part("payload", "{}"), "BODY_MALFORMED"],
   ["", "BODY_MALFORMED"],
 ])("%j is refused only if a pointer reads it", (body, code) => {
   expect(() => read(body, { variables: { A: "/a" } })).toThrow(expect.objectContaining({ code }));

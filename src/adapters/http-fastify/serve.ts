@@ -81,7 +81,8 @@ export function serve<const R extends Route>(
     method: route.method,
     url: route.path,
     config: { contract: route },
-    schema: { querystring: route.query ?? noQuery },
+    // The sender of a hook may add a query of its own, and would not deliver again.
+    schema: route.isHook ? {} : { querystring: route.query ?? noQuery },
     handler(request, reply) {
       if (route.refusesAnybody) refuseAnybody(request);
       if (readBody !== undefined) request.body = readBody(request);

@@ -24,6 +24,7 @@ const Delivery = Type.Object(
     at: Type.String({ description: "RFC 3339.", examples: ["2026-01-05T09:30:00.000Z"] }),
     node: Type.String({ description: "The node that received it.", examples: ["rabbit"] }),
     ...DeliveryResult.properties,
+    event: Type.Optional(Type.String({ description: "Equal for the deliveries of one event." })),
   },
   { title: "Delivery" },
 );

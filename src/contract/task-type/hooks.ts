@@ -3,6 +3,7 @@ import Type, { type Static } from "typebox";
 import { inputRulesOf, isPassed } from "../../core/access/restriction.ts";
 import { type Hook, schemes } from "../../core/hook/hook.ts";
 import { isPointer } from "../../core/hook/payload.ts";
+import { isTable } from "../../core/input/is-table.ts";
 import { limits } from "../../core/limits.ts";
 import { secretNameFault } from "../../core/named/secret.ts";
 import { readEnvironment } from "../../core/task-type/environment.ts";
@@ -20,7 +21,9 @@ export const hookTables = Type.Array(
       name: Type.String({ description: "The NAME in POST /hook/NAME. Unique in the cluster." }),
       verify: Type.Enum([...schemes], { description: "How the sender proves who it is." }),
       secret: Type.String({ description: "The name of the secret that the sender also has." }),
-      match: pairs("The value, or a list of values, that each JSON pointer must lead to."),
+      match: pairs(
+        "The value, or a list of values, that each JSON pointer must lead to, or { not = VALUES }.",
+      ),
       variables: pairs("A JSON pointer for each variable that the payload sets."),
     },
     { additionalProperties: false },
@@ -50,20 +53,26 @@ export function readHooks(
     }
     for (const fault of variableFaults(type, document, variables)) noteAt("variables", fault);
     const pointers = variables as Hook["variables"];
-    return { name, verify, secret, match: readMatch(match, noteAt), variables: pointers };
+    return { name, verify, secret, ...readMatch(match, noteAt), variables: pointers };
   });
   return hooks === undefined ? {} : { hooks };
 }
 
-function readMatch(match: Table, note: Note): Hook["match"] {
-  const entries = Object.entries(match).map(([pointer, given]) => {
-    const values = [given].flat();
+function readMatch(table: Table, note: Note): Pick<Hook, "match" | "matchNot"> {
+  const match: Record<string, readonly string[]> = {};
+  const matchNot: Record<string, readonly string[]> = {};
+  for (const [pointer, given] of Object.entries(table)) {
+    const isNot = isTable(given) && Object.keys(given).join() === "not";
+    const values = [isNot ? given["not"] : given].flat();
     if (!isPointer(pointer)) note("match", `the key ${quoted(pointer)} ${pointerRule}.`);
-    if (values.length > 0 && values.every(hasOneSpelling)) return [pointer, values.map(String)];
-    note("match", `${quoted(pointer)} needs a string, an integer, a boolean or a list of them.`);
-    return [pointer, []];
-  });
-  return Object.fromEntries(entries);
+    if (values.length > 0 && values.every(hasOneSpelling)) {
+      (isNot ? matchNot : match)[pointer] = values.map(String);
+    } else {
+      const kinds = "a string, an integer, a boolean or a list of them";
+      note("match", `${quoted(pointer)} needs ${kinds}, alone or in { not = … }.`);
+    }
+  }
+  return { match, ...(Object.keys(matchNot).length > 0 && { matchNot }) };
 }
 
 function hasOneSpelling(value: unknown): boolean {

@@ -154,6 +154,7 @@ const delivery = Type.Object({
   outcome: Type.Enum([...outcomes]),
   task: Type.Union([text, Type.Null()]),
   reason: Type.Union([text, Type.Null()]),
+  event: Type.Optional(text),
 });
 
 const branch = Type.Union([

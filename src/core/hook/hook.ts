@@ -14,6 +14,8 @@ export interface Hook {
   readonly secret: string;
   /** The accepted values, by JSON pointer. */
   readonly match: Readonly<Record<string, readonly string[]>>;
+  /** The values of `{ not = … }` in `match`, by JSON pointer. Absent if there are none. */
+  readonly matchNot?: Hook["match"];
   /** JSON pointers, by variable. */
   readonly variables: Readonly<Record<string, string>>;
 }
@@ -38,6 +40,14 @@ export interface Delivery extends DeliveryResult {
   /** RFC 3339. */
   readonly at: string;
   readonly node: string;
+  /** Equal for the deliveries of one event. Absent if it was rejected, or its node is older. */
+  readonly event?: string;
+}
+
+/** Whether `other` is a delivery of the same event that has made up for a failed one. */
+export function makesUpFor(other: Delivery, { outcome, event }: Delivery): boolean {
+  if (outcome !== "failed" || other.outcome === "failed") return false;
+  return event !== undefined && other.event === event;
 }
 
 export interface HookView extends Pick<Hook, "name" | "verify" | "secret"> {

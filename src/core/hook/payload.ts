@@ -15,8 +15,10 @@ export function readPayload(hook: Hook, { headers, body }: HookRequest): Payload
   if (hook.verify === "github" && isPing(headers, document)) {
     return { kind: "ignored", reason: "GitHub's ping starts no task" };
   }
-  const [conditions, variables] = [Object.entries(hook.match), Object.entries(hook.variables)];
-  if (document === undefined && conditions.length + variables.length > 0) {
+  const conditions = Object.entries(hook.match);
+  const exclusions = Object.entries(hook.matchNot ?? {});
+  const variables = Object.entries(hook.variables);
+  if (document === undefined && conditions.length + exclusions.length + variables.length > 0) {
     const message = `the hook ${hook.name} reads values from the body, which is not JSON; send JSON, or a form whose only field is payload.`;
     throw new BlanketError("BODY_MALFORMED", message);
   }
@@ -25,6 +27,12 @@ export function readPayload(hook: Hook, { headers, body }: HookRequest): Payload
     if (accepted.some((each) => each === value)) continue;
     const wanted = accepted.map((each) => describe(pointer, each)).join(" or ");
     return { kind: "ignored", reason: `${pointer} is ${describe(pointer, value)}, not ${wanted}` };
+  }
+  for (const [pointer, excluded] of exclusions) {
+    const value = valueAt(document, pointer);
+    if (!excluded.some((each) => each === value)) continue;
+    const reason = `${pointer} is ${describe(pointer, value)}, which match excludes`;
+    return { kind: "ignored", reason };
   }
   const entries: [string, string][] = [];
   const unset: string[] = [];
@@ -73,11 +81,26 @@ export function formPayload(body: Uint8Array): string | undefined {
   return orUndefined(() => decodeURIComponent(text.slice(formStart.length).replaceAll("+", " ")));
 }
 
+const payloadPart = /^content-disposition: *form-data;(?:.*;)? *name=("?)payload\1 *(?:;|$)/im;
+
+/** The same for a multipart form (RFC 7578), whose first line has its boundary. */
+function multipartPayload(text: string): string | undefined {
+  const [delimiter] = /^--[^\r\n]{1,70}(?=\r\n)/.exec(text) ?? [];
+  if (delimiter === undefined) return undefined;
+  const [part = "", rest = ""] = text.split(`\r\n${delimiter}`, 2);
+  const headEnd = part.indexOf("\r\n\r\n");
+  const isOnlyPart = headEnd !== -1 && rest.startsWith("--");
+  if (!isOnlyPart || !payloadPart.test(part.slice(0, headEnd))) return undefined;
+  // An attached file may start with a byte order mark.
+  return part.slice(headEnd).trimStart();
+}
+
 /** Undefined if the body is not JSON. */
 function parsePayload(body: Uint8Array): unknown {
   const { text, problem } = decodeText(body);
   if (problem !== undefined) return undefined;
-  return orUndefined(() => JSON.parse(formPayload(body) ?? text, asWritten));
+  const json = formPayload(body) ?? multipartPayload(text) ?? text;
+  return orUndefined(() => JSON.parse(json, asWritten));
 }
 
 /** Keeps numbers and booleans as text, because a double would round an id above 2^53. */

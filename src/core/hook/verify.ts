@@ -35,7 +35,8 @@ const proofHeaders: Readonly<Record<Scheme, string>> = {
 };
 
 /** A reason never quotes the request, which anybody may have sent. */
-export function verifyDelivery(scheme: Scheme, check: Check): Verdict {
+export function verifyDelivery(scheme: Scheme, given: Check): Verdict {
+  const check = scheme === "standard" ? withStandardNames(given) : given;
   const header = proofHeaders[scheme];
   const proof = check.headers[header.toLowerCase()];
   if (!proof) return rejected(`the header ${header} is missing; give the sender the hook's secret`);
@@ -43,6 +44,15 @@ export function verifyDelivery(scheme: Scheme, check: Check): Verdict {
     verifiers[scheme](proof, check) ??
     rejected(`the header ${header} does not match; check that the sender has the hook's secret`)
   );
+}
+
+/** Svix, from which the standard comes, sends the same three headers under its own names. */
+function withStandardNames(check: Check): Check {
+  const { headers } = check;
+  if (headers["webhook-signature"] || !headers["svix-signature"]) return check;
+  const names = ["id", "timestamp", "signature"];
+  const renamed = names.map((name) => [`webhook-${name}`, headers[`svix-${name}`]]);
+  return { ...check, headers: Object.fromEntries(renamed) };
 }
 
 /** Each returns undefined if the proof is wrong. */

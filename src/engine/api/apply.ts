@@ -116,6 +116,12 @@ async function applyType(
   };
 }
 
+function featuresOfHooks({ hooks }: TaskType): readonly string[] {
+  if (hooks === undefined) return [];
+  const hasNot = hooks.some(({ matchNot }) => matchNot);
+  return hasNot ? [hooksFeature, preciseRetriesFeature] : [hooksFeature];
+}
+
 /** An older node would find the file invalid. */
 function featuresOfKeys(type: TaskType): readonly string[] {
   const steps = (type.steps ?? []).flatMap(({ work }) => (work.kind === "inline" ? work.type : []));
@@ -131,7 +137,7 @@ function featuresOfKeys(type: TaskType): readonly string[] {
     ...(type.steps?.some(({ condition, uses }) => condition === "no_failure" || uses)
       ? [preciseRetriesFeature]
       : []),
-    ...(type.hooks ? [hooksFeature] : []),
+    ...featuresOfHooks(type),
     ...(type.schedules?.some(({ definition }) => isAlways(definition)) ? [alwaysFeature] : []),
     ...([type, ...steps].some((each) => (each.tty ?? each.ports) !== undefined)
       ? [streamsFeature]

@@ -2,6 +2,7 @@ import { createRateLimit, type RateLimit } from "../../core/access/rate-limit.ts
 import { assertInputAllowed } from "../../core/access/restriction.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { hooksFeature } from "../../core/features.ts";
+import { fitValues } from "../../core/hook/fit.ts";
 import {
   type Delivery,
   type DeliveryResult,
@@ -44,6 +45,8 @@ interface HookApiDeps extends InputRulesDeps {
 interface HookEvent extends HookRequest {
   readonly hook: AppliedHook;
   readonly key: string | undefined;
+  /** Equal for the deliveries of one event, also without a key. */
+  readonly id: string;
 }
 
 export function createHookApi(deps: HookApiDeps): HookControl {
@@ -74,11 +77,12 @@ export function createHookApi(deps: HookApiDeps): HookControl {
       try {
         event = verify(deps, hook, request);
         const result = (await findEarlier(deps, event)) ?? (await accept(deps, rate, event));
-        deliveryLog.add(name, result);
+        deliveryLog.add(name, result, event.id);
         return result;
       } catch (error) {
         const reason = error instanceof BlanketError ? error.message : "internal error";
-        deliveryLog.add(name, { outcome: event ? "failed" : "rejected", task: null, reason });
+        const outcome = event ? "failed" : "rejected";
+        deliveryLog.add(name, { outcome, task: null, reason }, event?.id);
         throw error;
       }
     },
@@ -108,7 +112,8 @@ function verify(deps: HookApiDeps, hook: AppliedHook, request: HookRequest): Hoo
   if (verdict.kind === "rejected")
     throw new BlanketError("SIGNATURE_INVALID", `${verdict.reason}.`);
   const { identity } = verdict;
-  return { ...request, hook, key: identity && `hook/${hook.name}/${hash(identity)}` };
+  const id = hash(identity ?? request.body);
+  return { ...request, hook, id, key: identity && `hook/${hook.name}/${id}` };
 }
 
 /** Comes before the payload is read, because the hook or its type may have changed since. */
@@ -203,8 +208,31 @@ async function submit(
   const { sha256, sizeBytes } = await deps.submitApi.upload(chunksOf(body));
   const files = [{ path: payloadPath, sha256, sizeBytes }];
   const owner = hookSubmitter(name);
-  const submission = { type, environment, tags: [], files, inherits: settable(rules), owner };
-  return deps.submitApi.submit({ ...submission, ...(key && { key }) }, owner);
+  const submission = { type, tags: [], files, inherits: settable(rules), owner };
+  return submitFitted(environment, (values) =>
+    deps.submitApi.submit({ ...submission, environment: values, ...(key && { key }) }, owner),
+  );
+}
+
+/**
+ * The room for values depends on the type, on whether it has steps, and on how often its command
+ * names them. Only a submission knows all that, so this halves the room until one is accepted.
+ */
+async function submitFitted(
+  whole: Environment,
+  send: (environment: Environment) => Promise<Submitted>,
+): Promise<Submitted> {
+  for (let bytesMax = limits.specBytesMax; ; bytesMax /= 2) {
+    const { environment, notes } = fitValues(whole, bytesMax);
+    try {
+      const submitted = await send(environment);
+      return { ...submitted, warnings: [...notes, ...submitted.warnings] };
+    } catch (error) {
+      const code = error instanceof BlanketError && error.code;
+      const mayBeSize = code === "SPEC_TOO_LARGE" || code === "ENVIRONMENT_INVALID";
+      if (!mayBeSize || bytesMax <= limits.hookValueBytesMin) throw error;
+    }
+  }
 }
 
 async function* chunksOf(body: Uint8Array): AsyncGenerator<Uint8Array> {

@@ -1,6 +1,7 @@
 import type { Finding } from "../../core/health/finding.ts";
-import { describeUnavailable, type HookView } from "../../core/hook/hook.ts";
+import { describeUnavailable, type HookView, makesUpFor } from "../../core/hook/hook.ts";
 import { shortIdDigits } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { ChannelView } from "../../core/notify/view.ts";
 import type { PoolTaskView, PoolView } from "../../core/pool/view.ts";
@@ -169,12 +170,19 @@ export function channelFindings({ name, nodes, pending, error }: ChannelView): r
   return [findingOn("channel", name)("bad", "notify", text)];
 }
 
-export function hookFindings(hooks: readonly HookView[] = []): readonly Finding[] {
-  return hooks.flatMap(({ name, type, problem }) =>
-    problem === null
-      ? []
-      : findingOn("type", type)("bad", "types", describeUnavailable(name, problem)),
-  );
+export function hookFindings(hook: HookView, now: number): readonly Finding[] {
+  const { name, problem, deliveries } = hook;
+  const finding = findingOn("type", hook.type);
+  if (problem !== null) return [finding("bad", "types", describeUnavailable(name, problem))];
+  const lost = deliveries
+    .filter(({ outcome }) => outcome === "failed")
+    .filter(({ at }) => now - Date.parse(at) <= limits.failedDeliveryShownMs)
+    .filter((failed) => !deliveries.some((other) => makesUpFor(other, failed)));
+  if (lost[0] === undefined) return [];
+  const events = new Set(lost.map(({ event, at }) => event ?? at));
+  const why = lost[0].reason?.replace(/\.$/, "");
+  const text = `the hook ${name} started no task for ${counted(events.size, "event")}, which the sender must deliver again: ${why}`;
+  return [finding("warning", "types", text, "blanket ls hooks")];
 }
 
 /** Reports the records that have no quorum. `preview` is that of removing no node. */

@@ -65,7 +65,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...buildFindings(nodes),
     ...live.map((node) => peerFinding(node, now)),
     ...typeFindings(facts.types, status.node, own?.tags ?? []),
-    ...hookFindings(facts.hooks),
+    ...(facts.hooks ?? []).flatMap((hook) => hookFindings(hook, now)),
     ...restoreFindings(status.restore),
     ...[own ?? [], live].flat().flatMap((node) => driverFindings(node, facts.unstarted ?? [])),
     ...approvalFindings(facts.runs ?? []),
@@ -123,7 +123,7 @@ interface Source {
   readonly schedules: Read<"schedules">;
   readonly channels: Read<"channels">;
   readonly pools: Read<"pools">;
-  readonly hooks: (query: { deliveries: false }) => Promise<readonly HookView[]>;
+  readonly hooks: Read<"hooks">;
   readonly tasks: (filter: {
     types?: readonly string[];
     states: readonly TaskState[];
@@ -143,7 +143,7 @@ export async function readFacts(source: Source): Promise<Facts> {
       ifAvailable(source.schedules),
       ifAvailable(source.channels),
       ifAvailable(source.pools),
-      ifAvailable(() => source.hooks({ deliveries: false })),
+      ifAvailable(source.hooks),
     ]);
   const workflows = types.flatMap((type) => (stepNamesOf(type).length > 0 ? type.name : []));
   const filter = { types: workflows, states: unfinishedStates };

@@ -35,6 +35,11 @@ test.each(["application/json", "multipart/form-data; boundary=a", "odd"])(
   },
 );
 
+test("a query is ignored, and deliveries are counted by outcome", async () => {
+  expect((await live.ask("POST", "/hook/push?source=github&wait=x", ping)).status).toBe(200);
+  expect(live.world.metrics.counted("hook_deliveries_total", ["push", "ignored"])).toBe(1);
+});
+
 test("a hook's bearer token opens nothing else, and only an id makes a duplicate", async () => {
   const authorization = `Bearer ${Buffer.from(hookSecret).toString("latin1")}`;
   const send = async (text: string, id = {}) => {

@@ -177,6 +177,20 @@ tests:
               description: "Give it fewer slots, or more CPU."
 
   - input_series:
+      - series: 'blanket_hook_deliveries_total{job="blanket", instance="rabbit:8773", hook="push", outcome="failed"}'
+        values: _x30 1x90
+    interval: 1m
+    alert_rule_test:
+      - { alertname: BlanketDeliveriesFailed, eval_time: 29m }
+      - alertname: BlanketDeliveriesFailed
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "blanket", hook: "push" }
+            exp_annotations:
+              summary: "A delivery to the hook push started no task."
+              description: "See `blanket ls hooks`, fix the cause, and deliver it again."
+
+  - input_series:
       - series: 'blanket_notifications_total{job="blanket", instance="rabbit:8773", channel="ops", result="failed"}'
         values: _x30 1x90
     interval: 1m

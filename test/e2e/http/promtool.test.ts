@@ -13,6 +13,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { joinTestCluster } from "../../support/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { checkout } from "../../support/fault-tree.ts";
+import { hookTable } from "../../support/hooks.ts";
 import { needs } from "../../support/needs.ts";
 import { startTestNode } from "../../support/node.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
@@ -82,6 +83,8 @@ test(
     expect(alone).toContain("# TYPE process_cpu_seconds_total counter");
     expect(alone).toContain(`\nblanket_slots ${/^blanket_slots_total (\d+)$/m.exec(alone)?.[1]}\n`);
 
+    await node.request("PUT", "/task_type/job", { toml: `command = "true"${hookTable()}` });
+    await node.request("POST", "/hook/push", {});
     const peer = await joinTestCluster(node, { name: "otter" });
     onTestFinished(() => peer.dispose());
     await node.reaches((await node.submit({ type: "echo_task" })).id, "SUCCESS");

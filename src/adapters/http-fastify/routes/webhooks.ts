@@ -15,11 +15,7 @@ export function serveHookList(app: FastifyInstance, { control }: Deps): void {
 }
 
 /** The mistakes in a sender's setup that the engine does not see. */
-const earlyRefusals: ReadonlySet<ErrorCode> = new Set([
-  "BODY_TOO_LARGE",
-  "API_READ_ONLY",
-  "QUERY_INVALID",
-]);
+const earlyRefusals: ReadonlySet<ErrorCode> = new Set(["BODY_TOO_LARGE", "API_READ_ONLY"]);
 
 export function serveDeliveries(
   app: FastifyInstance,

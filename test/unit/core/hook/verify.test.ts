@@ -55,6 +55,13 @@ test("Gitea signs a form's field, so the form may have no other", () => {
   expect(verify("gitea", { body: `${body}&payload=other` }).kind).toBe("rejected");
 });
 
+test("standard takes the names that Svix gives its headers", () => {
+  const own = Object.entries(examples.standard.headers);
+  const headers = Object.fromEntries(own.map(([name, v]) => [name.replace("webhook", "svix"), v]));
+  expect(verify("standard", { headers })).toEqual(verify("standard"));
+  expect(verify("standard", { headers }, { "svix-id": "other" }).kind).toBe("rejected");
+});
+
 test("standard checks the time, and takes one of several signatures", () => {
   const kinds = [-301, -300, 300, 301].map((s) => verify("standard", { now: now + s * 1e3 }).kind);
   expect(kinds).toEqual(["rejected", "verified", "verified", "rejected"]);

@@ -111,6 +111,65 @@ test("a ping is ignored, and a delivery that lacks a value can be repeated after
   expect(await deliver(push())).toMatchObject({ outcome: "started", reason });
 });
 
+test.each([
+  ["a task", plain],
+  ["a command that repeats it", `command = "echo${" {{.A}}".repeat(6)}"`],
+  ["a workflow", `steps.a = { command = "true" }`],
+])("long values are cut with a mark and a note, for %s", async (_name, toml) => {
+  const { cluster, apply, deliver } = await start();
+  const variables = 'variables = { A = "/a", B = "/b", COMMIT = "/after" }';
+  await apply(toml + hookTable() + variables);
+  for (const [a, b] of [
+    [20_000, 1],
+    [9_000, 30_000],
+  ]) {
+    const { task, reason } = await deliver(
+      signed({ a: "🦦".repeat(a), b: "b".repeat(b), after: "c" }),
+    );
+    expect(reason).toMatch(/^A was cut from \d+ to \d+ bytes/);
+    const { defaultEnv } = await cluster.reaches("rabbit", task, "SUCCESS");
+    expect(defaultEnv).toMatchObject({ A: expect.stringMatching(/^🦦+\[cut: .*\]$/u), COMMIT: "c" });
+  }
+  expect((await deliver(signed({ a: "a", b: "b".repeat(18_000), after: "c" }))).reason).toBeNull();
+});
+
+test("doctor reports a failed event on any node, until it is delivered again", async () => {
+  const { cluster, at, apply, deliver } = await start("otter");
+  const reported = async (laterMs = 0) => {
+    const facts = await at((api) => readFacts({ ...api, taskTypes: async () => [] }));
+    const now = Date.parse(facts.hooks[0].deliveries[0].at) + laterMs;
+    return examine(facts, now).filter(({ command }) => command === "blanket ls hooks");
+  };
+  await deliver(signed({ deleted: true }));
+  await deliver(signed({}, "wrong")).catch(() => {});
+  expect(await reported()).toEqual([]);
+  await expect(deliver(push(), "otter")).rejects.toMatchObject({ code: "VARIABLE_MISSING" });
+  await deliver(push("a"));
+  const text = expect.stringMatching(/1 event.*COMMIT/);
+  expect(await reported()).toMatchObject([{ severity: "warning", text }]);
+  expect(await reported(limits.failedDeliveryShownMs + 1)).toEqual([]);
+  await apply(declared.replace("required", "optional") + build);
+  await cluster.pass(1_000);
+  await deliver(push());
+  expect(await reported()).toEqual([]);
+});
+
+test("`not` leaves out a deleted tag, and every node must know it", async () => {
+  const { cluster, apply, deliver } = await start("otter");
+  const toml = `${plain}${hookTable()}match = { "/after" = { not = ["000", "0000"] } }`;
+  await apply(toml);
+  expect((await deliver(push("000"))).outcome).toBe("ignored");
+  expect((await deliver(push("a"))).outcome).toBe("started");
+  expect((await deliver(push())).outcome).toBe("started");
+  const { otter } = cluster.machines;
+  otter.killDaemon();
+  otter.install(otter.features().filter((name) => name !== "precise-retries"));
+  await cluster.start("otter");
+  await cluster.pass(10_000);
+  await apply(build);
+  await expect(apply(toml)).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED" });
+});
+
 test("a missing secret refuses every delivery, and apply and doctor say so", async () => {
   const { at, apply, deliver } = await start();
   expect((await at((api) => api.removeSecret("GIT_HOOK"))).usedBy).toEqual(["job"]);
@@ -171,6 +230,7 @@ test.each([
   ["JSON pointer", `${declared}${hookTable()}variables = { COMMIT = "$.after" }`],
   ["JSON pointer", `${hookTable()}match = { ref = "main" }`],
   ["needs a string", `${hookTable()}match = { "/version" = 1.10 }`],
+  ["needs a string", `${hookTable()}match = { "/ref" = { not = "a", is = "b" } }`],
 ])("apply refuses a table: %s", async (words, toml) => {
   await expect((await start()).apply(plain + toml)).rejects.toThrow(words);
 });
