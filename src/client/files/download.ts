@@ -19,6 +19,7 @@ import { eachAtOnce } from "../follow/requests.ts";
 import { recorded } from "./download-record.ts";
 import { fetchArchive } from "./fetch.ts";
 import { groupBy } from "./group-by.ts";
+import { createItemsTable, type ItemSource, itemsTableName } from "./items-table.ts";
 import type { ResultRequests } from "./results.ts";
 import {
   makeEmptyDirectory,
@@ -29,7 +30,7 @@ import {
 import { savePack } from "./save-pack.ts";
 import { orStoredOutputs } from "./stored-outputs.ts";
 
-export type FileSource = OutputSource & ResultRequests;
+export type FileSource = OutputSource & ResultRequests & ItemSource;
 
 export interface Downloaded extends Unpacked {
   /** For a group, the number of folders: one for each member that has files. */
@@ -130,13 +131,18 @@ async function saveGroup(
   const omitted = createOmissionList();
   const sum = { members: 0, files: 0, bytes: 0 };
   const rows: string[] = [];
+  const table = createItemsTable();
+  const placed = ({ task, path }: Leaf) => ({ task, path: path.slice(step === undefined ? 0 : 1) });
+  const onMember = (id: string, member: Leaf) => table.addArrayOf(id, placed(member));
 
   /** Each list has one member, or items that one pack ran. */
   async function* downloads(): AsyncGenerator<readonly Leaf[]> {
-    for await (const { task, path } of leavesOf(client, group, { filter: { step } })) {
-      const member = { task, path: step === undefined ? path : path.slice(1) };
+    for await (const found of leavesOf(client, group, { filter: { step }, onMember })) {
+      const member = placed(found);
+      const { task } = member;
       const leaves = task.pack ? await itemsOf(client, member, wanted.outputs) : [member];
       if (group.group?.kind === "array" || task.index !== null) rows.push(...leaves.map(itemRow));
+      leaves.forEach(table.add);
       if (wanted.outputs === true && task.outputs.length === 0) continue;
       for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);
       const savable = leaves.filter((leaf) => hasRun(leaf) && hasFolder(leaf, omitted));
@@ -171,7 +177,9 @@ async function saveGroup(
 
   try {
     await eachAtOnce(downloads(), save);
-    if (rows.length > 0) await saveItems(join(directory, "items.tsv"), rows);
+    const tsv = rows.length > 0 ? `folder\tstate\titem\n${rows.join("")}` : undefined;
+    await saveTable(join(directory, "items.tsv"), tsv);
+    await saveTable(join(directory, itemsTableName), await table.text(client, wanted));
   } catch (error) {
     await removeDownload(directory, isThere);
     throw error;
@@ -205,9 +213,9 @@ export function itemRow({ task, path }: Leaf): string {
   return `${path.join("/")}\t${task.state}\t${escaped(item)}\n`;
 }
 
-async function saveItems(place: string, rows: readonly string[]): Promise<void> {
+async function saveTable(place: string, text: string | undefined): Promise<void> {
   try {
-    await writeFile(place, `folder\tstate\titem\n${rows.join("")}`, { flag: "wx" });
+    if (text !== undefined) await writeFile(place, text, { flag: "wx" });
   } catch (error) {
     const message = `cannot write ${place} (${whyUnusable(error)}); choose another directory.`;
     throw new BlanketError("DOWNLOAD_FAILED", message, { place }, error);

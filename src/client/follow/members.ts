@@ -24,6 +24,8 @@ export interface Walk {
   readonly pageSize?: number;
   /** A gang is a leaf. */
   readonly keepsGangs?: boolean;
+  /** Gets every member, also one that is a group, with the id of the group that lists it. */
+  readonly onMember?: (id: string, member: Leaf) => void;
 }
 
 /** A member that is not a group, and its place: step names and indexes, outermost first. */
@@ -52,6 +54,7 @@ export async function* leavesOf(
   if (walk.keepsGangs && group.group?.gang) return yield { task: group, path: above };
   for await (const task of membersOf(source, group, walk)) {
     const path = [...above, ...placeOf(task)];
+    walk.onMember?.(group.id, { task, path });
     if (task.group)
       yield* leavesOf(source, task, { ...walk, filter: { ...walk.filter, step: undefined } }, path);
     else yield { task, path, columns: group.group?.columns };

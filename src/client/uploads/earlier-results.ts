@@ -8,6 +8,7 @@ import { shownName } from "../../core/file-name.ts";
 import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { isAsWritten, readRecord, recordPath } from "../files/download-record.ts";
+import { itemsTableName } from "../files/items-table.ts";
 import type { TreeEntry } from "./local-file.ts";
 
 export interface EarlierResults {
@@ -25,10 +26,11 @@ export function earlierResults(root: string, get: string | undefined): EarlierRe
   if (below.split("/", 1)[0] === ".." || isAbsolute(below)) return {};
   const record = readRecord(realGet);
   if (below === "") {
-    // Results in place are the next run's inputs. The logs are left out without a message.
+    // Results in place are the next run's inputs. Blanket's own files are left out quietly.
     return {
       isDownloaded: (path, found) =>
-        isReservedPath(path) && isAsWritten(record?.get(path), `${root}/${path}`, found),
+        (isReservedPath(path) || path === itemsTableName) &&
+        isAsWritten(record?.get(path), `${root}/${path}`, found),
     };
   }
   if (record === undefined)
@@ -39,13 +41,15 @@ export function earlierResults(root: string, get: string | undefined): EarlierRe
 
 /**
  * Without a task's log, the directory holds only the user's own files, which may be inputs. A
- * group's results are nothing but folders, each with a member's results, and a list.
+ * group's results are nothing but folders, each with a member's results, and the tables.
  */
 function holdsResults(directory: string, depthMax: number): boolean {
   if (existsSync(join(directory, "blanket.stdout.log"))) return true;
   if (depthMax === 0 || !statSync(directory, { throwIfNoEntry: false })?.isDirectory())
     return false;
-  const names = readdirSync(directory).filter((name) => name !== "items.tsv");
+  const names = readdirSync(directory).filter(
+    (name) => name !== "items.tsv" && name !== itemsTableName,
+  );
   return (
     names.length > 0 && names.every((name) => holdsResults(join(directory, name), depthMax - 1))
   );

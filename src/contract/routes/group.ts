@@ -277,6 +277,12 @@ export const Members = Type.Object(
           description: "WAITING or SKIPPED if it has not been launched.",
         }),
         task: maybeText("Its task. Null until it is launched."),
+        item: Type.Optional(Type.String({ description: "With `items`: its `BLANKET_ITEM`." })),
+        variables: Type.Optional(
+          Type.Record(Type.String(), Type.String(), {
+            description: "With `items`: the columns of its row. Secret values are masked.",
+          }),
+        ),
       }),
     ),
     parts: Type.Array(Type.Object(countProperties), {
@@ -310,6 +316,7 @@ export const listMembers = {
           description: `The page size. Default: ${limits.memberStatesMax}.`,
         }),
       ),
+      items: Type.Optional(Type.Boolean({ description: "Add each member's item and columns." })),
     },
     { additionalProperties: false },
   ),

@@ -131,6 +131,8 @@ export interface MembersQuery {
   readonly step?: string;
   readonly offset?: number;
   readonly limit?: number;
+  /** Adds each member's item and its columns. */
+  readonly items?: boolean;
 }
 
 export interface MemberView {
@@ -139,6 +141,9 @@ export interface MemberView {
   readonly state: TaskState;
   /** Null until the member is launched. */
   readonly task: string | null;
+  /** With `items`. Both are masked like the variables of a task. */
+  readonly item?: string;
+  readonly variables?: Readonly<Record<string, string>>;
 }
 
 /** The states of some members of an array, and a summary of all of them. */

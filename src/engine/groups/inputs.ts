@@ -33,7 +33,7 @@ export interface InputsDeps extends PlansDeps {
 export interface Inputs {
   readonly files: readonly FileReference[];
   readonly variables: Environment;
-  /** The tables of the arrays among them, by the path of the array's directory. */
+  /** The tables of the arrays among them. The path `a/b/csv` is that of the file `a/b.csv`. */
   readonly tables?: readonly FileReference[];
   /** Set if a task had `creates`, and so has no data: its reason. */
   readonly skipped?: string | undefined;
@@ -122,9 +122,12 @@ async function inputsFromArray(deps: InputsDeps, of: StepOf, plan: Plan): Promis
   const { ends, files, ...rest } = data;
   const isEmpty = hasFiles && ![...ends.values()].some(({ state }) => state === "SUCCESS");
   const directory = isEmpty ? await emptyDirectory(deps, of) : files;
-  const text = await membersTable(deps, of, plan, ends);
-  const { sha256, sizeBytes } = await storeText(deps.ports, text);
-  return { ...rest, files: directory, variables: {}, tables: [{ path: ".", sha256, sizeBytes }] };
+  const tables: FileReference[] = [];
+  for (const [path, text] of Object.entries(await membersTable(deps, of, plan, ends))) {
+    const { sha256, sizeBytes } = await storeText(deps.ports, text);
+    tables.push({ path, sha256, sizeBytes });
+  }
+  return { ...rest, files: directory, variables: {}, tables };
 }
 
 async function memberData(deps: InputsDeps, of: StepOf) {
@@ -161,7 +164,7 @@ export async function placeInputs(
 ): Promise<Inputs> {
   const { variables, tables = [] } = inputs;
   assertInheritable(variables);
-  const made = tables.map((file) => ({ ...file, path: `${tablesDirectory}/${file.path}.tsv` }));
+  const made = tables.map((file) => ({ ...file, path: tablePath(file) }));
   const files = [...below(inputsDirectory, inputs.files), ...made];
   await copyToQuorum(deps, made, voters);
   const isMany = Math.max(inputs.files.length, tables.length) > inlineFilesMax;
@@ -194,6 +197,10 @@ async function copyToQuorum(deps: InputsDeps, files: Inputs["files"], voters: re
     if (!(await replicateBlobs(deps, voters, batch)))
       throw new BlanketError("NODE_AWAY", "a list of inputs could not be copied to a quorum.");
   }
+}
+
+function tablePath({ path }: FileReference): string {
+  return `${tablesDirectory}/${path.replace(/\/(?=\w+$)/, ".")}`;
 }
 
 /** @throws SPEC_TOO_LARGE */

@@ -1,22 +1,24 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isUnfinished } from "../../core/group/advance.ts";
 import { indexesOf } from "../../core/group/inline-items.ts";
+import type { Items } from "../../core/group/items.ts";
+import { placeIn, stepVariables } from "../../core/group/member-records.ts";
 import { isGroup, type Plan } from "../../core/group/plan.ts";
 import { stepCodes } from "../../core/group/progress.ts";
 import type { GroupCounts, MembersQuery, MembersView, MemberView } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
 import { decodeCodes, itemCodes } from "../../core/pack/pack.ts";
 import { itemStates } from "../../core/pack/states.ts";
+import { maskDerived } from "../../core/task-type/mask.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
-import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
 import { forEachStanding, type StepOf, countingRows, roundOf } from "./member-rows.ts";
-import type { Plans } from "./plans.ts";
+import type { Plans, PlansDeps } from "./plans.ts";
+import { readItems } from "./read-items.ts";
 
-interface MemberViewsDeps {
-  readonly replica: Replica;
+interface MemberViewsDeps extends PlansDeps {
   readonly plans: Plans;
   readonly presenter: TaskPresenter;
 }
@@ -26,19 +28,20 @@ type Counts = Record<keyof GroupCounts, number>;
 const none = { succeeded: 0, failed: 0, cancelled: 0, skipped: 0, running: 0, waiting: 0 };
 
 /**
- * Makes one pass over the index, and reads neither records nor the file of items from disk.
+ * Makes one pass over the index, and reads no records. It reads the items only if asked to.
  * @throws QUERY_INVALID, NODE_AWAY, FILES_GONE
  */
 export async function memberViews(
   deps: MemberViewsDeps,
   group: TaskRecord,
-  { step, offset = 0, limit = limits.memberStatesMax }: MembersQuery,
+  { step, offset = 0, limit = limits.memberStatesMax, items: hasItems }: MembersQuery,
 ): Promise<MembersView> {
   if (!isGroup(group.decided.spec) && step === undefined)
     return { total: 0, members: [], parts: [] };
   const plan = isGroup(group.decided.spec) ? await deps.plans.of(group.decided.spec) : [];
   const of = arrayOf(plan, group, step);
   const { total, isGoing } = extentOf(deps, of);
+  const items = hasItems && total > 0 ? await readItems(deps, of, plan) : undefined;
   const indexAt = indexesOf(plan, of.step);
   const [unlaunched, rest] = isGoing
     ? (["WAITING", "waiting"] as const)
@@ -71,7 +74,19 @@ export async function memberViews(
   }
   if (of.step.pack === undefined) forEachStanding(deps.replica, of, count);
   else forEachItem(deps, of, (row, position, state) => count(row, indexAt(position), state));
-  return { total, members: [...page.values()], parts };
+  const members = Array.from(page.values(), (member, at) =>
+    Object.assign(member, shownItem(of, items, offset + at)),
+  );
+  return { total, members, parts };
+}
+
+function shownItem({ group, step }: StepOf, items: Items | undefined, position: number) {
+  const place = position < (items?.count ?? 0) ? placeIn(items, position) : undefined;
+  if (place === undefined) return {};
+  const all = stepVariables(group.decided.spec, step, {}, place);
+  const shown = maskDerived(all, step.name !== "").variables;
+  const columns = Object.keys(place.item.variables).map((name) => [name, shown[name]]);
+  return { item: shown["BLANKET_ITEM"], variables: Object.fromEntries(columns) };
 }
 
 /** Like `forEachStanding`, for the items of a packed array. Each has the pack that ran it. */

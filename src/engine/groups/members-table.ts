@@ -1,3 +1,5 @@
+import { cellsIn, csvLine, withColumns } from "../../core/group/csv.ts";
+import { inlineItems } from "../../core/group/inline-items.ts";
 import type { Plan } from "../../core/group/plan.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
@@ -12,9 +14,11 @@ export interface End {
   readonly result: Environment;
 }
 
+const noItems = inlineItems({ kind: "list", items: [] });
+
 /**
- * The text of `blanket.inputs/STEP.tsv`: the index, state, item and result of each member of an
- * array that has ended.
+ * The texts of `blanket.inputs/STEP.tsv` and `STEP.csv`: the index, state, item and result of each
+ * member of an array that has ended. The second also has the columns of its row.
  * @throws NODE_SYNCING, NODE_AWAY
  */
 export async function membersTable(
@@ -22,23 +26,30 @@ export async function membersTable(
   of: StepOf,
   plan: Plan,
   ends: ReadonlyMap<number, End>,
-): Promise<string> {
+): Promise<{ readonly tsv: string; readonly csv: string }> {
   const tally = of.group.decided.spec.progress?.tallies[of.number];
-  const items = tally && (await readItems(deps, of, plan));
+  const items = (tally && (await readItems(deps, of, plan))) ?? noItems;
   const isComplete = !tally || ends.size >= tally.succeeded + tally.failed + tally.cancelled;
   if (!isComplete && deps.replica.damaged.size === 0)
     throw lagging(`all members of ${of.group.id}`);
   const absent: End = { state: isComplete ? "SKIPPED" : "UNKNOWN", result: {} };
   const names = new Set<string>();
   for (const { result } of ends.values()) for (const name in result) names.add(name);
-  const columns = [...names].toSorted();
-  const lines = Array.from({ length: items?.count ?? 0 }, (_, position) => {
-    const index = items?.indexAt(position) ?? 0;
+  const results = [...names].toSorted();
+  const columns = Object.keys(items.count > 0 ? items.at(0).variables : {});
+  const header = ["index", "state", "item"];
+  const tsv = [tsvLine([...header, ...results])];
+  const csv = [csvLine(withColumns(withColumns(header, columns, "row_"), results, "result_"))];
+  for (let position = 0; position < items.count; position += 1) {
+    const index = items.indexAt(position);
+    const { text, variables } = items.at(position);
     const { state, result } = ends.get(index) ?? absent;
-    const values = columns.map((name) => (Object.hasOwn(result, name) ? result[name] : "") ?? "");
-    return tsvLine([String(index), state, items?.at(position).text ?? "", ...values]);
-  });
-  return tsvLine(["index", "state", "item", ...columns]) + lines.join("");
+    const own = [String(index), state, text];
+    const values = cellsIn(result, results);
+    tsv.push(tsvLine([...own, ...values]));
+    csv.push(csvLine([...own, ...cellsIn(variables, columns), ...values]));
+  }
+  return { tsv: tsv.join(""), csv: csv.join("") };
 }
 
 /** By index. `successes` has the results of the array's successful members. */

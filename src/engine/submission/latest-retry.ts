@@ -32,8 +32,9 @@ export function withoutStaleInputs(replica: Replica, spec: TaskSpec): TaskSpec {
   const list = files.find(({ path, isList }) => isList && path === inputsDirectory);
   const stale = list === undefined ? retried : after;
   const isStaleFile = (file: TaskSpec["files"][number]): boolean => {
-    const [, part] = file.path.split("/");
-    return isInputFile(file) && stale.some(({ name }) => part === name || part === `${name}.tsv`);
+    const [, part = ""] = file.path.split("/");
+    const names = [part, part.replace(/\.[ct]sv$/, "")];
+    return isInputFile(file) && stale.some(({ name }) => names.includes(name));
   };
   const longestFirst = after.toSorted((a, b) => b.name.length - a.name.length);
   const isStaleVariable = (variable: string): boolean =>

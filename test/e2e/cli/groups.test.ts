@@ -52,6 +52,37 @@ test("an array reports its failure, and keeps its order after a retry", async ()
   expect(members).toBe("1 SUCCESS\n2 SUCCESS\n3 SUCCESS\n");
 });
 
+test("a download has a row for each member of nested and packed arrays", async () => {
+  const directory = await tempDirectory();
+  const at = (name: string) => join(directory, name);
+  writeFileSync(at("sheet.csv"), 'name,state\n"""Hello, he said",-1.5e3\n=1+1,"a\nb"\n');
+  const inner =
+    'steps.in = { command = "exit 1", matrix = { N = [1, 2] }, pack = 2, max_failures = 1 }';
+  writeFileSync(at("inner.toml"), inner);
+  writeFileSync(at("outer.toml"), 'steps.s = { type = "inner", each = { file = "sheet.csv" } }');
+  await cli.output("apply", at("inner.toml"), at("outer.toml"));
+  await cli.blanket(
+    "submit",
+    "outer",
+    "-f",
+    `${at("sheet.csv")}:sheet.csv`,
+    "--name",
+    "o",
+    "--wait",
+  );
+  expect((await cli.blanket("get", "o", at("out"))).code).toBe(0);
+  expect(readFileSync(at("out/blanket.items.csv"), "utf8").split("\r\n")).toEqual([
+    "folder,state,item,name,row_state,N",
+    's/1,ERROR,"""Hello, he said","""Hello, he said",-1.5e3,',
+    `s/2,ERROR,'=1+1,'=1+1,"a\nb",`,
+    's/1/in/1,ERROR,N=1,"""Hello, he said",-1.5e3,1',
+    's/1/in/2,SKIPPED,N=2,"""Hello, he said",-1.5e3,2',
+    `s/2/in/1,ERROR,N=1,'=1+1,"a\nb",1`,
+    `s/2/in/2,SKIPPED,N=2,'=1+1,"a\nb",2`,
+    "",
+  ]);
+});
+
 test("each member gets its own file, and its own folder of results", async () => {
   const directory = await tempDirectory();
   const paths = ["-a b.txt", "it's $(true).txt"].map((name) => join(directory, name));
@@ -61,7 +92,7 @@ test("each member gets its own file, and its own folder of results", async () =>
   const flags = ["--each", list, "--upload-items", "--follow", "--get", out];
   const ended = await cli.blanket("run", ...flags, "--", "cat {} | tee copy");
   expect(ended).toMatchObject({ code: 0, out: "file 0\nfile 1\n" });
-  expect(readdirSync(out)).toEqual(["1", "2", "items.tsv"]);
+  expect(readdirSync(out)).toEqual(["1", "2", "blanket.items.csv", "items.tsv"]);
   expect(readFileSync(join(out, "items.tsv"), "utf8")).toContain("\n1\tSUCCESS\t./-a b.txt\n2\t");
   expect(readFileSync(join(out, "2/copy"), "utf8")).toBe("file 1\n");
 });
@@ -128,10 +159,10 @@ command = "true"
   expect((await get("--step", "join", "--file", "all.txt", "-o", "-")).out).toBe("9\n10\n");
   await get(at("all"), "--outputs");
   expect(saved("all")).toBe(
-    "items.tsv join join/all.txt part part/10 part/10/out.txt part/9 part/9/out.txt",
+    "blanket.items.csv items.tsv join join/all.txt part part/10 part/10/out.txt part/9 part/9/out.txt",
   );
   await get(at("part"), "--step", "part", "--outputs");
-  expect(saved("part")).toBe("10 10/out.txt 9 9/out.txt items.tsv");
+  expect(saved("part")).toBe("10 10/out.txt 9 9/out.txt blanket.items.csv items.tsv");
   await get(at("join"), "--step", "join", "--outputs");
   expect(saved("join")).toBe("all.txt");
   expect(await get("--step", "nothing")).toMatchObject({

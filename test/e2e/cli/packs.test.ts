@@ -77,7 +77,15 @@ test("each item has its own exit code, log and directory, also after a retry", a
   ).toMatchObject([10, 20, 30, 40, 50].map((index) => ({ index, text: `${index}` })));
   expect(await cli.output("logs", "sweep", "--grep", "e30")).toMatch(/^\w+ 30:stderr:1:e30\n$/);
   expect((await cli.blanket("get", "sweep", saved)).code).toBe(0);
-  expect(readdirSync(saved)).toEqual(["10", "20", "30", "40", "50", "items.tsv"]);
+  expect(readdirSync(saved)).toEqual([
+    "10",
+    "20",
+    "30",
+    "40",
+    "50",
+    "blanket.items.csv",
+    "items.tsv",
+  ]);
   for (const index of ["10", "20", "30"]) {
     expect(readFileSync(join(saved, index, "seed"), "utf8")).toBe(`s${index}\n`);
     expect(readFileSync(join(saved, index, "blanket.stderr.log"), "utf8")).toBe(`e${index}\n`);
@@ -261,6 +269,6 @@ command = 'cat inputs/work/*/out blanket.inputs/work.tsv'
   const saved = join(directory, "saved");
   await client.download(id, saved, { step: "work", outputs: true });
   expect(readdirSync(saved, { recursive: true, encoding: "utf8" }).toSorted().join(" ")).toBe(
-    "1 1/out 2 2/out 3 3/out items.tsv",
+    "1 1/out 2 2/out 3 3/out blanket.items.csv items.tsv",
   );
 });

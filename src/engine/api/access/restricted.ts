@@ -101,7 +101,8 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
       const view = await api.members(id, query);
       const step = (await api.steps(id)).find(({ name }) => name === query.step);
       if (step === undefined || types.includes(step.type)) return view;
-      return { ...view, members: view.members.map((member) => ({ ...member, task: null })) };
+      const members = view.members.map(({ index, state }) => ({ index, state, task: null }));
+      return { ...view, members };
     },
     usage: (ids) =>
       api.usage(ids.filter((id) => types.includes(deps.replica.rows.get(id)?.type ?? ""))),

@@ -53,7 +53,7 @@ If the download fails, the partial files are removed. Anything that is left out
 is named on stderr, and the exit code is 1 if that includes a file that the node
 cannot read. A group gets a folder for each member: DIR/INDEX, DIR/STEP or
 DIR/STEP/INDEX. DIR/items.tsv lists the folder, state and item of each member of
-an array.
+an array. DIR/blanket.items.csv adds the columns, and is safe for spreadsheets.
 
 USAGE
   blanket get ID [DIR]

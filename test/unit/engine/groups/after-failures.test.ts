@@ -69,7 +69,11 @@ join = { command = "join", needs = ["work"], if = "always" }`);
   expect(await members(run, { step: "join" })).toMatchObject([
     {
       state: "SUCCESS",
-      files: [{ path: "inputs/work", unpack: true }, { path: "blanket.inputs/work.tsv" }],
+      files: [
+        { path: "inputs/work", unpack: true },
+        { path: "blanket.inputs/work.tsv" },
+        { path: "blanket.inputs/work.csv" },
+      ],
     },
   ]);
 });

@@ -143,6 +143,26 @@ join = { command = "join", needs = ["part"], if = "always" }`),
     );
   });
 
+  test("is exact as CSV, with the columns that a follower has from its row", async () => {
+    const { script, workflow, ended, runsOf, read, at } = await startGroupCluster(alone);
+    script.next = { result: "TOKEN=1" };
+    const run = await workflow(`[steps]
+part = { command = "part", matrix = { state = ['"a', "=1,2"], TOKEN = ["t"] } }
+next = { command = "next", each = { follow = "part" } }
+join = { command = "join", needs = ["next"] }`);
+    await ended(run);
+    expect((await read(runsOf("join")[0], "blanket.inputs/next.csv")).split("\r\n")).toEqual([
+      "index,state,item,row_state,TOKEN,result_TOKEN",
+      '1,SUCCESS,"state=""a TOKEN=t","""a",t,1',
+      '2,SUCCESS,"state==1,2 TOKEN=t","=1,2",t,1',
+      "",
+    ]);
+    const page = await at((api) => api.members(run.id, { step: "next", offset: 1, items: true }));
+    expect(page.members).toMatchObject([
+      { item: "state==1,2 TOKEN=***", variables: { state: "=1,2", TOKEN: "***" } },
+    ]);
+  });
+
   test("also reaches a task that waits for the array", async () => {
     const { job, ended, runsOf, read } = await startGroupCluster();
     await ended(await job("join", after("success", await job("sweep", range(12)))));

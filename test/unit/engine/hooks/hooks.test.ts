@@ -128,7 +128,10 @@ test.each([
     );
     expect(reason).toMatch(/^A was cut from \d+ to \d+ bytes/);
     const { defaultEnv } = await cluster.reaches("rabbit", task, "SUCCESS");
-    expect(defaultEnv).toMatchObject({ A: expect.stringMatching(/^🦦+\[cut: .*\]$/u), COMMIT: "c" });
+    expect(defaultEnv).toMatchObject({
+      A: expect.stringMatching(/^🦦+\[cut: .*\]$/u),
+      COMMIT: "c",
+    });
   }
   expect((await deliver(signed({ a: "a", b: "b".repeat(18_000), after: "c" }))).reason).toBeNull();
 });
