@@ -85,6 +85,18 @@ test.each([
   expect(labels()).toEqual(expected);
 });
 
+test("a moved row repeats if its own file changes, or if `from` has its new index", async () => {
+  const { workflow, upload, sheet, ended, retryWith, labels, runs } = await start();
+  const toml = '[steps.a]\ncommand = "a"\neach = { file = "s.csv" }\nuses = ["{{.id}}"]';
+  const data = await Promise.all(["p", "q", "r"].map((path) => upload(path, "1")));
+  const first = await ended(await workflow(toml, { files: [...data, ...(await sheet("id p q"))] }));
+  runs.length = 0;
+  const files = [await upload("p", "2"), ...(await sheet("id r p q"))];
+  await ended(await retryWith(first, { edit: { files } }));
+  await ended(await retryWith(first, { from: ["a/3"] }));
+  expect(labels()).toEqual(["a/r", "a/p", "a/q"]);
+});
+
 test("a new column repeats every row, and the plan names it", async () => {
   const { run, retryOn } = await start();
   const { steps } = await retryOn(await run(flow(), "id p q"), "id,note p,x q,x");
