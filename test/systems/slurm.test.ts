@@ -55,7 +55,6 @@ describe("Slurm", () => {
       [{ partition: "nowhere" }, "invalid partition specified: nowhere"],
       [{ options: "--arr=1-3" }, "--array"],
       [{ options: "--no-such-option" }, "unrecognized option"],
-      [{ colour: "red" }, "colour"],
     ] as const)("fails a task with the options %j", async ([driverOptions, cause], { expect }) => {
       const task = await own.ended(await own.submit("true", { driverOptions }));
       expect(task).toMatchObject({ state: "ERROR", reason: expect.stringContaining(cause) });

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 
+import { containerOptionNames as keys } from "../../core/driver/choice.ts";
 import type { DriverOption, DriverOptions } from "../../core/driver/options.ts";
 import { adviseOnSize, parseSize } from "../../core/input/size.ts";
 
@@ -20,8 +21,6 @@ export interface ContainerOptions {
   readonly mounts: readonly Mount[];
   readonly shmBytes: number | undefined;
 }
-
-const keys = ["image", "pull", "network", "mounts", "user", "shm_size", "runtime"];
 
 /** No value may look like an option, or reach into another container or namespace. */
 const forms = {

@@ -8,6 +8,7 @@ import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
+import { scheduleOptionProblems } from "./driver-options.ts";
 import { skippedDataProblems } from "./step-data.ts";
 
 export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems"> &
@@ -25,7 +26,7 @@ export function validateFiles(path: string): readonly TypeReport[] {
     const valid = problems.length === 0;
     const keys = { schedule: type?.schedules, hook: type?.hooks, steps: document?.["steps"] };
     const report = { name, configFile, valid, problems, ...keys, document, ...(type && { type }) };
-    return withSkippedData(report, places);
+    return withLateProblems(report, places);
   });
 }
 
@@ -35,7 +36,7 @@ export function validateView(view: TaskTypeView): TypeReport {
   const keys = Object.entries(view).filter(([key]) => key in taskTypeSchema.properties);
   const document = Object.fromEntries(keys);
   const reading = parseTaskType(view.name, document);
-  return withSkippedData({ ...view, document, ...("type" in reading && { type: reading.type }) });
+  return withLateProblems({ ...view, document, ...("type" in reading && { type: reading.type }) });
 }
 
 /** Checks how the types nest, with each other and with the `known` types of a node. */
@@ -51,9 +52,9 @@ export function validateNesting(
   });
 }
 
-/** Nodes load such a workflow, because 0.2.0 did, but it works only once. */
-function withSkippedData(report: TypeReport, places = (): KeyPlaces => new Map()): TypeReport {
-  const found = skippedDataProblems(report.type);
+/** Nodes load a type with these problems, because earlier releases did. */
+function withLateProblems(report: TypeReport, places = (): KeyPlaces => new Map()): TypeReport {
+  const found = [...skippedDataProblems(report.type), ...scheduleOptionProblems(report.type)];
   if (found.length === 0) return report;
   const known = places();
   return { ...report, valid: false, problems: found.map((each) => placeProblem(each, known)) };

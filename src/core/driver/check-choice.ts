@@ -1,6 +1,8 @@
+import { didYouMean } from "../did-you-mean.ts";
 import { BlanketError } from "../errors.ts";
 import type { Needs } from "../placement/eligible.ts";
 import {
+  containerOptionNames,
   containerRuntimes,
   isBatchDriver,
   optionsFor,
@@ -23,6 +25,8 @@ export function assertDriverFits(
   const table = tableOf(driver);
   assertOptionsApply(task);
   assertResourcesApply(task);
+  const unknown = unknownOption(driver, driverOptions);
+  if (unknown !== undefined) refuse("driverOptions", unknown);
   if (image !== undefined && (table === undefined || isBatchDriver(driver))) {
     refuse(
       "image",
@@ -50,6 +54,22 @@ export function assertDriverFits(
       `the driver ${driver} needs an image; pass --image, or set one in the [container] table of ${type.name}.`,
     );
   }
+}
+
+/** Names the first option that a built-in driver lacks. A plug-in checks its own. */
+export function unknownOption(
+  driver: string | undefined,
+  options: object = {},
+): string | undefined {
+  const table = tableOf(driver);
+  if (table === undefined || table === "driver_options") return undefined;
+  const batchKeys = [table === "slurm" ? "partition" : "queue", "account", "options", "exact_time"];
+  const keys = table === "container" ? containerOptionNames : batchKeys;
+  const key = Object.keys(options).find((each) => !keys.includes(each));
+  if (key === undefined) return undefined;
+  const close = didYouMean(key, keys);
+  const advice = close === undefined ? `use ${keys.join(", ")}.` : `did you mean ${close}?`;
+  return `the driver ${driver} has no option ${key}; ${advice}`;
 }
 
 function assertResourcesApply({ driver, resources }: Pick<Needs, "driver" | "resources">): void {

@@ -5,6 +5,15 @@ import type { DriverOptions } from "./options.ts";
 
 const containerDriverName = "container";
 export const containerRuntimes = ["podman", "docker", "apptainer"] as const;
+export const containerOptionNames = [
+  "image",
+  "pull",
+  "network",
+  "mounts",
+  "user",
+  "shm_size",
+  "runtime",
+];
 export const batchDriverNames = ["slurm", "pbs", "sge"] as const;
 
 export const builtInDriverNames: readonly string[] = [

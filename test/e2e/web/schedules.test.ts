@@ -48,7 +48,7 @@ test(
       labels: { a: "b" },
       retries: 2,
       notify: { to: [], on: ["failure"] },
-      driver: "container",
+      driver: "laboratory",
       image: "debian",
       driverOptions: { token: "hunter3" },
     };

@@ -99,6 +99,8 @@ it("refuses choices that would drop a setting", async () => {
     [{ driver: "container" }, "image"],
     [{ driverOptions: { partition: "long" } }, "driverOptions"],
     [{ driver: "podman", image: "a", driverOptions: { runtime: "docker" } }, "driverOptions"],
+    [{ image: "alpine", driverOptions: { netwrok: "none" } }, "driverOptions"],
+    [{ driver: "slurm", driverOptions: { queue: "long" } }, "driverOptions"],
     [{ driver: "slurm", gang: 2 }, "gang"],
     [{ image: "alpine", resources: { fpga: 1 } }, "resources.fpga"],
   ] as const) {
