@@ -39,10 +39,13 @@ export async function propose(
   const hash = specHash(ports.hash, spec);
   const change = { rev: value.rev, specHash: hash };
   const isStart = base.decided.spec.progress === undefined && spec.progress !== undefined;
+  // A run's timeout ends its pause, which would otherwise hold the teardown unnoticed.
+  const timesOut = spec.progress?.teardown === "timeout" && !base.decided.spec.progress?.teardown;
+  const paused = value.paused && (!timesOut || Boolean(value.restored));
   const result = await decisions.decide(task, {
     command: end
       ? { kind: "settle", ...change, ...end }
-      : { kind: "edit", ...change, op: hexOf(ports.random.bytes(8)), paused: value.paused },
+      : { kind: "edit", ...change, op: hexOf(ports.random.bytes(8)), paused },
     content: { hash, spec },
     ...(isStart && { notBefore: claimableAt(base, members.time) }),
   });

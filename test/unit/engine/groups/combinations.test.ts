@@ -64,10 +64,7 @@ describe("a run that waits for approval", () => {
     await pass(5_000);
     if (paused) await at((control) => control.pause(run.id));
     await pass(60_000);
-    // A pause holds the teardown too.
-    const { state, reason } = await find(run);
-    expect(`${state} ${reason}`).toMatch(paused ? /^PAUSED .*run_timeout/ : /^TIMEDOUT/);
-    if (paused) await at((control) => control.resume(run.id));
+    expect((await find(run)).state).toBe("TIMEDOUT");
     expect([(await ended(run)).state, labels()]).toEqual(["TIMEDOUT", ["up", "docs", "down"]]);
     const late = at((control) => control.answer(run.id, { isApproved: true, by: "ann" }));
     await expect(late).rejects.toMatchObject({ code: "TRANSITION_ILLEGAL" });
