@@ -6,6 +6,7 @@ import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import { readActions } from "../../core/task-type/template-actions.ts";
 import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import { placeholder } from "../groups/item-placeholder.ts";
+import { neverRunWarnings } from "./never-runs.ts";
 import { dataWarnings, isSensor, skippedDataProblems } from "./step-data.ts";
 
 /** A type that a step can run, with the keys of its file. */
@@ -40,7 +41,14 @@ export function typeWarnings(
     ),
   );
   const skipped = skippedDataProblems(type).map(({ message }) => message.slice(0, -1));
-  return [...literal, ...inSteps, ...idleSharedGrowth(type), ...dataWarnings(type), ...skipped];
+  return [
+    ...literal,
+    ...inSteps,
+    ...idleSharedGrowth(type),
+    ...dataWarnings(type),
+    ...neverRunWarnings(type),
+    ...skipped,
+  ];
 }
 
 /** The keys in which placeholders are filled in, and those that only people read. */

@@ -143,3 +143,44 @@ test.each([
   expect(typeWarnings(loaded, undefined, [inner])).toHaveLength(1);
   expect(typeWarnings(loaded, [{ name: "inner" }])).toEqual([]);
 });
+
+const branches = (keys: string, other = 'only_if.MODE = "b"') => `
+environment.optional = [{ name = "MODE" }]
+[steps]
+a = { command = "true", only_if.MODE = ["a", "c"], each = ["x"] }
+b = { command = "true", ${other} }
+later = { command = "true", needs = ["a"] }
+undo = { command = "true", needs = ["a"], if = "failure" }
+join = { command = "true", ${keys} }
+last = { command = "true", needs = ["join"] }`;
+
+test.each([
+  ['needs = ["later", "b"]', /no value of MODE/],
+  ['needs = ["a"], only_if.MODE = "b", wait_for = "true"', /only_if of a and that of join/],
+  ['needs = ["later", "undo"]', /success of a and of undo/],
+])("a join with %j can never run", (keys, why) => {
+  expect(warnings(branches(keys))).toEqual([expect.stringMatching(why)]);
+  expect(warnings(branches(keys))[0]).toMatch(/^the step join .*no_failure/);
+});
+
+test.each([
+  ['needs = ["a", "b", "undo"], if = "no_failure"', undefined],
+  ['needs = ["a", "b"]', 'only_if.MODE = ["b", "c"]'],
+  [
+    'needs = ["a", "b"]',
+    'only_if.MODE = "b", environment.default = [{ name = "MODE", value = "b" }]',
+  ],
+  ['needs = ["a", "b"]', 'needs = ["a", "undo"], if = "failure"'],
+  ['needs = ["undo"], each.follow = "a"', undefined],
+])("a join with %j can run", (keys, other) => {
+  expect(warnings(branches(keys, other))).toEqual([]);
+});
+
+test("a schedule's option must exist for a built-in driver", async () => {
+  const path = join(await tempDirectory(), "w.toml");
+  const schedule = 'when = "@daily"\nimage = "alpine"\ndriver_options.netwrok = "none"';
+  writeFileSync(path, `command = "true"\n[[schedule]]\n${schedule}`);
+  expect(validateFiles(path)).toMatchObject([
+    { valid: false, problems: [{ message: expect.stringContaining("did you mean network?") }] },
+  ]);
+});
