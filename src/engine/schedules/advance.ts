@@ -194,8 +194,12 @@ async function withNotice(
   at: number,
 ): Promise<Schedule> {
   const missed = after.skipped.find(
-    // An entry that only grows has been reported.
-    (one) => one.kind === "missed" && !one.notify && !before.skipped.includes(one),
+    // An entry that only grows has been reported. The watchdog reports a run that cannot start.
+    (one) =>
+      one.kind === "missed" &&
+      one.cause !== "overlap" &&
+      !one.notify &&
+      !before.skipped.includes(one),
   );
   if (missed === undefined) return after;
   const stamp = { revision: record.decided.value.rev, at };

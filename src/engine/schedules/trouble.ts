@@ -73,8 +73,12 @@ function undecidable(deps: TroubleDeps, { id, name, value }: NamedSchedule): Tro
 function waiting(deps: TroubleDeps, schedule: Schedule, run: TaskRecord): Trouble | undefined {
   const { presenter, replica, scheduleClock } = deps;
   const now = scheduleClock.now();
+  const hasLostTick = schedule.skipped.some(
+    ({ kind, cause, to }) => kind === "missed" && cause === "overlap" && to > run.createdAt,
+  );
+  const graceMs = hasLostTick ? 0 : startGraceMs;
   const isLate = ({ createdAt, decided: { spec, value } }: TaskRecord): boolean =>
-    value.phase === "OPEN" && Math.max(createdAt, spec.notBefore ?? 0) + startGraceMs <= now;
+    value.phase === "OPEN" && Math.max(createdAt, spec.notBefore ?? 0) + graceMs <= now;
   if (!isLate(run) || claimedMembers(replica.rows, run).length > 0) return undefined;
   const view = presenter.show(run);
   const tick = run.decided.spec.schedule?.at ?? run.createdAt;

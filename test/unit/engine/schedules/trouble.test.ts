@@ -128,7 +128,14 @@ test("the ticks that are skipped behind a run for a dead node do not flood the c
   await schedule({}, { tags: ["node:badger"] });
   stop("badger");
   await pass(5 * minute);
-  expect(events()).toEqual(["missed", "missed"]);
+  expect(events()).toEqual(["missed"]);
+});
+
+test("a tick that is lost behind a run that cannot start is reported without delay", async () => {
+  const { schedule, pass, sent } = await start();
+  await schedule({ when: "@every 5s" }, { tags: ["gpu"] });
+  await pass(20 * second);
+  expect(sent).toMatchObject([{ event: "missed", reason: expect.stringContaining("gpu") }]);
 });
 
 test("a restart repeats no alarm, and trouble after a recovery is a new one", async () => {
