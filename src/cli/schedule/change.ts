@@ -59,12 +59,35 @@ export class ScheduleResume extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(ScheduleResume);
     const client = connect(flags);
+    const earlier = args.schedule.includes("all") ? pausedEarlier(await client.schedules()) : [];
     await changeEach(await orAll(client, args.schedule), flags, async (name) => {
       const saved = await client.editSchedule(name, { paused: false });
       const verb = saved.result === "unchanged" ? "was not paused" : "was resumed";
       return [saved, `${name} ${verb}${nextNote(saved)}`];
     });
+    if (earlier.length === 0) return;
+    say(
+      `this includes ${earlier.join(", ")}, paused before the others. To pause again: blanket schedule pause ${earlier.join(" ")}`,
+    );
   }
+}
+
+/** One `pause` command changes its schedules in quicker succession. */
+const samePauseMs = 2_000;
+
+/** The paused schedules that the latest `pause` did not change. */
+export function pausedEarlier(
+  all: readonly Pick<ScheduleView, "name" | "paused" | "updatedAt">[],
+): readonly string[] {
+  const paused = all
+    .flatMap(({ name, paused: isPaused, updatedAt }) =>
+      isPaused ? { name, at: Date.parse(updatedAt) } : [],
+    )
+    .toSorted((a, b) => a.at - b.at);
+  const latest = paused.findLastIndex(
+    ({ at }, index) => at - (paused[index - 1]?.at ?? 0) > samePauseMs,
+  );
+  return paused.slice(0, latest).map(({ name }) => name);
 }
 
 export class ScheduleRm extends Command {

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 
 import { scheduleOf } from "../../../src/cli/crontab/crontab-schedules.ts";
+import { pausedEarlier } from "../../../src/cli/schedule/change.ts";
 import { lastRunOf } from "../../../src/cli/schedule/describe.ts";
 import { readPolicies } from "../../../src/cli/schedule/policy-flags.ts";
 import { explainSchedule } from "../../../src/cli/schedule/why.ts";
@@ -61,4 +62,15 @@ test("an imported job is listed with the command of its crontab", () => {
   };
   const { task } = scheduleOf(entry, { node: "rabbit", origin: "stdin", timezone: "UTC" });
   expect(importedCommand(task)).toBe(command);
+});
+
+test("resume all names the schedules that an earlier command paused", () => {
+  const at = (name: string, ms: number, paused = true) => ({
+    name,
+    paused,
+    updatedAt: new Date(1e12 + ms).toISOString(),
+  });
+  const together = [at("a", 60_000), at("b", 61_500), at("c", 63_000), at("running", 0, false)];
+  expect(pausedEarlier(together)).toEqual([]);
+  expect(pausedEarlier([...together, at("broken", 0)])).toEqual(["broken"]);
 });
