@@ -278,7 +278,9 @@ function uploadRows(task: TaskView): readonly Row[] {
 }
 
 /** A claim that is released uses up an attempt number, which would otherwise look like a retry. */
-function releasedRows({ attempt, attempts }: TaskView): readonly Row[] {
+function releasedRows({ attempt, attempts, group }: TaskView): readonly Row[] {
+  // A group has no claims. Its number counts its retries.
+  if (group) return [];
   const count = attempt - 1 - attempts.filter((each) => each.attempt < attempt).length;
   // Beyond the limit, attempts that did start are missing too.
   if (count <= 0 || attempts.length >= limits.attemptsKeptMax) return [];

@@ -132,7 +132,9 @@ function arrayStatus(code: string, counts: GroupCounts, rows: readonly Row[]): S
     ? rows.reduce((last, row) => Math.max(last, row.finishedAt), 0)
     : 0;
   const finishedAt = endedAt === 0 ? null : rfc3339(endedAt);
-  return { state, counts, reason: describeCounts(counts), finishedAt };
+  const isPartial = state === "SKIPPED" && counts.succeeded > 0;
+  const prefix = isPartial ? "skipped only in part: " : "";
+  return { state, counts, reason: prefix + describeCounts(counts), finishedAt };
 }
 
 function unlaunched(

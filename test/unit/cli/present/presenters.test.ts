@@ -382,4 +382,7 @@ test("show explains attempt numbers that were used up without a start", () => {
     renderTask(shownTask({ state: "WAITING", attempt, attempts: [] }), { now, colour: false });
   expect(shown(1)).not.toContain("no recorded start");
   expect(shown(3)).toMatch(/^attempts +2 earlier attempts have no recorded start/m);
+  const group = { kind: "workflow", total: 1, succeeded: 1, gang: null };
+  const run = shownTask({ state: "SUCCESS", attempt: 2, attempts: [], group });
+  expect(renderTask(run, { now, colour: false })).not.toContain("no recorded start");
 });

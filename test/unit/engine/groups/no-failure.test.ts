@@ -68,7 +68,7 @@ afterRejection = { ${join}, needs = ["ask"] }`);
     afterFollower: "SKIPPED",
     afterRejection: "SKIPPED",
   });
-  expect((await step(run, "follower")).counts).toMatchObject({ succeeded: 1, skipped: 1 });
+  expect((await step(run, "follower")).reason).toBe("skipped only in part: 1 succeeded, 1 skipped");
   expect((await step(run, "idleFollower")).reason).toBe("many did not run");
   expect((await step(run, "idleReader")).reason).toBe("list did not run");
   expect((await step(run, "unmet")).reason).toMatch(/only if MODE/);
