@@ -86,16 +86,26 @@ export async function submitAndReport(
       download: (ended) => download(client, ended, tell),
     });
   }
-  if (tell.each === undefined) return reportSubmitted(client, await submit(task, []), tell);
+  await reportSubmitted(client, await withItems(client, task, tell, submit, read), tell);
+}
+
+/** Calls `submit` with the items of `--each` added to the task, and with their file. */
+export async function withItems<T>(
+  client: Client,
+  task: NewTask,
+  flags: UploadFlags & GroupFlags,
+  submit: (whole: NewTask, extra: readonly UploadFile[]) => Promise<T>,
+  read?: EachFile,
+): Promise<T> {
+  if (flags.each === undefined) return submit(task, []);
   const { readEachFile, withEachFile } = await import("../groups/each-file.ts");
-  const each = read ?? (await readEachFile(client, task, tell.each, tell));
+  const each = read ?? (await readEachFile(client, task, flags.each, flags));
   const send = () =>
-    withEachFile(client, each, tell, (items, file) =>
+    withEachFile(client, each, flags, (items, file) =>
       submit({ ...task, array: { ...task.array, ...items } }, [file]),
     );
   // stdin can be read only once.
-  const submitted = await (tell.stdin ? send() : uploadingAgain(client, send));
-  await reportSubmitted(client, submitted, tell);
+  return flags.stdin ? send() : uploadingAgain(client, send);
 }
 
 /** The node resolves prefixes, names and keys in dependencies, but does not know `last`. */

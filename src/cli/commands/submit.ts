@@ -37,6 +37,10 @@ const submitFlags = {
     summary:
       "Submit many tasks from a file of JSON objects, one per line or in an array; - reads stdin.",
   },
+  "dry-run": {
+    kind: "switch",
+    summary: "Check the task, print its command or its steps and items, and submit nothing.",
+  },
   ...reportFlags,
   ...connectionFlags,
   ...jsonFlag,
@@ -48,7 +52,7 @@ export class Submit extends Command {
     "A task type is a TOML file with a command, or with the steps of a workflow. See docs/task-types.md.",
     "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. Members see $BLANKET_ITEM and $BLANKET_INDEX. See docs/arrays.md.",
     "--nodes N --gang starts one member on each of N nodes together. Members see $BLANKET_RANK, $BLANKET_SIZE and $BLANKET_HOSTS. See docs/gangs.md.",
-    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its line and does not stop the others. You cannot combine --from with --key, --file, --stdin, --each, --wait, --follow or --get.",
+    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its line and does not stop the others. You cannot combine --from with --key, --file, --stdin, --each, --dry-run, --wait, --follow or --get.",
     '    seq 1000 | sed \'s/.*/{"environment": {"FRAME": &}}/\' | blanket submit render --from - -q | blanket wait -',
   ].join("\n\n");
   static override examples = [
@@ -109,7 +113,10 @@ export class Submit extends Command {
     }
     if (type === undefined) throw noType();
 
-    await submitAndReport(connect(flags), { type, ...fields }, flags).catch((error: unknown) => {
+    const act = flags["dry-run"]
+      ? (await import("../groups/preview.ts")).previewAndReport
+      : submitAndReport;
+    await act(connect(flags), { type, ...fields }, flags).catch((error: unknown) => {
       throw withScriptHint(error, type);
     });
   }
@@ -146,7 +153,7 @@ function noType(): BlanketError {
 function refuseForMany(flags: GivenFlags<typeof submitFlags>): void {
   refuseFlags(
     flags,
-    ["key", "file", "stdin", "each"],
+    ["key", "file", "stdin", "each", "dry-run"],
     "applies to a single task and cannot be used with --from",
   );
   refuseFlags(

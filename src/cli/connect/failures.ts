@@ -6,6 +6,7 @@ import { shortId } from "../present/short-id.ts";
 
 const purposes = {
   type: "store task types",
+  preview: "preview a submission",
   whoami: "say who calls it",
   pool: "have pools",
   hooks: "have hooks",

@@ -1,7 +1,9 @@
+import type { SubmissionPreview } from "../../core/group/view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { apiOf } from "../api/call.ts";
 import type { LongCall } from "../api/long-calls.ts";
 import type { Notice } from "../api/observer.ts";
-import { blobRequests } from "../blobs.ts";
+import { blobRequests, timeoutFor } from "../blobs.ts";
 import {
   type TaskChanges,
   type EditOptions,
@@ -18,7 +20,13 @@ import {
   type ScheduleEdit,
   scheduleRequests,
 } from "../schedules.ts";
-import { type NewTask, type SubmittedTask, withKey, submitTask } from "../submit.ts";
+import {
+  type NewTask,
+  type SubmittedTask,
+  type WithScalars,
+  withKey,
+  submitTask,
+} from "../submit.ts";
 import { taskPath, withGroupFields } from "../task-query.ts";
 import type { UploadOptions, Send, SendOptions } from "./send-uploads.ts";
 import { type Files, withFiles, mergeUploads } from "./with-uploads.ts";
@@ -29,6 +37,12 @@ export type FileOptions = UploadOptions & { readonly files?: Files };
 export interface UploadRequests {
   /** Retries transient failures if the task has a key. With several addresses, it gets one. */
   submit(task: NewTask, files?: Files, options?: UploadOptions): Promise<SubmittedTask>;
+  /** What `submit` would run, or its error. The files are uploaded, but no task is created. */
+  previewSubmission(
+    task: NewTask,
+    files?: Files,
+    options?: UploadOptions,
+  ): Promise<SubmissionPreview>;
   /** Allowed until a worker claims the task. */
   editTask(
     id: string,
@@ -97,6 +111,11 @@ export function uploadRequests(run: LongCall): UploadRequests {
         },
       );
     },
+    previewSubmission: (given, files = [], options) =>
+      upload({ ...options, files }, ({ http, uploads }) => {
+        const task = adding(given, uploads) as WithScalars<NewTask>;
+        return apiOf(http)("POST /submission/preview", {}, task, timeoutFor(task));
+      }),
     editTask: (id, changes, options = {}) =>
       upload(options, ({ http, uploads, parts }) =>
         editTask(http, taskPath(id), adding(changes, uploads), { ...options, files: parts }),

@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 
+import { stepConditions } from "../../core/group/dependency.ts";
 import { limits } from "../../core/limits.ts";
 import type { Route } from "../rest/route.ts";
 import { submitProperties } from "../rest/user-fields.ts";
@@ -118,4 +119,44 @@ export const submitTask = {
     "TASK_UNKNOWN",
     "WAIT_TIMEOUT",
   ],
+} as const satisfies Route;
+
+const textOrNull = (description: string) =>
+  Type.Union([Type.String(), Type.Null()], { description });
+
+const StepPreview = Type.Object({
+  name: Type.String({ description: "Empty unless the task is a workflow run." }),
+  type: Type.String(),
+  needs: Type.Array(Type.String()),
+  if: Type.Enum([...stepConditions]),
+  onlyIf: textOrNull("Its `only_if` in words."),
+  count: Type.Union([Type.Integer(), Type.Null()], {
+    description: "Its tasks or items. Null if they are not known before the run.",
+  }),
+  items: Type.Array(Type.String(), { description: `The first ${limits.previewItemsMax}.` }),
+  problem: textOrNull("Why its items cannot be read, so that it would fail."),
+});
+
+/** Not a parameter of `submitTask`, which an older node could ignore. */
+export const previewSubmission = {
+  method: "POST",
+  path: "/submission/preview",
+  scope: "submit",
+  isForRestricted: true,
+  summary: "Check a submission and list its steps and items, without creating a task.",
+  body: SubmitBody,
+  hasOwnParser: true,
+  takesFiles: true,
+  answers: {
+    200: Type.Object({
+      command: textOrNull(
+        "That of the first task. Null for a workflow, or if this node lacks the type.",
+      ),
+      steps: Type.Array(StepPreview),
+      warnings: Type.Array(Type.String()),
+    }),
+  },
+  errors: submitTask.errors.filter(
+    (code) => code !== "STREAMS_TOO_MANY" && code !== "WAIT_TIMEOUT",
+  ),
 } as const satisfies Route;

@@ -169,3 +169,22 @@ export interface GroupFieldsView {
   /** The `NAME=value` lines that the command wrote to `$BLANKET_OUTPUT`. */
   readonly result: Readonly<Record<string, string>> | null;
 }
+
+/** What a submission would run for one step. Any other task has one step, whose name is empty. */
+export interface StepPreview extends Pick<StepView, "name" | "type" | "needs" | "if"> {
+  /** Its `only_if` in words. */
+  readonly onlyIf: string | null;
+  /** Its tasks, or the items of its packs. Null if they are not known before the run. */
+  readonly count: number | null;
+  /** The first few. */
+  readonly items: readonly string[];
+  /** Why its items cannot be read, so that it would fail. */
+  readonly problem: string | null;
+}
+
+export interface SubmissionPreview {
+  /** That of the first task. Null for a workflow, and if only other nodes have the type. */
+  readonly command: string | null;
+  readonly steps: readonly StepPreview[];
+  readonly warnings: readonly string[];
+}

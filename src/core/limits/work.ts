@@ -46,6 +46,8 @@ export const workLimits = {
   messageOutputCharactersMax: 25_000,
   /** Imported cron jobs that a node runs at once, without slots. */
   crontabJobsMax: 200,
+  /** Items of each step in the preview of a submission, which a person reads. */
+  previewItemsMax: 10,
   /** Runs in a schedule's view. */
   recentRunsShown: 10,
   /**

@@ -1,9 +1,12 @@
+import type { QueuedSubmission } from "../../core/task/submission.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import { createCopyAhead } from "../files/copy-ahead.ts";
 import { findUploads, type FindUploadsDeps } from "../files/find-uploads.ts";
 import type { GroupDriver } from "../groups/driver.ts";
+import type { InputsDeps } from "../groups/inputs.ts";
+import { previewOf } from "../groups/preview.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { UploadPruner } from "../retention/unused-uploads.ts";
 import type { Submitter } from "../submission/submit.ts";
@@ -11,7 +14,7 @@ import { arrayVariables } from "./array-input.ts";
 import { assertDeclared } from "./input-rules.ts";
 import { type SealDeps, submitSealed } from "./seal-environment.ts";
 
-interface SubmitApiDeps extends FindUploadsDeps, SealDeps {
+interface SubmitApiDeps extends FindUploadsDeps, SealDeps, InputsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -24,17 +27,20 @@ interface SubmitApiDeps extends FindUploadsDeps, SealDeps {
 export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
   const { ports, options, submitter, presenter, uploadPruner } = deps;
   const copyAhead = createCopyAhead(deps);
+  async function assertAcceptable(submission: QueuedSubmission): Promise<void> {
+    assertReady(deps);
+    // A strict type is enforced with the type's other rules.
+    if (options.strictEnvironment === true) {
+      const environment = {
+        ...(await arrayVariables(ports, submission)),
+        ...submission.environment,
+      };
+      await assertDeclared(deps, { ...submission, environment });
+    }
+  }
   return {
     async submit({ sealedEnvironment, ...submission }, submittedBy) {
-      assertReady(deps);
-      // A strict type is enforced with the type's other rules.
-      if (options.strictEnvironment === true) {
-        const environment = {
-          ...(await arrayVariables(ports, submission)),
-          ...submission.environment,
-        };
-        await assertDeclared(deps, { ...submission, environment });
-      }
+      await assertAcceptable(submission);
       const { record, created, warnings } = await (sealedEnvironment
         ? submitSealed(deps, submission, sealedEnvironment, submittedBy)
         : submitter.submit(submission, submittedBy));
@@ -44,6 +50,11 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
       await deps.groupDriver.settled(record.id);
       const latest = (await deps.replica.fetch(record.id)) ?? record;
       return { task: presenter.show(latest), created, warnings };
+    },
+    async previewSubmission({ sealedEnvironment: _sealed, ...submission }, submittedBy) {
+      await assertAcceptable(submission);
+      const { spec, warnings } = await submitter.check(submission, submittedBy);
+      return { ...(await previewOf(deps, spec)), warnings };
     },
     async upload(chunks, expected) {
       assertReady(deps);

@@ -49,6 +49,8 @@ export interface KeyedSubmitter {
    * @throws KEY_REUSED if the earlier submission was different
    */
   submit(id: TaskId, keyed: KeyedSubmission): Promise<KeyedTask>;
+  /** The task that this submission would return, if this node has it. @throws KEY_REUSED */
+  existing(id: TaskId, keyed: KeyedSubmission): Promise<TaskRecord | undefined>;
   /**
    * Creates the key's task already paused, or returns the existing one, whatever its spec. It is
    * never stored as pending, because an older version would then create it unpaused.
@@ -66,6 +68,12 @@ export function createKeyedSubmitter(deps: KeyedSubmitterDeps): KeyedSubmitter {
   const locks = createKeyedQueue<TaskId>();
   return {
     submit: (id, keyed) => locks.run(id, () => decideKey(deps, id, keyed)),
+    existing: (id, keyed) =>
+      locks.run(id, async () => {
+        await deps.expiredKeys.dropIfExpired(id, () => true);
+        const record = await deps.replica.fetch(id);
+        return record && requireMatch(deps, record, keyed);
+      }),
     submitPaused: (id, spec, checkpoint) =>
       locks.run(id, () => decidePaused(deps, id, spec, checkpoint)),
     settlePending: (pending) => locks.run(pending.id, () => settle(deps, pending)),

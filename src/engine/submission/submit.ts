@@ -6,7 +6,7 @@ import { describeTooFew } from "../../core/gang/lineup.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import type { Dependency } from "../../core/group/dependency.ts";
 import { isGroup } from "../../core/group/plan.ts";
-import { taskIdOf } from "../../core/ids.ts";
+import { type TaskId, taskIdOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
 import { type Checkpoint, passedOn } from "../../core/output/checkpoint.ts";
@@ -62,8 +62,15 @@ export interface Accepted {
   readonly warnings: readonly string[];
 }
 
+interface Checked {
+  readonly spec: TaskSpec;
+  readonly warnings: readonly string[];
+}
+
 export interface Submitter {
   submit(submission: QueuedSubmission, submittedBy: string): Promise<Accepted>;
+  /** Makes the checks of `submit`, and creates nothing. */
+  check(submission: QueuedSubmission, submittedBy: string): Promise<Checked>;
   /** The spec for a copy of a finished task. */
   copyOf(original: TaskRecord, submittedBy: string): Promise<TaskSpec>;
   /**
@@ -80,6 +87,15 @@ export interface Submitter {
 export function createSubmitter(deps: SubmitterDeps): Submitter {
   return {
     submit: async (submission, submittedBy) => submit(deps, submission, submittedBy),
+    async check(queued, submittedBy) {
+      const { submission, spec, warnings } = await checkAll(deps, queued, submittedBy);
+      const id = keyedId(deps, spec);
+      const existing = id && (await deps.keyedSubmitter.existing(id, { submission, spec }));
+      const own = existing
+        ? [`the task ${existing.id} already has this key, so nothing would start`]
+        : warningsFor(deps, spec);
+      return { spec, warnings: [...own, ...warnings] };
+    },
     copyOf: async (original, submittedBy) => copyOf(deps, original, submittedBy),
     async retry(original, copy, isFresh) {
       assertQueueNotFull(deps);
@@ -101,9 +117,20 @@ export function createSubmitter(deps: SubmitterDeps): Submitter {
 
 async function submit(
   deps: SubmitterDeps,
-  { publishTo, owner, rights, sealed, ...submission }: QueuedSubmission,
+  queued: QueuedSubmission,
   submittedBy: string,
 ): Promise<Accepted> {
+  const { submission, spec, warnings } = await checkAll(deps, queued, submittedBy);
+  const accepted = await acceptOnce(deps, submission, spec);
+  if (!accepted.created) return accepted;
+  return { ...accepted, warnings: [...accepted.warnings, ...warnings] };
+}
+
+async function checkAll(
+  deps: SubmitterDeps,
+  { publishTo, owner, rights, sealed, ...submission }: QueuedSubmission,
+  submittedBy: string,
+): Promise<Checked & { readonly submission: Submission }> {
   assertQueueNotFull(deps);
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
@@ -118,9 +145,11 @@ async function submit(
   assertClusterSupports(deps, spec);
   assertPoolKnown(spec, (name) => deps.named.get("pool", name));
   assertGangFitsPool(spec, (name) => deps.named.get("pool", name));
-  const accepted = await acceptOnce(deps, submission, spec);
-  if (!accepted.created) return accepted;
-  return { ...accepted, warnings: [...accepted.warnings, ...rightsWarnings(deps, asked, rights)] };
+  return { submission, spec, warnings: rightsWarnings(deps, asked, rights) };
+}
+
+function keyedId({ ports }: SubmitterDeps, { key }: TaskSpec): TaskId | undefined {
+  return key === undefined ? undefined : taskIdOf(ports.hash, { kind: "key", namespace: "", key });
 }
 
 async function acceptOnce(
@@ -128,8 +157,8 @@ async function acceptOnce(
   submission: Submission,
   spec: TaskSpec,
 ): Promise<Accepted> {
-  if (spec.key === undefined) return accept(deps, spec);
-  const id = taskIdOf(deps.ports.hash, { kind: "key", namespace: "", key: spec.key });
+  const id = keyedId(deps, spec);
+  if (id === undefined) return accept(deps, spec);
   const keyed = await deps.keyedSubmitter.submit(id, { submission, spec });
   return { ...keyed, warnings: keyed.created ? warningsOnNew(deps, spec, keyed.record) : [] };
 }

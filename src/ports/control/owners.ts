@@ -6,7 +6,7 @@ import type { ApplyControl } from "./task-types.ts";
 import type { TaskControl } from "./tasks.ts";
 
 /** The methods that depend on who calls them. */
-export type ActorControl = Pick<SubmitControl, "submit"> &
+export type ActorControl = Pick<SubmitControl, "submit" | "previewSubmission"> &
   Pick<
     TaskControl,
     "list" | "count" | "cancel" | "teardown" | "remove" | "edit" | "pause" | "resume" | "retry"

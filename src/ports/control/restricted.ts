@@ -13,7 +13,7 @@ import type { TaskControl } from "./tasks.ts";
  */
 export type RestrictedControl = Pick<
   SubmitControl,
-  "submit" | "upload" | "receivedBytes" | "findUploads" | "copyUploads"
+  "submit" | "previewSubmission" | "upload" | "receivedBytes" | "findUploads" | "copyUploads"
 > &
   Pick<TaskControl, "list" | "count" | "find" | "why" | "steps" | "members" | "edit" | "retry"> &
   Pick<ExportControl, "archived"> &

@@ -1,3 +1,4 @@
+import type { SubmissionPreview } from "../../core/group/view.ts";
 import type { QueuedSubmission } from "../../core/task/submission.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { ExpectedBlob, StoredBlob } from "../files.ts";
@@ -32,6 +33,8 @@ export interface SubmitControl {
    * SPEC_TOO_LARGE, QUEUE_FULL, KEY_REUSED
    */
   submit(submission: QueuedSubmission, submittedBy: string): Promise<Submitted>;
+  /** What `submit` would run. It creates no task. @throws as `submit` does */
+  previewSubmission(submission: QueuedSubmission, submittedBy: string): Promise<SubmissionPreview>;
   /**
    * Stores an uploaded file. It is deleted unless a task refers to it within an hour.
    * @throws UPLOAD_TOO_LARGE

@@ -19,6 +19,12 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     boundary: ["/task/", "SPEC_TOO_LARGE", { type, environment: tooLarge }],
     other: ["/task/", 207, [{ type }, { type: "bash_taks" }]],
   },
+  "POST /submission/preview": {
+    right: ["/submission/preview", 200, { type, array: { range: "1-20" } }],
+    wrong: ["/submission/preview", "TYPE_UNKNOWN", { type: "bash_taks" }],
+    boundary: ["/submission/preview", "SPEC_TOO_LARGE", { type, environment: tooLarge }],
+    other: ["/submission/preview", 200, { type }],
+  },
   "GET /task/": {
     right: ["/task/?states=RUNNING,waiting&reverseSort=1", 200],
     wrong: ["/task/?states=RUNING", "QUERY_INVALID"],

@@ -132,6 +132,23 @@ test("a table fills in its columns, and a dry run shows the same commands", asyn
   expect([planned.count, planned.commands[9]]).toEqual([12, "echo 2-4"]);
 });
 
+test("a dry run of a workflow lists its steps and items", async () => {
+  const sheet = join(await tempDirectory(), "samples.csv");
+  writeFileSync(sheet, "sample\nA\nB\n");
+  const steps = { align: { command: "true", each: { file: "samples.csv" } } };
+  await node.request("PUT", "/task_type/tried", { steps });
+  const { out, err } = await cli.blanket(
+    "submit",
+    "tried",
+    "-f",
+    `${sheet}:samples.csv`,
+    "--dry-run",
+  );
+  expect(out).toMatch(/^align +2 +- +A, B$/m);
+  expect(err).toContain("would run 1 step of tried; nothing was submitted");
+  expect(await (await node.request("GET", "/task/?types=tried")).json()).toEqual([]);
+});
+
 test("a step joins an array in item order, and get saves one step or only outputs", async () => {
   const directory = await tempDirectory();
   const at = (path: string) => join(directory, path);

@@ -2,7 +2,7 @@ import type { FastifyInstance, FastifyReply } from "fastify";
 
 import { emptyBody } from "../../../contract/rest/json-text.ts";
 import { parseSubmission } from "../../../contract/rest/submission.ts";
-import { submitTask } from "../../../contract/routes/submit.ts";
+import { previewSubmission, submitTask } from "../../../contract/routes/submit.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import { isFinal } from "../../../core/task/state.ts";
@@ -67,10 +67,18 @@ export function serveSubmit(app: FastifyInstance, deps: Deps, waits: Waits): voi
     if (isFinal(latest.state)) return { ...latest, warnings };
     throw deps.stopping.aborted ? nodeStops(task) : timeIsUp(task, waitMs);
   });
+
+  serve(app, previewSubmission, async (request) => {
+    const body = request.isMultipart() ? undefined : readJsonBody(request, example);
+    const submission = await readSubmission(request, deps, body);
+    return pace(() =>
+      controlFor(request, control).previewSubmission(submission, submitterOf(request)),
+    );
+  });
 }
 
 async function readSubmission(
-  request: RequestOf<typeof submitTask>,
+  request: RequestOf<typeof submitTask> | RequestOf<typeof previewSubmission>,
   deps: Deps,
   body: unknown,
 ): Promise<Submission> {

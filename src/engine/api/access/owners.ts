@@ -43,13 +43,12 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
       schedules: (filter = {}) => api.schedules(withMine(actor, filter)),
       applyType: (update, by) => api.applyType(update, by, actor.owner),
       async submit(given, by) {
-        const result = await api.submit(
-          { ...(await capped(deps, actor, given)), owner: actor.owner, rights: actor.rights },
-          by,
-        );
+        const result = await api.submit(await ownedBy(deps, actor, given), by);
         const foreign = ifForeign(actor, "the task with this key", result.task.owner);
         return { ...result, warnings: [...result.warnings, ...foreign] };
       },
+      previewSubmission: async (given, by) =>
+        api.previewSubmission(await ownedBy(deps, actor, given), by),
       ...changingTasks(deps, actor, api),
       ...changingSchedules(deps, actor, api),
     }),
@@ -65,6 +64,10 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
       return row && rows.ownerOf(row);
     },
   };
+}
+
+async function ownedBy(deps: OwnerApiDeps, actor: Actor, given: Submission) {
+  return { ...(await capped(deps, actor, given)), owner: actor.owner, rights: actor.rights };
 }
 
 function withMine(actor: Actor, { mine, ...filter }: TaskFilter): TaskFilter {

@@ -24,7 +24,7 @@ import type { TaskEdit } from "../../../core/task/edit.ts";
 import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
 import type { TaskSpec } from "../../../core/task/spec.ts";
-import type { Submission } from "../../../core/task/submission.ts";
+import type { QueuedSubmission, Submission } from "../../../core/task/submission.ts";
 import type { EventItem } from "../../../ports/control/events.ts";
 import type { RestrictedControl, RestrictionControl } from "../../../ports/control/restricted.ts";
 import { requireBlob } from "../../groups/availability.ts";
@@ -64,7 +64,7 @@ export function createRestrictedApi(
 }
 
 type Reading = Exclude<keyof RestrictedControl, Changing | Uploading>;
-type Changing = "submit" | "edit" | "retry";
+type Changing = "submit" | "previewSubmission" | "edit" | "retry";
 type Uploading = "upload" | "receivedBytes" | "findUploads" | "copyUploads";
 
 function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
@@ -150,25 +150,14 @@ function isVisible({ deps, types }: Restriction, event: EventView): boolean {
 function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
   const { deps, api, types } = restriction;
   return {
-    async submit(submission, submittedBy) {
-      assertTypeAllowed(types, submission.type);
-      const rules = await fetchAllRules(deps, submission.type);
-      assertInputAllowed(rules, { ...submission, files: placedFiles(submission) });
-      await assertTreesAllowed(deps, submission.files);
-      await assertArrayAllowed(restriction, rules, submission);
-      const owners = submitterNames(submission.owner, submittedBy);
-      const after =
-        submission.after &&
-        (await visibleDependencies(restriction, rules, submission.after, owners));
-      const inherits = settable(rules);
-      return api
-        .submit({ ...submission, ...(after && { after }), inherits }, submittedBy)
-        .catch((error: unknown) => {
-          throw error instanceof BlanketError && error.code === "KEY_REUSED"
-            ? withoutOtherTasks(error)
-            : error;
-        });
-    },
+    submit: async (submission, submittedBy) =>
+      api
+        .submit(await allowed(restriction, submission, submittedBy), submittedBy)
+        .catch(hideOtherTasks),
+    previewSubmission: async (submission, submittedBy) =>
+      api
+        .previewSubmission(await allowed(restriction, submission, submittedBy), submittedBy)
+        .catch(hideOtherTasks),
     async edit(idOrPrefix, edit, ...rest) {
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
       const rules = await fetchAllRules(deps, decided.spec.type);
@@ -194,6 +183,29 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
       return api.retry(id, submittedBy, isForced, revisions, { ...asked, ...inherits });
     },
   };
+}
+
+async function allowed(
+  restriction: Restriction,
+  submission: QueuedSubmission,
+  submittedBy: string,
+): Promise<QueuedSubmission> {
+  const { deps, types } = restriction;
+  assertTypeAllowed(types, submission.type);
+  const rules = await fetchAllRules(deps, submission.type);
+  assertInputAllowed(rules, { ...submission, files: placedFiles(submission) });
+  await assertTreesAllowed(deps, submission.files);
+  await assertArrayAllowed(restriction, rules, submission);
+  const owners = submitterNames(submission.owner, submittedBy);
+  const after =
+    submission.after && (await visibleDependencies(restriction, rules, submission.after, owners));
+  return { ...submission, ...(after && { after }), inherits: settable(rules) };
+}
+
+function hideOtherTasks(error: unknown): never {
+  throw error instanceof BlanketError && error.code === "KEY_REUSED"
+    ? withoutOtherTasks(error)
+    : error;
 }
 
 async function assertEditAllowed(deps: RestrictedApiDeps, rules: InputRules, edit: TaskEdit) {
