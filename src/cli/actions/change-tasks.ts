@@ -45,6 +45,8 @@ export interface TaskChange<Task extends TaskView> {
   readonly withRestored?: boolean;
   /** Whether `all` leaves out tasks that were already retried. */
   readonly skipsRetried?: boolean;
+  /** Whether a task must wait for the change of the tasks that it depends on. */
+  readonly isOrdered?: boolean;
   /** A warning that the user must confirm before anything changes. */
   readonly risk?: string | undefined;
   /** Says what the change will do to a task, before that warning. */
@@ -65,6 +67,7 @@ export async function changeTasks<Task extends TaskView>(
     states,
     withRestored,
     skipsRetried,
+    isOrdered,
     risk,
     preview,
     change,
@@ -76,7 +79,7 @@ export async function changeTasks<Task extends TaskView>(
   const client = connect(flags);
   const yes = flags.yes === true;
   const all = { verb, states, withRestored, skipsRetried, filter, yes: yes || risk !== undefined };
-  const batches = await resolveBatches(client, words, all);
+  const batches = await resolveBatches(client, words, { ...all, isOrdered });
   const ids = batches.flat();
   if (preview) for (const id of ids) await preview(client, id);
   if (risk !== undefined && !yes && ids.length > 0) {
@@ -90,7 +93,6 @@ export async function changeTasks<Task extends TaskView>(
     if (flags.json === true) return asJson(task);
     return flags.quiet === true ? `${task.id}\n` : `${tell(task, Date.now())}\n`;
   }
-  // `all` lists the oldest first, so a dependency has its copy before its dependents get theirs.
   const atOnce = preview ? 1 : taskChangesAtOnce;
   for (const batch of batches) await forEachId(batch, changeOne, atOnce);
   // Among many results, single errors are easy to miss.

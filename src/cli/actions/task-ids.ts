@@ -46,6 +46,8 @@ export interface AllOf {
   readonly filter: Filter;
   /** Leave out tasks that were already retried. */
   readonly skipsRetried?: boolean | undefined;
+  /** A task is changed only after the earlier tasks that it may depend on. */
+  readonly isOrdered?: boolean | undefined;
   /** Skip the confirmation prompt. */
   readonly yes: boolean;
 }
@@ -80,14 +82,27 @@ export async function resolveBatches(
   words: readonly string[],
   all: AllOf,
 ): Promise<readonly (readonly string[])[]> {
-  return startedLast(await select(client, words, all)).map((batch) => batch.map(({ id }) => id));
+  const tasks = await select(client, words, all);
+  const batches = all.isOrdered ? splitAtDependents(tasks) : startedLast(tasks);
+  return batches.map((batch) => batch.map(({ id }) => id));
 }
 
-/** Only `all` reads the state and the owner. */
+function splitAtDependents(tasks: readonly Selected[]): Selected[][] {
+  const batches: Selected[][] = [];
+  for (const task of tasks) {
+    const last = batches.at(-1);
+    if (last !== undefined && task.after?.length === 0) last.push(task);
+    else batches.push([task]);
+  }
+  return batches;
+}
+
+/** Only `all` reads more than the id. */
 interface Selected {
   readonly id: string;
   readonly state?: TaskState;
   readonly owner?: string;
+  readonly after?: TaskView["after"];
 }
 
 async function select(
@@ -203,8 +218,9 @@ async function allTasks(client: Client, all: AllOf | undefined): Promise<readonl
   const found: Selected[] = [];
   let retried = 0;
   for await (const task of candidates(client, all, query)) {
+    const { id, state, owner, after } = task;
     if (all.skipsRetried === true && task.retriedBy) retried += 1;
-    else if (found.push({ id: task.id, state: task.state, owner: task.owner }) === limit) break;
+    else if (found.push({ id, state, owner, after }) === limit) break;
   }
   if (retried > 0) {
     say(`skipped ${taskCount(retried)} already retried; to retry one again, pass its id`);

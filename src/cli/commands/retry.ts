@@ -125,6 +125,8 @@ async function retryAll(
     verb: "Retry",
     states: flags.force ? ["HELD"] : actionStates.retry,
     skipsRetried: true,
+    // A copy waits for the copies of its dependencies, so those must exist first.
+    isOrdered: true,
     risk: flags.force
       ? "A HELD task may still be running on its node, so a retry could run it twice."
       : undefined,

@@ -4,7 +4,7 @@
  */
 import { expect, it } from "vitest";
 
-import { resolveIds } from "../../../../src/cli/actions/task-ids.ts";
+import { resolveBatches, resolveIds } from "../../../../src/cli/actions/task-ids.ts";
 import type { Client } from "../../../../src/client/client.ts";
 import type { TaskQuery } from "../../../../src/client/task-query.ts";
 import { formatTaskCursor } from "../../../../src/contract/rest/task-cursor.ts";
@@ -43,4 +43,17 @@ it("`pause all` has the restored tasks, unless states are given", async () => {
   const select = (filter) => resolveIds(client, ["all"], { ...all, filter });
   expect(await select({})).toEqual([taskIdAt(1), taskIdAt(3)]);
   expect(await select({ states: ["WAITING"] })).toEqual([taskIdAt(1)]);
+});
+
+it("a retry reaches a task only after those that it may depend on", async () => {
+  const [a, b, c] = [taskIdAt(1), taskIdAt(2), taskIdAt(3)];
+  const after = [{ id: a, on: "success", name: "a", ended: false }] as const;
+  const listed = [shownTask({ id: c, after }), shownTask({ id: b }), shownTask({ id: a })];
+  const client = {
+    tasks: async () => listed,
+    whoami: async () => ({ name: "local", owner: "root" }),
+  } as unknown as Client;
+  const all = { verb: "Retry", filter: {}, yes: true, isOrdered: true };
+  expect(await resolveBatches(client, ["all"], all)).toEqual([[a, b], [c]]);
+  expect(await resolveBatches(client, [a, b], all)).toEqual([[a], [b]]);
 });
