@@ -53,7 +53,7 @@ export function typeWarnings(
 
 /** The keys in which placeholders are filled in, and those that only people read. */
 const filledKey =
-  /^(?:steps\.[\w-]+\.)?(?:command|wait_for|cleanup\.command|creates|approve|documentation|(?:environment\.\w+\[\d+\]\.)?description)$/;
+  /^(?:steps\.[\w-]+\.)?(?:command|wait_for|cleanup\.command|creates|approve|uses\[\d+\]|documentation|(?:environment\.\w+\[\d+\]\.)?description)$/;
 const stepValueKey = /^steps\.[\w-]+\.environment\.default\[\d+\]\.value$/;
 
 function literalPlaceholders(value: unknown, key: string): readonly string[] {
