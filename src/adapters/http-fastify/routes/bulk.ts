@@ -27,6 +27,12 @@ import { serve, type RouteDeps } from "../serve.ts";
 
 type Failure = AnswerOf<typeof changeTasks>["failures"][number];
 
+/** A copy waits for the copies of its dependencies, so those must exist first. */
+function atOnceFor(action: BulkAction, tasks: readonly Pick<TaskView, "after">[]): number {
+  const isOrdered = action === "retry" && tasks.some(({ after }) => after.length > 0);
+  return isOrdered ? 1 : limits.bulkAtOnceMax;
+}
+
 export function serveBulk(
   app: FastifyInstance,
   deps: RouteDeps<TaskControl & OwnNameControl>,
@@ -43,10 +49,14 @@ export function serveBulk(
     const others = matched - (await control.count({ ...filter, mine: true }));
     const counts = { matched, ...(skipped > 0 && { skipped }), ...(others > 0 && { others }) };
     if (dryRun) return { ...counts, done: 0, failures: [] };
-    const tasks = await mapTasks(control, filter, page, ({ id, state }) => ({ id, state }));
+    const tasks = await mapTasks(control, filter, page, ({ id, state, after }) => ({
+      id,
+      state,
+      after,
+    }));
     const failures: Failure[] = [];
     // Concurrent, so that a task whose processes are slow to exit does not delay the rest.
-    await mapConcurrent(startedLast(tasks).flat(), limits.bulkAtOnceMax, async ({ id }) => {
+    await mapConcurrent(startedLast(tasks).flat(), atOnceFor(action, tasks), async ({ id }) => {
       try {
         await changes[action](control, id, submitterOf(request), fresh);
       } catch (error) {
