@@ -38,6 +38,8 @@ export interface MemoryFiles extends Files {
   write(id: TaskId, path: string, content: string | Uint8Array): void;
   /** Adds to a file there, as its command would to a log. */
   append(id: TaskId, path: string, content: string | Uint8Array): void;
+  /** The text of each file there, as its command would find it. */
+  contents(id: TaskId): Readonly<Record<string, string>>;
   /** Whether there is a directory of the task, or of an earlier attempt. */
   has(id: TaskId, attempt?: number): boolean;
   blobs(): readonly string[];
@@ -128,6 +130,10 @@ export function createMemoryFiles(
   const files: MemoryFiles = {
     write,
     append,
+    contents: (id) =>
+      Object.fromEntries(
+        [...directory(id)].map(([path, { bytes }]) => [path, Buffer.from(bytes).toString()]),
+      ),
     has: (id, attempt) => directories.has(nameOf(id, attempt)),
     blobs: () => [...blobs.keys()],
     loseBlobs: () => blobs.clear(),

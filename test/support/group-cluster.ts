@@ -13,6 +13,8 @@ import { startVirtualCluster, type VirtualMember } from "./virtual-cluster.ts";
 
 export const trio = ["rabbit", "otter", "badger"];
 
+type Texts = Readonly<Record<string, string>>;
+
 /** What a simulated command does. By default, it succeeds after 100 ms. */
 interface Behaviour {
   readonly runMs?: number;
@@ -20,6 +22,8 @@ interface Behaviour {
   readonly exits?: readonly number[];
   /** The files that it writes. */
   readonly files?: Readonly<Record<string, string>>;
+  /** More files, which depend on its variables and on the files that it finds. */
+  readonly compute?: (environment: Texts, found: Texts) => Texts;
   /** The lines that it writes to `$BLANKET_OUTPUT`. */
   readonly result?: string;
 }
@@ -152,7 +156,8 @@ function intercept(machine: Machine, script: Record<string, Behaviour>, runs: Ru
     const item = environment["BLANKET_ITEM"];
     const label = item === undefined ? name : `${name}/${item}`;
     const { runMs = 100, exits = [0], result, ...rest } = { ...script[name], ...script[label] };
-    const files = { ...rest.files, ...(result && { "blanket.output": result }) };
+    const computed = rest.compute?.(environment, machine.files().contents(id));
+    const files = { ...rest.files, ...computed, ...(result && { "blanket.output": result }) };
     const before = keeper.running();
     start({ ...request, environment: { ...environment, ...environmentOf(runMs, exits, false) } });
     if (keeper.running() === before) return;
