@@ -29,11 +29,16 @@ export function readUses(table: StepTable, named: readonly string[], note: Note)
 
 function checkPath(path: string, note: Note): string {
   for (const { message } of readActions(path).faults) note("uses", message);
-  const problem = /\$[{\w]/.test(path)
-    ? "has a variable inside a path; write it as {{.NAME}}"
-    : outputPatternProblem(path.replaceAll(/\{\{[^{}]*\}\}/g, "x"));
+  const problem = pathProblem(path);
   if (problem !== undefined) note("uses", `${quoted(path)} in uses ${problem}.`);
   return path.replaceAll(/^(?:\.\/+)+|\/+$/g, "") || ".";
+}
+
+function pathProblem(path: string): string | undefined {
+  if (/\$[{\w]/.test(path)) return "has a variable inside a path; write it as {{.NAME}}";
+  if (path.startsWith("/"))
+    return "is not a file of the run; remove it, as shared storage needs no entry";
+  return outputPatternProblem(path.replaceAll(/\{\{[^{}]*\}\}/g, "x"));
 }
 
 /** The others lose their defaults. They stay declared, because a result or an item may set them. */

@@ -18,7 +18,7 @@ export interface PlanStep extends ArrayLimits, StepControls {
   readonly items?: ArraySpec["items"] | StepItems<number>;
   /** The spec of its members, without the group's variables and uploads. */
   readonly spec: TaskSpec;
-  /** Set if it has `uses`, or its type is strict: the only variables of the group that its members get. */
+  /** With `uses` or a strict type: the only variables of the group that its members get. */
   readonly declared?: readonly string[];
   /** Changes with anything that could change its result, except variables and items. */
   readonly digest?: string;
@@ -34,7 +34,7 @@ export interface PlanStep extends ArrayLimits, StepControls {
   readonly sameNodeAs?: number;
   /** The defaults of its variables, if it has a key that reads them. */
   readonly defaults?: Environment;
-  /** The included files of the workflow, if its items or `uses` may be among them, or it is first. */
+  /** The workflow's included files, in the first step and wherever items or `uses` need them. */
   readonly includes?: readonly FileReference[];
   /** Set in an array whose text does not name `BLANKET_INDEX`. Its members can change places. */
   readonly ignoresIndex?: true;

@@ -29,6 +29,12 @@ cleanup.command = '''trap 'echo $? > "$STATUS"' EXIT; ${pipe}; true'''`,
 [steps]
 rows = { each.file = "samples.csv", command = 'echo "R=$sample $(cat "$reads")" > $BLANKET_OUTPUT' }
 files = { each.files = "data/*.fq", command = 'echo "R=$(cat "$BLANKET_ITEM")" > $BLANKET_OUTPUT' }`,
+  "edited.toml": `files_to_include = [["say.sh"], ["samples.csv"]]
+[steps]
+edit = { uses = ["$SCRIPT"], command = 'test ! -e say.sh && echo "echo R=new" > "$SCRIPT"' }
+say = { uses = ["say.sh"], needs = ["edit"], command = 'test ! -e samples.csv && sh say.sh' }
+loose = { command = "true" }`,
+  "say.sh": "echo R=old",
   "samples.csv": "\uFEFFsample;reads\r\nb;data/s10.fq\r\na;data/s2.fq\r\n",
   "data/s2.fq": "two",
   "data/s10.fq": "ten",
@@ -87,6 +93,23 @@ test.each([
 ])("the step %s takes its items from the included files of a node's type", async (step, all) => {
   const members = await membersOf("included", step, "SUCCESS");
   expect(members.map(({ result }) => result?.["R"])).toEqual(all);
+});
+
+test("steps with uses get one version of a node's included file, and a retry sees the edit", async () => {
+  const script = `SCRIPT=${join(directory, "say.sh")}`;
+  const { out, err } = await cli.blanket(
+    "submit",
+    "edited",
+    "--name",
+    "edited",
+    "-e",
+    script,
+    "--follow",
+  );
+  expect(out).toContain("R=old");
+  expect(err).toContain("steps without uses, such as loose");
+  const plan = await cli.output("retry", "edited", "--dry-run");
+  expect(plan).toMatch(/rerun 1 of 3.*Changed for say: the file say\.sh/s);
 });
 
 test("apply warns about a workflow that works only once, and validate fails on it", async () => {

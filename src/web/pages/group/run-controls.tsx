@@ -6,6 +6,7 @@ import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { openApprovals } from "../../../present/approvals.ts";
 import { itemLines } from "../../../present/item-notes.ts";
+import { changeLines } from "../../../present/step-changes.ts";
 import { api } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { useLoader } from "../../api/use-query.ts";
@@ -74,7 +75,9 @@ export function RetryFrom({ run, step }: { readonly run: TaskView; readonly step
           { from: [step.name] },
         );
         if (task.id !== run.id) route(link("tasks", task.id));
-        return [`Retrying from ${step.name}.`, ...itemLines(steps)].join(" ");
+        return [`Retrying from ${step.name}.`, ...changeLines(steps), ...itemLines(steps)].join(
+          "\n",
+        );
       }}
     />
   );

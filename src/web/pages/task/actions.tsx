@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { itemLines } from "../../../present/item-notes.ts";
 import { changeLines } from "../../../present/step-changes.ts";
 import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
@@ -62,7 +63,10 @@ function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
     const { id: target, ...options } = params;
     const { task: retried, steps } = await api("POST /task/:id/retry", { id: target }, options);
     if (retried.id !== task.id) go(link("tasks", retried.id));
-    if (retried.group) return ["Retrying what did not succeed.", ...changeLines(steps)].join("\n");
+    if (retried.group)
+      return ["Retrying what did not succeed.", ...changeLines(steps), ...itemLines(steps)].join(
+        "\n",
+      );
     return `Submitted a retry${retried.checkpoint === null ? "" : " that resumes from the checkpoint"}.`;
   };
   const cancel = (force?: true) => async () => {
