@@ -41,7 +41,8 @@ test("each change to the sample-sheet example starts only the tasks that it affe
     return readFileSync(at("witness"), "utf8").trim().split("\n").toSorted().join(", ");
   }
   const retry = () => startsOf("retry", "batch");
-  const reportOf = (name: string) => cli.output("logs", name, "--step", "report");
+  const reportOf = async (name: string) =>
+    (await cli.blanket("logs", name, "--step", "report")).out;
   expect((await startsOf("submit", "pipeline", "--name", "batch")).split(", ")).toHaveLength(9);
 
   writeFileSync(at("samples/skin.txt"), "ACGTAC\n");
@@ -60,5 +61,5 @@ test("each change to the sample-sheet example starts only the tasks that it affe
   await startsOf("submit", "pipeline", "--name", "fresh");
   const [retried, fresh] = [await reportOf("batch"), await reportOf("fresh")];
   expect(retried).toMatch(/skin.*heart.*lung.*second version/s);
-  expect(retried.replace(/^==>.*/m, "")).toBe(fresh.replace(/^==>.*/m, ""));
+  expect(retried).toBe(fresh);
 });
