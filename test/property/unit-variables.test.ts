@@ -6,7 +6,7 @@ import { refreshUnit, unitVariables } from "../../src/cli/service/refresh-unit.t
 import { renderUnit, variablesOf } from "../../src/cli/service/unit-file.ts";
 
 it("reads back any value, and keeps it when the unit is refreshed", () => {
-  const value = string({ unit: constantFrom(..."aé \"'\\%$=#;[") });
+  const value = string({ unit: constantFrom(..."aé \"'\\%$=#;[".split("")) });
   const bare = { launcher: "/b", searchPath: ["/bin"], inherited: {} };
   assert(
     property(dictionary(constantFrom("A", "b_1", "TZ"), value), (inherited) => {

@@ -13,7 +13,7 @@ import { expect, it } from "vitest";
 import { startGroupCluster } from "../../support/group-cluster.ts";
 
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 100) };
-const [uploads, variables, samples] = [["a.txt", "b.txt"], ["X", "Y"], [..."pqrst"]];
+const [uploads, variables, samples] = [["a.txt", "b.txt"], ["X", "Y"], "pqrst".split("")];
 const readable = [...uploads, ...variables.map((name) => `$${name}`)];
 const sampleFiles = samples.map((sample) => `${sample}.fq`);
 
