@@ -63,7 +63,7 @@ export const configFileSchema = Type.Object(
     listen: texts({
       description:
         "Addresses on which to listen for other nodes, as `IP:PORT` or multiaddrs. `[::]:PORT` covers IPv4 and IPv6. Only nodes that have the cluster secret can connect.",
-      unset: "`[::]:8774`, or `0.0.0.0:8774` without IPv6",
+      unset: "`/ip4/0.0.0.0/tcp/8774, /ip6/::/tcp/8774`, as far as the machine has them",
     }),
     advertise: texts({
       description:
