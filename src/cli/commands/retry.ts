@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { RetryChanges } from "../../client/edit.ts";
+import { hasCode } from "../../client/failures.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import { withFiles } from "../../client/uploads/with-uploads.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
@@ -132,7 +133,14 @@ async function retryAll(
       : undefined,
     preview: previewOf(changes, files),
     async change(client, id) {
-      const { task, steps } = await client.retryWith(id, changes, files);
+      const { task, steps } = await client
+        .retryWith(id, changes, files)
+        .catch(async (error: unknown) => {
+          // A misplaced upload is a likely reason why nothing has changed.
+          if (hasCode(error, "TRANSITION_ILLEGAL") && flags.file)
+            await checkUploads(client, await client.task(id), flags);
+          throw error;
+        });
       return { ...task, steps };
     },
     tell: (task) =>

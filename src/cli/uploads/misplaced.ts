@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { posix } from "node:path";
 
 import type { Client } from "../../client/client.ts";
@@ -28,7 +29,7 @@ export async function misplacedUploads(
   const named = JSON.stringify([type?.steps, task.defaultEnv])
     .split(/\\.|[^\w./-]/)
     .map((word) => posix.normalize(word));
-  return withoutDest.flatMap((upload) => {
+  const misplaced = withoutDest.flatMap((upload) => {
     const { path, destination } = upload;
     const advice = (meant: string) => `did you mean -f ${shellWord(`${path}:${meant}`)}?`;
     const earlier = earlierPlace(upload, task);
@@ -37,6 +38,23 @@ export async function misplacedUploads(
     const sheet = unreplaced.find((one) => kindOf(one) === kindOf(destination));
     if (sheet === undefined || named.includes(destination)) return [];
     return `${task.type} takes its items from ${sheet}, and not from ${destination}; ${advice(sheet)}`;
+  });
+  return [...misplaced, ...leftovers(given, task)];
+}
+
+/** A new upload of a directory does not remove a file that was once added to it on its own. */
+function leftovers(given: readonly UploadFile[], { files }: TaskView): readonly string[] {
+  const earlier = files.filter(({ path }) =>
+    given.every(({ destination }) => destination !== path),
+  );
+  return earlier.flatMap(({ path }) => {
+    const isGone = given.some(({ path: local, destination }) => {
+      const inside = destination === "." ? undefined : pathBelow(destination, path);
+      return inside !== undefined && !existsSync(`${local}/${inside}`);
+    });
+    return isGone
+      ? `${path} was uploaded on its own, and stays; --rm-file ${shellWord(path)} removes it`
+      : [];
   });
 }
 

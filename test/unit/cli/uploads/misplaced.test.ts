@@ -49,3 +49,16 @@ test.each<[string[], string[]]>([
   };
   expect(await advice(words, [], steps)).toEqual(expected);
 });
+
+test("a directory that is uploaded again names the single upload that outlives it", async () => {
+  const task = shownTask({
+    files: ["docs/gone.md", "docs/files.md", "other.md"].map((path) => ({
+      path,
+      sha256: "",
+      sizeBytes: 0,
+    })),
+  });
+  expect(await misplacedUploads({}, task, ["docs"])).toEqual([
+    expect.stringContaining("--rm-file docs/gone.md"),
+  ]);
+});
