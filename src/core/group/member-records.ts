@@ -1,4 +1,5 @@
 import { withRightsOf } from "../access/rights.ts";
+import { sameData } from "../compare.ts";
 import { keeperDriverName } from "../driver/names.ts";
 import { assert } from "../errors.ts";
 import { packsFeature, preciseRetriesFeature } from "../features.ts";
@@ -86,7 +87,12 @@ function memberSpec(
     isGroupFile(each) ? isNested && isPlanFile(each) : !(step.uses && isRunFile(spec, each)),
   );
   const files = [...shared, ...inputs, ...(file ? [file] : [])];
-  const inherited = { ...spec.inherited, ...contextOf(spec), ...variables };
+  const inherited = {
+    ...spec.inherited,
+    ...contextOf(spec),
+    ...variables,
+    ...columnsFor(step, place),
+  };
   const tags = [...step.spec.tags, ...spec.tags, ...(node === undefined ? [] : [nodeTag(node)])];
   const member = {
     ...step.spec,
@@ -101,6 +107,19 @@ function memberSpec(
   const requires = step.spec.requires ?? [];
   const features = [...requires, "groups", ...featuresOfFiles(files)];
   return withRightsOf(spec, withRequirements(member, features));
+}
+
+/** A row is no variable of the run, so it also reaches the nested steps that have `uses`. */
+function columnsFor({ spec }: PlanStep, place: Place | undefined): Environment | undefined {
+  const mayHaveUses = spec.workflow !== undefined && spec.requires?.includes(preciseRetriesFeature);
+  return mayHaveUses ? place?.item.variables : undefined;
+}
+
+/** Whether two nested runs have different rows, which their steps get without naming them. */
+export function hasOtherColumns(a: TaskSpec, b: TaskSpec): boolean {
+  const columnsOf = ({ inherited = {}, environment }: TaskSpec) =>
+    accepted({ declared: Object.keys(environment) }, inherited);
+  return !sameData(columnsOf(a), columnsOf(b));
 }
 
 export function memberEnvironment(

@@ -62,7 +62,11 @@ export function filled(text: string, variables: Environment): string {
 export function assertDefined(key: string, names: readonly string[], variables: Environment): void {
   const name = names.find((each) => !Object.hasOwn(variables, each));
   if (name === undefined) return;
-  const message = `${key} uses ${name}, which is not set; set it for the run, or write it to $BLANKET_OUTPUT in a step above.`;
+  const close = Object.keys(variables).find((each) => each.toLowerCase() === name.toLowerCase());
+  const advice = close
+    ? `did you mean ${close}?`
+    : "set it for the run, or write it to $BLANKET_OUTPUT in a step above.";
+  const message = `${key} uses ${name}, which is not set; ${advice}`;
   throw new BlanketError("VARIABLE_MISSING", message, { name });
 }
 

@@ -47,18 +47,21 @@ export function filesAt({ below }: FileIndex, pattern: string): readonly RunFile
   return (below.get(".") ?? []).filter((file) => file.path.startsWith(start) && matches(file.path));
 }
 
-/** Like `filesAt`. @throws FILE_UNKNOWN if there are none */
-export function requireFiles(index: FileIndex, path: string): readonly RunFile[] {
+/** Like `filesAt`, for a step or for the member with `item`. @throws FILE_UNKNOWN */
+export function requireFiles(index: FileIndex, path: string, item?: string): readonly RunFile[] {
   const files = filesAt(index, path);
   if (files.length > 0 || path === ".") return files;
   const known = [...index.below.keys(), ...index.sources.map((source) => source.path)];
   const name = `/${path.split("/").at(-1)}`;
-  const close = known.find((other) => `/${other}`.endsWith(name)) ?? didYouMean(path, known);
+  // A name that is merely similar would be another member's file.
+  const similar = item === undefined ? didYouMean(path, known) : undefined;
+  const close = known.find((other) => `/${other}`.endsWith(name)) ?? similar;
   const advice =
     close === undefined
       ? "upload it with -f, or remove it: inputs/ and shared storage need no entry."
       : `did you mean ${close}?`;
-  const message = `uses names ${path}, which is neither an upload nor an included file; ${advice}`;
+  const owner = item === undefined || item === path ? "" : ` for the item ${item}`;
+  const message = `uses names ${path}${owner}, which is neither an upload nor an included file; ${advice}`;
   throw new BlanketError("FILE_UNKNOWN", message, { path });
 }
 

@@ -1,6 +1,7 @@
 import { sameData } from "../../core/compare.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import { initialProgress } from "../../core/group/advance.ts";
+import { hasOtherColumns } from "../../core/group/member-records.ts";
 import type { Plan } from "../../core/group/plan.ts";
 import type { Progress } from "../../core/group/progress.ts";
 import { begun } from "../../core/group/rounds.ts";
@@ -37,6 +38,7 @@ async function resumed(deps: ContinuationDeps, group: TaskRecord): Promise<Progr
   if (last === undefined || progress === undefined) return undefined;
   if (progress.active.length > 0 && !last.forced) return undefined;
   if (!sameData(last.decided.spec.member?.item, spec.member?.item)) return undefined;
+  if (hasOtherColumns(last.decided.spec, spec)) return undefined;
   try {
     return (await continuing(deps, last, progress, { spec, from, round: value.n })).progress;
   } catch (error) {

@@ -14,6 +14,7 @@ import { isTemporary } from "./availability.ts";
 import type { InputsDeps } from "./inputs.ts";
 import type { StepOf } from "./member-rows.ts";
 import { readItems } from "./read-items.ts";
+import { findUsedFiles } from "./used-files.ts";
 
 const single = { total: 1, items: { kind: "list", items: [] } } as const;
 
@@ -68,6 +69,7 @@ async function membersOf(deps: InputsDeps, of: StepOf, plan: Plan) {
   if (hasLateItems(step, plan)) return unknown;
   try {
     const items = await readItems(deps, of, plan);
+    await findUsedFiles(deps, of, items);
     const count = items?.count ?? step.spec.array?.total ?? 1;
     const members = Array.from(
       { length: Math.min(count, limits.previewItemsMax) },

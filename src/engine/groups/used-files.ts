@@ -33,26 +33,40 @@ export function pathsFor(spec: TaskSpec, step: PlanStep, place?: Place): readonl
   const { shared, perMember } = usedPaths(step);
   const variables = stepVariables(spec, step, {}, place);
   return (place ? perMember : shared)
-    .map((path) => filledWhole("uses", path, variables))
+    .map((path) => filledWhole("a path of the step", path, variables))
     .filter((path) => path !== "" && !(place?.item.file && path === place.item.text));
 }
 
-/** @throws FILE_UNKNOWN, VARIABLE_MISSING, NODE_AWAY, FILES_GONE */
-export async function usedFiles(
+/**
+ * Finds the files of the step and of each member, so that a mistake in the last row shows before
+ * any member starts. @throws FILE_UNKNOWN, VARIABLE_MISSING, NODE_AWAY, FILES_GONE
+ */
+export async function findUsedFiles(
   deps: InputsDeps,
   { group, step }: StepOf,
   items: Items | undefined,
-): Promise<UsedFiles> {
-  if (step.uses === undefined) return { shared: [] };
+) {
+  if (step.uses === undefined) return undefined;
   const { spec } = group.decided;
   const index = await readIndex(deps, filesOfRun(spec, step), step.uses.files);
   const filesFor = (place?: Place) =>
-    pathsFor(spec, step, place).flatMap((path) => requireFiles(index, path));
+    pathsFor(spec, step, place).flatMap((path) => requireFiles(index, path, place?.item.text));
+  const count = usedPaths(step).perMember.length > 0 ? (items?.count ?? 0) : 0;
+  filesFor();
+  for (let position = 0; position < count; position += 1) filesFor(placeIn(items, position));
+  return { index, filesFor, hasOwn: count > 0 };
+}
+
+/** @throws the errors of `findUsedFiles` */
+export async function usedFiles(
+  deps: InputsDeps,
+  of: StepOf,
+  items: Items | undefined,
+): Promise<UsedFiles> {
+  const found = await findUsedFiles(deps, of, items);
+  if (found === undefined) return { shared: [] };
   const placed = (place?: Place) =>
-    listedIfMany(deps, referencesTo(index, filesFor(place)), votersOf(group));
-  const shared = [...step.spec.files, ...(await placed())];
-  if (items === undefined || usedPaths(step).perMember.length === 0) return { shared };
-  // A mistake in the last row fails the step before any member starts.
-  for (let position = 0; position < items.count; position += 1) filesFor(placeIn(items, position));
-  return { shared, at: (position) => placed(placeIn(items, position)) };
+    listedIfMany(deps, referencesTo(found.index, found.filesFor(place)), votersOf(of.group));
+  const shared = [...of.step.spec.files, ...(await placed())];
+  return found.hasOwn ? { shared, at: (position) => placed(placeIn(items, position)) } : { shared };
 }

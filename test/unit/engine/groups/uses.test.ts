@@ -182,3 +182,30 @@ test("a path that the run does not have is refused, with the nearest name", asyn
       code: "TYPE_INVALID",
     });
 });
+
+test("a nested step gets its row's columns, and runs again if one changes", async () => {
+  const { workflow, apply, upload, ended, runsOf, again } = await start();
+  await apply("inner", '[steps]\nin = { command = "in", uses = [] }');
+  const sheet = async (lane: number) => [await upload("rows.csv", `sample,lane\na,${lane}\nb,1\n`)];
+  const toml = '[steps]\nrow = { type = "inner", each = { file = "rows.csv" }, uses = [] }';
+  const run = await workflow(toml, { files: await sheet(1) });
+  await ended(run);
+  expect(runsOf("in/a")[0].environment).toMatchObject({ sample: "a", lane: "1" });
+  expect((await again(run, { files: await sheet(2) })).started).toBe("in/a");
+  expect(runsOf("in/a")[0].environment).toMatchObject({ lane: "2" });
+});
+
+test.for([
+  ["{{.fq}}", /uses names b\.fq for the item b, .*upload it/],
+  ["{{.FQ}}", /did you mean fq\?/],
+] as const)("a dry run finds the mistake in a row's file %s", async ([path, problem]) => {
+  const { apply, upload, at } = await start();
+  await apply(
+    "flow",
+    `[steps]\na = { command = "a", each = { file = "rows.csv" }, uses = ["${path}"] }`,
+  );
+  const files = [await upload("rows.csv", "sample,fq\na,a.fq\nb,b.fq\n"), await upload("a.fq", "")];
+  const submission = { type: "flow", environment: {}, tags: [], files };
+  const { steps } = await at((control) => control.previewSubmission(submission, "test"));
+  expect(steps[0].problem).toMatch(problem);
+});
