@@ -117,9 +117,11 @@ function columnsFor({ spec }: PlanStep, place: Place | undefined): Environment |
 
 /** Whether two nested runs have different rows, which their steps get without naming them. */
 export function hasOtherColumns(a: TaskSpec, b: TaskSpec): boolean {
-  const columnsOf = ({ inherited = {}, environment }: TaskSpec) =>
-    accepted({ declared: Object.keys(environment) }, inherited);
-  return !sameData(columnsOf(a), columnsOf(b));
+  return !sameData(inheritedColumns(a), inheritedColumns(b));
+}
+
+function inheritedColumns({ inherited = {}, environment }: TaskSpec): Environment {
+  return accepted({ declared: Object.keys(environment) }, inherited);
 }
 
 export function memberEnvironment(
