@@ -2,6 +2,7 @@
 // none of those can stand for a person's consent to join again.
 // @see docs/clusters.md#a-removed-machine-stays-out
 
+import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 
 import { readIfThere, unusable, writeSynced } from "../adapters/identity-libp2p/data-file.ts";
@@ -39,7 +40,9 @@ export async function recordRemoval({ dataDirectory }: Home, id: NodeId): Promis
  * @throws NODE_REMOVED if it was removed and the code is missing or belongs to another removal
  */
 export async function checkRemoval(home: Home, rejoin: string | undefined): Promise<boolean> {
-  const content = await readIfThere(removedFilePath(home.dataDirectory));
+  const path = removedFilePath(home.dataDirectory);
+  // A directory that cannot be entered gets its own error when the node opens it.
+  const content = existsSync(path) ? await readIfThere(path) : undefined;
   if (content === undefined) return false;
   const code = codeOf(content.toString());
   if (rejoin !== code) throw removed(home, code);
