@@ -25,6 +25,8 @@ export interface CommandCases {
   readonly right: Case;
   readonly wrong: Case;
   readonly boundary: Case;
+  /** A line that asks the node, if the right one does not. */
+  readonly asking?: string;
 }
 
 const unknown = "ffffffff";

@@ -58,7 +58,7 @@ test("every command and subcommand has cases, and nothing else has", async () =>
 
 test.each(Object.entries(commandCases))(
   "%s ends with the codes of the contract",
-  async (name, cases) => {
+  async (name, { asking, ...cases }) => {
     const [id = ""] = name.split(" ");
     const flags = (await (subcommands[name] ?? commands[id])?.())?.flags ?? {};
     const asksNode = "url" in flags;
@@ -67,7 +67,7 @@ test.each(Object.entries(commandCases))(
     const all: readonly Case[] = [
       ...Object.values<Case>({ ...cases }),
       // A token that is wrong is refused on the node's own machine, too.
-      ...(asksNode ? [[`export BLANKET_TOKEN=guessed; ${line}`, 5] as const] : []),
+      ...(asksNode ? [[`export BLANKET_TOKEN=guessed; ${asking ?? line}`, 5] as const] : []),
     ];
     const ends = await Promise.all(all.map(run));
     expect(

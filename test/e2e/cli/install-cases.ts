@@ -17,6 +17,7 @@ export const installCases = {
     right: [`${installed}; blanket upgrade otter --dry-run ${here}`, 0],
     wrong: ["touch empty; blanket upgrade otter --archive empty", 2],
     boundary: [`blanket upgrade otter --json ${here}`, 1],
+    asking: "blanket upgrade -y",
   },
   uninstall: {
     right: [`${installed}; blanket uninstall otter ${here} && test ! -L $p/current`, 0],
