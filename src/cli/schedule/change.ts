@@ -67,7 +67,7 @@ export class ScheduleResume extends Command {
     });
     if (earlier.length === 0) return;
     say(
-      `this includes ${earlier.join(", ")}, paused before the others. To pause again: blanket schedule pause ${earlier.join(" ")}`,
+      `this includes ${earlier.join(", ")}, which an earlier command may have paused. To pause again: blanket schedule pause ${earlier.join(" ")}`,
     );
   }
 }

@@ -141,7 +141,7 @@ test("a schedule moves to another file in one apply, with its pause and its runs
   expect(planned).not.toContain("nightly would be removed");
   await apply();
   expect(await nightly()).toMatchObject({ source: "type:c", paused: true, recentRuns: [{}] });
-  await cli.output("schedule", "resume", "all");
+  expect(await cli.blanket("schedule", "resume", "all")).toMatchObject({ code: 0 });
   expect((await nightly()).paused).toBe(false);
   for (const name of ["a", "c"]) rmSync(at(`jobs/${name}.toml`));
   await apply();
