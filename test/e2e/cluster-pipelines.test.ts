@@ -63,7 +63,7 @@ if [ "$label" = ${hungry} ]; then ${process.execPath} -e '${hog}' || exit; fi\n`
 }
 
 test("the sample sheet pipeline", async () => {
-  const { type, apply, submit, starts, place } = await applyExample("samples", "trim/heart");
+  const { type, apply, submit, starts, place } = await applyExample("samples", "simulate/heart");
   const run = await submit();
   await type(`blanket wait --timeout 60s ${run}`, 1);
   expect(await type(`blanket show ${run}`)).toMatch(/out of memory.*128/);
@@ -71,13 +71,13 @@ test("the sample sheet pipeline", async () => {
     "count/liver",
     "count/lung",
     "reference",
-    "trim/heart",
-    "trim/heart",
-    "trim/liver",
-    "trim/lung",
+    "simulate/heart",
+    "simulate/heart",
+    "simulate/liver",
+    "simulate/lung",
   ]);
 
-  await type("echo ACGTAC > samples/kidney.txt && echo kidney,samples/kidney.txt >> samples.csv");
+  await type("echo kidney,100, >> samples.csv");
   await apply("s/64MB/400MB/");
   await type(`blanket retry ${run} --wait`);
   expect((await starts()).toSorted()).toEqual([
@@ -85,12 +85,12 @@ test("the sample sheet pipeline", async () => {
     "count/kidney",
     "merge",
     "report",
-    "trim/heart",
-    "trim/kidney",
+    "simulate/heart",
+    "simulate/kidney",
   ]);
   await type(`blanket get ${run} got --step report --outputs`);
   expect(readFileSync(await type(`find ${place}/got -name report.txt`), "utf8")).toMatch(
-    /^liver: \d+ of 4 .*\nheart: \d+ of 3 .*\nlung: .*\nkidney: .*\n13 reads in 4 samples\n$/,
+    /^liver: \d+ of 1204 .*\nheart: \d+ of 803 .*\nlung: .*\nkidney: .*\n3612 reads in 4 samples\n$/,
   );
 }, 120_000);
 

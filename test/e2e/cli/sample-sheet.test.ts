@@ -46,14 +46,14 @@ test("each change to the sample-sheet example starts only the tasks that it affe
   expect((await startsOf("submit", "pipeline", "--name", "batch")).split(", ")).toHaveLength(9);
 
   writeFileSync(at("samples/skin.txt"), "ACGTAC\n");
-  editSheet((text) => text.replace("\n", "\nskin,samples/skin.txt\n"));
-  expect(await retry()).toBe("count skin, merge, report, trim skin");
+  editSheet((text) => text.replace("\n", "\nskin,10,samples/skin.txt\n"));
+  expect(await retry()).toBe("count skin, merge, report, simulate skin");
 
   appendFileSync(at("samples/report.awk"), 'END { print "second version" }\n');
   expect(await retry()).toBe("report");
 
   appendFileSync(at("samples/heart.txt"), "ACGTAC\n");
-  expect(await retry()).toBe("count heart, merge, report, trim heart");
+  expect(await retry()).toBe("count heart, merge, report, simulate heart");
 
   editSheet((text) => text.replace(/^liver.*\n/m, ""));
   expect(await retry()).toBe("merge, report");

@@ -66,6 +66,12 @@ test("submit warns about a sheet that no step reads", async () => {
   expect(err).toContain(`did you mean -f ${path}:samples.csv?`);
 });
 
+test("the shipped pipeline takes a sheet that has only the columns of 0.3.0", async () => {
+  const sheet = `${join(directory, "my.csv")}:samples.csv`;
+  const { out } = await cli.blanket("submit", "samples_example", "-f", sheet, "--follow");
+  expect(out).toContain("5 reads in 1 samples");
+});
+
 test("run --each without a command suggests {}", async () => {
   const { code, err } = await cli.blanket("run", "--each", join(directory, "my.csv"));
   expect(code).toBe(2);
