@@ -10,6 +10,7 @@ import {
   ownerOf,
   type OwnerRecord,
   ownerRecordPath,
+  shortName,
   thisMachine,
 } from "../config/machine.ts";
 import type { NodeOptions } from "../contract/config/config.ts";
@@ -60,7 +61,7 @@ function assertOwnData(dataDirectory: string, machine: MachineIdentity): void {
   const path = ownerRecordPath(dataDirectory);
   throw new BlanketError(
     "STORE_FOREIGN",
-    `the data directory ${dataDirectory} belongs to the machine ${owner}. If the two share a home directory, pass --data ~/.local/share/blanket-${machine.name.split(".")[0]}; if the disk has moved here for good, delete ${path}.`,
+    `the data directory ${dataDirectory} belongs to the machine ${owner}. If the two share a home directory, pass --data ~/.local/share/blanket-${shortName(machine.name)}; if the disk has moved here for good, delete ${path}.`,
     { dataDirectory, owner, path },
   );
 }

@@ -3,7 +3,7 @@ import { pagesOf } from "../../client/follow/task-pages.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { counted, countText } from "../../present/count.ts";
+import { counted, firstNames } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { shellWord } from "../../present/shell-word.ts";
 import { filterNames, readFilter } from "../flags/filter.ts";
@@ -40,11 +40,10 @@ export async function skippedBehind(
     filters && (await selectsExactly(source, filters, behind))
       ? ["all", "-s", "SKIPPED", ...filterWords(filters)]
       : behind.map(({ id }) => shortId(id));
-  const names = behind.slice(0, namedMax).map(({ id, name }) => name ?? shortId(id));
-  const more = behind.length > namedMax ? ` and ${countText(behind.length - namedMax)} more` : "";
+  const names = behind.map(({ id, name }) => name ?? shortId(id));
   const [stay, them] = behind.length === 1 ? ["stays", "it"] : ["stay", "them"];
   return harmless(
-    `${counted(behind.length, "task")} ${stay} skipped after the failure (${names.join(", ")}${more}); to run ${them}: blanket retry ${words.map(shellWord).join(" ")}`,
+    `${counted(behind.length, "task")} ${stay} skipped after the failure (${firstNames(names, namedMax)}); to run ${them}: blanket retry ${words.map(shellWord).join(" ")}`,
   );
 }
 

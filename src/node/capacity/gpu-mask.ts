@@ -45,7 +45,7 @@ function isAmdMachine(environment: Environment): boolean {
   return existsSync("/dev/kfd") && !existsSync("/dev/nvidiactl");
 }
 
-/** The GPUs that both HIP and OpenCL may use. Whoever sets an empty mask means none. */
+/** The GPUs that both HIP and OpenCL may use. An empty mask allows none. */
 function innerAmdMask(variables: Environment): readonly string[] | undefined {
   const { HIP_VISIBLE_DEVICES: hip, CUDA_VISIBLE_DEVICES: cuda } = variables;
   const forHip = idsIn(hip || (cuda ?? hip));

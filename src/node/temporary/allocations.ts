@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 import { formatToml } from "../../config/parse-toml.ts";
 import type { NodeConfig } from "../../contract/config/config.ts";
-import { isLoopback, peerAddressOf } from "../../contract/config/peer-address.ts";
+import { isLoopbackAddress } from "../../contract/config/peer-address.ts";
 import {
   type Allocation,
   type AllocationConfig,
@@ -69,7 +69,7 @@ export async function shareJoinToken(
   const tokenFile = fileOf(config, `${name}.token`);
   await mkdir(fileOf(config, ""), { recursive: true, mode: 0o700 });
   await replace(tokenFile, `${token}\n`);
-  const isLocal = config.listen.every((address) => isLoopback(peerAddressOf(address).host));
+  const isLocal = config.listen.every(isLoopbackAddress);
   const settings = {
     join: [`@${tokenFile}`],
     ...(isLocal && { listen: ["127.0.0.1:0"] }),

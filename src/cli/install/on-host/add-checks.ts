@@ -14,7 +14,7 @@ import {
   withSeeds,
 } from "../../../contract/config/cluster.ts";
 import { parseJoinToken } from "../../../contract/config/join-token.ts";
-import { isLoopback, peerAddressOf } from "../../../contract/config/peer-address.ts";
+import { isLoopbackAddress, peerAddressOf } from "../../../contract/config/peer-address.ts";
 import { errnoOf } from "../../../core/errors.ts";
 import type { Hash } from "../../../core/ids.ts";
 import { unreachable } from "../reach.ts";
@@ -81,7 +81,7 @@ async function joined(site: Installation, word: string): Promise<string | undefi
   if (peers.some(({ state }) => state === "alive")) return undefined;
   const blocked = await unreachable(token.addresses);
   if (blocked === undefined) return formatClusterFile(withSeeds(cluster, token.addresses));
-  const isLocal = token.addresses.every((each) => isLoopback(peerAddressOf(each).host));
+  const isLocal = token.addresses.every(isLoopbackAddress);
   const advice = isLocal
     ? "your node has only a loopback address, so start it with --listen '[::]:8774'"
     : "open that port in the firewall, or start your node with --advertise";

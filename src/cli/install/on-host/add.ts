@@ -8,7 +8,7 @@ import { ownDirectory, readRecord } from "../../../config/installed.ts";
 import { networkFileSystemOf } from "../../../config/machine.ts";
 import { storedNodeId } from "../../../config/node-id.ts";
 import { removedFilePath } from "../../../config/removed-file.ts";
-import { isLoopback, peerAddressOf } from "../../../contract/config/peer-address.ts";
+import { isLoopbackAddress } from "../../../contract/config/peer-address.ts";
 import { BlanketError, orUndefined } from "../../../core/errors.ts";
 import type { Addition, Note, Outcome, Settings, Visit } from "../request.ts";
 import { assertNameFree, checkHost } from "./add-checks.ts";
@@ -98,7 +98,7 @@ function planOf(
   return { result: "planned", node, text: `would ${plan} in ${prefix}` };
 }
 
-/** A system service admits only its own user and root. Whoever has used sudo is as good as root. */
+/** A system service admits only its own user and root. A user with sudo has root's rights. */
 async function admitInstaller(request: AddRequest, note: Note): Promise<Settings> {
   const { SUDO_USER: user = "root" } = process.env;
   if (!request.isSystem || user === "root" || request.called) return {};
@@ -194,7 +194,7 @@ function linkCommand({ command, service, isSystem }: Installation, changes: Chan
 
 async function addressesOf(site: Installation, note: Note): Promise<Pick<Outcome, "addresses">> {
   const { addresses } = (await clientOf(site).status()).network;
-  const outer = addresses.filter((each) => !isLoopback(peerAddressOf(each).host));
+  const outer = addresses.filter((each) => !isLoopbackAddress(each));
   if (outer.length > 0) return { addresses: outer };
   note(
     `it has no address but loopback, so other nodes reach it only through a relay; check \`listen\` in ${site.configFile}.`,
