@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { checked } from "../../contract/config/checked-table.ts";
+import { propertyOf } from "../../contract/schema/relax.ts";
 import { covers } from "../../core/access/scope.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
@@ -31,8 +32,9 @@ export async function callTool(
       readTools.find(isCalled) ??
       (await offeredTools(call.client, isReadOnly)).find(isCalled) ??
       refuse(`the tool ${name} does not exist, or is not allowed; list the tools again.`);
-    // Some models send null for each argument that they do not use.
-    const set = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== null));
+    const set = Object.fromEntries(
+      Object.entries(given).filter(([key, value]) => !isFiller(tool, key, value)),
+    );
     const input = checked(tool.inputSchema as never, set, {
       refuse: (_key, fault) => refuse(fault),
     });
@@ -42,4 +44,15 @@ export async function callTool(
     const text = error instanceof BlanketError ? `${error.code}: ${error.message}` : String(error);
     return { text: shortened(text), isError: true };
   }
+}
+
+/** Many models send an empty value for each argument that they do not use. */
+function isFiller({ inputSchema, takesVariables }: Tool, key: string, value: unknown): boolean {
+  if (value === null) return true;
+  const type = propertyOf(inputSchema, key)?.type;
+  if (type === undefined) return false;
+  if (Array.isArray(value)) return value.every((item) => item === "");
+  if (typeof value === "object") return Object.keys(value).length === 0;
+  if (takesVariables) return value === "" && type !== "string";
+  return type === "integer" || type === "boolean" ? Number(value) === 0 : value === "";
 }

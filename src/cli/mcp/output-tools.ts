@@ -22,7 +22,7 @@ interface OfAttempt {
   readonly attempt?: number;
 }
 
-const ofAttempt = { id: taskId, attempt: whole("Default: the latest.", 1) };
+const ofAttempt = { id: taskId, attempt: whole("From 1. Default: the latest.") };
 
 export const logs: Tool<OfAttempt & { stream?: LogChoice; lines?: number; grep?: string }> = {
   name: "logs",
@@ -32,7 +32,7 @@ export const logs: Tool<OfAttempt & { stream?: LogChoice; lines?: number; grep?:
     {
       ...ofAttempt,
       stream: { ...text("Default: both."), enum: ["stdout", "stderr", "both"] },
-      lines: whole("The most lines to return. Default: 100.", 1, 1_000),
+      lines: whole("The most lines to return. Default: 100.", 1_000),
       grep: text("Return the first lines that contain this literal, case-sensitive text."),
     },
     "id",
@@ -82,8 +82,8 @@ export const files: Tool<OfAttempt & { path?: string; offset?: number }> = {
   inputSchema: inputOf(
     {
       ...ofAttempt,
-      path: { type: "string", description: "A relative path. Default: the top directory." },
-      offset: whole("The bytes of a file, or the entries of a directory, to skip.", 0),
+      path: text("A relative path. Default: the top directory."),
+      offset: whole("The bytes of a file, or the entries of a directory, to skip."),
     },
     "id",
   ),

@@ -18,7 +18,9 @@ export function serve(client: Client, isReadOnly: boolean): void {
     // Task types come and go, so each request works out the tools, and none is registered.
     server.registerCapabilities({ tools: {} });
     server.setRequestHandler("tools/list", async () => ({
-      tools: (await offeredTools(client, isReadOnly)).map(({ run, ...tool }) => tool as Tool),
+      tools: (await offeredTools(client, isReadOnly)).map(
+        ({ run, takesVariables, ...tool }) => tool as Tool,
+      ),
     }));
     server.setRequestHandler("tools/call", async ({ params }, { mcpReq: { signal } }) => {
       const { text, isError } = await callTool({ client, signal }, isReadOnly, params);

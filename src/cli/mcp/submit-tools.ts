@@ -35,7 +35,7 @@ export const types: Tool<{ offset?: number }> = {
   name: "types",
   description: "List the task types, with their variables.",
   annotations: { readOnlyHint: true },
-  inputSchema: inputOf({ offset: whole("The types to skip.", 0) }),
+  inputSchema: inputOf({ offset: whole("The types to skip.") }),
   async run({ client }, { offset = 0 }) {
     const caller = await client.whoami();
     const lines = (await client.taskTypes()).slice(offset).map((type) => {
@@ -104,6 +104,7 @@ function typeTool(caller: CallerView, type: TaskTypeView): Tool<Variables> | und
     description: shortened([purpose, description, documentation].filter(Boolean).join("\n")),
     annotations: { readOnlyHint: false },
     inputSchema: inputOf(variables, ...required),
+    takesVariables: true,
     run: (call, environment) => submit(call, { type: name, environment }),
   };
 }

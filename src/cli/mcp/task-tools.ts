@@ -27,7 +27,7 @@ export const list: Tool<{ states?: readonly string[]; group?: string; limit?: nu
     since: text("Only tasks that ended, or else were submitted, since this RFC 3339 time."),
     mine: { type: "boolean", description: "Only your own tasks." },
     group: text("List the members of the group with this id."),
-    limit: whole("Default: 20.", 1, 100),
+    limit: whole("Default: 20.", 100),
     cursor: text("Continues a list that was cut."),
   }),
   async run({ client }, { states, group, limit = 20, ...filter }) {
@@ -51,11 +51,7 @@ export const show: Tool<{ id: string; wait?: number }> = {
   inputSchema: inputOf(
     {
       id: taskId,
-      wait: whole(
-        "First wait up to this many seconds for it to end.",
-        0,
-        limits.toolWaitSecondsMax,
-      ),
+      wait: whole("First wait up to this many seconds for it to end.", limits.toolWaitSecondsMax),
     },
     "id",
   ),

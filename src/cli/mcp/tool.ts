@@ -14,24 +14,27 @@ export interface Tool<Input = never> {
   readonly description: string;
   readonly inputSchema: object;
   readonly annotations: { readonly readOnlyHint: boolean };
+  /** Its arguments are a task's variables, for which "", 0 and false are values. */
+  readonly takesVariables?: true;
   run(call: Call, input: Input): Promise<string>;
 }
 
 // Some clients reject unions and references, so each argument has one plain type.
+// Others must send every argument, so the optional ones admit "" and 0.
 
-export const text = (description: string) => ({ type: "string", minLength: 1, description });
+export const text = (description: string) => ({ type: "string", description });
 export const texts = (description: string) => ({
   type: "array",
   items: { type: "string" },
   description,
 });
-export const whole = (description: string, minimum: number, maximum?: number) => ({
+export const whole = (description: string, maximum?: number) => ({
   type: "integer",
-  minimum,
+  minimum: 0,
   ...(maximum !== undefined && { maximum }),
   description,
 });
-export const taskId = text("A task's id, or a unique prefix, name or key.");
+export const taskId = { ...text("A task's id, or a unique prefix, name or key."), minLength: 1 };
 
 export function inputOf(properties: object, ...required: readonly string[]): object {
   return { type: "object", properties, required, additionalProperties: false };

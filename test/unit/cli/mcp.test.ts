@@ -1,5 +1,7 @@
+import { Compile } from "typebox/compile";
 import { expect, test } from "vitest";
 
+import { callTool, offeredTools } from "../../../src/cli/mcp/offer.ts";
 import { submitTools, toolNameOf } from "../../../src/cli/mcp/submit-tools.ts";
 import { firstLines } from "../../../src/cli/mcp/tool.ts";
 import { limits } from "../../../src/core/limits.ts";
@@ -38,4 +40,71 @@ test("a list advances past a line that is larger than a result", async () => {
   const text = await firstLines(["x".repeat(50_000), "y"], (shown) => `skip ${shown}`);
   expect(text).toMatch(/\[cut from 50000 characters\]\n.*skip 1\]$/);
   expect(text.length).toBeLessThan(limits.toolResultCharactersMax);
+});
+
+const optional = ["string", "integer", "number", "boolean"].map((type) => ({ name: type, type }));
+const task = { id: "1", name: "job", state: "SUCCESS", attempts: [], createdAt: "2025-01-01" };
+const { signal } = new AbortController();
+const cluster = {
+  whoami: () => ({ scope: "submit" }),
+  taskTypes: () => [{ name: "job", valid: true, environment: { optional } }],
+  task: () => task,
+  tasks: () => [task],
+  submit: () => ({ task }),
+  readOutput: () => [],
+  resultFile: () => undefined,
+  resultDirectory: () => ({ entries: [] }),
+};
+
+/** The tool's result, and the arguments of each client method that it called. */
+async function call(name, given, answers = {}) {
+  const sent = {};
+  const client = {};
+  for (const [method, answer] of Object.entries({ ...cluster, ...answers }))
+    client[method] = (...args) => {
+      sent[method] = args;
+      return answer();
+    };
+  return { ...(await callTool({ client, signal }, false, { name, arguments: given })), sent };
+}
+
+const fillers = { string: "", integer: 0, boolean: false, array: [], object: {} };
+const optionalArguments = (await offeredTools(cluster, false))
+  .filter(({ name }) => name !== "run_job")
+  .flatMap(({ name, inputSchema: { properties, required } }) =>
+    Object.keys(properties)
+      .filter((key) => !required.includes(key))
+      .map((key) => [name, key, properties[key], required]),
+  );
+
+test.each(optionalArguments)("%s ignores a filler in %s", async (name, key, schema, required) => {
+  const needed = Object.fromEntries(required.map((one) => [one, "1"]));
+  if (name === "submit") needed[key === "type" ? "command" : "type"] = "job";
+  const without = await call(name, needed);
+  expect(without).toMatchObject({ isError: false });
+  for (const filler of [fillers[schema.type], null, "", [], [""], {}])
+    expect(await call(name, { ...needed, [key]: filler })).toEqual(without);
+  // A list of choices includes the default, so it needs no empty one.
+  expect(Compile(schema).Check(fillers[schema.type])).toBe(schema.enum === undefined);
+});
+
+test("a variable keeps each empty value that its type has", async () => {
+  const variables = { string: "", integer: 0, number: 0, boolean: false };
+  const submitted = async (...args) => (await call(...args)).sent.submit[0].environment;
+  expect(await submitted("run_job", variables)).toEqual(variables);
+  expect(await submitted("submit", { type: "job", variables })).toEqual(variables);
+  expect(await submitted("run_job", { string: [], integer: "", number: {}, boolean: "" })).toEqual(
+    {},
+  );
+});
+
+test.each([
+  ["cancel", { id: "" }],
+  ["submit", { command: "", type: "" }],
+  ["list", { limit: -1 }],
+  ["list", { search: 0 }],
+  ["run_job", { string: 0 }],
+  ["run_job", { strnig: "" }],
+])("%s refuses %j", async (name, given) => {
+  expect((await call(name, given)).text).toMatch(/^FIELD_INVALID/);
 });
