@@ -1,9 +1,12 @@
 import { isUtf8 } from "node:buffer";
+import { stripVTControlCharacters } from "node:util";
 
 import type { FetchedFile } from "../../client/files/results.ts";
 import { orStoredOutputs } from "../../client/files/stored-outputs.ts";
 import type { OutputItem } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
+import { limits } from "../../core/limits.ts";
+import type { LogMatch } from "../../core/log/search.ts";
 import { gapText, matchText, searchLogs, tasksIn } from "../search/search-logs.ts";
 import {
   compact,
@@ -42,7 +45,9 @@ export const logs: Tool<OfAttempt & { stream?: LogChoice; lines?: number; grep?:
     const options = { stream, attempt, signal };
     async function* matches(wanted: string) {
       for await (const found of searchLogs(client, tasksIn(client, task, options), wanted, options))
-        yield found.kind === "match" ? matchText(found) : `[${found.text}]`;
+        yield found.kind === "match"
+          ? matchText({ ...found, text: matchingFrame(found, wanted) })
+          : `[${found.text}]`;
     }
     if (grep !== undefined) return firstLines(matches(grep), () => "narrow the search", lines);
     if (task.group)
@@ -53,26 +58,53 @@ export const logs: Tool<OfAttempt & { stream?: LogChoice; lines?: number; grep?:
   },
 };
 
-async function lastLines(output: AsyncIterable<OutputItem>, count: number): Promise<string> {
+/** A progress bar redraws its line after each carriage return. */
+function lastFrame(line: string): string {
+  if (!line.includes("\r")) return line;
+  const frame = line.split(/[\r\n]/).findLast((one) => stripVTControlCharacters(one) !== "");
+  return (frame ?? "") + (line.endsWith("\n") ? "\n" : "");
+}
+
+function matchingFrame(match: LogMatch, wanted: string): string {
+  const frames = match.text.split("\r").filter((frame) => frame.includes(wanted));
+  // An excerpt surrounds the first match, and may end inside a later frame.
+  return frames.at(match.isExcerpt ? 0 : -1) ?? match.text;
+}
+
+/** The last lines, in the order of their last writes. The other stream does not break a line. */
+async function readLines(output: AsyncIterable<OutputItem>, count: number): Promise<string[]> {
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
-  let [end, stream] = ["", ""];
+  const open = { stdout: { text: "" }, stderr: { text: "" } };
+  let lines: { text: string }[] = [];
   for await (const item of output) {
     if (item.kind === "end") continue;
-    // The node counts the unfinished last line of each stream as a line.
-    if (item.stream !== stream && end !== "" && !end.endsWith("\n")) end += "\n";
-    ({ stream } = item);
-    if (item.kind === "cut") end += `\n[cut: ${gapText(item)}]\n`;
-    else end += decoders[item.stream].decode(item.bytes, { stream: true });
-    end = end.slice(-room - 1);
+    const written =
+      item.kind === "cut"
+        ? `\n[cut: ${gapText(item)}]\n`
+        : decoders[item.stream].decode(item.bytes, { stream: true });
+    lines = lines.filter((line) => line !== open[item.stream]).slice(-count);
+    for (const piece of written.split(/(?<=\n)/)) {
+      const line = open[item.stream];
+      // More than a result has room for, so that the caller notices the cut.
+      line.text = (line.text + piece).slice(-limits.toolResultCharactersMax);
+      lines.push(line);
+      if (piece.endsWith("\n")) open[item.stream] = { text: "" };
+    }
   }
-  const shown = end
-    .split(/(?<=\n)/)
+  return lines.slice(-count).map((line) => line.text);
+}
+
+async function lastLines(output: AsyncIterable<OutputItem>, count: number): Promise<string> {
+  const lines = (await readLines(output, count + 1)).map(lastFrame);
+  // The node counts the unfinished last line of each stream as a line.
+  const shown = lines
     .slice(-count)
-    .join("")
-    .slice(-room)
-    .toWellFormed();
-  if (shown.length === end.length) return shown;
-  return `[cut: earlier output is left out; pass grep, or read blanket.stdout.log or blanket.stderr.log with files]\n${shown}`;
+    .map((line, index, all) =>
+      line.endsWith("\n") || index === all.length - 1 ? line : `${line}\n`,
+    )
+    .join("");
+  if (lines.length <= count && shown.length <= room) return shown;
+  return `[cut: earlier output is left out; pass grep, or read blanket.stdout.log or blanket.stderr.log with files]\n${shown.slice(-room).toWellFormed()}`;
 }
 
 export const files: Tool<OfAttempt & { path?: string; offset?: number }> = {

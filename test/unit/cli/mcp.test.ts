@@ -108,3 +108,34 @@ test.each([
 ])("%s refuses %j", async (name, given) => {
   expect((await call(name, given)).text).toMatch(/^FIELD_INVALID/);
 });
+
+const bar = Array.from({ length: 20_001 }, (_, n) => `\r${n}/20000 |████|`).join("");
+
+test.each([
+  ["a long bar", `warning\n${bar}\ndone\n`, "warning\n20000/20000 |████|\ndone\n"],
+  ["an unfinished bar", "warning\n1%\r2%\r", "warning\n2%"],
+  ["CRLF", "a\r\n\r\nb\r\r\nc\r\u001B[m\n", "a\n\nb\nc\n"],
+])("logs shows the last frame of each line in %s", async (_name, output, shown) => {
+  const bytes = Buffer.from(output);
+  const size = Math.ceil(bytes.length / 100);
+  function* readOutput() {
+    for (let at = 0; at < bytes.length; at += size)
+      yield { kind: "bytes", stream: "stderr", bytes: bytes.subarray(at, at + size) };
+  }
+  expect((await call("logs", { id: "1" }, { readOutput })).text).toBe(shown);
+});
+
+test("a bar stays one line while the other stream prints", async () => {
+  const readOutput = () =>
+    ["a\n", "\r1%", "b\n", "\r2%", "c\n"].map((text, n) => ({
+      kind: "bytes",
+      stream: n % 2 ? "stderr" : "stdout",
+      bytes: Buffer.from(text),
+    }));
+  expect((await call("logs", { id: "1", lines: 4 }, { readOutput })).text).toBe("a\nb\n2%\nc\n");
+});
+
+test("a search shows one frame that matches", async () => {
+  const searchLog = () => [{ kind: "match", stream: "stderr", line: 1, text: "1%\r2%\rdone\r" }];
+  expect((await call("logs", { id: "1", grep: "%" }, { searchLog })).text).toMatch(/:1:2%\n$/);
+});
