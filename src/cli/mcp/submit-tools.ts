@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import type { NewTask } from "../../client/submit.ts";
 import type { CallerView } from "../../core/access/caller.ts";
 import { inputRulesOf, isPassed } from "../../core/access/restriction.ts";
+import type { Hook } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import {
@@ -125,7 +126,9 @@ function variablesOf(caller: CallerView, view: TaskTypeView) {
   const isAllowed = ({ name }: Declared) =>
     !caller.types || !(isPassed(rules, name) || rules.stepOnly.includes(name));
   const variables = new Map<string, object>();
-  for (const declared of rules.variables.filter(isAllowed)) {
+  // The node accepts only declared variables from a restricted token.
+  const ofHooks = caller.types ? [] : hookVariables(view);
+  for (const declared of [...rules.variables.filter(isAllowed), ...ofHooks]) {
     const { name, type = "string", description, value }: Declared = declared;
     // Not as `default`: some clients would send it back, and it may be masked.
     const fallback = value === undefined ? "" : `Default: ${JSON.stringify(value)}.`;
@@ -139,6 +142,15 @@ function variablesOf(caller: CallerView, view: TaskTypeView) {
   const { environment } = view as { environment?: { required?: readonly Declared[] } };
   const required = (environment?.required ?? []).filter(isAllowed).map(({ name }) => name);
   return { variables: Object.fromEntries(variables), required };
+}
+
+function hookVariables({ hook = [] }: TaskTypeView): readonly Declared[] {
+  return (hook as readonly Partial<Hook>[]).flatMap(({ variables = {} }) =>
+    Object.entries(variables).map(([name, pointer]) => ({
+      name,
+      description: `A webhook would set it from ${pointer} in its payload.`,
+    })),
+  );
 }
 
 async function submit({ client, signal }: Call, request: NewTask): Promise<string> {

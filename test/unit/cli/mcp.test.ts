@@ -139,3 +139,13 @@ test("a search shows one frame that matches", async () => {
   const searchLog = () => [{ kind: "match", stream: "stderr", line: 1, text: "1%\r2%\rdone\r" }];
   expect((await call("logs", { id: "1", grep: "%" }, { searchLog })).text).toMatch(/:1:2%\n$/);
 });
+
+test("a hook's undeclared variables are arguments, except for a restricted token", async () => {
+  const hook = [{ name: "ping" }, { name: "push", variables: { COMMIT: "/after", N: "/size" } }];
+  const environment = { optional: [{ name: "N", type: "integer" }] };
+  const taskTypes = () => [{ name: "build", valid: true, hook, environment }];
+  const { sent } = await call("run_build", { COMMIT: "abc", N: 1 }, { taskTypes });
+  expect(sent.submit).toEqual([{ type: "build", environment: { COMMIT: "abc", N: 1 } }]);
+  const [, restricted] = submitTools({ types: ["build"] }, taskTypes());
+  expect(Object.keys(restricted.inputSchema.properties)).toEqual(["N"]);
+});
