@@ -5,6 +5,7 @@ import hashlib
 import json
 import os
 import stat
+import sys
 import tarfile
 import zlib
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
@@ -15,9 +16,11 @@ from typing import Any
 
 from ._blobs import Blob, blob_of, read_unchanged
 from ._errors import BlanketError, Json, log
+from ._hash_cache import cached
 from ._ignore import Rule, is_ignored, parse_rules
 from ._links import inner_text, read_link, stays_inside
 from ._settings import decode
+from ._settle import Disks
 
 LocalPath = str | os.PathLike[str]
 # A mapping leads from the local path to the path in the task's directory.
@@ -40,7 +43,7 @@ class Entry:
     path: str
     seen: os.stat_result
     target: str = ""
-    # Of a file, once it has been read.
+    # Of a file, once its upload has been hashed.
     sha256: str = ""
 
     @property
@@ -105,8 +108,9 @@ def uploads_of(
 
 
 def _tree_uploads(root: str, path: str, entries: list[Entry], parts_max: int) -> list[Upload]:
+    disks = Disks()
     *parts, last = (
-        Upload(path, blob_of(partial(_pack, os.path.realpath(root), part)), ["unpack"])
+        Upload(path, _part_blob(os.path.realpath(root), part, disks), ["unpack"])
         for part in _split(entries, parts_max)
     )
     entries = [Entry("", os.stat(root)), *entries]
@@ -118,12 +122,34 @@ def _tree_uploads(root: str, path: str, entries: list[Entry], parts_max: int) ->
     return [*parts, replace(last, times=blob_of(lambda: [times]), local=root, entries=entries)]
 
 
+def _part_blob(root: str, entries: list[Entry], disks: Disks) -> Blob:
+    """Also gives each file's entry its hash."""
+    read = partial(_pack, root, entries)
+    files = [entry for entry in entries if stat.S_ISREG(entry.seen.st_mode)]
+
+    def measure() -> str:
+        blob = blob_of(read)
+        return " ".join([blob.sha256, str(blob.size), *(entry.sha256 for entry in files)])
+
+    headers = [(entry.path, entry.seen.st_mode, entry.target) for entry in entries]
+    # Another version of `tarfile` may write the same headers differently.
+    layout = [sys.version_info, tarfile.ENCODING, headers]
+    seen = {os.path.join(root, entry.path): entry.seen for entry in files}
+    sha256, size, *hashes = cached(layout, seen, measure, disks).split()
+    for entry, known in zip(files, hashes, strict=True):
+        entry.sha256 = known
+    return Blob(sha256, int(size), read)
+
+
 def _file_upload(local: str, path: str) -> Upload:
     seen = os.stat(local)
     if not stat.S_ISREG(seen.st_mode):
         raise BlanketError(f"cannot upload {local}: it is not a regular file.", "UPLOAD_INVALID")
     flags = {"executable": seen.st_mode & 0o100, "private": not seen.st_mode & 0o044}
-    blob = blob_of(partial(read_unchanged, os.path.abspath(local), seen))
+    absolute = os.path.abspath(local)
+    read = partial(read_unchanged, absolute, seen)
+    sha256 = cached("file", {absolute: seen}, lambda: blob_of(read).sha256, Disks())
+    blob = Blob(sha256, seen.st_size, read)
     entry = Entry("", seen, sha256=blob.sha256)
     set_flags = [flag for flag, is_set in flags.items() if is_set]
     return Upload(path, blob, set_flags, entry.modified_at, local=local, entries=[entry])
@@ -223,7 +249,10 @@ def _split(entries: list[Entry], parts_max: int) -> list[list[Entry]]:
 
 
 def _pack(root: str, entries: list[Entry]) -> Iterator[bytes]:
-    """A tar file without times and owners, so that equal content has an equal hash."""
+    """A tar file without times and owners, so that equal content has an equal hash.
+
+    If you change these bytes, raise the version of the hash cache.
+    """
     for entry in entries:
         mode = entry.seen.st_mode
         closed = (0 if mode & 0o040 else 0o070) | (0 if mode & 0o004 else 0o007)
