@@ -43,6 +43,8 @@ NAME_PROBLEMS = {
     errno.EINVAL: "this file system does not accept the name",
 }
 WINDOWS_LACKS_PRIVILEGE = 1314
+# The checksum comes last, so damage can also show as a number or JSON that does not parse.
+DAMAGE = (EOFError, ValueError, tarfile.TarError, gzip.BadGzipFile, zlib.error)
 
 
 def unpack(
@@ -60,7 +62,7 @@ def unpack(
         stage.finish()
         merge.is_partial |= stage.omissions["lost"] > 0
         merge.run(stage.root)
-    except (EOFError, tarfile.TarError, gzip.BadGzipFile, zlib.error) as error:
+    except DAMAGE as error:
         raise BlanketError(f"the download is damaged: {error}", "DOWNLOAD_FAILED") from error
     finally:
         shutil.rmtree(stage.root, ignore_errors=True)
