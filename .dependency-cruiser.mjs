@@ -33,6 +33,8 @@ const layers = {
   keeper: { src: ["core", "contract", "keeper"], packages: ["koffi"], builtins: true },
   client: {
     src: ["core", "contract", "archive", "present", "client"],
+    // A program finds the local node as the CLI does.
+    files: ["config/configured-url.ts"],
     packages: ["ws", "ignore"],
     builtins: true,
   },

@@ -1,9 +1,9 @@
 import { createClient } from "../../client/client.ts";
+import { configuredUrl } from "../../config/configured-url.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { clientOptions } from "../connect/client-options.ts";
-import { configuredUrl } from "../connect/configured-url.ts";
 import { readConnection } from "../connect/connection.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";

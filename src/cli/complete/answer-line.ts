@@ -2,6 +2,7 @@ import { contextsPath, localContext, readContexts } from "../../client/connect/c
 import type { Settings } from "../../client/connect/settings.ts";
 import { createTransport } from "../../client/connect/transport.ts";
 import { taskListPath } from "../../client/task-query.ts";
+import { configuredUrl } from "../../config/configured-url.ts";
 import { orUndefined } from "../../core/errors.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { PoolView } from "../../core/pool/view.ts";
@@ -11,7 +12,6 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import type { WorkerView } from "../../core/worker.ts";
 import { harmless } from "../../present/harmless.ts";
 import { clientOptions } from "../connect/client-options.ts";
-import { configuredUrl } from "../connect/configured-url.ts";
 import { readConnection } from "../connect/connection.ts";
 import { readOutlines } from "../outline/read-outlines.ts";
 import { shortIds } from "../present/short-id.ts";

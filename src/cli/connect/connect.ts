@@ -1,10 +1,10 @@
 import { createClient, type Client } from "../../client/client.ts";
+import { configuredUrl } from "../../config/configured-url.ts";
 import type { BlanketError } from "../../core/errors.ts";
 import { noteSilence } from "../enter/notices.ts";
 import type { connectionFlags, GivenFlags } from "../flags/flag-table.ts";
 import { say } from "../terminal/terminal.ts";
 import { clientOptions } from "./client-options.ts";
-import { configuredUrl } from "./configured-url.ts";
 import { readConnection } from "./connection.ts";
 
 /** Connects to the node named by the flags, the environment, a context or the config file. */

@@ -1,9 +1,9 @@
 import { type Client, createClient } from "../../client/client.ts";
 import { policies, withRetries } from "../../client/retry.ts";
+import { configuredUrl } from "../../config/configured-url.ts";
 import { trustMachineCas } from "../../config/trusted-cas.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { say } from "../terminal/terminal.ts";
-import { configuredUrl } from "./configured-url.ts";
 import { readConnection } from "./connection.ts";
 
 interface OwnTask {

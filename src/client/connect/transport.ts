@@ -1,3 +1,4 @@
+import { configuredUrl } from "../../config/configured-url.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { authorizationFor, parseBaseUrl, splitAddresses } from "../base-url.ts";
 import { createHttp, type Http } from "../http.ts";
@@ -9,8 +10,8 @@ import { caOf, resolveSettings } from "./settings.ts";
 export interface ClientOptions {
   /**
    * Any node's address, or a comma-separated list: `http://HOST:PORT` or `ssh://USER@HOST`.
-   * Credentials in it are sent if there is no token. Without it, the variables and the stored
-   * contexts apply, as in the CLI.
+   * Credentials in it are sent if there is no token. Without it, the variables, the stored
+   * contexts and the local node's configuration apply, as in the CLI.
    */
   readonly url?: string | URL | readonly string[] | undefined;
   /** The name of a context that `blanket login` has stored. */
@@ -49,7 +50,8 @@ export function createTransport(options: ClientOptions): Http {
   // oxlint-disable-next-line node/no-process-env -- For a program, this is the entry point.
   const variables = options.environment ?? process.env;
   const environment = isExplicit ? (options.environment ?? {}) : variables;
-  const settings = resolveSettings({ ...options, url: options.url?.toString() }, environment);
+  const given = { ...options, url: options.url?.toString() };
+  const settings = resolveSettings(given, environment, configuredUrl);
   const ca = options.ca ?? caOf(settings);
   const toNode = (address: string): Http => {
     const url = parseBaseUrl(address);

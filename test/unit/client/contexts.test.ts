@@ -67,6 +67,18 @@ test("a client without options and the shell's completion find the contexts", as
   }
 });
 
+test.each([
+  ['http = "0.0.0.0:9001"', {}, "http://127.0.0.1:9001"],
+  ['http = 9001\ntls_cert = "cert.pem"', {}, "https://127.0.0.1:9001"],
+  ["http = 9001", { BLANKET_HTTP: "9002" }, "http://127.0.0.1:9002"],
+  ["damaged", { BLANKET_URL: "x:1" }, "http://x:1"],
+  ["", {}, "http://127.0.0.1:8773"],
+])("a client with the node's config %j and %j uses %s", async (toml, variables, url) => {
+  const path = join(await tempDirectory(), "blanket.toml");
+  writeFileSync(path, toml);
+  expect(createClient({ environment: { ...variables, BLANKET_CONFIG: path } }).url).toBe(url);
+});
+
 test("the file is never looked for in the working directory", () => {
   expect(contextsPath({ HOME: "/h", XDG_CONFIG_HOME: "/x" })).toBe("/x/blanket/contexts.json");
   expect(contextsPath({ HOME: "/h", XDG_CONFIG_HOME: "x" })).toBe(

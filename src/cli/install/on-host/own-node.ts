@@ -5,9 +5,9 @@ import { join } from "node:path";
 
 import { type Client, createClient } from "../../../client/client.ts";
 import { until } from "../../../client/retry.ts";
+import { localUrl } from "../../../config/configured-url.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
-import { localUrl } from "../../connect/configured-url.ts";
 import { failure } from "../request.ts";
 import type { Installation } from "./installation.ts";
 import { daemonOf } from "./processes.ts";

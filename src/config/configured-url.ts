@@ -1,15 +1,11 @@
 import { isAbsolute } from "node:path";
 
-import { findConfigFile } from "../../config/find-config-file.ts";
-import { commandPlaces } from "../../config/places.ts";
-import type { ConfigText } from "../../config/read-config-file.ts";
-import { readAddress } from "../../config/read-setting.ts";
-import {
-  isLoopback,
-  showPeerAddress,
-  type PeerAddress,
-} from "../../contract/config/peer-address.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { isLoopback, showPeerAddress, type PeerAddress } from "../contract/config/peer-address.ts";
+import { BlanketError } from "../core/errors.ts";
+import { findConfigFile } from "./find-config-file.ts";
+import { commandPlaces } from "./places.ts";
+import type { ConfigText } from "./read-config-file.ts";
+import { readAddress } from "./read-setting.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
