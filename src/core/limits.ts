@@ -14,6 +14,8 @@ export const limits = {
   ...workLimits,
   /** A task spec in canonical bytes. Larger content belongs in an uploaded file. */
   specBytesMax: 48 * 1024,
+  /** The names in the `editors` of a task. They count towards the size of its spec. */
+  editorsMax: 16,
   /** The absent directories that a node gossips. Further ones lack only their line in `why`. */
   absentDirectoriesMax: 16,
   /** A secret's value. Encrypted and in base64, it must fit in a spec. */

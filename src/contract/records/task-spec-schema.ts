@@ -64,6 +64,7 @@ export const taskSpec = Type.Object({
   owner: Type.Optional(text),
   rights: Type.Optional(rights),
   changedBy: Type.Optional(texts),
+  editors: Type.Optional(texts),
   schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),
   isManualRun: Type.Optional(Type.Literal(true)),
   startBy: Type.Optional(milliseconds),

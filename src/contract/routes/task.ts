@@ -212,6 +212,12 @@ export const Task = Type.Object(
       }),
       { description: "Who last took each action on the task, oldest first.", examples: [[]] },
     ),
+    editors: Type.Optional(
+      Type.Array(Type.String(), {
+        description:
+          "The other owners who have edited or retried the task, or one of which it is a copy. A final `*` stands for more. Absent if there are none.",
+      }),
+    ),
     schedule: maybeText("The schedule, if this task is one of its runs."),
     scheduledAt: maybeText("The time of the tick that this run is for, in RFC 3339."),
     ...groupProperties,

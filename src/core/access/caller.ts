@@ -1,4 +1,5 @@
 import type { TaskId } from "../ids.ts";
+import { limits } from "../limits.ts";
 import type { Actor } from "./owner.ts";
 import type { Scope } from "./scope.ts";
 
@@ -49,6 +50,17 @@ export function withChanger<Changed extends { readonly changedBy?: readonly stri
   const { changedBy = [] } = changed;
   if (!name || reservedNames.includes(name) || changedBy.includes(name)) return changed;
   return { ...changed, changedBy: [...changedBy, name].slice(-changersMax) };
+}
+
+/** Notes that `editor` has changed another owner's task. "*" stands for all that do not fit. */
+export function withEditor<Spec extends { readonly editors?: readonly string[] }>(
+  spec: Spec,
+  editor: string | undefined,
+): Spec {
+  const { editors = [] } = spec;
+  if (editor === undefined || editors.includes(editor)) return spec;
+  const next = editors.length < limits.editorsMax ? editor : "*";
+  return { ...spec, editors: [...editors.slice(0, limits.editorsMax), next] };
 }
 
 /** The task types that the caller is restricted to. Undefined if it is unrestricted. */

@@ -39,6 +39,14 @@ export interface Actor extends OwnerLimits {
   readonly rights?: Rights;
 }
 
+/** The facts about its caller that an edit or a retry stores in the task. */
+export interface Changer {
+  /** The caller's, which narrow those of the task. */
+  readonly rights?: Rights | undefined;
+  /** The caller's owner, unless the task is theirs. */
+  readonly editor?: string | undefined;
+}
+
 /** The owners that `mine` selects. Nodes before 0.3.0 record every Unix user as `local`. */
 export function namesOf({ owner, isLocal }: Actor): readonly string[] {
   return isLocal ? [owner, "local"] : [owner];

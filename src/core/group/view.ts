@@ -1,4 +1,4 @@
-import type { Rights } from "../access/owner.ts";
+import type { Changer } from "../access/owner.ts";
 import type { PackSize } from "../pack/pack.ts";
 import type { TaskEdit } from "../task/edit.ts";
 import type { TaskState } from "../task/state.ts";
@@ -72,7 +72,7 @@ export interface StepView {
 }
 
 /** How a retry differs from the task that it repeats. */
-export interface RetryOptions {
+export interface RetryOptions extends Changer {
   readonly edit?: TaskEdit;
   /** Steps or members, such as `align/7`, that run again with all that depends on them. */
   readonly from?: readonly string[];
@@ -84,8 +84,6 @@ export interface RetryOptions {
   readonly inherits?: readonly string[];
   /** The caller's name. */
   readonly by?: string;
-  /** The caller's, which narrow those of the task. */
-  readonly rights?: Rights | undefined;
 }
 
 /** What a retry has found in the items of an array. */

@@ -110,6 +110,8 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly rights?: Rights;
   /** The names of the access tokens that have edited the task, or retried it under its own id. */
   readonly changedBy?: readonly string[];
+  /** The other owners who have edited or retried it, or a task of which it is a copy. */
+  readonly editors?: readonly string[];
   /** Set in a schedule's run: the schedule, and the time of the tick in Unix milliseconds. */
   readonly schedule?: { readonly name: string; readonly at: number };
   /** A user started this run of a schedule, outside its ticks. */

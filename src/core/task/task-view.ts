@@ -89,6 +89,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView {
   readonly submittedBy: string;
   readonly owner: string;
   readonly actions: readonly ActionView[];
+  /** The other owners who have edited or retried it. A final `*` stands for more. */
+  readonly editors?: readonly string[];
   /** For a run of a schedule: its name, and the time of the tick. */
   readonly schedule: string | null;
   readonly scheduledAt: string | null;

@@ -88,6 +88,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     submittedBy: spec.submittedBy,
     owner: context.owner,
     actions: actionsOf(record),
+    ...(spec.editors && { editors: spec.editors }),
     ...scheduleFields(record),
     ...groupFields(record, context, shown),
     ...packFields(record),

@@ -1,3 +1,4 @@
+import { withEditor } from "../../core/access/caller.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isPack } from "../../core/group/plan.ts";
 import type { Membership } from "../../core/group/progress.ts";
@@ -251,7 +252,8 @@ async function retry(
     return { ...presenter.show(record), steps };
   }
   assertClusterSupports(deps, spec);
-  const plain = { ...(await submitter.copyOf(found, submittedBy)), ...(inherits && { inherits }) };
+  const copied = withEditor(await submitter.copyOf(found, submittedBy), options.editor);
+  const plain = { ...copied, ...(inherits && { inherits }) };
   const revised = underRights(deps, await revisedSpec(deps, found, plain, edit), options.rights);
   assertNotInteractive(deps, found, revised);
   assertSpecSize(revised);

@@ -1,4 +1,4 @@
-import { withChanger } from "../../core/access/caller.ts";
+import { withChanger, withEditor } from "../../core/access/caller.ts";
 import { isLimited } from "../../core/access/owner.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -145,7 +145,8 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   // A gang keeps none of its members.
   const steps = retryViews(isGang(spec) ? { ...last, tallies: {} } : progress, ...plans, changes);
   const next = withChanger(withProgress(spec, progress), options.by);
-  return { spec: await plannedSpec(deps, group, next, changes), steps, isPlain };
+  const planned = await plannedSpec(deps, group, next, changes);
+  return { spec: withEditor(planned, options.editor), steps, isPlain };
 }
 
 /** The group's own spec if its voters must plan the round. */
@@ -174,7 +175,7 @@ async function storePlan(deps: RetryGroupDeps, next: TaskRecord, spec: TaskSpec)
     const { spec: current, value } = base.decided;
     if (value.specHash !== next.decided.value.specHash || hasBegun(base.decided)) {
       // A concurrent retry has the same effect if it had the same plan.
-      const ignored = { progress: 0, changedBy: 0 };
+      const ignored = { progress: 0, changedBy: 0, editors: 0 };
       return sameData({ ...current, ...ignored }, { ...spec, ...ignored });
     }
     if ((await propose(deps, base, { spec })) !== undefined) return true;

@@ -1,5 +1,5 @@
-import { withChanger } from "../../core/access/caller.ts";
-import type { Rights } from "../../core/access/owner.ts";
+import { withChanger, withEditor } from "../../core/access/caller.ts";
+import type { Changer } from "../../core/access/owner.ts";
 import { changesWhatRuns } from "../../core/access/restriction.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures, pipelinesFeature } from "../../core/features.ts";
@@ -67,7 +67,7 @@ export interface Editor {
     edit: TaskEdit,
     revisions?: Revisions,
     by?: string,
-    rights?: Rights,
+    changer?: Changer,
   ): Promise<TaskRecord>;
   /** @throws TRANSITION_ILLEGAL, TASK_CHANGED */
   setPaused(id: TaskId, paused: boolean, revisions?: Revisions): Promise<TaskRecord>;
@@ -110,11 +110,11 @@ export function createEditor(deps: EditorDeps): Editor {
   const queue = createKeyedQueue<LiveTask>();
   const apply = (id: TaskId, change: Change) => applyChange(deps, queue, id, change);
   return {
-    async edit(id, given, revisions, by, rights) {
+    async edit(id, given, revisions, by, { rights, editor } = {}) {
       const before = deps.replica.live(id)?.working.decided;
       const edit =
         before?.value.phase === "OPEN" ? await withDriverChosen(deps, before.spec, given) : given;
-      return apply(id, editChange(deps, edit, revisions, { by, rights }));
+      return apply(id, editChange(deps, edit, revisions, { by, rights, editor }));
     },
     setPaused: async (id, paused, revisions) => apply(id, pauseChange(paused, revisions)),
     cancelGroup: async (id, revisions) =>
@@ -275,12 +275,13 @@ function editChange(
   deps: EditorDeps,
   edit: TaskEdit,
   revisions: Revisions,
-  { by, rights }: { readonly by: string | undefined; readonly rights: Rights | undefined },
+  { by, rights, editor }: Changer & { readonly by: string | undefined },
 ): Change {
   const tooLate = (record: TaskRecord): BlanketError => alreadyClaimed(deps, record);
   function contentOf(edited: TaskSpec): Content {
     const isNewWork = changesWhatRuns(changedFields(edit));
-    const spec = withChanger(isNewWork ? underRights(deps, edited, rights) : edited, by);
+    const limited = isNewWork ? underRights(deps, edited, rights) : edited;
+    const spec = withEditor(withChanger(limited, by), editor);
     return { hash: specHash(deps.ports.hash, spec), spec };
   }
   return {

@@ -1,4 +1,4 @@
-import type { Rights } from "../../core/access/owner.ts";
+import type { Changer } from "../../core/access/owner.ts";
 import type {
   MembersQuery,
   MembersView,
@@ -79,7 +79,7 @@ export interface TaskControl {
     edit: TaskEdit,
     revisions?: readonly number[],
     by?: string,
-    rights?: Rights,
+    changer?: Changer,
   ): Promise<TaskView>;
   /** A file that was uploaded with the task. @throws TASK_UNKNOWN, FILE_UNKNOWN, NODE_AWAY */
   taskFile(idOrPrefix: string, path: string): Promise<Extract<ResultNode, { kind: "file" }>>;

@@ -3,6 +3,7 @@ import {
   type Actor,
   assertMayChange,
   assertPriority,
+  type Changer,
   namesOf,
 } from "../../../core/access/owner.ts";
 import { sameData } from "../../../core/compare.ts";
@@ -148,20 +149,31 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
     remove: async (id, ...rest) => api.remove(await own(id), ...rest),
     async edit(reference, edit, revisions, by) {
       if (edit.priority !== undefined) assertPriority(actor, edit.priority ?? 0);
-      const { id } = await editable(reference, edit);
-      return recorded("edited", api.edit)(id, edit, revisions, by, actor.rights);
+      const record = await editable(reference, edit);
+      return recorded("edited", api.edit)(
+        record.id,
+        edit,
+        revisions,
+        by,
+        changerOf(deps, actor, record),
+      );
     },
     async retry(reference, by, isForced, revisions, options = {}) {
-      const { id, decided } = await editable(reference, options.edit ?? {});
+      const record = await editable(reference, options.edit ?? {});
+      const { id, decided } = record;
       assertPriority(actor, options.edit?.priority ?? decided.spec.priority);
       const task = await api.retry(id, by, isForced, revisions, {
         ...options,
-        rights: actor.rights,
+        ...changerOf(deps, actor, record),
       });
       const noted = !options.isDryRun && (await note(deps, actor, id, "retried"));
       return { ...task, ...(task.id === id && noted) };
     },
   };
+}
+
+function changerOf({ replica }: OwnerApiDeps, { owner, rights }: Actor, task: TaskRecord): Changer {
+  return { rights, ...(owner !== replica.rows.ownerOf(task) && { editor: owner }) };
 }
 
 /** The action has taken effect, so a failure here must not make the caller repeat it. */

@@ -138,3 +138,35 @@ it("sums up what each owner runs, has waiting and has used", async () => {
     { name: "two", running: 6, waiting: 494, cpuHours: expect.closeTo(0.06, 2), gpuHours: 0 },
   ]);
 });
+
+it("lists the other owners who edited or retried a task, also in later copies", async () => {
+  const { as, job, ended, find } = await start();
+  const { id } = await job("a", { owner: "one", tags: ["nowhere"] });
+  const edit = (owner, change) => as({ owner }, (api) => api.edit(id, change));
+  const retry = async (owner, task) => ended(await as({ owner }, (api) => api.retry(task.id, "t")));
+  expect(await edit("one", { name: "b" })).not.toHaveProperty("editors");
+  expect(await edit("two", { name: "c" })).toMatchObject({ editors: ["two"], revision: 2 });
+  await ended(await edit("two", { tags: [] }));
+  expect((await retry("one", await retry("three", { id }))).editors).toEqual(["two", "three"]);
+  expect((await find({ id }, "otter")).editors).toEqual(["two"]);
+});
+
+it("lists those who retried a group under its own id", async () => {
+  const { as, job, workflow, script, ended } = await start();
+  script.fail = { exits: [1] };
+  const run = await workflow('[steps.x]\ncommand = "fail"', { owner: "one" });
+  for (const group of [run, await job("fail", { owner: "one", ...range(2) })]) {
+    await ended(group);
+    for (const owner of ["two", "one"])
+      await ended(await as({ owner }, (api) => api.retry(group.id, "t")));
+    expect((await ended(group)).editors).toEqual(["two"]);
+  }
+});
+
+it("ends a full list of editors with a star", async () => {
+  const { as, job, find } = await start();
+  const { id } = await job("a", { tags: ["nowhere"] });
+  const owners = Array.from({ length: 18 }, (_, index) => `user${index}`);
+  for (const owner of owners) await as({ owner }, (api) => api.edit(id, { name: owner }));
+  expect((await find({ id })).editors).toEqual([...owners.slice(0, 16), "*"]);
+});
