@@ -1,8 +1,9 @@
 """Runs commands and Python functions on a Blanket cluster. See docs/python.md."""
 
-from ._client import Client, Task
+from ._client import Client
 from ._errors import BlanketError, NodeLost, OutOfMemory, TaskFailed, TaskTimedOut
 from ._executor import Executor
+from ._task import Task
 
 __all__ = [
     "BlanketError",

@@ -22,10 +22,11 @@ import cloudpickle
 
 from . import _runner
 from ._blobs import Blob, blob_of, spool
-from ._client import Submission, Task
+from ._client import Submission
 from ._errors import BlanketError, Json, RemoteTraceback, TaskFailed
 from ._ignore import parse_rules
 from ._runner import BUFFER_FILE, INLINE_BYTES_MAX, RESULT_FILE, RESULT_NAME
+from ._task import Task
 from ._uploads import Files, LocalPath, Upload, sources_of, uploads_of
 
 Requirements = Sequence[str] | LocalPath

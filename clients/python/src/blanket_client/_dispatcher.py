@@ -17,9 +17,10 @@ from functools import partial
 from typing import Any
 
 from ._calls import fetch_result, value_of
-from ._client import Client, Submission, Task
+from ._client import Client, Submission
 from ._errors import BlanketError, Json, NodeLost, log
 from ._http import PATIENCE_SECONDS, PAUSE_SECONDS, Response
+from ._task import Task
 
 EVENTS = "/events?types=task:created,task:changed,task:ended,task:removed"
 # A list of submissions may have 512 KiB, and one submission 48 KiB.

@@ -14,8 +14,9 @@ from typing import Any, Literal, ParamSpec, TypeVar
 
 from ._blobs import send_missing
 from ._calls import Requirements, pickle_chunk, template, with_chunks, with_function
-from ._client import Client, fields_of
+from ._client import Client
 from ._dispatcher import Dispatcher, Job
+from ._options import fields_of
 from ._uploads import Files, LocalPath
 
 P = ParamSpec("P")

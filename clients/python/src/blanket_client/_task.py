@@ -1,0 +1,232 @@
+"""What can be done with a task."""
+
+from __future__ import annotations
+
+import base64
+import codecs
+import json
+import math
+import os
+import re
+import time
+from collections.abc import Container, Iterable, Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Literal
+from urllib.parse import quote
+
+from ._connection import Node
+from ._download import report, save, unpack
+from ._errors import BlanketError, Json, TaskFailed, failure_of, log
+from ._http import PAUSE_SECONDS, ask, request, with_query
+from ._merge import NOTHING_SENT, Merge, Sent, make_directory
+from ._packs import STREAMS, Piece, bytes_of, codes_of, split_log
+from ._uploads import LocalPath
+
+if TYPE_CHECKING:
+    from ._client import Client
+
+Stream = Literal["both", "stdout", "stderr"]
+
+# Half of the timeout of a request.
+LONG_POLL_SECONDS = 15
+FINAL_STATES = {"SUCCESS", "ERROR", "TIMEDOUT", "STOPPED", "EXPIRED", "SKIPPED", "LOST"}
+
+
+class Task:
+    """A task or a group. `fields` is what REST returned at the last `wait` or `refresh`."""
+
+    def __init__(self, client: Client, fields: Json) -> None:
+        self.id: str = fields["id"]
+        self.fields = fields
+        self._client = client
+        self._cluster = client._cluster
+        self._sent: Sent = NOTHING_SENT
+
+    def __repr__(self) -> str:
+        return f"<Task {self.id[:8]} {self.state}>"
+
+    @property
+    def state(self) -> str:
+        return str(self.fields["state"])
+
+    @property
+    def ended(self) -> bool:
+        return self.state in FINAL_STATES
+
+    def refresh(self) -> Task:
+        try:
+            self.fields = self._client.request("GET", f"/task/{self.id}")
+        except BlanketError as error:
+            raise BlanketError(f"task {self.id}: {error}", error.code, error.details) from None
+        return self
+
+    def wait(self, timeout: float | None = None, *, check: bool = True) -> Task:
+        """Waits for the end. Raises TaskFailed unless the task succeeded or `check` is false."""
+        start = time.monotonic()
+        limit = math.inf if timeout is None else timeout
+        is_old_node = False
+        while not self.refresh().ended:
+            waited = time.monotonic() - start
+            if waited >= limit:
+                raise TimeoutError(f"task {self.id} is still {self.state} after {timeout} s")
+            try:
+                if not is_old_node and self._long_poll(limit - waited).ended:
+                    break
+            except BlanketError as error:
+                # Nodes up to 0.3.0 refuse the parameter. `refresh` deals with any other error.
+                is_old_node = error.code == "QUERY_INVALID"
+            # The time of a long poll counts towards the pause.
+            pause = min(0.02 + waited / 10, 1, limit - waited)
+            time.sleep(max(start + waited + pause - time.monotonic(), 0))
+        if check and self.state != "SUCCESS":
+            raise self.failure()
+        return self
+
+    def _long_poll(self, seconds: float) -> Task:
+        path = f"/task/{self.id}?wait={math.ceil(min(seconds, LONG_POLL_SECONDS) * 1000)}ms"
+        self.fields = self._cluster.through(
+            lambda node: ask(node, "GET", path), is_repeatable=False
+        )
+        return self
+
+    def failure(self) -> TaskFailed:
+        """The exception for a task that did not succeed, with the end of its stderr."""
+        stderr = b""
+        if self.state in ("ERROR", "TIMEDOUT"):
+            with suppress(BlanketError):
+                stderr = self._cluster.read(f"/task/{self.id}/log/tail?stream=stderr&n=20")
+        return failure_of(self.fields, stderr[-4000:].decode(errors="replace"))
+
+    def cancel(self) -> None:
+        self._client.cancel(ids=[self.id])
+        self.refresh()
+
+    def members(self) -> list[Task]:
+        """The members that a group has launched, by step and index."""
+        found = list(self._client.tasks(parent=self.id, retried=False))
+        steps = list(dict.fromkeys(task.fields["step"] for task in found))
+        return sorted(found, key=lambda t: (steps.index(t.fields["step"]), t.fields["index"] or 0))
+
+    def logs(self, stream: Stream = "both") -> str:
+        """The output so far. For a group, that of its members in order."""
+        if self.fields.get("group"):
+            return "".join(member._member_logs(stream) for member in self._started_members())
+        return "".join(_decode(self._log(stream, follow=False)))
+
+    def follow(self, stream: Stream = "both") -> Iterator[str]:
+        """Yields the output as it is written, until the task ends. Not for a group."""
+        return _decode(self._log(stream, follow=True))
+
+    def read(self, path: str) -> bytes:
+        """The content of one file in the task's directory."""
+        return self._cluster.read(f"/results/{self.id}/{quote(os.fsencode(path))}")
+
+    def download(self, directory: LocalPath, *, changed: bool = False) -> Path:
+        """Copies the task's directory. A local file that differs is kept as NAME.~1~.
+
+        If this object came from `run` or `submit`, your later changes to its inputs stay in place.
+        """
+        root = Path(directory)
+        omissions = list(self._download(root, changed))
+        report(omissions)
+        return root
+
+    def _download(self, root: Path, changed: bool) -> Iterator[Json]:
+        """Yields what was left out of each archive."""
+        if not self.fields.get("group"):
+            yield self._unpack(root, changed)
+            return
+        root.mkdir(parents=True, exist_ok=True)
+        for member in self._started_members():
+            folder, is_pack = root, "pack" in member.fields
+            for part in (member.fields["step"], None if is_pack else member.fields["index"]):
+                if part not in (None, ""):
+                    folder = make_directory(folder / re.sub(r"^\.|/", "_", str(part)))
+            if is_pack:
+                yield from member._download_items(folder)
+            else:
+                yield from member._download(folder, changed)
+
+    def _unpack(self, root: Path, changed: bool, folders: Container[str] | None = None) -> Json:
+        path = with_query(f"/task/{self.id}/archive.tar.gz", {"changed": changed or None})
+        merge = Merge(root, self._sent, changed)
+
+        def fetch(node: Node) -> Json:
+            with request(node, "GET", path) as response:
+                return unpack(response, merge, folders)
+
+        return self._cluster.through(fetch)
+
+    def _started_members(self) -> list[Task]:
+        # A pack that has not started may have kept items.
+        keys = ("group", "attempt", "pack")
+        return [task for task in self.members() if any(map(task.fields.get, keys))]
+
+    def _member_logs(self, stream: Stream) -> str:
+        if "pack" not in self.fields:
+            return self.logs(stream)
+        logs = {index: log for _, items in self._items(stream) for index, log in items.items()}
+        return "".join(text for index in sorted(logs) for text in _decode(logs[index]))
+
+    def _download_items(self, root: Path) -> Iterator[Json]:
+        for pack, items in self._items("both"):
+            yield pack._unpack(root, False, set(map(str, items)))
+            for index, pieces in items.items():
+                folder = make_directory(root / str(index))
+                for stream in STREAMS:
+                    content = b"".join(bytes_of(data) for name, data in pieces if name == stream)
+                    save(folder / f"blanket.{stream}.log", content)
+
+    def _items(self, stream: Stream) -> Iterator[tuple[Task, dict[int, list[Piece]]]]:
+        """This pack and those that ran its kept items, each with its items' logs by index."""
+        pack, wanted = self, set(range(self.fields["pack"]["size"]))
+        while wanted:
+            codes = codes_of(pack.fields["pack"]["items"])
+            own = {offset for offset in wanted if codes[offset] != "k"}
+            if own and pack.fields["startedAt"]:
+                # The log comes first, so that the report of a running pack covers all of it.
+                found = split_log(list(pack._log(stream, follow=False)), pack._report(), codes)
+                if any(codes[offset] == "s" for offset in own - found.keys()):
+                    raise BlanketError(f"the report of the pack {pack.id} is missing", "FILES_GONE")
+                yield pack, dict(found[offset] for offset in own & found.keys())
+            wanted -= own
+            if wanted:
+                pack = self._client.task(pack.fields["retryOf"])
+
+    def _report(self) -> bytes:
+        try:
+            return self.read("blanket.pack")
+        except BlanketError as error:
+            if error.code != "FILE_UNKNOWN":
+                raise
+            if self.ended:
+                log.warning("the pack %s has no report: %s", self.id, self.fields["reason"])
+            return b""
+
+    def _log(self, stream: Stream, follow: bool) -> Iterator[Piece]:
+        path = with_query(f"/task/{self.id}/log/bytes", {"stream": stream, "follow": follow})
+        position = ""
+        while True:
+            with self._cluster.stream(path, position) as response:
+                for event in response.events():
+                    name, data = event.get("event", ""), event["data"]
+                    position = event.get("id", position)
+                    if name in STREAMS:
+                        yield name, base64.b64decode(data)
+                    elif name == "cut":
+                        cut = json.loads(data)
+                        yield cut["stream"], cut["sizeBytes"]
+                    elif name == "end":
+                        follow = False
+                # The log of an unfinished task has no `end` event.
+                if not follow:
+                    return
+            time.sleep(PAUSE_SECONDS)
+
+
+def _decode(pieces: Iterable[Piece]) -> Iterator[str]:
+    decoders = {name: codecs.getincrementaldecoder("utf-8")("replace") for name in STREAMS}
+    for name, data in pieces:
+        yield decoders[name].decode(bytes_of(data))
+    yield from filter(None, (one.decode(b"", True) for one in decoders.values()))
