@@ -62,6 +62,7 @@ export const taskSpec = Type.Object({
   ),
   submittedBy: text,
   owner: Type.Optional(text),
+  submittedFrom: Type.Optional(taskId),
   rights: Type.Optional(rights),
   changedBy: Type.Optional(texts),
   editors: Type.Optional(texts),

@@ -1,4 +1,5 @@
 import { BlanketError } from "../errors.ts";
+import type { TaskId } from "../ids.ts";
 import type { Scope } from "./scope.ts";
 
 /** The limits of an access token that is meant for one of several people. */
@@ -35,6 +36,8 @@ export interface Actor extends OwnerLimits {
   readonly types?: readonly string[];
   /** They call from the node's machine, without a token. */
   readonly isLocal?: boolean;
+  /** The task from which they say that they call. It grants nothing. */
+  readonly task?: TaskId;
   /** What their work stores. Set if they have limits or types. */
   readonly rights?: Rights;
 }

@@ -1,6 +1,7 @@
 import type { WorkerKind } from "../driver/offer.ts";
 import { describeMissingSecrets } from "../named/secret.ts";
-import { fitOf, type Room } from "../resources/room.ts";
+import { amountOf, gpuCountOf } from "../resources/resources.ts";
+import { fitOf, namesWith, type Room, totalOf } from "../resources/room.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
 import type { TaskCause } from "../task/causes.ts";
 import { missingTags, type Needs } from "./eligible.ts";
@@ -99,6 +100,41 @@ export function whyNotStarted({ resources }: Needs, idle: readonly WorkerGroup[]
   const rooms = idle.map(({ room }) => room);
   const canStart = rooms.some((room) => fitOf(resources, room) === "now" && !room?.isSlotHeld);
   return canStart ? "" : whyNoRoom(resources, rooms);
+}
+
+/**
+ * Those of the `running` tasks that keep the task from starting. Empty if some node could start it
+ * before any of them ends.
+ */
+export function blockersAmong<Task extends Needs & { readonly node: string }>(
+  needs: Needs,
+  groups: readonly WorkerGroup[],
+  running: readonly Task[],
+): readonly Task[] {
+  const open = groups.filter((group) => acceptsTasks(group) && canRun(needs, group));
+  const byNode = nodesOf(open).map((node) => {
+    const own = open.filter((group) => group.node === node);
+    const here = running.filter((task) => task.node === node);
+    const inSlots = here.filter((task) => own.some((group) => matches(task, group)));
+    const slots = own.reduce((sum, group) => sum + group.total, 0);
+    return inSlots.length >= slots ? inSlots : resourceBlockers(needs, own[0]?.room, here);
+  });
+  return byNode.every((tasks) => tasks.length > 0) ? byNode.flat() : [];
+}
+
+function resourceBlockers<Task extends Needs>(
+  needs: Needs,
+  room: Room | undefined,
+  running: readonly Task[],
+): readonly Task[] {
+  if (needs.resources === undefined || room === undefined || room.isUnbounded) return [];
+  for (const name of namesWith("later", needs.resources, room)) {
+    const amount = ({ resources }: Needs) =>
+      name === "gpus" ? gpuCountOf(resources) : amountOf(resources, name);
+    const wanted = running.reduce((sum, task) => sum + amount(task), amount(needs));
+    if (wanted > totalOf(room.capacity, name)) return running.filter((task) => amount(task) > 0);
+  }
+  return [];
 }
 
 /** Whether no live worker could run the task, even if it were idle. */

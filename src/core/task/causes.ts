@@ -50,6 +50,7 @@ export const taskCauses = [
   "nodes-declined",
   "slots-busy",
   "resources-busy",
+  "held-by-submitters",
   "driver",
 ] as const;
 export type TaskCause = (typeof taskCauses)[number];

@@ -14,7 +14,7 @@ import {
 import type { ArraySpec } from "../group/array.ts";
 import type { Dependency } from "../group/dependency.ts";
 import type { Membership, Progress, WorkflowSpec } from "../group/progress.ts";
-import type { Hash } from "../ids.ts";
+import type { Hash, TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { Needs } from "../placement/eligible.ts";
 import type { PoolRule } from "../pool/rule.ts";
@@ -106,6 +106,8 @@ export interface TaskSpec extends UserFields, Requirements {
    * They do not store that, because nodes of every version must compute the same first record.
    */
   readonly owner?: string;
+  /** The task that says it submitted this one. Like `owner`, members do not store it. */
+  readonly submittedFrom?: TaskId;
   /** Set if a token with limits or types has submitted or changed the task. */
   readonly rights?: Rights;
   /** The names of the access tokens that have edited the task, or retried it under its own id. */

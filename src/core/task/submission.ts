@@ -2,6 +2,7 @@ import type { Rights } from "../access/owner.ts";
 import type { Requirements } from "../features.ts";
 import type { ArrayRequest } from "../group/array.ts";
 import type { DependencyRequest } from "../group/dependency.ts";
+import type { TaskId } from "../ids.ts";
 import type { FileReference } from "./file-reference.ts";
 import type { RetryPolicy } from "./spec.ts";
 import type { UserFields } from "./user-fields.ts";
@@ -28,6 +29,7 @@ export interface Submission extends Partial<UserFields>, Requirements {
 export type QueuedSubmission = Submission & {
   readonly publishTo?: string;
   readonly owner?: string;
+  readonly submittedFrom?: TaskId | undefined;
   readonly rights?: Rights | undefined;
   /** Takes the place of `sealedEnvironment`. */
   readonly sealed?: FileReference;

@@ -35,10 +35,11 @@ import type { Health } from "../health/health.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { Members } from "../membership/members.ts";
 import type { PoolQueues } from "../pools/pool-queues.ts";
+import { type SubmittersDeps, whySubmitterStuck } from "../query/submitters.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 
-export interface ExplainDeps {
+export interface ExplainDeps extends SubmittersDeps {
   readonly picker: Picker;
   readonly poolQueues: PoolQueues;
   readonly fairShare: FairShare;
@@ -56,7 +57,8 @@ export interface ExplainDeps {
 /** Explains a task's state with a summary and, if it is WAITING or HELD, a reason for each node. */
 export async function explainTask(deps: ExplainDeps, record: TaskRecord): Promise<Why> {
   const task = deps.presenter.show(record);
-  const summary = task.reason ?? "";
+  const stuck = task.state === "RUNNING" ? whySubmitterStuck(deps, record) : undefined;
+  const summary = stuck ?? task.reason ?? "";
   const isWaiting = task.state === "WAITING";
   if (!isWaiting && task.state !== "HELD") {
     const files = task.state === "CLAIMED" && summary === "" ? await whyNoFiles(deps, record) : {};

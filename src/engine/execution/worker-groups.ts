@@ -11,7 +11,7 @@ import type { Members } from "../membership/members.ts";
 import { typeFault } from "./attempt-plan.ts";
 import type { Workers } from "./workers.ts";
 
-interface WorkerGroupsDeps {
+export interface WorkerGroupsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;

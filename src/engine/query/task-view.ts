@@ -44,6 +44,7 @@ import { whyNoPermit } from "./pool-reasons.ts";
 import { withPortHolders } from "./port-holders.ts";
 import type { Stalls } from "./stalls.ts";
 import type { StartGate } from "./start-gate.ts";
+import { type SubmittersCache, whyHeldBySubmitters } from "./submitters.ts";
 
 interface PresenterDeps extends NoticesDeps, GangReasonDeps {
   readonly ports: EnginePorts;
@@ -58,6 +59,8 @@ interface PresenterDeps extends NoticesDeps, GangReasonDeps {
   readonly cleanupIndex: CleanupIndex;
   readonly memberStates: MemberStates;
   readonly stalls: Stalls;
+  /** Lasts for one call of `show` or `showAll`. */
+  readonly submitters: SubmittersCache;
 }
 
 /** Builds the user's view of a task from its record and this node's view of the cluster. */
@@ -70,12 +73,17 @@ export interface TaskPresenter {
 
 type TypeLookup = (name: string) => TypeEntry | undefined;
 
-export function createTaskPresenter(deps: PresenterDeps): TaskPresenter {
+export function createTaskPresenter(services: Omit<PresenterDeps, "submitters">): TaskPresenter {
+  const deps: PresenterDeps = { ...services, submitters: new Map() };
   const { ports } = deps;
   return {
     stateOf: deps.startGate.stateOf,
-    show: (record) => show(deps, record, ports.types.lookup),
+    show(record) {
+      deps.submitters.clear();
+      return show(deps, record, ports.types.lookup);
+    },
     showAll(records) {
+      deps.submitters.clear();
       const seen = new Map<string, TypeEntry | undefined>();
       const lookup: TypeLookup = (name) => {
         if (!seen.has(name)) seen.set(name, ports.types.lookup(name));
@@ -224,7 +232,15 @@ function whyUnfinished(
   if (group && kind !== "no-permit") return groupReason(deps, record, state, group);
   if (state !== "WAITING") return null;
   const lacksPermit = kind === "no-permit" && (group || isRunnable(deps, needsOf(spec)));
-  return lacksPermit ? whyNoPermit(deps, spec) : whyUnclaimed(deps, record);
+  const reason = lacksPermit ? whyNoPermit(deps, spec) : whyUnclaimed(deps, record);
+  return withSubmitters(deps, record, reason);
+}
+
+const busyCauses = new Set<TaskCause>(["slots-busy", "resources-busy", "pool"]);
+
+function withSubmitters(deps: PresenterDeps, record: TaskRecord, reason: Reason | null) {
+  if (reason === null || !busyCauses.has(reason.cause)) return reason;
+  return whyHeldBySubmitters(deps, record, deps.submitters) ?? reason;
 }
 
 const restraints: Readonly<Record<Restraint, Reason>> = {

@@ -45,6 +45,8 @@ export interface TaskIndex {
   groups(): readonly TaskId[];
   /** The unfinished tasks that wait for this one. */
   dependentsOf(id: TaskId): readonly TaskId[];
+  /** The unfinished tasks that this one submitted. */
+  submittedFrom(id: TaskId): readonly TaskId[];
   buckets(): readonly Bucket[];
   /** Hashes of all uploads that indexed tasks refer to. */
   blobs(): ReadonlySet<string>;
@@ -63,6 +65,7 @@ interface State {
   readonly topLevel: Map<Bucket, SlotList>;
   readonly members: Map<TaskId, SlotList>;
   readonly dependents: IdGroups;
+  readonly submitted: IdGroups;
   readonly cleanups: IdGroups;
   readonly names: IdGroups;
   readonly schedules: IdGroups;
@@ -119,6 +122,7 @@ export function createTaskIndex(): TaskIndex {
     },
     groups: () => [...state.members.keys()],
     dependentsOf: (id) => state.dependents.get(id),
+    submittedFrom: (id) => state.submitted.get(id),
     buckets: () => [...state.buckets.keys()],
     blobs: () => new Set(state.blobs.keys()),
     fileLists: () => new Set(state.fileLists.keys()),
@@ -137,6 +141,7 @@ function emptyState(): State {
     topLevel: new Map(),
     members: new Map(),
     dependents: createIdGroups(),
+    submitted: createIdGroups(),
     cleanups: createIdGroups(),
     names: createIdGroups(),
     schedules: createIdGroups(),
@@ -206,12 +211,21 @@ function regroup(state: State, change: "add" | "remove", id: TaskId, shape: Shap
   const { details, blobs, lists } = shape;
   for (const blob of blobs) addCount(state.blobs, blob, change === "add" ? 1 : -1);
   for (const list of lists) addCount(state.fileLists, list, change === "add" ? 1 : -1);
-  if (details === undefined) return;
+  if (details !== undefined) relink(state, change, id, details);
+}
+
+function relink(
+  state: State,
+  change: "add" | "remove",
+  id: TaskId,
+  details: NonNullable<Shape["details"]>,
+): void {
   if (details.name !== undefined) state.names[change](details.name, id);
   if (details.schedule !== undefined) state.schedules[change](details.schedule.name, id);
   if (details.wrote !== undefined) state.writers[change](details.wrote, id);
   if (details.retryOf !== undefined) state.retries[change](details.retryOf, id);
   if (details.cleanupOf !== undefined) state.cleanups[change](details.cleanupOf.id, id);
+  if (details.submittedFrom !== undefined) state.submitted[change](details.submittedFrom, id);
   for (const dependency of details.awaits ?? []) state.dependents[change](dependency, id);
 }
 

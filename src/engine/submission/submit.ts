@@ -128,14 +128,14 @@ async function submit(
 
 async function checkAll(
   deps: SubmitterDeps,
-  { publishTo, owner, rights, sealed, ...submission }: QueuedSubmission,
+  { publishTo, owner, rights, sealed, submittedFrom, ...submission }: QueuedSubmission,
   submittedBy: string,
 ): Promise<Checked & { readonly submission: Submission }> {
   assertQueueNotFull(deps);
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
   const checked = await linkedSpec(deps, submission, submittedBy, owner);
-  const plain = { ...checked, ...(owner && { owner }) };
+  const plain = { ...checked, ...(owner && { owner }), ...(submittedFrom && { submittedFrom }) };
   const linked = sealed ? withSealedEnvironment(plain, sealed) : plain;
   const asked =
     publishTo === undefined
@@ -204,6 +204,7 @@ async function copyOf(
     startBy: _startBy,
     hours: _hours,
     freshIn: _freshIn,
+    submittedFrom: _submittedFrom,
     ...rest
   } = own;
   const after =

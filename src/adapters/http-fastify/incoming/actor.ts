@@ -3,6 +3,7 @@ import { callbackify } from "node:util";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { type Actor, assertMayChange } from "../../../core/access/owner.ts";
+import { isTaskId } from "../../../core/ids.ts";
 import type { ActorControl, OwnerControl } from "../../../ports/control/owners.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { isReading, submitterOf } from "../callers.ts";
@@ -52,8 +53,14 @@ export function identifyActors(app: FastifyInstance, control: Control): void {
 /** A task without limits names itself. It has every right anyway, so that needs no proof. */
 function actorOf(control: OwnerControl, request: FastifyRequest): Actor {
   const { caller, unixUser, headers } = request;
-  if (caller?.kind === "token") return caller;
-  const inherited = control.ownerOf(String(headers["blanket-task"]));
-  if (inherited !== undefined) return { owner: inherited };
-  return { owner: unixUser?.name ?? submitterOf(request), isLocal: caller?.kind === "local" };
+  const task = String(headers["blanket-task"]);
+  const from = isTaskId(task) && { task };
+  if (caller?.kind === "token") return { ...from, ...caller };
+  const inherited = control.ownerOf(task);
+  if (inherited !== undefined) return { ...from, owner: inherited };
+  return {
+    ...from,
+    owner: unixUser?.name ?? submitterOf(request),
+    isLocal: caller?.kind === "local",
+  };
 }

@@ -68,7 +68,8 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
 }
 
 async function ownedBy(deps: OwnerApiDeps, actor: Actor, given: Submission) {
-  return { ...(await capped(deps, actor, given)), owner: actor.owner, rights: actor.rights };
+  const { owner, rights, task } = actor;
+  return { ...(await capped(deps, actor, given)), owner, rights, submittedFrom: task };
 }
 
 function withMine(actor: Actor, { mine, ...filter }: TaskFilter): TaskFilter {

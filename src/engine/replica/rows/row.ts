@@ -53,6 +53,8 @@ interface RowDetails {
   readonly wrote?: string;
   /** The dependencies that an unfinished task still waits for. */
   readonly awaits?: readonly TaskId[];
+  /** Set only while the task is unfinished, so summaries do not have it. */
+  readonly submittedFrom?: TaskId;
   readonly cleanupOf?: CleanupOf;
   readonly isAutomatic?: true;
   readonly hasKey?: true;
@@ -133,10 +135,13 @@ function detailsOf(record: TaskRecord): RowDetails | undefined {
   const { retryOf } = record;
   const { name, labels, schedule, cleanupOf } = record.decided.spec;
   const flags = isAutomatic(record) ? { ...flagsOf(record), ...automatic } : flagsOf(record);
-  const { member, awaits } = linksOf(record);
-  if ((name ?? labels ?? retryOf ?? schedule ?? member ?? awaits ?? cleanupOf) === undefined)
+  const { member, awaits, submittedFrom } = linksOf(record);
+  if (
+    (name ?? labels ?? retryOf ?? schedule ?? member ?? awaits ?? cleanupOf ?? submittedFrom) ===
+    undefined
+  )
     return flags;
-  const own = { name, labels, retryOf, schedule, member, awaits, cleanupOf };
+  const own = { name, labels, retryOf, schedule, member, awaits, cleanupOf, submittedFrom };
   return { ...own, wrote: writtenPath(record), ...flags } as RowDetails;
 }
 
@@ -151,6 +156,7 @@ function linksOf(record: TaskRecord) {
       isLimited: undefined,
       pack: knownPack(record),
     },
+    submittedFrom: value.phase === "CLOSED" ? undefined : spec.submittedFrom,
     awaits: after && value.phase !== "CLOSED" ? unended(spec).map(({ id }) => id) : undefined,
   };
 }
