@@ -148,8 +148,11 @@ export async function reportSubmitted(
   else await print(`${firstLine(submitted, tell)}\n`);
 }
 
-function firstLine({ task, created }: SubmittedTask, { quiet }: Tell): string {
-  return quiet === true ? task.id : submittedSentence(task, created, Date.now());
+function firstLine({ task, created }: SubmittedTask, tell: Tell): string {
+  if (tell.quiet === true) return task.id;
+  // A wait gives this reason as a warning.
+  const isWarned = task.cause === "held-by-submitters" && (tell.wait || tell.follow || tell.get);
+  return submittedSentence(isWarned ? { ...task, reason: null } : task, created, Date.now());
 }
 
 async function follow(client: Client, submitted: SubmittedTask, tell: Tell): Promise<void> {

@@ -19,6 +19,18 @@ import { interruptedExitCode, interruption, say } from "../terminal/terminal.ts"
 import { printOutput } from "./print-output.ts";
 import { createTaskProgress, watchTaskProgress } from "./task-progress.ts";
 
+const isInTask = () => Boolean(process.env["BLANKET_TASK_ID"]);
+
+/** A command has one client, however many tasks it waits for. */
+const warned = new WeakSet<Client>();
+
+/** Leaves a probable deadlock in the log of the task that waits. */
+function warnOfSubmitters(client: Client, { id, cause, reason }: TaskView): void {
+  if (cause !== "held-by-submitters" || !isInTask() || warned.has(client)) return;
+  warned.add(client);
+  say(harmless(`blanket: warning: ${shortId(id)} is waiting: ${reason}`));
+}
+
 /** Like `pollTask`, and shows progress and the steps that wait for approval. */
 export async function waitForTask(
   client: Client,
@@ -32,6 +44,7 @@ export async function waitForTask(
   async function until(task: TaskView): Promise<boolean> {
     seen = task.id;
     if (isThere?.(task)) return true;
+    warnOfSubmitters(client, task);
     await tellApprovals(task);
     await tellProgress?.(task);
     return false;
@@ -64,10 +77,11 @@ export async function followTask(
   try {
     if (typeof task !== "string" && task.group) {
       const { printGroupLogs } = await import("../groups/logs.ts");
-      void watchApprovals(client, id, AbortSignal.any([signal, ended.signal]));
+      void watchReasons(client, id, AbortSignal.any([signal, ended.signal]));
       await printGroupLogs(client, task, { ...options, following: signal });
       return await client.task(id);
     }
+    if (isInTask()) void watchReasons(client, id, AbortSignal.any([signal, ended.signal]));
     void watchTaskProgress(client, id, progress, AbortSignal.any([signal, ended.signal]));
     const onAway = () => say(`blanket: waiting for ${shortId(id)}, whose node is unreachable.`);
     for await (const item of client.readOutput(id, { ...options, onAway, follow: true, signal })) {
@@ -124,11 +138,15 @@ export async function whileWaiting<T>(
   }
 }
 
-/** Never rejects, because the caller also follows the group and reports any error. */
-async function watchApprovals(client: Client, id: string, signal: AbortSignal): Promise<void> {
+/** Never rejects, because the caller also follows the task and reports any error. */
+async function watchReasons(client: Client, id: string, signal: AbortSignal): Promise<void> {
   const tellApprovals = createApprovalNotifier(client);
   while (!signal.aborted) {
-    await client.task(id).then(tellApprovals, () => undefined);
+    const task = await client.task(id).catch(() => undefined);
+    if (task !== undefined) {
+      warnOfSubmitters(client, task);
+      await tellApprovals(task);
+    }
     await sleep(lastPauseMs, undefined, { signal }).catch(() => undefined);
   }
 }

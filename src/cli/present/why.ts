@@ -23,11 +23,7 @@ export function renderWhy(
 ): string {
   const { task, summary, nodes, tagsToRun } = why;
   const isWaiting = task.state === "WAITING" && summary !== "";
-  const isFetching = task.state === "CLAIMED" && summary !== "" && task.reason === null;
-  const sentence =
-    isWaiting || isFetching
-      ? `${shortId(task.id)} ${task.type} is waiting: ${summary}`
-      : taskSentence(task, screen.now);
+  const sentence = firstLine(why, screen.now);
   const rows = nodes.map((node) => [
     `  ${node.node}`,
     stateText(node, screen.now),
@@ -35,10 +31,20 @@ export function renderWhy(
   ]);
   const isStuck = isWaiting && nodes.length > 0 && nodes.every(({ reason }) => reason !== "");
   const place = why.queue ? `${harmless(describePlace(why.queue))}\n` : "";
-  const hope = place + (isStuck ? "The task will start as soon as a node can run it.\n" : "");
+  const willStart = isStuck && causeOf(task) !== "held-by-submitters";
+  const hope = place + (willStart ? "The task will start as soon as a node can run it.\n" : "");
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
   const waysOut = waysOutOf(task, group);
   return `${harmless(sentence)}\n${why.holders ? renderHolders(why.holders, screen) + place : renderRows(rows, screen) + hope}${advice}${waysOut}${moreMemory(task)}${cleanupLines(task)}${undelivered(task)}`;
+}
+
+function firstLine({ task, summary }: Why, now: number): string {
+  if (summary === "") return taskSentence(task, now);
+  const subject = `${shortId(task.id)} ${task.type}`;
+  const isFetching = task.state === "CLAIMED" && task.reason === null;
+  if (task.state === "WAITING" || isFetching) return `${subject} is waiting: ${summary}`;
+  const isStuck = task.state === "RUNNING" && summary !== task.reason;
+  return isStuck ? `${subject} is running, but ${summary}` : taskSentence(task, now);
 }
 
 /** A member that has a reason is paused with its group. */

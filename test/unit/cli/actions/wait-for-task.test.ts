@@ -3,7 +3,7 @@
  * has seen.
  * Method: a client that answers as it is told.
  */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 
 import { waitForTask } from "../../../../src/cli/actions/wait-for-task.ts";
 import type { Client } from "../../../../src/client/client.ts";
@@ -31,6 +31,20 @@ describe("waiting for a task", () => {
     const passing = ["NODE_STOPPING", "NODE_UNREACHABLE", "STORE_UNAVAILABLE"] as const;
     const client = clientWith(running, ...passing, ended);
     expect(await waitForTask(client, running.id, never)).toEqual(ended);
+  });
+
+  it("warns once inside a task if submitters hold the slots", async () => {
+    const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    onTestFinished(() => {
+      write.mockRestore();
+      vi.unstubAllEnvs();
+    });
+    const held = shownTask({ cause: "held-by-submitters", reason: "none can go on" });
+    for (const id of ["", running.id]) {
+      vi.stubEnv("BLANKET_TASK_ID", id);
+      await waitForTask(clientWith(held, held, ended), held.id, undefined);
+      expect(write).toHaveBeenCalledTimes(id === "" ? 0 : 1);
+    }
   });
 
   it("ends with what does not pass", async () => {

@@ -31,6 +31,18 @@ describe("blanket why", () => {
     );
   });
 
+  test("promises no start if submitters hold the slots, and tells the submitter too", () => {
+    const why = {
+      summary: "none can go on",
+      nodes: [{ ...rabbit, reason: "busy" }],
+      tagsToRun: null,
+    };
+    const inner = shownTask({ cause: "held-by-submitters", reason: why.summary });
+    expect(renderWhy({ ...why, task: inner }, pipe)).not.toContain("will start");
+    const outer = shownTask({ state: "RUNNING", ...started });
+    expect(renderWhy({ ...why, task: outer }, pipe)).toContain("is running, but none can go on");
+  });
+
   test("says how to resume a paused task", () => {
     const task = shownTask({ state: "PAUSED" });
     expect(renderWhy({ task, summary: "", nodes: [], tagsToRun: null }, pipe)).toContain(
