@@ -93,6 +93,7 @@ export const errorKinds = {
   IDENTITY_OVER: "failed",
   TASK_FAILED: "failed",
   DOWNLOAD_FAILED: "failed",
+  RESULT_UNTRUSTED: "failed",
   INSTALL_FAILED: "failed",
   NODE_UNREACHABLE: "unreachable",
 } as const satisfies Record<string, ErrorKind>;

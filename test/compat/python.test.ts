@@ -40,6 +40,17 @@ describe.each(releasesSince("0.3.0"))("$version", (release) => {
     expect(removed(before, await run("python_surface.py", current))).toEqual([]);
   });
 
+  test("the package reads the release's results, and `here` warns beside its node", async () => {
+    const node = await startNode(release, { args: ["--slots", "2"] });
+    onTestFinished(() => node.dispose());
+    await run("python_results.py", release, node.url);
+    expect(await run("python_results.py", current, node.url)).toEqual({
+      results: [1, 2, 3],
+      isInOwnDirectory: true,
+      warnings: [expect.stringContaining("older version")],
+    });
+  });
+
   test.each([
     ["the release's package with a node of this version", release, current],
     ["this version's package with a node of the release", current, release],

@@ -85,6 +85,7 @@ class Relay(socketserver.ThreadingTCPServer):
         self.open = set()
         # Requests that begin with this arrive, but get no response.
         self.unanswered = None
+        self.is_down = False
         # The connection that carries this byte of `sent` breaks.
         self.break_at = -1
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
@@ -100,6 +101,8 @@ class Relay(socketserver.ThreadingTCPServer):
                 connection.shutdown(socket.SHUT_RDWR)
 
     def finish_request(self, client, _):
+        if self.is_down:
+            return
         self.open.add(client)
         with suppress(OSError), socket.create_connection(self.target) as node:
             for end in (client, node):

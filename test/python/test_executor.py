@@ -16,10 +16,9 @@ from blanket_client import (
     OutOfMemory,
     TaskFailed,
     TaskTimedOut,
-    _calls,
-    _http,
+    _template,
 )
-from support import Relay, eventually, gate, python, run_script, tasks, write
+from support import eventually, gate, python, run_script, tasks, write
 
 
 @pytest.fixture
@@ -61,7 +60,7 @@ def test_an_exception_keeps_its_class_attributes_and_traceback(pool):
     assert (type(odd), str(odd), odd.count) == (Odd, "3 frogs", 3)
     assert "in throw" in str(odd.__cause__) and __file__ in str(odd.__cause__)
     assert (type(missing), missing.filename) == (FileNotFoundError, "absent")
-    assert type(locked) is TaskFailed and "ValueError" in str(locked)
+    assert type(locked) is ValueError and "lock" in str(locked)
 
 
 def test_a_bad_call_fails_alone(pool):
@@ -97,7 +96,7 @@ def test_a_failure_names_its_cause(options, call, error, text):
 
 
 def test_another_version_of_python_is_explained(monkeypatch):
-    monkeypatch.setattr(_calls, "VERSION", "3.99")
+    monkeypatch.setattr(_template, "VERSION", "3.99")
     with Executor() as pool, pytest.raises(TaskFailed, match=r"Python 3\.99, but .* is Python 3"):
         pool.submit(int).result()
 
@@ -132,13 +131,54 @@ def test_max_workers_and_cancel():
         pool.submit(int)
 
 
-def test_a_map_that_fails_or_times_out_is_cancelled(pool):
-    with pytest.raises(ValueError):
-        list(pool.map(time.sleep, [-1, 999]))
+def test_a_map_that_is_left_or_times_out_is_cancelled(pool):
+    for _ in pool.map(time.sleep, [0, 999]):
+        eventually(lambda: tasks(states="RUNNING", members=True))
+        break
     with pytest.raises(futures.TimeoutError):
         list(pool.map(time.sleep, [999], timeout=0.1))
     pool.shutdown()
     eventually(lambda: not tasks(states="active,queued", members=True))
+
+
+@pytest.mark.parametrize("count", [2, 300])
+def test_started_calls_finish_when_another_fails(count, client):
+    here, fail, finish = Path.cwd(), gate("fail"), gate("finish")
+
+    def convert(n):
+        if n == 0:
+            raise fail(ValueError("bad row"))
+        (here / f"{n}.out").write_text("half")
+        (here / f"{n}.out").write_text(finish("whole"))
+
+    with Executor(name=f"rows-{count}") as pool:
+        values = pool.map(convert, range(count))
+        eventually(lambda: list(here.glob("*.out")))
+        Path("fail").touch()
+        with pytest.raises(ValueError, match="bad row"):
+            list(values)
+        eventually(lambda: not tasks(parent=f"rows-{count}", states="WAITING,PAUSED"))
+        Path("finish").touch()
+    texts = [path.read_text() for path in here.glob("*.out")]
+    assert set(texts) == {"whole"} and len(texts) < 30
+    later = client.task(f"rows-{count}").results(return_exceptions=True)
+    assert (len(later), later.count(None), type(later[0])) == (count, len(texts), ValueError)
+
+
+def test_cancel_futures_spares_the_calls_that_have_started():
+    with Executor(name="spared", cpus=4) as pool:
+        mapped = pool.map(gate("go"), range(2))
+        eventually(lambda: len(tasks(states="RUNNING", members=True)) == 3)
+        singles = [pool.submit(gate("go"), 7) for _ in range(3)]
+        eventually(lambda: any(one.task.refresh().state == "RUNNING" for one in singles))
+        unstarted = pool.map(abs, range(100))
+        eventually(lambda: len(tasks(name="spared")) == 5)
+        pool.shutdown(wait=False, cancel_futures=True)
+        with pytest.raises(futures.CancelledError):
+            next(unstarted)
+        eventually(lambda: sum(one.cancelled() for one in singles) == 2)
+        Path("go").touch()
+    assert [*mapped, *(one.result() for one in singles if not one.cancelled())] == [0, 1, 7]
 
 
 def test_tasks_that_others_cancel_or_remove(client):
@@ -198,13 +238,3 @@ def test_ends_are_found_after_a_broken_stream(relay):
         eventually(lambda: len(tasks(name="missed", states="SUCCESS")) == 2)
         relay.unanswered = None
         assert [*mapped, single.result()] == [1, 2, 3]
-
-
-def test_futures_fail_if_the_cluster_stays_away(nodes, monkeypatch):
-    monkeypatch.setattr(_http, "PATIENCE_SECONDS", 0)
-    with Relay(nodes[0].url) as relay, Executor(client=Client(relay.url)) as pool:
-        future = pool.submit(gate("never"))
-        eventually(future.running)
-        relay.unanswered = b"GET"
-        relay.cut()
-        assert future.exception().code == "NODE_UNREACHABLE"

@@ -9,20 +9,21 @@ import pytest
 from joblib import Parallel, delayed, effective_n_jobs, parallel_config
 
 import blanket_client.joblib  # noqa: F401
-from blanket_client import Client
+from blanket_client import BlanketError, Client
 from support import eventually, python, tasks, write
 
 
 def test_joblib_sends_a_shared_array_once_and_leaves_it_writable(relay):
-    def change(array, n):
+    def change(array, n, _):
         array += n
         return array[0], os.environ["OMP_NUM_THREADS"]
 
     array = numpy.ones(500_000)
+    texts = [f"{n:1000}" for n in range(2000)]
     with parallel_config("blanket", client=Client(relay.url), python=sys.executable):
         assert effective_n_jobs(-1) == 9
         assert Parallel(1)([delayed(os.getpid)()]) == [os.getpid()]
-        results = Parallel(2)(delayed(change)(array, n) for n in range(5))
+        results = Parallel(2)(delayed(change)(array, n, texts) for n in range(5))
     assert results == [(n + 1, "1") for n in range(5)]
     assert array.nbytes < len(relay.sent) < 2 * array.nbytes
 
@@ -40,6 +41,21 @@ def test_joblib_stops_the_rest_after_an_error_and_can_go_on():
             parallel(delayed(time.sleep)(seconds) for seconds in (999, -1))
         assert sorted(task["state"] for task in tasks(name="abort")) == ["ERROR", "STOPPED"]
         assert parallel([delayed(abs)(-1)]) == [1]
+
+
+def test_the_options_of_parallel_apply_to_it_alone(client):
+    def resources(parallel):
+        [id] = parallel([delayed(os.getenv)("BLANKET_TASK_ID")])
+        return client.task(id).fields["resources"]
+
+    assert resources(Parallel(2, backend="blanket", python=sys.executable, cpus=2)) == {"cpus": 2}
+    with parallel_config("blanket", python=sys.executable), Parallel(2, memory="1GB") as outer:
+        assert (resources(Parallel(2)), resources(outer)) == ({}, {"memory": 1e9})
+        for name in ("initializer", "detach", "memmory"):
+            with pytest.raises((TypeError, BlanketError), match=name):
+                resources(Parallel(2, **{name: 1}))
+        with pytest.raises(ValueError, match="gpus"):
+            resources(Parallel(1, gpus=1))
 
 
 def test_snakemake_reports_failures_polls_together_and_cancels(client, relay, monkeypatch):

@@ -10,24 +10,28 @@ import uuid
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, unquote
 
 from ._blobs import Blob, send_missing, timeout_for
 from ._connection import Node
 from ._errors import BlanketError, Json, log, refusal
-from ._http import NODE_FAILURES, Cluster, ask, request, with_query
+from ._http import NODE_FAILURES, PATIENCE_SECONDS, Cluster, ask, request, with_query
 from ._merge import NOTHING_SENT, sent_of
-from ._options import camel_case, fields_of
+from ._options import TaskOptions, camel_case, fields_of, with_caller, word_of
 from ._settings import resolve
 from ._task import Task
 from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, sources_of, uploads_of
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 # That many fit into the 8 KiB that proxies allow for a request line.
 IDS_PER_REQUEST = 200
 # A cancel is answered once the processes have exited.
 CANCEL_TIMEOUT_SECONDS = 300
 WARNINGS_REMEMBERED_MAX = 100
+SEALED_FEATURE = "sealed-environment"
 OLDER_NODE = "a node runs an older version; upgrade it"
 
 
@@ -48,13 +52,20 @@ class Submission:
     def time_lists(self) -> list[Blob]:
         return [upload.times for upload in self.uploads if upload.times]
 
+    def keyed(self, key: str) -> Submission:
+        """With a key, a submission is safe to repeat."""
+        return replace(self, fields={"key": f"auto-{key}"} | self.fields)
+
     def adding(self, *uploads: Upload, **variables: str) -> Submission:
         fields = self.fields | {"environment": self.fields.get("environment", {}) | variables}
         return replace(self, fields=fields, uploads=[*self.uploads, *uploads])
 
 
 class Client:
-    """A cluster, found as the `blanket` command finds it. Threads can share one client."""
+    """A cluster, found as the `blanket` command finds it. Threads can share one client.
+
+    patience: for how many seconds a request is repeated if no node answers. It can be `math.inf`.
+    """
 
     def __init__(
         self,
@@ -63,9 +74,13 @@ class Client:
         token: str | None = None,
         ca: LocalPath | None = None,
         context: str | None = None,
+        patience: float = PATIENCE_SECONDS,
     ) -> None:
+        if not isinstance(patience, int | float) or not patience >= 0:
+            raise ValueError(f"patience must be a number of seconds, or math.inf, not {patience!r}")
         text = url if url is None or isinstance(url, str) else ",".join(url)
-        self._cluster = Cluster(resolve(text, token, os.fspath(ca) if ca else None, context))
+        settings = resolve(text, token, os.fspath(ca) if ca else None, context)
+        self._cluster = Cluster(settings, patience)
         self._warnings: set[str] = set()
         self._last_sent = NOTHING_SENT
 
@@ -73,21 +88,28 @@ class Client:
     def urls(self) -> list[str]:
         return [node.url for node in self._cluster.nodes]
 
-    def run(self, command: str | Sequence[LocalPath], *, files: Files = (), **options: Any) -> Task:
+    def run(
+        self,
+        command: str | Sequence[LocalPath | float],
+        *,
+        files: Files = (),
+        **options: Unpack[TaskOptions],
+    ) -> Task:
         """Submits a bash command line, or a program and its arguments. Options are as for `submit`."""
-        line = command if isinstance(command, str) else shlex.join(map(os.fsdecode, command))
+        line = command if isinstance(command, str) else shlex.join(map(word_of, command))
         if not line.strip():
             raise ValueError("the command is empty")
         options["env"] = {**(options.get("env") or {}), "DEFAULT_COMMAND": line}
         return self.submit("bash_task", files=files, **options)
 
-    def submit(self, type: str, *, files: Files = (), **options: Any) -> Task:
+    def submit(self, type: str, *, files: Files = (), **options: Unpack[TaskOptions]) -> Task:
         """Submits a task of this type.
 
         The options are `env`, `cpus`, `memory`, `gpus`, `pids`, and every field of `POST /task/`
         in snake case, such as `name`, `tags`, `timeout`, `retries`, `on_lost` and `after`.
+        `here=True` runs the task in your directory and with your environment.
         """
-        fields = fields_of({"type": type, **options})
+        fields = with_caller(fields_of({"type": type, **options}))
         started_at = time.time_ns() // 1_000_000
         uploads = uploads_of(sources_of(files))
         sent = self._last_sent = sent_of(uploads, started_at, self._last_sent)
@@ -102,7 +124,12 @@ class Client:
         """Finds a task by its id, a prefix of that, its name or its key."""
         if not reference:
             raise ValueError("the task's id or name is empty")
-        return Task(self, self.request("GET", f"/task/{quote(reference, safe='')}"))
+        try:
+            return Task(self, self.request("GET", f"/task/{quote(reference, safe='')}"))
+        except BlanketError as error:
+            if error.code == "ID_AMBIGUOUS" and "newest" in error.details:
+                error.args = (f"{error} tasks(name={reference!r}) lists them, oldest first.",)
+            raise
 
     def tasks(self, *, ids: Sequence[str] | None = None, **filters: Any) -> Iterator[Task]:
         """All tasks that match these filters of `GET /task/`, or the first `limit` of them."""
@@ -150,7 +177,7 @@ class Client:
             query.pop("offset", None)
 
     def _submit(self, submissions: Sequence[Submission]) -> list[Json | BlanketError]:
-        """Submits with modification times, or without them if the cluster cannot keep them."""
+        """Warns, and leaves out modification times or environments that the cluster cannot keep."""
         crowded = f"they need more than a task's {UPLOADS_MAX} uploads; pass fewer paths in files="
         fitting = [
             self._undated(one, crowded)
@@ -159,30 +186,53 @@ class Client:
             for one in submissions
         ]
         results = self._post(fitting)
-        if refused := [at for at, result in enumerate(results) if _refuses_times(result)]:
-            again = self._post([self._undated(fitting[at], OLDER_NODE) for at in refused])
-            for at, result in zip(refused, again, strict=True):
+        simpler = {
+            at: fallback
+            for at, (one, result) in enumerate(zip(fitting, results, strict=True))
+            if (fallback := self._for_older_node(one, result)) != one
+        }
+        if simpler:
+            for at, result in zip(simpler, self._submit(list(simpler.values())), strict=True):
                 results[at] = result
         return results
+
+    def _for_older_node(self, submission: Submission, result: Json | BlanketError) -> Submission:
+        if not isinstance(result, BlanketError):
+            return submission
+        lacking = result.details.get("features", ())
+        if "file-times" in lacking:
+            return self._undated(submission, OLDER_NODE)
+        # A 0.3.0 node refuses the field as unknown.
+        if SEALED_FEATURE in lacking or (
+            result.details.get("field") == "sealedEnvironment"
+            and not all(SEALED_FEATURE in node["features"] for node in self._live_nodes())
+        ):
+            self._warn_once(f"tasks get the node's environment, not yours, because {OLDER_NODE}.")
+            fields = {k: v for k, v in submission.fields.items() if k != "sealedEnvironment"}
+            return replace(submission, fields={"timeout": 0} | fields)
+        return submission
+
+    def _live_nodes(self) -> list[Json]:
+        # A busy node is often suspect for a moment.
+        return [
+            one for one in self.request("GET", "/node/") if one["state"] in ("alive", "suspect")
+        ]
 
     def _undated(self, submission: Submission, cause: str) -> Submission:
         if any(upload.is_dated for upload in submission.uploads):
             self._warn_once(f"the files' modification times are not kept, because {cause}.")
         return replace(submission, uploads=[upload.undated() for upload in submission.uploads])
 
-    def _warn_once(self, warning: str, prefix: str = "") -> None:
+    def _warn_once(self, warning: str, prefix: str = "", key: str = "") -> None:
         if len(self._warnings) > WARNINGS_REMEMBERED_MAX:
             self._warnings.clear()
-        if warning not in self._warnings:
-            self._warnings.add(warning)
+        if (key or warning) not in self._warnings:
+            self._warnings.add(key or warning)
             log.warning("%s%s", prefix, warning)
 
     def _post(self, submissions: Sequence[Submission]) -> list[Json | BlanketError]:
-        if len(self._cluster.nodes) > 1:
-            submissions = [
-                replace(one, fields={"key": f"auto-{uuid.uuid4()}"} | one.fields)
-                for one in submissions
-            ]
+        if len(self._cluster.nodes) > 1 or self._cluster.patience > PATIENCE_SECONDS:
+            submissions = [one.keyed(str(uuid.uuid4())) for one in submissions]
         is_keyed = all("key" in one.fields for one in submissions)
         blobs = [blob for submission in submissions for blob in submission.blobs()]
 
@@ -212,19 +262,11 @@ class Client:
         try:
             results = self._cluster.through(post, is_keyed)
         except BlanketError as error:
-            if _refuses_times(error):
-                return [error] * len(submissions)
             if is_keyed and was_sent and error.code in NODE_FAILURES:
                 key = submissions[0].fields["key"]
                 error.args = (f"{error}; a node may have accepted the task {key}.",)
-            raise
+            return [error] * len(submissions)
         for result in results:
             for warning in result.get("task", {}).get("warnings", ()):
                 self._warn_once(warning, f"task {result['task']['id'][:8]}: ")
         return [result.get("task") or refusal(result) for result in results]
-
-
-def _refuses_times(result: Json | BlanketError) -> bool:
-    if not isinstance(result, BlanketError) or result.code != "FEATURE_UNSUPPORTED":
-        return False
-    return "file-times" in result.details.get("features", ())

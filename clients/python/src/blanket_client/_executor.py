@@ -1,3 +1,5 @@
+from __future__ import annotations
+
 import atexit
 import concurrent.futures
 import itertools
@@ -7,20 +9,27 @@ import threading
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from concurrent.futures import Future
+from concurrent.futures import CancelledError, Future
 from functools import partial
 from types import ModuleType
-from typing import Any, Literal, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
-from ._blobs import send_missing
-from ._calls import Requirements, pickle_chunk, template, with_chunks, with_function
-from ._client import Client
-from ._dispatcher import Dispatcher, Job
-from ._options import fields_of
+from ._calls import with_chunks, with_function
+from ._client import Client, Submission
+from ._dispatcher import Dispatcher, Job, TaskFuture
+from ._options import CallOptions, OnLost, fields_of
+from ._pickles import Series
+from ._template import Requirements, Template
 from ._uploads import Files, LocalPath
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 P = ParamSpec("P")
 T = TypeVar("T")
+
+# Iterating over these runs no code that could change an earlier item.
+INERT = (list, tuple, range, itertools.repeat, itertools.product)
 
 
 class Executor(concurrent.futures.Executor):
@@ -32,6 +41,9 @@ class Executor(concurrent.futures.Executor):
     modules:      the caller's own modules and packages, to send along.
     on_lost:      if a call's node is lost, "skip" raises NodeLost, "hold" waits for the node,
                   and "rerun" declares that the call is safe to run again.
+    detach:       the calls go on when this program ends or is interrupted. A later program
+                  gets their values from `Client().task(name)`.
+    follow:       prints the calls' output as it comes.
 
     The other options are those of `Client.submit`, such as `memory`, `gpus` and `image`.
     """
@@ -45,34 +57,45 @@ class Executor(concurrent.futures.Executor):
         requirements: Requirements | None = None,
         modules: Iterable[str | ModuleType] = (),
         files: Files = (),
-        on_lost: Literal["skip", "hold", "rerun"] = "skip",
-        **options: Any,
+        on_lost: OnLost = "skip",
+        detach: bool = False,
+        follow: bool = False,
+        **options: Unpack[CallOptions],
     ) -> None:
         if max_workers is not None and max_workers < 1:
             raise ValueError(f"max_workers must be at least 1, not {max_workers}")
-        if refused := options.keys() & {"type", "key", "array", "gang", "initializer"}:
-            raise TypeError(f"an executor does not take {min(refused)}=")
-        if misplaced := options.keys() & {"url", "token", "context"}:
+        if refused := options.keys() & {"type", "key", "array", "gang", "initializer", "initargs"}:
+            raise TypeError(f"an executor does not take {max(refused)}=")
+        if misplaced := options.keys() & {"url", "token", "context", "patience"}:
             raise TypeError(f"pass client=Client({min(misplaced)}=...) instead")
         fields = {"type": "bash_task", "timeout": 0, "onLost": on_lost} | fields_of(options)
         client = client or Client()
-        self._shared = template(fields, python, requirements, modules, files)
-        # Later edits of the files then do not matter, and a wrong address fails here.
-        client._cluster.through(lambda node: send_missing(node, self._shared.blobs()))
+        self._template = Template(client, fields, python, requirements, modules, files)
+        self._patience = client._cluster.patience
+        self._is_detached = detach
         self._max_workers = max_workers
         self._lock = threading.Lock()
         self._is_shut_down = False
         self._pid = os.getpid()
-        self._dispatcher = Dispatcher(client, max_workers)
+        self._dispatcher = Dispatcher(client, max_workers, follow)
         atexit.register(self._at_exit)
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
-        future: Future[T] = Future()
+    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> TaskFuture[T]:
+        self._check_open()
+        self._template.refresh()
+        return self._submit(partial(fn, *args, **kwargs))
+
+    def _submit(self, call: Callable[[], T]) -> TaskFuture[T]:
+        future: TaskFuture[T] = TaskFuture()
         try:
-            job = Job(with_function(self._shared, partial(fn, *args, **kwargs)), {0: future})
+            submission = with_function(self._template.submission(), call)
         except Exception as error:
+            if self._is_detached:
+                raise
+            future._accepted.set_exception(error)
             future.set_exception(error)
             return future
+        job = Job(submission, {0: future}, accepted=future._accepted)
         cancel = partial(self._dispatcher.cancel, job.family)
         future.add_done_callback(lambda done: cancel() if done.cancelled() else None)
         self._add(job)
@@ -84,33 +107,53 @@ class Executor(concurrent.futures.Executor):
         *iterables: Iterable[Any],
         timeout: float | None = None,
         chunksize: int = 1,
+        return_exceptions: bool = False,
     ) -> Iterator[T]:
-        """Submits one array. It is cancelled if the iteration ends early, also by an exception."""
+        """Submits one array. With `return_exceptions`, a failed call yields its exception.
+
+        Otherwise a failure cancels the calls that have not started. Leaving the iteration in any
+        other way cancels all. A detached executor cancels none.
+        """
         if chunksize < 1:
             raise ValueError(f"chunksize must be at least 1, not {chunksize}")
+        self._check_open()
         deadline = None if timeout is None else time.monotonic() + timeout
         rows = zip(*iterables, strict=False)
-        chunks = [
-            pickle_chunk(c) for c in iter(lambda: list(itertools.islice(rows, chunksize)), [])
-        ]
+        series = Series(is_frozen=all(type(one) in INERT for one in iterables))
+        chunks, sizes = [], []
+        while chunk := list(itertools.islice(rows, chunksize)):
+            chunks.append(series.pickle(chunk))
+            sizes.append(len(chunk))
         if not chunks:
             return iter(())
-        call = with_function(self._shared, fn)
-        futures: deque[Future[list[T]]] = deque(Future() for _ in chunks)
-        job = Job(
-            with_chunks(call, chunks, self._max_workers),
-            dict(enumerate(futures, 1)),
-            lambda index: with_chunks(call, [chunks[index - 1]], None),
-        )
+        self._template.refresh()
+        call = with_function(self._template.submission(), fn)
+
+        def array(start: int, end: int) -> Submission:
+            mode = " return_exceptions" if return_exceptions else ""
+            shaped = call.adding(PICKLED_MAP=f"{sum(sizes[start:end])} {chunksize}{mode}")
+            return with_chunks(shaped, chunks[start:end], self._max_workers)
+
+        futures: deque[Future[list[Any]]] = deque(Future() for _ in chunks)
+        job = Job(array(0, len(chunks)), dict(enumerate(futures, 1)), lambda at: array(at - 1, at))
         self._add(job)
 
-        def results() -> Iterator[T]:
+        def results() -> Iterator[Any]:
+            has_failed = False
             try:
-                while futures:
+                for size in sizes:
                     left = None if deadline is None else deadline - time.monotonic()
-                    yield from futures.popleft().result(left)
+                    error = _exception_of(futures[0], left)
+                    if error is None:
+                        yield from futures.popleft().result()
+                    elif return_exceptions and job.id and not futures.popleft().cancelled():
+                        yield from [error] * size
+                    else:
+                        has_failed = True
+                        raise error
             finally:
-                self._dispatcher.cancel(job.family)
+                if not self._is_detached:
+                    self._dispatcher.cancel(job.family, even_running=not has_failed)
 
         return results()
 
@@ -122,7 +165,7 @@ class Executor(concurrent.futures.Executor):
             try:
                 self._join()
             except KeyboardInterrupt:
-                self.terminate()
+                self._interrupt()
                 raise
 
     def terminate(self) -> None:
@@ -133,28 +176,56 @@ class Executor(concurrent.futures.Executor):
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
         if kind is not None and not issubclass(kind, Exception):
-            self.terminate()
+            self._interrupt()
         else:
             self.shutdown()
 
+    def _interrupt(self) -> None:
+        if self._is_detached:
+            self._refuse_more()
+        else:
+            self.terminate()
+
+    def _check_open(self) -> None:
+        if self._is_shut_down:
+            raise RuntimeError("cannot schedule new futures after shutdown")
+        if os.getpid() != self._pid:
+            raise RuntimeError("an executor does not work after a fork; create a new one")
+
     def _add(self, job: Job) -> None:
+        job.sent, job.patience = self._template.sent, self._patience
         with self._lock:
-            if self._is_shut_down:
-                raise RuntimeError("cannot schedule new futures after shutdown")
-            if os.getpid() != self._pid:
-                raise RuntimeError("an executor does not work after a fork; create a new one")
+            self._check_open()
             self._dispatcher.add(job)
+        # The program may end at any moment, without looking at the futures.
+        if self._is_detached and self._can_wait():
+            job.accepted.result()
 
     def _refuse_more(self) -> None:
         with self._lock:
             self._is_shut_down = True
             self._dispatcher.close()
 
-    def _join(self) -> None:
+    def _can_wait(self) -> bool:
         # A future's callback runs in the dispatcher's thread, and a forked process has none.
-        if threading.current_thread() is not self._dispatcher.thread and os.getpid() == self._pid:
+        return (
+            threading.current_thread() is not self._dispatcher.thread and os.getpid() == self._pid
+        )
+
+    def _join(self) -> None:
+        if self._can_wait():
             self._dispatcher.finished.wait()
             atexit.unregister(self._at_exit)
 
     def _at_exit(self) -> None:
-        self.__exit__(getattr(sys, "last_type", None))
+        if not self._is_detached:
+            self.__exit__(getattr(sys, "last_type", None))
+        elif self._can_wait():
+            self._dispatcher.flush()
+
+
+def _exception_of(future: Future[Any], timeout: float | None) -> BaseException | None:
+    try:
+        return future.exception(timeout)
+    except CancelledError as error:
+        return error

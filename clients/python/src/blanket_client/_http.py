@@ -8,12 +8,13 @@ import time
 import weakref
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
+from contextvars import ContextVar
 from http.client import HTTPException, HTTPResponse
 from typing import Any, TypeVar
 from urllib.parse import urlencode
 
 from ._connection import Node, SshConnection
-from ._errors import BlanketError, Json, refusal
+from ._errors import BlanketError, Json, log, refusal
 from ._settings import Settings
 
 T = TypeVar("T")
@@ -28,6 +29,9 @@ TRUSTED_SECONDS = 5.0
 # The next node may hear of a task a moment later than the one that was lost.
 CATCH_UP_SECONDS = 5.0
 PAUSE_SECONDS = 0.25
+# After this long without a node, the client says so, and tries less often.
+OUTAGE_SECONDS = 5.0
+OUTAGE_PAUSE_SECONDS = 2.0
 CHUNK_BYTES = 1 << 20
 NODE_FAILURES = (
     "NODE_UNREACHABLE",
@@ -36,6 +40,23 @@ NODE_FAILURES = (
     "NODE_SYNCING",
     "TASK_UNDECIDED",
 )
+
+_patience: ContextVar[float] = ContextVar("patience")
+
+
+@contextmanager
+def patience(seconds: float) -> Iterator[None]:
+    """Replaces the client's patience for the requests of this block."""
+    token = _patience.set(seconds)
+    try:
+        yield
+    finally:
+        _patience.reset(token)
+
+
+def is_outage(error: object) -> bool:
+    passing = (*NODE_FAILURES, "REQUESTS_TOO_MANY", "STREAMS_TOO_MANY")
+    return isinstance(error, BlanketError) and error.code in passing
 
 
 class Response:
@@ -112,8 +133,8 @@ def request(
                 raise unreachable(node, f"the response is {raw.status} {raw.reason}") from None
         node.has_answered = True
         yield response
-        # Another thread may interrupt a stream, even after its end.
-        is_reusable = raw.isclosed() and raw.headers.get_content_type() != "text/event-stream"
+        # Another thread may interrupt the event stream, even after its end.
+        is_reusable = raw.isclosed() and not path.startswith("/events")
     finally:
         if raw is not None:
             raw.close()
@@ -143,12 +164,19 @@ def with_query(path: str, query: Json) -> str:
 
 
 class Cluster:
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: Settings, patience: float = PATIENCE_SECONDS) -> None:
         self.nodes = [Node(address, settings) for address in settings.addresses]
         self._current = self.nodes[0]
         self._heard_at = self._moved_at = -math.inf
+        self._patience = patience
+        self._failing_since = math.inf
+        self._has_warned = False
         for node in self.nodes:
             weakref.finalize(self, node.close_idle)
+
+    @property
+    def patience(self) -> float:
+        return _patience.get(self._patience)
 
     def through(self, use: Callable[[Node], T], is_repeatable: bool = True) -> T:
         """Calls `use` again if its node fails, unless it may have arrived and is unsafe to repeat."""
@@ -158,19 +186,21 @@ class Cluster:
                 node = self._choose()
                 result = use(node)
                 self._heard_at = time.monotonic()
+                self._failing_since, self._has_warned = math.inf, False
                 return result
             except BlanketError as error:
                 now = time.monotonic()
                 # An upload that has made progress starts a new period of patience.
                 if error.details.get("position", position) != position:
                     deadline, position = math.inf, error.details["position"]
-                deadline = min(deadline, now + PATIENCE_SECONDS)
+                deadline = min(deadline, now + self.patience)
                 is_late = error.code == "TASK_UNKNOWN" and now - self._moved_at < CATCH_UP_SECONDS
                 if error.code in NODE_FAILURES:
                     self._move_on()
                     if not (is_repeatable or error.details.get("isUnsent")):
                         message = f"{error}; the request may have arrived, so it was not repeated."
                         raise BlanketError(message, error.code, error.details) from None
+                    self._note_outage(error)
                     if now > deadline or not any(node.has_answered for node in self.nodes):
                         raise
                 elif error.code == "REQUESTS_TOO_MANY":
@@ -178,7 +208,15 @@ class Cluster:
                         raise
                 elif not is_late:
                     raise
-            time.sleep(PAUSE_SECONDS)
+            time.sleep(OUTAGE_PAUSE_SECONDS if self._has_warned else PAUSE_SECONDS)
+
+    def _note_outage(self, error: BlanketError) -> None:
+        if self._has_warned or not any(node.has_answered for node in self.nodes):
+            return
+        self._failing_since = min(self._failing_since, time.monotonic())
+        if time.monotonic() - self._failing_since >= OUTAGE_SECONDS:
+            self._has_warned = True
+            log.warning("no connection to the cluster; still trying, and tasks go on (%s)", error)
 
     def read(self, path: str) -> bytes:
         def use(node: Node) -> bytes:

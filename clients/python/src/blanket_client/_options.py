@@ -3,14 +3,85 @@
 from __future__ import annotations
 
 import json
+import numbers
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
-from typing import Any
+from decimal import Decimal
+from typing import Any, Literal, TypedDict
 
-from ._errors import Json
+from ._errors import Json, log
 from ._task import Task
+from ._uploads import LocalPath
+
+Duration = float | str | timedelta
+Time = float | str | datetime
+Dependencies = Task | str | Sequence[Task | str]
+OnLost = Literal["skip", "hold", "rerun"]
+
+
+class CallOptions(TypedDict, total=False):
+    """The options of an `Executor`'s tasks. See docs/rest.md#submit-a-task."""
+
+    name: str | None
+    labels: Mapping[str, str] | None
+    env: Mapping[str, Any] | None
+    environment: Mapping[str, Any] | None
+    sealed_environment: Mapping[str, str] | None
+    here: bool | None
+    cwd: LocalPath | None
+    cpus: float | str | None
+    memory: float | str | None
+    gpus: float | str | None
+    pids: int | None
+    resources: Mapping[str, float | str] | None
+    oom_policy: Literal["kill", "continue"] | None
+    tags: str | Sequence[str] | set[str] | None
+    pool: str | None
+    priority: int | None
+    timeout: Duration | None
+    retries: int | None
+    not_before: Time | None
+    expires: Time | None
+    after: Dependencies | None
+    after_any: Dependencies | None
+    after_failure: Dependencies | None
+    outputs: Sequence[LocalPath] | None
+    notify: Mapping[str, Any] | None
+    driver: str | None
+    driver_options: Mapping[str, Any] | None
+    image: str | None
+    stdin: LocalPath | None
+    tty: bool | None
+    ports: Sequence[str] | None
+
+
+class TaskOptions(CallOptions, total=False):
+    """The options of `Client.run` and `Client.submit`."""
+
+    key: str | None
+    on_lost: OnLost | None
+    array: Mapping[str, Any] | None
+    gang: int | None
+    interactive: bool | None
+    uploads: Sequence[Mapping[str, Any]] | None
+
+
+def with_caller(fields: Json) -> Json:
+    """Replaces `here` with the current directory and environment, unless a client will attach."""
+    if fields.get("here") is not True or fields.get("interactive"):
+        return fields
+    own = {name: text for name, text in os.environ.items() if not name.startswith("BLANKET_")}
+    for name, text in own.items():
+        if re.search("[\udc80-\udcff]", text):
+            log.warning("%s is not UTF-8, so the task gets a changed value", name)
+    others = {name: value for name, value in fields.items() if name != "here"}
+    return others | {"cwd": os.path.abspath(fields.get("cwd", ".")), "sealedEnvironment": own}
+
+
+def word_of(value: Any) -> str:
+    return str(value) if isinstance(value, numbers.Number) else os.fsdecode(value)
 
 
 def fields_of(options: Mapping[str, Any]) -> Json:
@@ -49,4 +120,9 @@ def _plain(value: Any) -> Any:
             return dict(value)
         case set() | range():
             return sorted(value)
+        case _ if hasattr(value, "tolist"):
+            # NumPy's scalars and arrays.
+            return value.tolist()
+        case numbers.Real() | Decimal():
+            return float(value)
     raise TypeError(f"a task option cannot be {value!r}; pass a string or a number")

@@ -11,16 +11,19 @@ import re
 import time
 from collections.abc import Container, Iterable, Iterator
 from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING, Any, Literal
 from urllib.parse import quote
 
-from ._connection import Node
 from ._download import report, save, unpack
 from ._errors import BlanketError, Json, TaskFailed, failure_of, log
-from ._http import PAUSE_SECONDS, ask, request, with_query
+from ._http import PAUSE_SECONDS, ask, is_outage, patience, with_query
 from ._merge import NOTHING_SENT, Merge, Sent, make_directory
 from ._packs import STREAMS, Piece, bytes_of, codes_of, split_log
+from ._results import Trust, check_kind, result_of, results_of
+from ._resume import fetch_file, fetch_tarball
 from ._uploads import LocalPath
 
 if TYPE_CHECKING:
@@ -31,6 +34,13 @@ Stream = Literal["both", "stdout", "stderr"]
 # Half of the timeout of a request.
 LONG_POLL_SECONDS = 15
 FINAL_STATES = {"SUCCESS", "ERROR", "TIMEDOUT", "STOPPED", "EXPIRED", "SKIPPED", "LOST"}
+
+
+@dataclass
+class Cursor:
+    """How far a log has been read."""
+
+    position: str = ""
 
 
 class Task:
@@ -66,7 +76,8 @@ class Task:
         start = time.monotonic()
         limit = math.inf if timeout is None else timeout
         is_old_node = False
-        while not self.refresh().ended:
+        while not self._refresh_within(start + limit - time.monotonic()).ended:
+            self._warn_of_deadlock()
             waited = time.monotonic() - start
             if waited >= limit:
                 raise TimeoutError(f"task {self.id} is still {self.state} after {timeout} s")
@@ -83,11 +94,45 @@ class Task:
             raise self.failure()
         return self
 
+    def result(self, timeout: float | None = None, *, trust: Trust = False) -> Any:
+        """Waits for a call of an `Executor`, and returns its value or raises its exception.
+
+        Loading a result can run code. So if other owners have submitted, edited or retried the
+        task, `trust` must have their names, or be True for everyone.
+        """
+        check_kind(self, is_map=False)
+        with patience(math.inf if timeout is None else timeout):
+            return result_of(self.wait(timeout, check=False), trust)
+
+    def results(
+        self, timeout: float | None = None, *, trust: Trust = False, return_exceptions: bool = False
+    ) -> list[Any]:
+        """Like `result`, for a `map`: waits for all calls, and returns their values in order."""
+        check_kind(self, is_map=True)
+        with patience(math.inf if timeout is None else timeout):
+            return list(results_of(self.wait(timeout, check=False), trust, return_exceptions))
+
+    def _refresh_within(self, seconds: float) -> Task:
+        if seconds > self._cluster.patience:
+            return self.refresh()
+        try:
+            with patience(max(seconds, 0)):
+                return self.refresh()
+        except BlanketError as error:
+            if is_outage(error):
+                raise TimeoutError(f"timed out waiting for {error}") from error
+            raise
+
+    def _warn_of_deadlock(self) -> None:
+        if (cause := self.fields.get("cause")) == "held-by-submitters":
+            self._client._warn_once(self.fields["reason"], f"task {self.id[:8]}: ", cause)
+
     def _long_poll(self, seconds: float) -> Task:
         path = f"/task/{self.id}?wait={math.ceil(min(seconds, LONG_POLL_SECONDS) * 1000)}ms"
-        self.fields = self._cluster.through(
-            lambda node: ask(node, "GET", path), is_repeatable=False
-        )
+        with patience(0):
+            self.fields = self._cluster.through(
+                lambda node: ask(node, "GET", path), is_repeatable=False
+            )
         return self
 
     def failure(self) -> TaskFailed:
@@ -120,7 +165,7 @@ class Task:
 
     def read(self, path: str) -> bytes:
         """The content of one file in the task's directory."""
-        return self._cluster.read(f"/results/{self.id}/{quote(os.fsencode(path))}")
+        return fetch_file(self._cluster, f"/results/{self.id}/{quote(os.fsencode(path))}")
 
     def download(self, directory: LocalPath, *, changed: bool = False) -> Path:
         """Copies the task's directory. A local file that differs is kept as NAME.~1~.
@@ -149,14 +194,9 @@ class Task:
                 yield from member._download(folder, changed)
 
     def _unpack(self, root: Path, changed: bool, folders: Container[str] | None = None) -> Json:
-        path = with_query(f"/task/{self.id}/archive.tar.gz", {"changed": changed or None})
-        merge = Merge(root, self._sent, changed)
-
-        def fetch(node: Node) -> Json:
-            with request(node, "GET", path) as response:
-                return unpack(response, merge, folders)
-
-        return self._cluster.through(fetch)
+        path = f"/task/{self.id}/archive.tar.gz"
+        use = partial(unpack, merge=Merge(root, self._sent, changed), folders=folders)
+        return fetch_tarball(self._cluster, path, {"changed": changed or None}, use)
 
     def _started_members(self) -> list[Task]:
         # A pack that has not started may have kept items.
@@ -204,14 +244,14 @@ class Task:
                 log.warning("the pack %s has no report: %s", self.id, self.fields["reason"])
             return b""
 
-    def _log(self, stream: Stream, follow: bool) -> Iterator[Piece]:
+    def _log(self, stream: Stream, follow: bool, cursor: Cursor | None = None) -> Iterator[Piece]:
         path = with_query(f"/task/{self.id}/log/bytes", {"stream": stream, "follow": follow})
-        position = ""
+        cursor = cursor or Cursor()
         while True:
-            with self._cluster.stream(path, position) as response:
+            with self._cluster.stream(path, cursor.position) as response:
                 for event in response.events():
                     name, data = event.get("event", ""), event["data"]
-                    position = event.get("id", position)
+                    cursor.position = event.get("id", cursor.position)
                     if name in STREAMS:
                         yield name, base64.b64decode(data)
                     elif name == "cut":
