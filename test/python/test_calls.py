@@ -15,7 +15,7 @@ from pathlib import Path
 import numpy
 import pytest
 
-from blanket_client import Executor, TaskFailed, TaskOptions, _options
+from blanket_client import BlanketError, Executor, TaskFailed, TaskOptions, _options
 from support import eventually, gate, run_script, write
 
 
@@ -156,3 +156,12 @@ def test_the_typed_options_are_the_fields_of_a_submission(client):
         if "sealedEnvironment" in schema.get("properties", ())
     }
     assert {"type", *_options.fields_of(dict.fromkeys(TaskOptions.__annotations__, {}))} == fields
+
+
+def test_a_mistyped_option_and_a_copied_memmap_are_named_at_once(caplog):
+    for name in ("memroy", "mem_gb"):
+        with pytest.raises(BlanketError, match="did you mean memory="):
+            Executor(**{name: 4})
+    with Executor(python=sys.executable) as pool:
+        assert pool.submit(len, numpy.memmap("out.bin", mode="w+", shape=2)).result() == 2
+    assert "copy of the memmap" in caplog.text

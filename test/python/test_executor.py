@@ -87,7 +87,7 @@ def test_a_bad_call_fails_alone(pool):
         ({"memory": "50MB"}, lambda: (b"x" * 10**8, time.sleep(999)), OutOfMemory, "50 MB"),
         ({"python": "/no such/python"}, int, TaskFailed, "/no such/python"),
         ({"requirements": ["absent"]}, int, TaskFailed, "absent"),
-        ({"prioritty": 1}, int, BlanketError, "prioritty"),
+        ({"priority": "high"}, int, BlanketError, "priority"),
     ],
 )
 def test_a_failure_names_its_cause(options, call, error, text):

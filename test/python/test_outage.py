@@ -63,10 +63,13 @@ def test_a_patient_client_repeats_a_submission_safely(relay):
     assert [submitted.result().id] == [task["id"] for task in tasks(name="patient")]
 
 
-def test_terminate_returns_without_a_network(relay, caplog):
+def test_terminate_returns_without_a_network_and_takes_effect_later(relay, caplog):
     pool = Executor(client=Client(relay.url, patience=0))
-    eventually(pool.submit(gate("never")).running)
+    future = pool.submit(gate("never"))
+    eventually(future.running)
     relay.is_down = True
     relay.cut()
     pool.terminate()
-    assert "not cancelled" in caplog.text
+    assert f"{future.task.id[:8]} are not cancelled" in caplog.text
+    relay.is_down = False
+    assert future.task.wait(check=False).state == "STOPPED"

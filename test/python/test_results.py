@@ -34,7 +34,7 @@ def test_a_future_leads_to_its_log_and_files_and_can_be_stopped(client):
 
 
 def test_a_call_without_a_task_says_why():
-    with Executor(1, tags=["absent"]) as pool, Executor(prioritty=1) as wrong:
+    with Executor(1, tags=["absent"]) as pool, Executor(priority="high") as wrong:
         first, held = pool.submit(int), pool.submit(int)
         expected = {
             held: CancelledError,
@@ -101,8 +101,8 @@ def test_ctrl_c_leaves_detached_calls(line, tmp_path):
 
 
 def test_a_detached_executor_raises_at_once_what_nobody_may_look_for():
-    with Executor(detach=True, prioritty=1) as pool:
-        with pytest.raises(BlanketError, match="prioritty"):
+    with Executor(detach=True, priority="high") as pool:
+        with pytest.raises(BlanketError, match="priority"):
             pool.map(abs, [1])
         with pytest.raises(TypeError, match="pickle"):
             pool.submit(id, threading.Lock())
@@ -189,3 +189,33 @@ def test_the_manuals_examples():
     assert (
         run_script(example("Fetch the results later")) == "[0.9, 0.99]\ntrying 0.1\ntrying 0.01\n"
     )
+
+
+def test_a_result_leaves_the_callers_classes_alone_and_runs_no_foreign_bytecode(
+    client, monkeypatch
+):
+    start = """
+import enum
+from blanket_client import Client, Executor
+RATE, Kind = 2, enum.Enum("Kind", "A B")
+class Model:
+    def rate(self):
+        return RATE
+"""
+    first = "model, _ = Executor(name='model').submit(lambda: (Model(), Kind.B)).result()"
+    assert run_script(f"{start}{first}; RATE = 3; print(model.rate(), Model().rate())") == "3 3\n"
+    later = (
+        "model, kind = Client().task('model').result(); print(type(model) is Model, kind is Kind.B)"
+    )
+    assert run_script(start + later) == "True True\n"
+    monkeypatch.setattr("blanket_client._unpickle.VERSION", "3.99")
+    model, _ = client.task("model").result()
+    with pytest.raises(RuntimeError, match="3.99 cannot run"):
+        model.rate()
+
+
+def test_an_exit_or_an_unpicklable_value_fails_only_its_item():
+    with Executor() as pool:
+        items = [sys.exit, threading.Lock, int]
+        values = pool.map(lambda make: make(), items, chunksize=3, return_exceptions=True)
+        assert [*map(type, values)] == [SystemExit, TypeError, int]

@@ -94,6 +94,8 @@ class Dispatcher:
         # The families whose calls are cancelled unless they have started, and those cancelled whole.
         self._withdrawn: set[object] = set()
         self._unwanted: set[object] = set()
+        # Tasks to cancel once the cluster can be reached.
+        self._uncancelled: list[str] = []
         self._stream: Response | None = None
         self.finished = threading.Event()
         self.thread = threading.Thread(target=self._work, name="blanket-dispatch", daemon=True)
@@ -148,7 +150,7 @@ class Dispatcher:
 
     def _work(self) -> None:
         has_more = False
-        while not self._is_closing or self._sent or self._unsent:
+        while not self.finished.is_set() or self._uncancelled:
             try:
                 is_polling = self._due or self._withdrawn or self._echoes
                 pause = RECHECK_SECONDS if is_polling and not self._is_offline else IDLE_SECONDS
@@ -159,17 +161,19 @@ class Dispatcher:
             except BaseException as error:
                 has_more = False
                 self._on_error(error)
-        self.finished.set()
+            if self._is_closing and not (self._sent or self._unsent):
+                self.finished.set()
         if self._stream:
             self._stream.interrupt()
 
     def _advance(self) -> bool:
         self._cancel_unwanted()
         self._drop_unsent(self._withdrawn)
-        if self._is_offline and (self._sent or self._unsent):
+        if self._is_offline and (self._sent or self._unsent or self._uncancelled):
             with patience(0):
                 self._client.request("GET", "/version")
             self._is_offline = False
+        self._send_cancels()
         self._catch_up()
         self._collect()
         if time.monotonic() - self._polled_at >= RECHECK_SECONDS:
@@ -430,14 +434,24 @@ class Dispatcher:
         self._drop_unsent(unwanted)
         jobs = [job for job in self._sent.values() if job.family in unwanted]
         # Newest first, so that waiting tasks do not start in the slots of cancelled ones.
-        ids = [job.id for job in reversed(jobs)]
-        for start in range(0, len(ids), CANCELS_PER_REQUEST):
+        self._uncancelled += [job.id for job in reversed(jobs)]
+        try:
+            self._send_cancels()
+        finally:
+            for job in jobs:
+                self._fail(job, CancelledError())
+
+    def _send_cancels(self) -> None:
+        while ids := self._uncancelled[:CANCELS_PER_REQUEST]:
             try:
-                self._client.cancel(ids=ids[start : start + CANCELS_PER_REQUEST])
+                self._client.cancel(ids=ids)
             except BlanketError as error:
-                log.warning("some tasks were not cancelled; see `blanket ps`: %s", error)
-        for job in jobs:
-            self._fail(job, CancelledError())
+                named = " ".join(id[:8] for id in ids[:10]) + (" …" if len(ids) > 10 else "")
+                warning = f"the tasks {named} are not cancelled yet; see `blanket ps`: {error}"
+                self._client._warn_once(warning, key=named)
+                if is_outage(error):
+                    raise
+            del self._uncancelled[: len(ids)]
 
     def _give_up(self, cause: BaseException) -> None:
         self._due.clear()

@@ -15,11 +15,16 @@ class Echo:
     def __init__(self, task: Task) -> None:
         self._task = task
         self._cursor = Cursor()
+        self._attempt = ""
         self._unfinished: dict[str, bytes] = defaultdict(bytes)
 
     def print_news(self, is_last: bool = False) -> None:
         try:
             for stream, data in self._task._log("both", False, self._cursor):
+                attempt = self._cursor.position.partition("@")[2]
+                if attempt != self._attempt:
+                    self._attempt = attempt
+                    self._end_lines(0)
                 self._print(stream, bytes_of(data))
         except BlanketError as error:
             if is_outage(error):
@@ -27,8 +32,11 @@ class Echo:
             # Until then, the next poll continues at the cursor.
             if is_last:
                 log.warning("cannot show all output of task %s: %s", self._task.id[:8], error)
+        self._end_lines(0 if is_last else LINE_BYTES_MAX)
+
+    def _end_lines(self, longer_than: int) -> None:
         for stream, rest in self._unfinished.items():
-            if rest and (is_last or len(rest) > LINE_BYTES_MAX):
+            if len(rest) > longer_than:
                 self._print(stream, b"\n")
 
     def _print(self, stream: str, data: bytes) -> None:

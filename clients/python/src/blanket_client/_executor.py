@@ -218,10 +218,16 @@ class Executor(concurrent.futures.Executor):
             atexit.unregister(self._at_exit)
 
     def _at_exit(self) -> None:
-        if not self._is_detached:
+        if self._is_detached:
+            if self._can_wait():
+                self._dispatcher.flush()
+            return
+        try:
             self.__exit__(getattr(sys, "last_type", None))
-        elif self._can_wait():
-            self._dispatcher.flush()
+        except KeyboardInterrupt:
+            # The program's other executors must not wait either.
+            sys.last_type = KeyboardInterrupt
+            raise
 
 
 def _exception_of(future: Future[Any], timeout: float | None) -> BaseException | None:

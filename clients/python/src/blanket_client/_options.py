@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import difflib
 import json
 import numbers
 import os
@@ -11,7 +12,7 @@ from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import Any, Literal, TypedDict
 
-from ._errors import Json, log
+from ._errors import BlanketError, Json, log
 from ._task import Task
 from ._uploads import LocalPath
 
@@ -68,6 +69,13 @@ class TaskOptions(CallOptions, total=False):
     uploads: Sequence[Mapping[str, Any]] | None
 
 
+def _camel(name: str) -> str:
+    return re.sub("_(.)", lambda match: match[1].upper(), name)
+
+
+KNOWN_FIELDS = {"type", *map(_camel, TaskOptions.__annotations__)}
+
+
 def with_caller(fields: Json) -> Json:
     """Replaces `here` with the current directory and environment, unless a client will attach."""
     if fields.get("here") is not True or fields.get("interactive"):
@@ -85,8 +93,15 @@ def word_of(value: Any) -> str:
 
 
 def fields_of(options: Mapping[str, Any]) -> Json:
-    """Turns keyword arguments into the fields of a submission. The node checks them."""
+    """Turns keyword arguments into the fields of a submission. The node checks their values."""
     fields = camel_case(options)
+    for name in options:
+        if _camel(name) in fields and _camel(name) not in KNOWN_FIELDS:
+            close = difflib.get_close_matches(name, TaskOptions.__annotations__, 1, 0.5)
+            advice = f"did you mean {close[0]}=?" if close else "see blanket_client.TaskOptions."
+            raise BlanketError(
+                f"unknown option {name}=; {advice}", "FIELD_INVALID", {"field": _camel(name)}
+            )
     if "env" in fields:
         fields["environment"] = fields.get("environment", {}) | fields.pop("env")
     for name in ("cpus", "memory", "gpus", "pids"):
@@ -99,11 +114,7 @@ def fields_of(options: Mapping[str, Any]) -> Json:
 
 def camel_case(options: Mapping[str, Any]) -> Json:
     plain = json.loads(json.dumps(options, default=_plain, allow_nan=False))
-    return {
-        re.sub("_(.)", lambda match: match[1].upper(), name): value
-        for name, value in plain.items()
-        if value is not None
-    }
+    return {_camel(name): value for name, value in plain.items() if value is not None}
 
 
 def _plain(value: Any) -> Any:

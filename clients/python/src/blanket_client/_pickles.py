@@ -23,7 +23,9 @@ from typing import Any
 import cloudpickle
 
 from ._blobs import Blob, blob_of, spool
+from ._errors import log
 from ._runner import CALLS_DIRECTORY, INLINE_BYTES_MAX
+from ._unpickle import own_classes
 
 LARGE_BYTES = 1 << 18
 # Further arrays stay inside the pickle of the object that has them.
@@ -103,6 +105,10 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
         self.definitions: dict[str, Any] = {}
 
     def reducer_override(self, value: Any) -> Any:
+        if issubclass(type(value), type):
+            own_classes.add(value)
+        elif type(value).__name__ == "memmap" and getattr(value, "mode", "") in ("r+", "w+"):
+            _warn_of_copy(value.filename)
         if issubclass(type(value), (type, FunctionType, functools._lru_cache_wrapper)):
             name = getattr(value, "__qualname__", "")
             if vars(sys.modules["__main__"]).get(name) is value and value.__module__ == "__main__":
@@ -111,6 +117,11 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
                 if isinstance(value, functools._lru_cache_wrapper):
                     return functools.lru_cache(**value.cache_parameters()), (value.__wrapped__,)
         return super().reducer_override(value)
+
+
+@functools.lru_cache
+def _warn_of_copy(path: str) -> None:
+    log.warning("calls get a copy of the memmap %s; to write to it, open it in the call", path)
 
 
 class _Stream:

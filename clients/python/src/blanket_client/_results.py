@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import base64
-import pickle
+import re
 import time
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any
@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 from ._errors import BlanketError, RemoteTraceback, TaskFailed
 from ._http import PATIENCE_SECONDS, PAUSE_SECONDS
 from ._runner import RESULT_FILE, RESULT_NAME, THREADS_NAME
+from ._unpickle import VERSION, Unpickler
 
 if TYPE_CHECKING:
     from ._task import Task
@@ -43,7 +44,7 @@ def value_of(task: Task, result: bytes | None, return_exceptions: bool = False) 
             raise task.failure()
         message = f"task {task.id} has no result: its process exited early, or its files are gone"
         raise TaskFailed(message, task.fields)
-    failures, value = pickle.loads(result)
+    failures, value = _load(task, result)
     if isinstance(failures, str):
         raise _exception_of(task, failures, value)
     for offset, failure in (failures or {}).items():
@@ -53,10 +54,15 @@ def value_of(task: Task, result: bytes | None, return_exceptions: bool = False) 
     return value
 
 
+def _load(task: Task, content: bytes) -> Any:
+    found = re.search(r"\.zip (3\.\d+)", task.fields["defaultEnv"]["DEFAULT_COMMAND"])
+    return Unpickler(content, found[1] if found else VERSION).load()
+
+
 def _exception_of(task: Task, trace: str, pickled: bytes) -> Any:
     where = f"task {task.id} on {task.fields['node']}"
     try:
-        error = pickle.loads(pickled)
+        error = _load(task, pickled)
         if isinstance(error, tuple):
             kind, args, attributes = error
             error = kind.__new__(kind, *args)

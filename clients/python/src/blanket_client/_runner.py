@@ -83,16 +83,22 @@ def run() -> "tuple[Any, Any]":
         script.__spec__ = None
     if chunk is None:
         return None, call(function, ())
-    goes_on = "return_exceptions" in os.environ["PICKLED_MAP"]
-    failures, values = {}, []
+    if "return_exceptions" not in os.environ["PICKLED_MAP"]:
+        return None, [call(function, arguments) for arguments in chunk]
+    import cloudpickle
+
+    failures, values, pid = {}, [], os.getpid()
     for offset, arguments in enumerate(chunk):
         try:
-            values.append(call(function, arguments))
-        except Exception as error:
-            if not goes_on:
+            value = call(function, arguments)
+            # A value that cannot be pickled must fail only its own item.
+            if len(chunk) > 1:
+                cloudpickle.dumps(value)
+        except (Exception, SystemExit) as error:
+            if os.getpid() != pid:
                 raise
-            failures[offset] = describe(error)
-            values.append(None)
+            failures[offset], value = describe(error), None
+        values.append(value)
     return failures or None, values
 
 
@@ -154,7 +160,10 @@ def describe(error: BaseException) -> "tuple[str, bytes]":
             return True
         return False
 
-    text = traceback.format_exc() + advice_for(error)
+    advice = advice_for(error)
+    text = traceback.format_exc() + advice
+    if advice:
+        vars(error).setdefault("__notes__", []).append(advice.strip())
     for name in [name for name, value in vars(error).items() if not travels(value)]:
         text += f"The exception's attribute {name} cannot be pickled, and is None.\n"
         vars(error)[name] = None

@@ -26,11 +26,11 @@ from ._ignore import parse_rules
 from ._merge import NOTHING_SENT, sent_of
 from ._options import with_caller
 from ._runner import CALLS_DIRECTORY, SPAWNED_MODULE
+from ._unpickle import VERSION
 from ._uploads import Files, LocalPath, Upload, sources_of, uploads_of
 
 Requirements = Sequence[str] | LocalPath
 
-VERSION = f"{sys.version_info.major}.{sys.version_info.minor}"
 HOME = '"$BLANKET_APP_TASK_RESULTS_DIRECTORY"'
 RUNNER_FILE = "blanket.runner.zip"
 REQUIREMENTS_FILE = f"{CALLS_DIRECTORY}/requirements.txt"
