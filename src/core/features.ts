@@ -32,6 +32,9 @@ export const gpuSharesFeature = "gpu-shares";
 /** The `[[hook]]` tables of a type, and the request `deliveries`. */
 export const hooksFeature = "hooks";
 
+/** The node sends the tarball of one item of a pack. */
+export const itemsFeature = "items";
+
 /** The node searches its logs for another node. */
 export const logSearchFeature = "log-search";
 
@@ -126,6 +129,7 @@ export const supportedFeatures: readonly string[] = [
   commandsFeature,
   fileTimesFeature,
   preciseRetriesFeature,
+  itemsFeature,
 ];
 
 /** A spec, or anything else that may require features. */

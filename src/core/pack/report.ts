@@ -4,10 +4,14 @@ import { isTable } from "../input/is-table.ts";
 import type { Outcome } from "../register/value.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { outcomeCause } from "../task/causes.ts";
+import type { ByteRange, LogStream } from "../task/results.ts";
 import type { RetryPolicy } from "../task/spec.ts";
 import { countCodes, decodeCodes, encodeCodes, failureCodes, itemCodes } from "./pack.ts";
 
 export const reportName = "blanket.pack";
+
+/** The directory with a pack's uploads and inputs, if it has any. */
+export const originalsName = "blanket.originals";
 
 /** The variables that would act on the runner itself reach it with this prefix. */
 export const shieldPrefix = "BLANKET_ITEM_ENV_";
@@ -39,7 +43,12 @@ export interface Manifest {
   readonly optionalOutputs: readonly string[];
 }
 
-export type ItemDetails = Pick<Outcome, "exitCode" | "signal" | "reason" | "result">;
+/** The bytes of an item's output that were dropped. The pack's log has a line in their place. */
+type Cut = readonly [from: number, to: number, lineBytes: number];
+
+export type ItemDetails = Pick<Outcome, "exitCode" | "signal" | "reason" | "cause" | "result"> & {
+  readonly cuts?: Readonly<Partial<Record<LogStream, Cut>>>;
+};
 
 /** The report's first line: the items to run. One whose text is its index is only that number. */
 export type HeadLine = readonly (
@@ -54,8 +63,6 @@ export type EndLine = readonly [
   stderr: number,
   details?: ItemDetails,
 ];
-
-type ByteRange = readonly [from: number, to: number];
 
 /** The last attempt of an item. */
 export interface ItemRun extends ItemDetails {

@@ -10,6 +10,13 @@ export interface DirectoryEntry {
   readonly modifiedAt: number;
 }
 
+export type ByteRange = readonly [from: number, to: number];
+
+/** An item of a pack, and its place in each of the pack's logs. */
+export interface ItemPart extends Readonly<Record<LogStream, ByteRange>> {
+  readonly index: number;
+}
+
 /** The part of a task's tarball that a reader wants. */
 export interface ArchivePart {
   /** Leaves out the inputs that the task has not changed. */
@@ -18,9 +25,11 @@ export interface ArchivePart {
   readonly have?: readonly string[];
   /** The reader has this many bytes of the same tarball. */
   readonly offset?: number;
+  /** The directory and the logs of this item, instead of the pack's. */
+  readonly item?: ItemPart;
 }
 
-export interface ArchiveQuery extends ArchivePart {
+export interface ArchiveQuery extends Omit<ArchivePart, "item"> {
   /** The stored outputs instead of the directory. Of the part, only `offset` applies to them. */
   readonly outputs?: boolean;
 }
