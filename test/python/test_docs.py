@@ -35,7 +35,7 @@ def test_snakemake():
         output_of(snakemake)
     assert Path("total.txt").read_text() == "25\n"
     asked = [(task["resources"], task["timeout"]) for task in tasks(search="square-")]
-    assert asked == [({"cpus": 2, "memory": 5e8, "gpus": 1}, 600)] * 2
+    assert asked == [({"cpus": 2, "memory": 7e8, "gpus": 1}, 600)] * 2
     assert [task["timeout"] for task in tasks(name="total-0")] == [0]
 
 

@@ -1,5 +1,7 @@
 """`snakemake --executor blanket`. Snakemake finds this package by its name."""
 
+import math
+import threading
 import uuid
 from collections.abc import AsyncIterator
 from typing import Any
@@ -10,6 +12,10 @@ from snakemake_interface_executor_plugins.executors.remote import RemoteExecutor
 from snakemake_interface_executor_plugins.settings import CommonSettings, SharedFSUsage
 
 from blanket_client import BlanketError, Client, Task
+from blanket_client._errors import failure_of
+from blanket_client._http import is_outage, patience
+
+from ._sizing import Size, capacities, fit
 
 common_settings = CommonSettings(
     non_local_exec=True,
@@ -22,6 +28,10 @@ common_settings = CommonSettings(
 
 UNFINISHED = ["SCHEDULED", "BLOCKED", "WAITING", "PAUSED", "HELD", "CLAIMED", "RUNNING"]
 POLL_SECONDS_MIN = 0.5
+# After Ctrl-C: how long to try a cluster that refuses connections, and how long to wait in all.
+CANCEL_PATIENCE_SECONDS = 10
+CANCEL_SECONDS_MAX = 60
+REPORT_LINES = 20
 
 
 class Executor(RemoteExecutor):  # type: ignore[misc]
@@ -30,29 +40,52 @@ class Executor(RemoteExecutor):  # type: ignore[misc]
         self._run = uuid.uuid4().hex
         self._label = f"snakemake={self._run}"
         self._pause = POLL_SECONDS_MIN
+        shared = workflow.storage_settings.shared_fs_usage
+        self._cwd = workflow.workdir_init if SharedFSUsage.SOURCES in shared else None
+        self._sends_environment = bool(self._cwd) and SharedFSUsage.SOFTWARE_DEPLOYMENT in shared
+        self._is_cancelled = False
         try:
-            self._client = Client()
+            self._client = Client(patience=math.inf)
             self._client.request("GET", "/version")
         except BlanketError as error:
             raise WorkflowError(str(error)) from None
         super().__init__(workflow, logger)
         logger.info(f"List this run's tasks with: blanket ps --label {self._label}")
 
-    def run_job(self, job: Any) -> None:
-        is_shared = SharedFSUsage.SOURCES in self.workflow.storage_settings.shared_fs_usage
-        megabytes = _amount(job, "mem_mb")
+    def run_jobs(self, jobs: list[Any]) -> None:
         try:
-            task = self._client.run(
-                self.format_job_exec(job),
+            self._nodes = self._client.request("GET", "/node/")
+            self._type = self._client.request("GET", "/task_type/bash_task")
+        except BlanketError as error:
+            self._client._warn_once(f"cannot fit the jobs to the nodes: {error}")
+            self._nodes, self._type = [], {}
+        super().run_jobs(jobs)
+
+    def run_job(self, job: Any) -> None:
+        tags = str(job.resources.get("blanket_tags") or "").replace(",", " ").split()
+        memory = round((_amount(job, "mem_mb") or 0) * 1e6)
+        gpus = _amount(job, "gpu") or _amount(job, "gpus") or 0
+        seconds = 60 * (_amount(job, "runtime") or 0)
+        nodes = capacities(self._nodes, self._type, tags, seconds)
+        size = fit(Size(job.threads, memory, gpus), nodes)
+        command = self.format_job_exec(job)
+        if size.cpus < job.threads:
+            threads = math.ceil(size.cpus)
+            # The last --cores counts.
+            command += f" --cores {threads}"
+            self.logger.info(f"Job {job.jobid} is scaled down to fit a node (threads: {threads}).")
+        try:
+            task = self._submit(
+                command,
                 name=f"{job.name[:60]}-{job.jobid}",
                 labels={"snakemake": self._run},
                 env=self.envvars(),
-                cwd=self.workflow.workdir_init if is_shared else None,
-                cpus=job.threads or None,
-                memory=megabytes and round(megabytes * 1e6),
-                gpus=_amount(job, "gpu") or _amount(job, "gpus"),
-                timeout=60 * (_amount(job, "runtime") or 0),
-                tags=job.resources.get("blanket_tags"),
+                cwd=self._cwd,
+                cpus=size.cpus or None,
+                memory=size.memory or None,
+                gpus=size.gpus or None,
+                timeout=seconds,
+                tags=tags or None,
                 pool=job.resources.get("blanket_pool"),
                 on_lost=job.resources.get("blanket_on_lost"),
             )
@@ -63,9 +96,12 @@ class Executor(RemoteExecutor):  # type: ignore[misc]
 
     async def check_active_jobs(self, active_jobs: list[Any]) -> AsyncIterator[Any]:
         try:
-            ended = self._ended({info.external_jobid for info in active_jobs})
+            # The next poll is the retry, because Snakemake cannot exit during a poll.
+            with patience(0):
+                ended = self._ended({info.external_jobid for info in active_jobs})
         except BlanketError as error:
-            self.logger.warning(f"Cannot check the jobs, and will try again: {error}")
+            if not is_outage(error):
+                self.logger.warning(f"Cannot check the jobs, and will try again: {error}")
             ended = {}
         longest = self.workflow.remote_execution_settings.seconds_between_status_checks
         self._pause = min(
@@ -80,15 +116,52 @@ class Executor(RemoteExecutor):  # type: ignore[misc]
             elif task.state == "SUCCESS":
                 self.report_job_success(info)
             else:
-                self.report_job_error(info, msg=f"{task.failure()}\n")
+                self.report_job_error(info, msg=f"{failure_of(task.fields, self._stderr(task))}\n")
+
+    def cancel(self) -> None:
+        # On a silent network, the requests would take minutes to time out.
+        thread = threading.Thread(target=super().cancel, daemon=True)
+        thread.start()
+        thread.join(CANCEL_SECONDS_MAX)
+        if not self._is_cancelled:
+            self.logger.error(f"Jobs may go on; run `blanket cancel --label {self._label}`.")
 
     def cancel_jobs(self, active_jobs: list[Any]) -> None:
         # `active_jobs` is empty during a poll, and lacks a job that is being submitted.
         try:
-            self._client.cancel(label=self._label)
+            with patience(CANCEL_PATIENCE_SECONDS):
+                self._client.cancel(label=self._label)
+            self._is_cancelled = True
         except BlanketError as error:
-            advice = f"run `blanket cancel --label {self._label}`"
-            self.logger.error(f"Cannot cancel the jobs ({error}); {advice}.")
+            self.logger.error(f"Cannot cancel the jobs: {error}")
+
+    def _submit(self, command: str, **options: Any) -> Task:
+        if not self._sends_environment:
+            return self._client.run(command, **options)
+        try:
+            return self._client.run(command, here=True, **options)
+        except BlanketError as error:
+            if error.details.get("field") != "sealedEnvironment" and error.code != "BODY_TOO_LARGE":
+                raise
+            self._sends_environment = False
+            self.logger.warning(
+                "Jobs get the node's environment; pass variables with --envvars. "
+                f"The cluster refused yours: {error}"
+            )
+        return self._client.run(command, **options)
+
+    def _stderr(self, task: Task) -> str:
+        if task.state not in ("ERROR", "TIMEDOUT"):
+            return ""
+        try:
+            with patience(0):
+                tail = self._client._cluster.read(f"/task/{task.id}/log/tail?stream=stderr&n=1000")
+        except BlanketError:
+            return f"See its output with `blanket logs {task.id}`."
+        lines = tail.decode(errors="replace").splitlines()
+        # The command's own output comes before Snakemake's report, which quotes the whole rule.
+        at = next((n for n, one in enumerate(lines) if one.endswith("RuleException:")), len(lines))
+        return "\n".join(one[:500] for one in lines[max(at - REPORT_LINES, 0) : at + REPORT_LINES])
 
     def _ended(self, ids: set[str]) -> dict[str, Task | None]:
         """Those of the tasks that have ended, with None for one that was removed."""
