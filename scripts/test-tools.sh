@@ -1,6 +1,6 @@
 #!/bin/sh
 # Usage: test-tools.sh NAME...
-# Names: cron docker jupyter mcp nginx pbs promtool pytest python rocksdb sshd typescript
+# Names: cpython cron docker jupyter mcp nginx pbs promtool pytest python rocksdb sshd typescript
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
@@ -51,6 +51,7 @@ for name; do
   mkdir -p "$tools/$name"
   cd "$tools/$name"
   case $name in
+  cpython) unpack libpython3.11-testsuite ;;
   cron) debian usr/sbin/cron cron ;;
   docker) unpack docker.io containerd runc tini docker-registry ;;
   sshd) unpack openssh-server libwrap0 ;;
@@ -68,7 +69,8 @@ for name; do
     venv pip==26.3.1 ruff==0.17.8 mypy==2.5.0 pytest==9.2.0 pytest-timeout==2.4.0 \
       hatchling==1.33.0 "$uv" cloudpickle==3.1.3 joblib==1.6.0 scikit-learn==1.9.1 \
       snakemake==9.27.2 snakemake-interface-executor-plugins==9.4.0 \
-      dask==2026.11.0 distributed==2026.11.0 dask-jobqueue==0.9.0
+      dask==2026.11.0 distributed==2026.11.0 dask-jobqueue==0.9.0 parsl==2026.11.30 \
+      ipykernel==7.4.0
     bin/pip download --quiet --dest wheels cloudpickle==3.1.3 humanize==4.12.3
     ;;
   python) venv openapi-python-client==0.29.1 httpx==0.28.1 ;;

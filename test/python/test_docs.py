@@ -45,3 +45,8 @@ def test_dask(monkeypatch):
     monkeypatch.setenv("DASK_JOBQUEUE__LOCAL__SCHEDULER_OPTIONS", options)
     assert run_script(example("Dask")) == "328350\n"
     eventually(lambda: len(tasks(name="dask", states="ended")) == 2)
+
+
+def test_parsl():
+    assert run_script(example("Parsl")) == "81\n"
+    assert [task["state"] for task in tasks(name="parsl")] == ["SUCCESS"] * 2
