@@ -1,14 +1,19 @@
 import json
 import os
 import signal
+import subprocess
+import sys
 import venv
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
 import pytest
 
 from blanket_client import Client
 from support import TOOLS, Node, Relay, eventually
+
+# As it was before `nodes` changed it.
+ENVIRONMENT = os.environ | {"PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin"}
 
 
 @pytest.fixture(scope="session")
@@ -25,6 +30,7 @@ def nodes(tmp_path_factory):
     (root / "uv.toml").write_text(f"no-index = true\nfind-links = ['{TOOLS}/pytest/wheels']\n")
     os.environ.update(
         PATH=f"{root}/bare/bin:{os.environ['PATH']}",
+        XDG_CACHE_HOME=f"{root}/cache",
         XDG_CONFIG_HOME=f"{root}/config",
         UV_CACHE_DIR=f"{root}/uv",
         UV_CONFIG_FILE=f"{root}/uv.toml",
@@ -60,8 +66,39 @@ def relay(nodes):
         yield relay
 
 
+@pytest.fixture(scope="session")
+def isolated_run(tmp_path_factory):
+    """A second pytest for the functions `isolated_*`, with its own network namespace and nodes."""
+    is_root = os.geteuid() == 0
+    probe = ["sh", "-c", "unshare --net sh -c 'ip link && nft list ruleset'"]
+    tried = subprocess.run(probe, env=ENVIRONMENT, capture_output=True, text=True)
+    if tried.returncode != 0:
+        stop = pytest.fail if is_root and os.getenv("CI") == "true" else pytest.skip
+        stop(f"needs root, ip and nft: {tried.stderr.strip()}")
+    root = tmp_path_factory.mktemp("net")
+    words = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    words += [sys.executable, "-m", "pytest", Path(__file__).with_name("test_notebook.py")]
+    words += ["-o", "python_functions=isolated_", "--basetemp", root / "t"]
+    with (
+        open(root / "log", "w") as log,
+        subprocess.Popen(words, env=ENVIRONMENT, stdout=log, stderr=log) as process,
+    ):
+        yield process, root / "log"
+        process.send_signal(signal.SIGINT)
+
+
+@pytest.fixture(scope="session", autouse=True)
+def start_isolated_run(nodes, request):
+    """It mostly waits, so it starts before the first test, and the last test has its outcome."""
+    if any("isolated_run" in item.fixturenames for item in request.session.items):
+        # pytest raises these again for the test that uses the fixture.
+        with suppress(pytest.skip.Exception, pytest.fail.Exception):
+            request.getfixturevalue("isolated_run")
+
+
 def pytest_collection_modifyitems(items):
     items.sort(key=lambda item: item.path.name == "test_lost_node.py")
+    items.sort(key=lambda item: "isolated_run" in item.fixturenames)
 
 
 def pytest_addoption(parser):
