@@ -21,7 +21,7 @@ export interface Comparison extends Pick<Figure, "id" | "title"> {
   readonly isLatency?: boolean;
 }
 
-const notInstalled = "install it with `sh scripts/bench/peers/install.sh`";
+export const notInstalled = "install it with `sh scripts/bench/peers/install.sh`";
 
 /** Lets a tool finish its background work before the next one is timed. */
 const settleMs = 100;

@@ -20,7 +20,7 @@ import {
 } from "./blanket.ts";
 import { bullmq } from "./bullmq.ts";
 import { compare, compareBuilds, type Comparison } from "./compare.ts";
-import { celery, hyperQueue, processPool, pythonExecutor } from "./python-tools.ts";
+import { celery, hyperQueue, processPool, pythonExecutor, sharedMap } from "./python-tools.ts";
 import { gnuParallel, taskSpooler, taskSpoolerLatency, xargs } from "./shell-tools.ts";
 import type { Tool, Workload } from "./tool.ts";
 
@@ -175,5 +175,5 @@ function runIsolated(): number {
 keepDirectoriesUntilExit();
 const printsOnly = process.argv.some((argument) => argument.startsWith("--from"));
 if (printsOnly || process.env[insideVariable] === "1")
-  await runBench([...comparisons.map(compare), ...pairs.map(compareBuilds)]);
+  await runBench([...comparisons.map(compare), sharedMap, ...pairs.map(compareBuilds)]);
 else process.exitCode = runIsolated();

@@ -1,8 +1,12 @@
+import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 
-import { inDirectory } from "../bench-node.ts";
+import { inDirectory, withNode } from "../bench-node.ts";
+import type { Figure } from "../figure.ts";
 import { oneNode, withOneNode } from "./blanket.ts";
+import { notInstalled } from "./compare.ts";
 import { withRedis, withService } from "./service.ts";
 import { versionOf } from "./shell-tools.ts";
 import { cacheDirectory, expectCount, type Round, type Tool, type Workload } from "./tool.ts";
@@ -50,6 +54,37 @@ export const processPool: Tool = {
   version: () => packageVersion("cloudpickle") && versionOf(python, "--version"),
   use: (workload, act) =>
     inDirectory((directory) => withClient("run_executor.py", [], directory, workload, act)),
+};
+
+/** It has the id of the comparison of these two tools, so that `--only python` runs both. */
+export const sharedMap: Figure = {
+  id: "python",
+  title: "A Python map whose items share 100 MB, two at a time",
+  lacking: () => (processPool.version() === undefined ? notInstalled : undefined),
+  async measure({ quick }) {
+    const items = quick ? 20 : 200;
+    const script = fileURLToPath(new URL("run_shared_map.py", import.meta.url));
+    const { stdout } = await withNode(2, ({ url }) =>
+      promisify(execFile)(python, [script, url, `${items}`, "100000000"]),
+    );
+    const cost: { seconds: number; sentBytes: number; writtenBytes: number } = JSON.parse(stdout);
+    return [
+      {
+        what: "sent",
+        value: cost.sentBytes / 1e6,
+        unit: "MB",
+        budget: { atMost: 110 },
+        note: "all packets, with the responses",
+      },
+      {
+        what: "written on the client",
+        value: cost.writtenBytes / 1e6,
+        unit: "MB",
+        budget: { atMost: 250 },
+      },
+      { what: `time for ${items} items`, value: cost.seconds, unit: "s" },
+    ];
+  },
 };
 
 function packageVersion(name: string): string | undefined {
