@@ -63,7 +63,7 @@ class Executor(concurrent.futures.Executor):
         **options: Unpack[CallOptions],
     ) -> None:
         if max_workers is not None and max_workers < 1:
-            raise ValueError(f"max_workers must be at least 1, not {max_workers}")
+            raise ValueError(f"max_workers must be greater than 0, not {max_workers}")
         if refused := options.keys() & {"type", "key", "array", "gang", "initializer", "initargs"}:
             raise TypeError(f"an executor does not take {max(refused)}=")
         if misplaced := options.keys() & {"url", "token", "context", "patience"}:
@@ -145,7 +145,11 @@ class Executor(concurrent.futures.Executor):
                     left = None if deadline is None else deadline - time.monotonic()
                     error = _exception_of(futures[0], left)
                     if error is None:
-                        yield from futures.popleft().result()
+                        # Keeps no reference to a value that it has yielded.
+                        values = futures.popleft().result()
+                        values.reverse()
+                        while values:
+                            yield values.pop()
                     elif return_exceptions and job.id and not futures.popleft().cancelled():
                         yield from [error] * size
                     else:

@@ -58,7 +58,7 @@ class BlanketBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[mi
 
     def effective_n_jobs(self, n_jobs: int | None) -> int:
         if n_jobs == 0:
-            raise ValueError("n_jobs cannot be 0")
+            raise ValueError("n_jobs == 0 in Parallel has no meaning")
         if n_jobs is not None and n_jobs > 0:
             return n_jobs
         with patience(math.inf):
