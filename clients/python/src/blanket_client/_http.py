@@ -241,6 +241,7 @@ class Cluster:
                 if error.code not in NODE_FAILURES:
                     raise
                 response.interrupt()
+                self._note_outage(error)
                 self._heard_at = -math.inf
 
     def close_idle(self) -> None:
@@ -265,6 +266,9 @@ class Cluster:
                 except BlanketError as error:
                     if error.code in NODE_FAILURES:
                         problems[node] = str(error)
+                        # On a silent network, each node takes the whole timeout.
+                        if not is_hasty:
+                            self._note_outage(error)
                         continue
                 self._heard_at = time.monotonic()
                 if node is not self._current:
