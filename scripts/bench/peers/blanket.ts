@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import manifest from "../../../package.json" with { type: "json" };
@@ -79,16 +79,41 @@ export const threeNodesPacked: Tool = {
   use: (workload, act) => withThreeNodes(workload, ([url = ""]) => act(sweepOn(url, workload))),
 };
 
+/** A sweep that uploads a project of small files, 50 in each directory. */
+export function oneNodeWithFiles(count: number, isPacked: boolean): Tool {
+  const tool = isPacked ? oneNodePacked : oneNode;
+  return {
+    ...tool,
+    name: `${tool.name}, ${count} files`,
+    use: (workload, act) =>
+      inDirectory((project) => {
+        for (let number = 0; number < count; number += 1) {
+          const directory = join(project, `lib${Math.floor(number / 50)}`);
+          mkdirSync(directory, { recursive: true });
+          writeFileSync(join(directory, `m${number}.py`), `value = ${number}\n`);
+        }
+        return withOneNode(workload, (url) =>
+          act(sweepOn(url, workload, [`${project}:.`], isPacked)),
+        );
+      }),
+  };
+}
+
 function latencyOn(url: string, workload: Workload): Round {
   return async (tasks) => median(await blanketEach({ url }, tasks, bodyOf(workload)));
 }
 
-function sweepOn(url: string, { name }: Workload): Round {
+function sweepOn(
+  url: string,
+  { name }: Workload,
+  files: readonly string[] = [],
+  isPacked = true,
+): Round {
   const client = createClient({ url });
   return (tasks) =>
     timed(async () => {
-      const array = { range: `1-${tasks}`, pack: "auto" } as const;
-      const { task } = await client.submit({ type: name, array });
+      const array = { range: `1-${tasks}`, ...(isPacked && { pack: "auto" as const }) };
+      const { task } = await client.submit({ type: name, array }, files);
       const { group } = await client.wait(task.id);
       expectCount("successful items", group?.succeeded ?? 0, tasks);
     });
