@@ -99,8 +99,13 @@ export function linksBelow(root: string): (path: string) => string | undefined {
 }
 
 /** The text to pack for a link that is on disk. Undefined if it may lead outside `root`. */
-export function innerLinkTarget(root: string, path: string, written: string): string | undefined {
-  return resolveLink(root, path, written, linksBelow(root))?.target;
+export function innerLinkTarget(
+  root: string,
+  path: string,
+  written: string,
+  linkAt = linksBelow(root),
+): string | undefined {
+  return resolveLink(root, path, written, linkAt)?.target;
 }
 
 /**

@@ -20,7 +20,7 @@ export interface DirectoryPlan {
   readonly include: readonly (readonly [glob: string, destination: string])[];
   /** The directory of the type file, which `include` is relative to. */
   readonly includeFrom: string;
-  /** A file that the command reads and deletes. Unlike an upload, it leaves nothing on disk. */
+  /** For a pack's runner, which reads and deletes it. The inputs then go into `originalsName`. */
   readonly manifest?: { readonly name: string; readonly text: string };
   /** Another directory in which the command will run. It must exist. */
   readonly cwd?: string;

@@ -21,7 +21,7 @@ type OnOmission = (omission: Omission) => void;
 /** Says what to do with an unchanged input: leave it out, or only name the upload that has it. */
 export type Selection = (path: string, found: Stats) => "unwanted" | { upload: string } | undefined;
 
-interface Walk {
+export interface Walk {
   readonly tree: TaskTree;
   readonly omit: OnOmission;
   readonly select?: Selection | undefined;
@@ -89,7 +89,7 @@ async function entryOf(
   }
   if (isHoleMark(path)) return undefined;
   const given = await tree.at(path, linkTarget);
-  const target = innerLinkTarget(tree.root, path, given);
+  const target = innerLinkTarget(tree.root, path, given, tree.linkAt);
   if (target !== undefined) return { kind: "link", path, target, modifiedAt };
   omit({ path, ...outerLink(given) });
   return undefined;

@@ -13,10 +13,10 @@ import { createBlobs, type Blobs } from "./blobs/blobs.ts";
 import { createDiskCopies } from "./copies.ts";
 import { diskFault } from "./fault.ts";
 import { listInputs, saveInputs } from "./inputs/input-list.ts";
-import { findIncludes, placeFiles, placeResult } from "./inputs/place-files.ts";
+import { findIncludes, isEmpty, placeInputs, placeResult } from "./inputs/place-files.ts";
+import { openWithItems } from "./item-files.ts";
 import { createKeptTasks } from "./kept-tasks.ts";
 import { exists } from "./live-files.ts";
-import { openWithLiveFiles } from "./live-results.ts";
 import { readHole, trimLogs } from "./log-holes.ts";
 import { appendPart, logPlaces, logSize, readPart, readProgressLine } from "./logs.ts";
 import { createOrderNotes } from "./order-notes.ts";
@@ -49,7 +49,7 @@ export function createDiskFiles(
         log.debug("recreating the directory of an attempt that never started", { task: plan.id });
         await directories.remake(plan.id);
       }
-      const uploads = await placeFiles(path, plan, blobs);
+      const uploads = await placeInputs(path, plan, blobs);
       for (const { sha256 } of plan.files) blobs.notePlaced(sha256);
       const inputs = isEmpty(plan) ? undefined : await listInputs(path, uploads);
       if (taskOwner && plan.isForKeeper === true) await handOver(Buffer.from(path), taskOwner);
@@ -76,7 +76,7 @@ export function createDiskFiles(
     remove: directories.remove,
     ids: directories.ids,
     usedBytes: directories.usedBytes,
-    open: async (id, path, attempt) => openWithLiveFiles(directories.pathOf(id, attempt), path),
+    open: async (id, path, attempt) => openWithItems(directories.pathOf(id, attempt), path),
     ...packing,
     ...outputAccess(blobs, directories),
     ...copies,
@@ -97,10 +97,6 @@ export function createDiskFiles(
       placeResult(directories.pathOf(id, attempt), path, blobs.pathOf(sha256)),
     readProgress: (id, lastMark) => readProgressLine(directories.pathOf(id), lastMark),
   };
-}
-
-function isEmpty({ files, include }: DirectoryPlan): boolean {
-  return files.length === 0 && include.length === 0;
 }
 
 const trees = () => import("./inputs/trees.ts");

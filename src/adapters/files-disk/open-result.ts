@@ -42,7 +42,7 @@ export async function openResult(directory: string, path: string): Promise<Resul
 /** Like `openResult`, for an entry that a walk has found. A small file is read at once. */
 export async function openVisited(tree: TaskTree, path: string): Promise<ResultNode | undefined> {
   const small = tree.readSmall(path);
-  if (small === undefined) return openResult(tree.root, path);
+  if (small === undefined) return tree.open?.(path) ?? openResult(tree.root, path);
   const { found, content } = small;
   const read = (start = 0) => oneChunk(content.subarray(start));
   return { kind: "file", sizeBytes: found.size, modifiedAt: Math.trunc(found.mtimeMs), read };

@@ -6,19 +6,22 @@ import {
   createOmissionList,
   parseOmissions,
   type Omission,
+  type OmissionList,
   type Omissions,
 } from "../../archive/omissions.ts";
 import { skipBytes } from "../../core/bytes.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { originalsName } from "../../core/pack/report.ts";
 import { type ArchivePart, changesUnknown, uploadPrefixChars } from "../../core/task/results.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
-import { archiveEntries, type Selection } from "./archive-entries.ts";
+import { archiveEntries, type Selection, type Walk } from "./archive-entries.ts";
 import { diskFault, guarded, ifAccessible, ifExists } from "./fault.ts";
 import { readInputs, type InputList } from "./inputs/input-list.ts";
 import type { Donors } from "./inputs/share-inputs.ts";
+import { openItemTree, withItemLogs } from "./item-files.ts";
 import { exists, hasLiveLog, inputListPath, omissionsPath } from "./live-files.ts";
 import { withLiveEntries } from "./live-results.ts";
 import { tarBytesOf } from "./tar-bytes.ts";
@@ -44,7 +47,7 @@ export function createPacking(
       const omitted = createOmissionList();
       const note = omissionsPath(path);
       const notCopied = parseOmissions((await ifExists(note, readFile(note, "utf8"))) ?? "");
-      if (notCopied !== undefined) omitted.addAll(notCopied);
+      if (notCopied !== undefined) addOmissions(omitted, notCopied, part);
       const entries = await entriesOf(path, part, omitted.add);
       yield* skipBytes(
         packArchive(entries, () => logged(log, id, omitted.result())),
@@ -63,11 +66,7 @@ export function createPacking(
     async tarBytes(id, attempt, part = {}) {
       const path = directories.pathOf(id, attempt);
       const until = clock.monotonic() + limits.archiveMeasureMsMax;
-      const isWhole = !part.changed && !part.have;
-      const select = isWhole ? undefined : selectionOf(await readInputs(path), part);
-      if (part.changed && select === undefined) throw changesUnknown();
-      // Packing reports read errors.
-      return tarBytesOf(path, () => clock.monotonic() >= until, select).catch(() => undefined);
+      return measure(path, part, () => clock.monotonic() >= until);
     },
     hasInputs: (id, attempt) => exists(inputListPath(directories.pathOf(id, attempt))),
     async shareInputs(id, attempt) {
@@ -110,18 +109,63 @@ function createTurns() {
   return { sharing, inTurn };
 }
 
+async function measure(
+  path: string,
+  part: ArchivePart,
+  isLate: () => boolean,
+): Promise<number | undefined> {
+  const list = part.changed || part.have ? await readInputs(path) : undefined;
+  const { tree, select } = await walkOf(path, list, part);
+  if (part.changed && select === undefined) throw changesUnknown();
+  // Packing reports read errors.
+  const bytes = await tarBytesOf(tree, isLate, select).catch(() => undefined);
+  const logs = part.item ? [part.item.stdout, part.item.stderr] : [];
+  return bytes && logs.reduce((sum, [from, to]) => sum + to - from, bytes);
+}
+
 async function entriesOf(
   directory: string,
   part: ArchivePart,
   omit: (omission: Omission) => void,
 ): Promise<AsyncIterable<ArchiveEntry>> {
-  const list = await readInputs(directory);
+  const walk = await walkOf(directory, await readInputs(directory), part);
+  const entries = archiveEntries({ ...walk, omit });
+  return part.item
+    ? withItemLogs(directory, part.item, entries)
+    : withLiveEntries(directory, entries);
+}
+
+/** An item lacks only what its own directory or the inputs lack, if the list says where that is. */
+function addOmissions(omitted: OmissionList, notCopied: Omissions, { item }: ArchivePart): void {
+  if (item === undefined || notCopied.count > notCopied.named.length)
+    return omitted.addAll(notCopied);
+  for (const omission of notCopied.named) {
+    const [folder, ...names] = omission.path.split("/");
+    if (folder === String(item.index) || folder === originalsName)
+      omitted.add({ ...omission, path: names.join("/") || "." });
+  }
+}
+
+async function walkOf(
+  directory: string,
+  list: InputList | undefined,
+  part: ArchivePart,
+): Promise<Omit<Walk, "omit">> {
   function ownTime(path: string, found: Stats): number | undefined {
     const modifiedAt = list?.inputs.get(path)?.modifiedAt;
     return modifiedAt !== undefined && list?.unchanged(path, found) ? modifiedAt : undefined;
   }
-  const walk = { tree: createTaskTree(directory), omit, select: selectionOf(list, part), ownTime };
-  return withLiveEntries(directory, archiveEntries(walk));
+  const select = selectionOf(list, part);
+  if (part.item === undefined) return { tree: createTaskTree(directory), select, ownTime };
+  const tree = await openItemTree(directory, String(part.item.index));
+  return {
+    tree,
+    select: (path, found) =>
+      part.changed && tree.isUnchanged(path, found)
+        ? "unwanted"
+        : select?.(tree.realPath(path), found),
+    ownTime: (path, found) => ownTime(tree.realPath(path), found),
+  };
 }
 
 function selectionOf(

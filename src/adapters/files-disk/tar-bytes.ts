@@ -5,19 +5,20 @@ import type { Selection } from "./archive-entries.ts";
 import { hasLiveLog } from "./live-files.ts";
 import { holeAt, readHole } from "./log-holes.ts";
 import { logSize } from "./logs.ts";
-import { createTaskTree, walkTree } from "./task-tree.ts";
+import { type TaskTree, walkTree } from "./task-tree.ts";
 
 /** An entry's header, and the extended header with its time. */
 const headerBytes = 3 * blockBytes;
 
 /** Estimates the size of a directory's tar, or returns undefined once `isLate`. */
 export async function tarBytesOf(
-  root: string,
+  tree: TaskTree,
   isLate: () => boolean,
   select?: Selection,
 ): Promise<number | undefined> {
+  const { root } = tree;
   let bytes = 2 * blockBytes + liveLogBytes(root);
-  for await (const { path, found } of walkTree(createTaskTree(root), failAtRoot)) {
+  for await (const { path, found } of walkTree(tree, failAtRoot)) {
     if (isLate()) return undefined;
     bytes += headerBytes;
     if (!found.isFile() || select?.(path, found)) continue;

@@ -19,6 +19,7 @@ import { createPace } from "../../archive/pace.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
+import type { ResultNode } from "../../ports/files.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 import { descriptorCheck, hasProc, openDirectory, systemError } from "./other-user.ts";
 import { atEntry, namesBelow } from "./owner-access.ts";
@@ -33,6 +34,9 @@ export interface TaskTree {
   names(directory: string): Promise<readonly string[]>;
   /** Undefined if it is anything but a small, readable file. `openResult` handles the rest. */
   readSmall(path: string): SmallFile | undefined;
+  /** These two are set if the entries are not all below `root` on disk. */
+  open?(path: string): Promise<ResultNode | undefined>;
+  linkAt?(path: string): string | undefined;
 }
 
 /** Bytes only if the name is not UTF-8. */

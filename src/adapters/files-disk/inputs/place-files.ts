@@ -11,6 +11,7 @@ import { BlanketError, errnoOf } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import { modifiedAtOf } from "../../../core/output/file-times.ts";
 import { bytesOfAll } from "../../../core/output/large-files.ts";
+import { originalsName } from "../../../core/pack/report.ts";
 import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { DirectoryPlan } from "../../../ports/files.ts";
 import type { Blobs } from "../blobs/blobs.ts";
@@ -21,13 +22,29 @@ import { roomAt } from "../room.ts";
 /** Matches the four threads of libuv's pool. */
 const copiesAtOnce = 4;
 
+/** Like `placeFiles`, for a task that may be a pack. Its inputs go into a directory of their own. */
+export async function placeInputs(
+  ...[directory, plan, blobs]: Parameters<typeof placeFiles>
+): ReturnType<typeof placeFiles> {
+  if (plan.manifest === undefined) return placeFiles(directory, plan, blobs);
+  await writeFile(join(directory, plan.manifest.name), plan.manifest.text);
+  if (isEmpty(plan)) return new Map();
+  await mkdir(join(directory, originalsName));
+  const uploads = await placeFiles(join(directory, originalsName), plan, blobs);
+  return new Map(Array.from(uploads, ([path, sha256]) => [`${originalsName}/${path}`, sha256]));
+}
+
+export function isEmpty({ files, include }: DirectoryPlan): boolean {
+  return files.length === 0 && include.length === 0;
+}
+
 /**
  * Copies includes and uploads into `directory`. The directory must be new and empty, so that no
  * link can redirect a write. Files are copied, not linked, because a task may modify them. An
  * upload overrides an include or an earlier upload with the same name. Returns the hash of the
  * upload that provides each file.
  */
-export async function placeFiles(
+async function placeFiles(
   directory: string,
   plan: DirectoryPlan,
   blobs: Pick<Blobs, "pathOf" | "readBlob" | "hasBlob" | "dropSettledBlobs">,
@@ -37,7 +54,6 @@ export async function placeFiles(
   const lacksRoom = () => sizeBytes >= limits.largeBytes && sizeBytes > roomAt(directory);
   if (lacksRoom() && (blobs.dropSettledBlobs() === 0 || lacksRoom()))
     throw diskFault(systemError("ENOSPC"), directory);
-  if (plan.manifest) await writeFile(join(directory, plan.manifest.name), plan.manifest.text);
   const placement = await findIncludes(plan.includeFrom, plan.include);
   const singles = plan.files.filter(({ unpack, isTimes }) => !unpack && !isTimes);
   for (const { path, sha256 } of singles) placement.set(contained(path), blobs.pathOf(sha256));
