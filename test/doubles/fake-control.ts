@@ -291,6 +291,14 @@ export function createFakeControl(): FakeControl {
       );
       return lines === 0 ? "" : texts.slice(-lines).join("");
     },
+    async items(idOrPrefix) {
+      found(idOrPrefix);
+      return [];
+    },
+    findItem: async (idOrPrefix) => found(idOrPrefix),
+    outputOf() {
+      return this;
+    },
     async logOrder(idOrPrefix) {
       found(idOrPrefix);
       return [];

@@ -2,12 +2,10 @@ import { text as readText } from "node:stream/consumers";
 
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { holeText } from "../../core/log/hole.ts";
-import { itemView } from "../../core/pack/item-view.ts";
+import { itemState, itemView, packItem } from "../../core/pack/item-view.ts";
 import { decodeCodes, itemCodes } from "../../core/pack/pack.ts";
 import { type ItemRun, parseReport, reportName } from "../../core/pack/report.ts";
-import { stateOfCode } from "../../core/pack/states.ts";
 import type { LogStream } from "../../core/task/results.ts";
-import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted } from "../../present/count.ts";
 import type { ResultRequests } from "../files/results.ts";
@@ -65,7 +63,7 @@ async function ownItems(
       if (item === undefined) throw missingReport(task.id, offsets.length);
       return {
         ...leaf,
-        task: itemView(task, item, stateOf(task, codes.charAt(offset), item.run)),
+        task: itemView(task, packItem(task, item, itemState(task, codes.charAt(offset), item.run))),
         path: [...path.slice(0, -1), String(item.index)],
         async output() {
           if (item.run === undefined) return [];
@@ -99,11 +97,6 @@ async function wholeLog(client: OutputSource, id: string): Promise<readonly Outp
   for await (const piece of client.readOutput(id, { stream: "both", follow: false }))
     log.push(piece);
   return log;
-}
-
-function stateOf(pack: TaskView, code: string, run: ItemRun | undefined): TaskState {
-  if (isFinal(pack.state)) return stateOfCode(code) ?? "SKIPPED";
-  return run === undefined ? "WAITING" : (stateOfCode(run.code ?? "") ?? "RUNNING");
 }
 
 /** The item's part of the pack's log. */

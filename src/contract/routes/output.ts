@@ -2,7 +2,16 @@ import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import type { Route } from "../rest/route.ts";
-import { IdParams, partAnswer, plainBody, RangeHeader, Rfc3339 } from "./shared.ts";
+import {
+  exampleId,
+  IdParams,
+  ItemIndex,
+  partAnswer,
+  plainBody,
+  RangeHeader,
+  Rfc3339,
+} from "./shared.ts";
+import { Task } from "./task.ts";
 
 /** Output exists only on the nodes that hold it, and only for attempts that exist. */
 const outputErrors = ["FILE_UNKNOWN", "FILES_GONE", "NODE_AWAY", "PEER_UNREACHABLE"] as const;
@@ -42,6 +51,7 @@ export const followLog = {
         }),
       ),
       attempt,
+      item: ItemIndex,
     },
     { additionalProperties: false },
   ),
@@ -114,6 +124,7 @@ export const tailLog = {
       ),
       stream: Type.Optional(StreamChoice),
       attempt,
+      item: ItemIndex,
     },
     { additionalProperties: false },
   ),
@@ -144,6 +155,7 @@ export const rawLog = {
         }),
       ),
       attempt,
+      item: ItemIndex,
     },
     { additionalProperties: false },
   ),
@@ -167,6 +179,7 @@ export const searchLog = {
       }),
       stream: Type.Optional(StreamChoice),
       attempt,
+      item: ItemIndex,
     },
     { additionalProperties: false },
   ),
@@ -187,7 +200,7 @@ export const logOrder = {
   isForRestricted: true,
   summary: "Get the byte offsets at which a task's output switched from stderr back to stdout.",
   params: IdParams,
-  query: Type.Object({ attempt }, { additionalProperties: false }),
+  query: Type.Object({ attempt, item: ItemIndex }, { additionalProperties: false }),
   answers: {
     200: Type.Array(
       Type.Object({
@@ -217,6 +230,7 @@ export const packResults = {
   query: Type.Object(
     {
       attempt,
+      item: ItemIndex,
       outputs,
       changed: Type.Optional(
         Type.Boolean({ description: "Leave out the inputs that the task has not changed." }),
@@ -241,7 +255,7 @@ export const packResults = {
     "X-Blanket-Tar-Bytes":
       "The approximate uncompressed size. Omitted if it takes too long to compute.",
   },
-  errors: outputErrors,
+  errors: ["FEATURE_UNSUPPORTED", ...outputErrors],
 } as const satisfies Route;
 
 const DirectoryListing = Type.Array(
@@ -259,7 +273,10 @@ const DirectoryListing = Type.Array(
   }),
 );
 
-const ResultQuery = Type.Object({ attempt, outputs }, { additionalProperties: false });
+const ResultQuery = Type.Object(
+  { attempt, item: ItemIndex, outputs },
+  { additionalProperties: false },
+);
 const cutHeader = {
   "X-Blanket-Cut": "Set to the number of entries returned if the listing is truncated.",
 };
@@ -298,4 +315,59 @@ export const showResult = {
   },
   answerHeaders: cutHeader,
   errors: ["RANGE_OUTSIDE", ...outputErrors],
+} as const satisfies Route;
+
+const stream = Type.Enum(["stdout", "stderr"]);
+
+const LogPiece = Type.Union([
+  Type.Object({
+    kind: Type.Literal("bytes"),
+    stream,
+    data: Type.String({ description: "In base64.", examples: ["ZnJvZ3MgPSA1Cg=="] }),
+  }),
+  Type.Object({ kind: Type.Literal("cut"), stream, sizeBytes: Type.Integer() }),
+]);
+
+const { state, reason, cause, exitCode, signal, result } = Task.properties;
+
+const PackItem = Type.Object({
+  index: Type.Integer(),
+  item: Type.String({ description: "Masked like the item of a member.", examples: ["oak"] }),
+  row: Type.Optional(
+    Type.Record(Type.String(), Type.String(), { description: "Its own variables, masked." }),
+  ),
+  task: Type.String({ description: "The id of the pack that runs it.", examples: [exampleId] }),
+  state,
+  reason,
+  cause,
+  exitCode,
+  signal,
+  result,
+  attempt: Task.properties.attempt,
+  durationMs: Type.Union([Type.Number(), Type.Null()], { description: "Of its last attempt." }),
+  hasInputs: Type.Boolean({
+    description: "Its pack has uploads or inputs, which only the item's own tarball includes.",
+  }),
+  log: Type.Optional(
+    Type.Array(LogPiece, { description: "If it is absent, read the log with `item`." }),
+  ),
+});
+
+export const listItems = {
+  method: "GET",
+  path: "/task/:id/items",
+  scope: "read",
+  isForRestricted: true,
+  summary: "List the items of a pack. Any other task has none.",
+  params: IdParams,
+  query: Type.Object(
+    {
+      logs: Type.Optional(
+        Type.Boolean({ description: "Include the small logs of the items that have ended." }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
+  answers: { 200: Type.Array(PackItem) },
+  errors: ["NODE_AWAY", "FILES_GONE"],
 } as const satisfies Route;

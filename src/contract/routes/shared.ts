@@ -27,6 +27,14 @@ export const waitQuery = (description: string) =>
     { additionalProperties: false },
   );
 
+export const ItemIndex = Type.Optional(
+  Type.Integer({
+    minimum: 0,
+    maximum: Number.MAX_SAFE_INTEGER,
+    description: "If the task is a pack, read only its item with this index.",
+  }),
+);
+
 export const IdParams = Type.Object({
   id: Type.String({
     description:

@@ -9,6 +9,7 @@ import {
   exampleId,
   IdAnswer,
   IdParams,
+  ItemIndex,
   IfMatchHeader,
   revisionTag,
   Rfc3339,
@@ -172,9 +173,16 @@ export const findTask = {
   isForTasks: true,
   summary: "Get a task.",
   params: IdParams,
-  query: waitQuery("Wait up to this long for the task to end, then return it in any state."),
+  query: Type.Object(
+    {
+      ...waitQuery("Wait up to this long for the task to end, then return it in any state.")
+        .properties,
+      item: ItemIndex,
+    },
+    { additionalProperties: false },
+  ),
   answers: { 200: Task },
-  errors: ["STREAMS_TOO_MANY"],
+  errors: ["STREAMS_TOO_MANY", "NODE_AWAY", "FILES_GONE"],
   answerHeaders: revisionTag,
 } as const satisfies Route;
 

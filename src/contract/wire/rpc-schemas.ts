@@ -2,6 +2,7 @@ import Type from "typebox";
 
 import { errorKinds, type ErrorCode } from "../../core/errors.ts";
 import { outcomes } from "../../core/hook/hook.ts";
+import type { ByteRange } from "../../core/task/results.ts";
 import { keyring } from "../records/keyring-schema.ts";
 import {
   count,
@@ -21,6 +22,7 @@ import { registerReply, registerRequest } from "./register-schemas.ts";
 
 const leasedRuns = listOf(Type.Object({ id: taskId, epoch: count, attempt: count }));
 const stream = Type.Union([Type.Literal("stdout"), Type.Literal("stderr")]);
+const byteRange = Type.Unsafe<ByteRange>(Type.Tuple([count, count]));
 const attempt = Type.Optional(count);
 
 const streamTail = Type.Object({ sizeBytes: count, bytes: Type.Unsafe<Uint8Array>(Type.Any()) });
@@ -97,6 +99,7 @@ export const question = Type.Union([
         changed: Type.Optional(Type.Boolean()),
         have: Type.Optional(texts),
         offset: Type.Optional(count),
+        item: Type.Optional(Type.Object({ index: count, stdout: byteRange, stderr: byteRange })),
       }),
     ),
   }),

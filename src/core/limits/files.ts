@@ -48,6 +48,9 @@ export const fileLimits = {
   omissionCharsMax: 1024,
   /** How long a tarball download may be delayed to measure its size. */
   archiveMeasureMsMax: 1_000,
+  /** The log of one item in the list of a pack's items, and all logs in that list. */
+  inlineLogBytesMax: 256 * 1024,
+  inlineLogsBytesMax: 16 * 1024 * 1024,
   /** One read of a log file. */
   logChunkBytes: 64 * 1024,
   /** A log line in one event. A longer line continues in the next event. */

@@ -1,30 +1,98 @@
+import { rfc3339 } from "../rfc3339.ts";
+import type { Environment } from "../task-type/environment.ts";
 import { causeOf } from "../task/causes.ts";
-import type { TaskState } from "../task/state.ts";
+import type { LogStream } from "../task/results.ts";
+import { impliedReason, isFinal, type TaskState } from "../task/state.ts";
 import type { TaskView } from "../task/task-view.ts";
 import type { ItemRun, ReportedItem } from "./report.ts";
 import { stateOfCode } from "./states.ts";
 
-/** An item of a pack as if it were a task. */
-export function itemView(
-  { pack: _pack, ...task }: TaskView,
+/** A part of an item's log. A `cut` stands for bytes that are missing. */
+export type LogPiece = { readonly stream: LogStream } & (
+  | { readonly kind: "bytes"; readonly bytes: Uint8Array }
+  | { readonly kind: "cut"; readonly sizeBytes: number }
+);
+
+type Ending = Pick<TaskView, "reason" | "cause" | "exitCode" | "signal">;
+
+/** An item of a pack. Its `attempt` is 0 if it has not started. */
+export interface PackItem extends Ending, Pick<TaskView, "state" | "result" | "attempt"> {
+  readonly index: number;
+  readonly item: string;
+  /** Its own variables, such as the cells of a table's row. */
+  readonly row?: Environment;
+  /** The pack that runs it, which is an earlier one if a retry has kept the item. */
+  readonly task: string;
+  readonly durationMs: number | null;
+  /** That pack has uploads or inputs, which its own tarball does not repeat for each item. */
+  readonly hasInputs: boolean;
+  /** Set on request, if the item has ended and its log is small. */
+  readonly log?: readonly LogPiece[];
+}
+
+/** `code` is the item's in the pack's record. */
+export function itemState(pack: TaskView, code: string, run: ItemRun | undefined): TaskState {
+  if (isFinal(pack.state)) return stateOfCode(code) ?? "SKIPPED";
+  if (run !== undefined) return stateOfCode(run.code ?? "") ?? "RUNNING";
+  const isRunning = pack.state === "RUNNING" || pack.state === "CLAIMED";
+  return stateOfCode(code) ?? (isRunning ? "WAITING" : pack.state);
+}
+
+export function packItem(
+  pack: TaskView,
   { index, text, row, run }: ReportedItem,
   state: TaskState,
-): TaskView {
-  const own: Partial<ItemRun> = stateOfCode(run?.code ?? "") === state ? { ...run } : {};
-  const isOfPack = own.code === undefined && state !== "SKIPPED";
-  const reason = isOfPack ? task.reason : own.reason;
-  const cause = causeOf(isOfPack ? task : { ...own, state });
+): PackItem {
+  // The end of a pack can overrule that of its items, as when their outputs cannot be stored.
+  const own = stateOfCode(run?.code ?? "") === state ? run : undefined;
   return {
-    ...task,
     index,
     item: text,
-    defaultEnv: { ...task.defaultEnv, ...row },
+    ...(row && { row }),
+    task: pack.id,
     state,
-    reason: reason ?? null,
-    cause: reason ? cause : null,
-    exitCode: state === "SUCCESS" ? 0 : (own.exitCode ?? null),
-    signal: own.signal ?? null,
-    result: own.result ?? null,
-    ...(run ? { attempt: run.attempt } : { attempt: 0, startedAt: null }),
+    ...endingOf(pack, own, state),
+    result: own?.result ?? null,
+    attempt: run?.attempt ?? 0,
+    durationMs: run?.code ? run.durationUs / 1_000 : null,
+    hasInputs: false,
+  };
+}
+
+function endingOf(pack: TaskView, own: ItemRun | undefined, state: TaskState): Ending {
+  const exitCode = state === "SUCCESS" ? 0 : (own?.exitCode ?? null);
+  const exit = { exitCode, signal: own?.signal ?? null };
+  if (state === pack.state && state !== "SUCCESS" && (own === undefined || state === "STOPPED")) {
+    const cause = causeOf(pack);
+    return { ...exit, reason: pack.reason, cause: cause === "members-failed" ? "failed" : cause };
+  }
+  const reason = state === "SKIPPED" ? null : (own?.reason ?? impliedReason(state, exit));
+  return { ...exit, reason, cause: reason === null ? null : causeOf({ ...own, state }) };
+}
+
+/** An item as if it were a task. Only its duration is recorded, so it starts with its pack. */
+export function itemView({ pack: _pack, ...task }: TaskView, item: PackItem): TaskView {
+  const { index, state, reason, cause, exitCode, signal, result, attempt } = item;
+  const startedAt = attempt === 0 ? null : task.startedAt;
+  const finishedAt =
+    startedAt === null || item.durationMs === null
+      ? task.finishedAt
+      : rfc3339(Date.parse(startedAt) + Math.round(item.durationMs));
+  const end = { attempt, reason, cause, exitCode, signal, usage: null, finishedAt };
+  const last = attempt === 0 ? undefined : task.attempts.at(-1);
+  const variables = { ...item.row, BLANKET_ITEM: item.item, BLANKET_INDEX: String(index) };
+  return {
+    ...task,
+    ...end,
+    index,
+    item: item.item,
+    defaultEnv: { ...task.defaultEnv, ...variables },
+    state,
+    result,
+    attempts: last ? [{ ...last, ...end }] : [],
+    startedAt,
+    startedTs: startedAt === null ? 0 : task.startedTs,
+    finishedTs: finishedAt === null ? 0 : Math.floor(Date.parse(finishedAt) / 1_000),
+    ...(!isFinal(state) && { finishedAt: null, finishedTs: 0 }),
   };
 }

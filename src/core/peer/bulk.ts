@@ -1,7 +1,7 @@
 import type { CallerLimits } from "../access/rights.ts";
 import { isTaskId, type TaskId } from "../ids.ts";
 import { type StreamRequest, streamVerbs } from "../stream/request.ts";
-import type { ArchivePart, LogStream } from "../task/results.ts";
+import type { ArchivePart, ByteRange, ItemPart, LogStream } from "../task/results.ts";
 
 /** A search for literal text in one log file. */
 export interface LogSearch {
@@ -108,12 +108,23 @@ function readSearchRequest(
   return { kind: "search", ...task, stream, text };
 }
 
-function readArchivePart({ changed, have, offset }: Fields): ArchivePart {
+function readArchivePart({ changed, have, offset, item }: Fields): ArchivePart {
   return {
     ...(changed === true && { changed }),
     ...(isStringArray(have) && { have }),
     ...(typeof offset === "number" && { offset }),
+    ...(isItemPart(item) && { item }),
   };
+}
+
+function isItemPart(value: unknown): value is ItemPart {
+  const { index, stdout, stderr }: Fields = value ?? {};
+  return Number.isSafeInteger(index) && isByteRange(stdout) && isByteRange(stderr);
+}
+
+function isByteRange(value: unknown): value is ByteRange {
+  if (!Array.isArray(value) || !value.every(Number.isSafeInteger)) return false;
+  return 0 <= value[0] && value[0] <= value[1];
 }
 
 function isStringArray(value: unknown): value is readonly string[] {

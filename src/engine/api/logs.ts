@@ -5,6 +5,9 @@ import { newestAttemptOf } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type {
+  ItemChoice,
+  OnTailOnly,
+  OutputControl,
   LogRequest,
   LogControl,
   LogPosition,
@@ -13,6 +16,8 @@ import type {
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { StreamSlots } from "../base/stream-slots.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
+import { listItems } from "../items/list-items.ts";
+import { type OpenItem, openItem } from "../items/open-item.ts";
 import { createLogFiles } from "../logs/kept-tail.ts";
 import { readLogEvents } from "../logs/line-reader.ts";
 import { readLogOrder } from "../logs/order.ts";
@@ -34,40 +39,57 @@ interface LogApiDeps extends ResultsDeps {
   readonly lookup: Lookup;
 }
 
+/** The task or the item that a request reads. */
 interface State {
   readonly deps: LogApiDeps;
-  readonly files: ResultFiles;
+  readonly id: TaskId;
+  readonly files: Required<ResultFiles>;
+  readonly item?: OpenItem;
 }
 
-export function createLogApi(deps: LogApiDeps): LogControl {
+export function createLogApi(given: LogApiDeps): LogControl {
+  const deps = { ...given, sources: new Map() };
+  const { lookup } = deps;
   return {
-    log: (idOrPrefix, request, signal, onTailOnly) =>
-      openStream(
-        { deps, files: createLogFiles(deps, onTailOnly) },
-        idOrPrefix,
-        request,
-        signal,
-        readLogEvents,
-      ),
-    logBytes: (idOrPrefix, request, signal, onTailOnly) =>
-      openStream(
-        { deps, files: createLogFiles(deps, onTailOnly) },
-        idOrPrefix,
-        request,
-        signal,
-        readLogBytes,
-      ),
-    async rawLog(idOrPrefix, stream, offset, attempt, onTailOnly) {
-      const files = createLogFiles(deps, onTailOnly);
+    ...outputApi(deps),
+    outputOf: (item) => outputApi(deps, item),
+    items: async (idOrPrefix, request) => listItems(deps, await lookup.record(idOrPrefix), request),
+    findItem: async (idOrPrefix, item) =>
+      (await openItem(deps, await lookup.record(idOrPrefix), item)).view(),
+  };
+}
+
+function opener(deps: LogApiDeps, choice: ItemChoice | undefined) {
+  return async (idOrPrefix: string, attempt?: number, onTailOnly?: OnTailOnly): Promise<State> => {
+    if (choice === undefined) {
       const id = await findAttempt(deps, idOrPrefix, attempt);
+      return { deps, id, files: createLogFiles(deps, onTailOnly) };
+    }
+    const item = await openItem(deps, await deps.lookup.record(idOrPrefix), choice);
+    const { state, attempt: last } = item.view();
+    if (attempt !== undefined && attempt > last && isFinal(state))
+      throw noAttempt(item.id, attempt, last);
+    return { deps, id: item.id, files: item.files, item };
+  };
+}
+
+function outputApi(deps: LogApiDeps, choice?: ItemChoice): OutputControl {
+  const open = opener(deps, choice);
+  return {
+    log: async (id, request, signal, onTailOnly) =>
+      openStream(await open(id, request.attempt, onTailOnly), request, signal, readLogEvents),
+    logBytes: async (id, request, signal, onTailOnly) =>
+      openStream(await open(id, request.attempt, onTailOnly), request, signal, readLogBytes),
+    async rawLog(idOrPrefix, stream, offset, attempt, onTailOnly) {
+      const { id, files } = await open(idOrPrefix, attempt, onTailOnly);
       const file = await files.open(id, `blanket.${stream}.log`, attempt);
       if (file?.kind !== "file") return undefined;
       return logRest(file, offset, await files.logHole(id, stream, attempt));
     },
-    searchLog: (...request) => searchLog(deps, ...request),
+    searchLog: async (id, request, signal) =>
+      searchLog(await open(id, request.attempt), request, signal),
     async logOrder(idOrPrefix, attempt) {
-      const files = createLogFiles(deps);
-      const id = await findAttempt(deps, idOrPrefix, attempt);
+      const { id, files } = await open(idOrPrefix, attempt);
       const order = await readLogOrder(files, id, attempt);
       if (order.length === 0) return order;
       const outHole = await files.logHole(id, "stdout", attempt);
@@ -78,36 +100,32 @@ export function createLogApi(deps: LogApiDeps): LogControl {
       }));
     },
     async logTail(idOrPrefix, streams, lines, attempt, onTailOnly) {
-      const files = createLogFiles(deps, onTailOnly);
-      const id = await findAttempt(deps, idOrPrefix, attempt);
+      const { id, files } = await open(idOrPrefix, attempt, onTailOnly);
       return logTail({ files }, { id, streams, lines, attempt });
     },
     async result(idOrPrefix, path, attempt, outputs) {
-      const id = await findAttempt(deps, idOrPrefix, attempt);
-      return openResult(deps, { id, attempt, outputs }, path);
+      const { id, item } = await open(idOrPrefix, attempt);
+      return openResult(deps, { id, attempt, outputs, item }, path);
     },
     async archive(idOrPrefix, attempt, signal, { outputs, ...part } = {}) {
-      const id = await findAttempt(deps, idOrPrefix, attempt);
-      const archive = await packResults(deps, { id, attempt, outputs }, part);
+      const { id, item } = await open(idOrPrefix, attempt);
+      const archive = await packResults(deps, { id, attempt, outputs, item }, part);
       return { ...archive, bytes: withSlot(archive.bytes, deps.streamSlots.take(signal)) };
     },
   };
 }
 
 async function searchLog(
-  deps: LogApiDeps,
-  idOrPrefix: string,
+  { deps, id, files, item }: State,
   { text, streams, attempt: given }: SearchRequest,
   signal: AbortSignal,
 ) {
-  const files = createLogFiles(deps);
-  const id = await findAttempt(deps, idOrPrefix, given);
   const record = await deps.lookup.record(id);
   // The search must stay with its attempt if another one starts now.
-  const attempt = given ?? Math.max(1, newestAttemptOf(record));
+  const attempt = given ?? Math.max(1, item?.view().attempt ?? newestAttemptOf(record));
   // As for a stream of lines, an unreachable node must fail the request before it has a status.
   const isEmpty = (await files.logSize(id, "stdout", attempt)) === 0;
-  if (isEmpty && attempt in record.started && isFinal(deps.presenter.stateOf(record))) {
+  if (isEmpty && !item && attempt in record.started && isFinal(deps.presenter.stateOf(record))) {
     // A log that was removed must not count as one without a match.
     const log = await files.open(id, "blanket.stdout.log", attempt);
     if ((log ?? (await files.open(id, "", attempt))) === undefined) throw noResult(id, "");
@@ -122,18 +140,16 @@ type Read<Event> = (deps: ReaderDeps, reading: LogReading) => AsyncGenerator<Eve
 
 async function openStream<Event>(
   state: State,
-  idOrPrefix: string,
   request: LogRequest,
   signal: AbortSignal,
   read: Read<Event>,
 ): Promise<AsyncIterable<Event>> {
-  const { deps, files } = state;
-  const id = await findAttempt(deps, idOrPrefix, request.attempt);
+  const { deps, id, files } = state;
   // Fail now if the node with the log is unreachable. Once streaming starts, it is too late to
   // return an error status.
   const from = await files
     .logSize(id, "stdout", request.attempt ?? request.from.attempt)
-    .then(() => startOf(state, id, request))
+    .then(() => startOf(state, request))
     .catch(async (error: unknown) => {
       if (!(await awaitsNextAttempt(deps, id, request, error))) throw error;
       return request.from;
@@ -158,14 +174,15 @@ async function awaitsNextAttempt(
 }
 
 async function startOf(
-  { deps, files }: State,
-  id: TaskId,
+  { deps, id, files, item }: State,
   request: LogRequest,
 ): Promise<LogPosition> {
   const { streams, from, tailLines: lines, tailBytes, before } = request;
   if (lines === undefined && tailBytes === undefined) return from;
   // The offsets must stay with their attempt if another one starts now.
-  const attempt = request.attempt ?? Math.max(1, (await deps.lookup.record(id)).decided.value.n);
+  const attempt =
+    request.attempt ??
+    Math.max(1, item?.view().attempt ?? (await deps.lookup.record(id)).decided.value.n);
   return lines === undefined
     ? bytePosition(files, { id, streams, attempt, before, sizeBytes: tailBytes ?? 0 })
     : tailPosition(files, { id, streams, lines, attempt });
@@ -193,8 +210,12 @@ async function findAttempt(
   if (attempt === undefined) return id;
   const { n } = record.decided.value;
   if (attempt <= n || !isFinal(deps.presenter.stateOf(record))) return id;
+  throw noAttempt(id, attempt, n);
+}
+
+function noAttempt(id: TaskId, attempt: number, n: number): BlanketError {
   const last = n === 0 ? "it never started" : `its last attempt was ${n}`;
-  throw new BlanketError("FILE_UNKNOWN", `${id} has no attempt ${attempt}: ${last}.`, { id });
+  return new BlanketError("FILE_UNKNOWN", `${id} has no attempt ${attempt}: ${last}.`, { id });
 }
 
 function groupHasNoFiles(id: TaskId): BlanketError {
@@ -231,10 +252,11 @@ async function* events<Event>(
   const last = (): TaskRecord | undefined => updated ?? found;
   const isEnded = (): TaskState | undefined => {
     const record = last();
-    const taskState = record === undefined ? undefined : state.deps.presenter.stateOf(record);
+    const taskState = state.item?.view().state ?? (record && state.deps.presenter.stateOf(record));
     return taskState !== undefined && isFinal(taskState) ? taskState : undefined;
   };
-  const newestAttempt = (): number => Math.max(1, last()?.decided.value.n ?? 1);
+  const newestAttempt = (): number =>
+    Math.max(1, state.item?.view().attempt ?? last()?.decided.value.n ?? 1);
   const onEnd = (call: () => void): void => {
     wake = call;
   };

@@ -20,6 +20,7 @@ import { createResultFiles } from "../files/result-files.ts";
 import { requireBlob } from "../groups/availability.ts";
 import type { InputsDeps } from "../groups/inputs.ts";
 import { recordedReport } from "../groups/packs/source.ts";
+import type { OpenItem } from "../items/open-item.ts";
 
 export type ResultsDeps = InputsDeps;
 
@@ -28,6 +29,7 @@ interface Wanted {
   readonly attempt: number | undefined;
   /** Reads the stored outputs instead of the directory. */
   readonly outputs?: boolean | undefined;
+  readonly item?: OpenItem | undefined;
 }
 
 interface Stored {
@@ -42,16 +44,17 @@ export async function openResult(
   wanted: Wanted,
   path: string,
 ): Promise<ResultNode> {
-  const { id, attempt } = wanted;
-  if (wanted.outputs) return openStored(deps, await requireStored(deps, wanted), path);
-  const files = createResultFiles(deps);
+  const { id, attempt, item } = wanted;
+  const storedPath = item ? `${item.index}/${path}`.replace(/\/$/, "") : path;
+  if (wanted.outputs) return openStored(deps, await requireStored(deps, wanted), storedPath);
+  const files = item?.files ?? createResultFiles(deps);
   const found = await files.open(id, path, attempt).catch(asUnavailable);
   if (found !== undefined && !(found instanceof BlanketError)) return found;
   const stored = await findStored(deps, wanted);
   if (stored === undefined) throw found ?? noResult(id, path);
   if (found === undefined && (await files.open(id, "", attempt)) !== undefined)
     throw noResult(id, path);
-  if (isOutput(stored, path)) return openStored(deps, stored, path);
+  if (isOutput(stored, storedPath)) return openStored(deps, stored, storedPath);
   throw await withOutputsHint(deps, stored, found ?? noResult(id, ""));
 }
 
@@ -61,13 +64,17 @@ export async function packResults(
   wanted: Wanted,
   part: ArchivePart,
 ): Promise<Archive> {
-  const { id, attempt } = wanted;
+  const { id, attempt, item } = wanted;
+  if (wanted.outputs && item) {
+    const message = "a pack stores the outputs of all its items in one tarball; leave out item.";
+    throw new BlanketError("QUERY_INVALID", message, { field: "item" });
+  }
   if (wanted.outputs) {
     const stored = await requireStored(deps, wanted);
     const bytes = deps.ports.files.compress((await locate(deps, stored)).read(0));
     return { id, tarBytes: stored.blob.sizeBytes, bytes: skipBytes(bytes, part.offset) };
   }
-  const files = createResultFiles(deps);
+  const files = item?.files ?? createResultFiles(deps);
   const bytes = (await files.pack(id, attempt, part).catch(asUnavailable)) ?? noResult(id, "");
   if (bytes instanceof BlanketError) {
     const stored = await findStored(deps, wanted);
@@ -98,11 +105,15 @@ function asUnavailable(error: unknown): BlanketError {
 }
 
 /** Only a task's last attempt can have stored outputs. */
-async function findStored(deps: ResultsDeps, { id, attempt }: Wanted): Promise<Stored | undefined> {
+async function findStored(
+  deps: ResultsDeps,
+  { id, attempt, item }: Wanted,
+): Promise<Stored | undefined> {
   const record = await deps.replica.fetch(id);
   const outcome = record && finalOutcome(record);
   if (record === undefined || outcome?.outputs === undefined) return undefined;
-  if (attempt !== undefined && attempt !== record.decided.value.n) return undefined;
+  if (attempt !== undefined && attempt !== (item?.view().attempt ?? record.decided.value.n))
+    return undefined;
   return { record, outcome, blob: outcome.outputs };
 }
 

@@ -1,6 +1,6 @@
 import { skipBytes } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { logSearchFeature } from "../../core/features.ts";
+import { itemsFeature, logSearchFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { LogFindings } from "../../core/log/search.ts";
 import type { BulkAnswer, BulkRequest, LogSearch } from "../../core/peer/bulk.ts";
@@ -63,6 +63,7 @@ export function remoteFiles(deps: RemoteFilesDeps, node: NodeId): ResultFiles {
     },
     async pack(id, attempt, part = {}) {
       if ((await describe(id, "", attempt))?.kind !== "directory") return undefined;
+      if (part.item) assertSendsItems(deps.members, node);
       const request = { kind: "archive", id, ...attemptField(attempt) } as const;
       if (hasTransfers(deps.members, node)) return readRemote(deps, node, { ...request, ...part });
       return skipBytes(readRemote(deps, node, request), part.offset);
@@ -94,6 +95,14 @@ export async function* readRemote(
   } finally {
     reader.abort();
   }
+}
+
+/** An older node would ignore the item, and send the whole pack. */
+function assertSendsItems(members: Members, node: NodeId): void {
+  if (members.find(node)?.member.features?.includes(itemsFeature)) return;
+  const name = members.nameOf(node);
+  const message = `${name} is too old to send the tarball of one item; upgrade it, or download the whole pack.`;
+  throw new BlanketError("FEATURE_UNSUPPORTED", message, { node: name });
 }
 
 /** The file has vanished since it was found, or the node is too old for this kind of request. */

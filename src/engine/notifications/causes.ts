@@ -11,7 +11,7 @@ import { isGroup } from "../../core/group/plan.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { logStreams } from "../../core/log/live.ts";
 import type { Notice } from "../../core/notify/notices.ts";
-import { itemView } from "../../core/pack/item-view.ts";
+import { itemView, packItem } from "../../core/pack/item-view.ts";
 import { decodeCodes } from "../../core/pack/pack.ts";
 import type { ItemRun } from "../../core/pack/report.ts";
 import { stateOfCode } from "../../core/pack/states.ts";
@@ -105,7 +105,7 @@ async function itemsOf(deps: CausesDeps, failure: Failure): Promise<readonly Cau
     const { text, variables } = items.at(position + offset);
     const shown = maskDerived({ ...task.defaultEnv, ...variables, BLANKET_ITEM: text }, true);
     const own = { ...item, text: shown.variables["BLANKET_ITEM"] ?? "", row: shown.variables };
-    const view = itemView(task, own, state);
+    const view = itemView(task, packItem(task, own, state));
     const label = itemLabel(view, group.decided.spec.progress?.tallies[number]?.columns);
     const place = { path: [...path.slice(0, -1), String(item.index)], item: label };
     const reason = view.reason && shown.text(view.reason);

@@ -1,9 +1,11 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { LogOrder } from "../../core/log/order.ts";
 import type { LogFindings } from "../../core/log/search.ts";
+import type { PackItem } from "../../core/pack/item-view.ts";
 import type { ArchiveQuery } from "../../core/task/results.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import type { ResultFile, ResultNode } from "../files.ts";
 
 /** A position in a log, as a byte offset into each file. */
@@ -74,7 +76,7 @@ export interface Archive {
 }
 
 /** Reads the logs and result files of tasks. Any call may throw NODE_AWAY or FILES_GONE. */
-export interface LogControl {
+export interface OutputControl {
   /** @throws TASK_UNKNOWN, STREAMS_TOO_MANY */
   log(
     idOrPrefix: string,
@@ -131,4 +133,23 @@ export interface LogControl {
     signal: AbortSignal,
     part?: ArchiveQuery,
   ): Promise<Archive>;
+}
+
+export interface ItemsRequest {
+  readonly logs?: boolean | undefined;
+  /** The only types that the caller may see. A retry can keep the items of another type's pack. */
+  readonly types?: readonly string[] | undefined;
+}
+
+export interface ItemChoice extends Pick<ItemsRequest, "types"> {
+  readonly index: number;
+}
+
+export interface LogControl extends OutputControl {
+  /** The items of a pack in order. Empty for any other task. */
+  items(idOrPrefix: string, request?: ItemsRequest): Promise<readonly PackItem[]>;
+  /** An item of a pack as if it were a task. @throws TASK_UNKNOWN */
+  findItem(idOrPrefix: string, item: ItemChoice): Promise<TaskView>;
+  /** Reads this item of a pack instead of the whole pack. Attempts are then the item's. */
+  outputOf(item: ItemChoice): OutputControl;
 }

@@ -82,7 +82,9 @@ describe("the example of", { tags: "smoke" }, () => {
     try {
       for (const request of examplesOf(described)) {
         const answer = await askInSomeState(live, described, request);
-        const isFine = answer.status < 300 || answer.status === refusedHere[described.name];
+        // No task here is a pack. test/e2e/pack-items.test.ts reads items.
+        const refusal = /[?&]item=/.test(request.path) ? 404 : refusedHere[described.name];
+        const isFine = answer.status < 300 || answer.status === refusal;
         expect(isFine, answer.text).toBe(true);
       }
     } finally {

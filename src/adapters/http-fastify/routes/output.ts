@@ -4,6 +4,7 @@ import { nameOf } from "../../../archive/name-bytes.ts";
 import { type LogChoice, parseLogPosition } from "../../../contract/rest/log-position.ts";
 import {
   followLog,
+  listItems,
   listResults,
   logOrder,
   packResults,
@@ -13,9 +14,11 @@ import {
   tailLog,
   followLogBytes,
 } from "../../../contract/routes/output.ts";
+import { restrictionOf } from "../../../core/access/caller.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { encodedName, hasNul, hasRawBytes, shownName } from "../../../core/file-name.ts";
 import { isSearchText, type LogFindings, searchTextAdvice } from "../../../core/log/search.ts";
+import type { LogPiece } from "../../../core/pack/item-view.ts";
 import { rfc3339 } from "../../../core/rfc3339.ts";
 import type { LogStream } from "../../../core/task/results.ts";
 import type {
@@ -25,6 +28,7 @@ import type {
   LogRequest,
   LogByteEvent,
   OnTailOnly,
+  OutputControl,
 } from "../../../ports/control/logs.ts";
 import type { ResultNode } from "../../../ports/files.ts";
 import { formatEvent, formatLogEvent, heartbeat, sendEvents } from "../event-stream.ts";
@@ -38,27 +42,54 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
   serveFollow(app, deps, followLog, "log");
   serveFollow(app, deps, followLogBytes, "logBytes");
   serveSearch(app, deps);
+  serveItems(app, control);
+  serveResults(app, deps);
 
   serve(app, tailLog, async ({ params, query }, reply) => {
     const { stream = "both", n = tailDefault, attempt } = query;
     const streams = streamsOf(stream);
-    return plainText(reply, await control.logTail(params.id, streams, n, attempt, tailOnly(reply)));
+    return plainText(
+      reply,
+      await outputFor(control, reply, query).logTail(
+        params.id,
+        streams,
+        n,
+        attempt,
+        tailOnly(reply),
+      ),
+    );
   });
 
   serve(app, rawLog, async ({ params, query }, reply) => {
     const { stream = "stdout", offset = 0, attempt } = query;
-    const node = await control.rawLog(params.id, stream, offset, attempt, tailOnly(reply));
+    const node = await outputFor(control, reply, query).rawLog(
+      params.id,
+      stream,
+      offset,
+      attempt,
+      tailOnly(reply),
+    );
     return node === undefined ? plainText(reply, "") : sendFile(reply, { node, path: "log.txt" });
   });
 
-  serve(app, logOrder, ({ params, query }) => control.logOrder(params.id, query.attempt));
+  serve(app, logOrder, ({ params, query }, reply) =>
+    outputFor(control, reply, query).logOrder(params.id, query.attempt),
+  );
+}
 
+function serveResults(app: FastifyInstance, deps: RouteDeps<LogControl>): void {
+  const { control } = deps;
   serve(app, packResults, async ({ params, query }, reply) => {
     const hold = deps.holds.hold(reply, "finite");
     try {
-      const { attempt, have, ...rest } = query;
+      const { attempt, have, item: _item, ...rest } = query;
       const part = { ...rest, ...(have && { have: have.split(",") }) };
-      const { id, bytes, tarBytes } = await control.archive(params.id, attempt, hold.signal, part);
+      const { id, bytes, tarBytes } = await outputFor(control, reply, query).archive(
+        params.id,
+        attempt,
+        hold.signal,
+        part,
+      );
       if (tarBytes !== undefined) reply.header("x-blanket-tar-bytes", tarBytes);
       return sendArchive(reply, hold, { name: `${id}.tar.gz`, bytes });
     } catch (error) {
@@ -70,14 +101,14 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
   const showPath = async (
     request: {
       params: { id: string; "*"?: string };
-      query: { attempt?: number; outputs?: boolean };
+      query: { attempt?: number; item?: number; outputs?: boolean };
     },
     reply: FastifyReply,
   ) => {
     const { id, "*": rest = "" } = request.params;
     const path = resultPath(rest);
     const { attempt, outputs } = request.query;
-    const node = await control.result(id, path, attempt, outputs);
+    const node = await outputFor(control, reply, request.query).result(id, path, attempt, outputs);
     if (node.kind === "file") return sendFile(reply, { node, path: shownName(path) });
     // The body is a bare array, so truncation is reported in a header.
     if (node.isCut === true) reply.header("x-blanket-cut", node.entries.length);
@@ -85,6 +116,28 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
   };
   serve(app, showResult, showPath);
   serve(app, listResults, showPath);
+}
+
+function outputFor(
+  control: LogControl,
+  { request }: FastifyReply,
+  { item: index }: { readonly item?: number },
+): OutputControl {
+  if (index === undefined) return control;
+  return control.outputOf({ index, types: restrictionOf(request.caller) });
+}
+
+function serveItems(app: FastifyInstance, control: LogControl): void {
+  serve(app, listItems, async ({ params, query, caller }) => {
+    const items = await control.items(params.id, { ...query, types: restrictionOf(caller) });
+    return items.map(({ log, ...item }) => Object.assign(item, log && { log: log.map(encoded) }));
+  });
+}
+
+function encoded(piece: LogPiece) {
+  if (piece.kind === "cut") return piece;
+  const { kind, stream, bytes } = piece;
+  return { kind, stream, data: Buffer.from(bytes).toString("base64") };
 }
 
 /** If the headers have already been sent, the stream's `cut` marker reports it instead. */
@@ -104,7 +157,7 @@ function serveFollow(
     const range = rangeOf(query, choice, Boolean(headers["last-event-id"]));
     const hold = holds.hold(reply);
     try {
-      const events = await control[method](
+      const events = await outputFor(control, reply, query)[method](
         params.id,
         { streams: streamsOf(choice), from, follow: query.follow ?? false, ...range },
         hold.signal,
@@ -124,7 +177,11 @@ function serveSearch(app: FastifyInstance, { control, holds }: RouteDeps<LogCont
     const hold = holds.hold(reply, "finite");
     try {
       const request = { ...query, streams: streamsOf(stream) };
-      const findings = await control.searchLog(params.id, request, hold.signal);
+      const findings = await outputFor(control, reply, query).searchLog(
+        params.id,
+        request,
+        hold.signal,
+      );
       return sendEvents(reply, hold, findingEvents(findings));
     } catch (error) {
       hold.release();

@@ -18,10 +18,12 @@ import {
   tellProgress,
 } from "../../../contract/routes/tasks.ts";
 import { checkCheckpoint } from "../../../contract/schema/text-checks.ts";
+import { restrictionOf } from "../../../core/access/caller.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { LogControl } from "../../../ports/control/logs.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { submitterOf } from "../callers.ts";
 import { refuseStopping } from "../hooks.ts";
@@ -36,7 +38,7 @@ import { withRevision } from "./edit.ts";
 /** Task routes other than submission, editing and output. */
 export function serveTasks(
   app: FastifyInstance,
-  deps: RouteDeps<TaskControl>,
+  deps: RouteDeps<TaskControl & LogControl>,
   sendLongList: SendLongList,
   waits: Waits,
 ): void {
@@ -93,9 +95,21 @@ export function serveTasks(
   });
 }
 
-function serveFind(app: FastifyInstance, deps: RouteDeps<TaskControl>, waits: Waits): void {
-  serve(app, findTask, async ({ params, query }, reply) => {
+function serveFind(
+  app: FastifyInstance,
+  deps: RouteDeps<TaskControl & LogControl>,
+  waits: Waits,
+): void {
+  serve(app, findTask, async ({ params, query, caller }, reply) => {
     const waitMs = parseWait(query.wait);
+    if (query.item !== undefined && waitMs > 0) {
+      const message = "wait cannot be used with item; wait for the pack, or follow the item's log.";
+      throw new BlanketError("QUERY_INVALID", message, { field: "wait" });
+    }
+    if (query.item !== undefined) {
+      const item = { index: query.item, types: restrictionOf(caller) };
+      return withRevision(reply, await deps.control.findItem(params.id, item));
+    }
     const task = await deps.control.find(params.id);
     if (waitMs === 0 || isFinal(task.state)) return withRevision(reply, task);
     if (waits.open() >= limits.readWaitsMax) {

@@ -38,7 +38,7 @@ export async function packedData(deps: PlansDeps, of: StepOf, plan: Plan) {
   return { files: files.toReversed(), ends };
 }
 
-async function readResults(
+export async function readResults(
   deps: PlansDeps,
   blob: PackEnd["results"],
 ): Promise<Readonly<Record<number, Environment>>> {

@@ -1,0 +1,168 @@
+// One item of a pack as the files of a task, so that the readers of logs and results need not know.
+
+import type { TaskId } from "../../core/ids.ts";
+import type { LogHole } from "../../core/log/hole.ts";
+import { logName, logStreams } from "../../core/log/live.ts";
+import { formatLogOrder, type LogOrder, logOrderName } from "../../core/log/order.ts";
+import type { ItemRun } from "../../core/pack/report.ts";
+import type { ByteRange, ItemPart, LogStream } from "../../core/task/results.ts";
+import type { ResultFile, ResultNode } from "../../ports/files.ts";
+import type { ResultFiles } from "../files/remote-files.ts";
+import { searchFile } from "../files/search-log.ts";
+
+export interface ItemPlace {
+  /** The id, files and log order of the pack. */
+  readonly id: TaskId;
+  readonly files: ResultFiles;
+  order(): Promise<LogOrder>;
+  readonly index: number;
+  /** An attempt of the item, by default its last. Undefined if it has not started. */
+  run(attempt?: number): ItemRun | undefined;
+  /** A size of the pack's log that `run` accounts for. Later bytes may be the next item's. */
+  knownSize(stream: LogStream): Promise<number>;
+}
+
+/** An item's part of one of the pack's logs. */
+interface Span {
+  readonly range: ByteRange;
+  /** The bytes that the runner dropped. The range has a line of `lineBytes` instead. */
+  readonly cut: readonly [from: number, to: number, lineBytes: number] | undefined;
+}
+
+async function spanOf(place: ItemPlace, stream: LogStream, attempt?: number): Promise<Span> {
+  const size = await place.knownSize(stream);
+  const run = place.run(attempt);
+  const [from, to] = run?.[stream] ?? [0, 0];
+  return { range: [from, Math.max(from, Math.min(to, size))], cut: run?.cuts?.[stream] };
+}
+
+/** The offset in the item's log that is nearest to one in the pack's. */
+function inItem({ range: [start, end], cut }: Span, offset: number): number {
+  const own = Math.max(0, Math.min(offset, end) - start);
+  if (cut === undefined) return own;
+  const [from, to, lineBytes] = cut;
+  return own <= from ? own : to + Math.max(0, own - from - lineBytes);
+}
+
+/** The bytes of the pack's log from an offset in the item's, up to its cut or its end. */
+function inPack({ range: [start, end], cut }: Span, offset: number): ByteRange {
+  if (cut === undefined) return [start + offset, end];
+  const [from, to, lineBytes] = cut;
+  if (offset < to) return [start + offset, Math.min(end, start + from)];
+  return [start + from + lineBytes + offset - to, end];
+}
+
+/** Attempts are those of the item, within the last attempt of its pack. */
+export function itemFiles(place: ItemPlace): Required<ResultFiles> {
+  const { id, files } = place;
+  const own: Required<ResultFiles> = {
+    logSize: async (_id, stream, attempt) => inItem(await spanOf(place, stream, attempt), Infinity),
+    async readLog(_id, stream, offset, bytesMax, attempt) {
+      const [from, to] = inPack(await spanOf(place, stream, attempt), offset);
+      if (from >= to) return new Uint8Array();
+      return files.readLog(id, stream, from, Math.min(bytesMax, to - from));
+    },
+    logHole: async (_id, stream, attempt) =>
+      holeIn(await spanOf(place, stream, attempt), await files.logHole(id, stream)),
+    searchLog: async (search) => searchFile(own, search),
+    open: (_id, path, attempt) => open(place, path, attempt),
+    async pack(_id, attempt, part) {
+      const item = await partOf(place, attempt);
+      return item && files.pack(id, undefined, { ...part, item });
+    },
+    async tarBytes(_id, attempt, part) {
+      const item = await partOf(place, attempt);
+      return item && files.tarBytes(id, undefined, { ...part, item });
+    },
+  };
+  return own;
+}
+
+/** Up to 0.3.0, the limit applied to the pack's log, whose hole can reach into any item. */
+function holeIn(span: Span, ofPack: LogHole | undefined): LogHole | undefined {
+  const own = span.cut && { from: span.cut[0], to: span.cut[1] };
+  const from = inItem(span, ofPack?.from ?? 0);
+  const to = inItem(span, ofPack?.to ?? 0);
+  if (from === to) return own;
+  return { ...ofPack, from: Math.min(from, own?.from ?? from), to: Math.max(to, own?.to ?? to) };
+}
+
+/** Only the last attempt has a directory. */
+function hasDirectory(place: ItemPlace, attempt: number | undefined): boolean {
+  const last = place.run()?.attempt;
+  return last !== undefined && last === (attempt ?? last);
+}
+
+async function partOf(place: ItemPlace, attempt?: number): Promise<ItemPart | undefined> {
+  if (!hasDirectory(place, attempt)) return undefined;
+  const stdout = (await spanOf(place, "stdout")).range;
+  const stderr = (await spanOf(place, "stderr")).range;
+  return { index: place.index, stdout, stderr };
+}
+
+async function open(place: ItemPlace, path: string, attempt?: number) {
+  if (place.run(attempt) === undefined) return undefined;
+  const stream = logStreams.find((each) => logName(each) === path);
+  if (stream !== undefined) return openLog(place, stream, attempt);
+  if (path === logOrderName) return openOrder(place, attempt);
+  if (!hasDirectory(place, attempt)) return undefined;
+  return path === "" ? list(place) : place.files.open(place.id, `${place.index}/${path}`);
+}
+
+/** An item that leaves no files has no directory, but it still has logs. */
+async function list(place: ItemPlace): Promise<ResultNode> {
+  const found = await place.files.open(place.id, String(place.index));
+  const listing = found?.kind === "directory" ? found : undefined;
+  const byName = new Map(listing?.entries.map((entry) => [entry.name, entry]));
+  for (const stream of logStreams) {
+    const name = logName(stream);
+    const { sizeBytes = 0, modifiedAt = 0 } = (await openLog(place, stream)) ?? {};
+    byName.set(name, { name, kind: "file", sizeBytes, modifiedAt });
+  }
+  const entries = [...byName.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  return { ...listing, kind: "directory", entries };
+}
+
+const zeros = new Uint8Array(64 * 1024);
+
+/** As in the log file of a task, a hole reads as zeros. */
+async function openLog(place: ItemPlace, stream: LogStream, attempt?: number) {
+  const span = await spanOf(place, stream, attempt);
+  const file = await place.files.open(place.id, logName(stream));
+  if (file?.kind !== "file") return undefined;
+  return {
+    ...file,
+    sizeBytes: inItem(span, Infinity),
+    async *read(start = 0) {
+      yield* readRange(file, inPack(span, start));
+      const [from, to] = span.cut ?? [0, 0];
+      if (start >= to) return;
+      for (let at = Math.max(start, from); at < to; at += zeros.length)
+        yield zeros.slice(0, to - at);
+      yield* readRange(file, inPack(span, to));
+    },
+  } satisfies ResultFile;
+}
+
+export async function* readRange(file: ResultFile, [from, to]: ByteRange) {
+  let left = to - from;
+  for await (const chunk of left > 0 ? file.read(from) : []) {
+    const part = chunk.subarray(0, left);
+    left -= part.length;
+    yield part;
+    if (left === 0) return;
+  }
+}
+
+async function openOrder(place: ItemPlace, attempt?: number): Promise<ResultFile> {
+  const out = await spanOf(place, "stdout", attempt);
+  const err = await spanOf(place, "stderr", attempt);
+  const order = (await place.order())
+    .filter(({ stdout, stderr }) => stderr > err.range[0] && stdout < out.range[1])
+    .map(({ stdout, stderr }) => ({ stdout: inItem(out, stdout), stderr: inItem(err, stderr) }));
+  const bytes = new TextEncoder().encode(formatLogOrder(order));
+  async function* read(start = 0): AsyncGenerator<Uint8Array> {
+    yield bytes.subarray(start);
+  }
+  return { kind: "file", sizeBytes: bytes.length, modifiedAt: 0, read };
+}
