@@ -7,8 +7,9 @@ import type { Output } from "./output/output.ts";
 import { nonceVariable } from "./process/processes.ts";
 import type { Command, Spawner, SpawnResult } from "./process/spawner.ts";
 
-export type LaunchResult =
-  | Extract<SpawnResult, { kind: "spawned" }>
+export type LaunchResult = Extract<SpawnResult, { kind: "spawned" }> | LaunchFailure;
+
+export type LaunchFailure =
   /** A permanent failure. `exitCode` is what a shell would return: 126 or 127. */
   | { readonly kind: "unstartable"; readonly exitCode: number; readonly reason: string }
   /** A temporary resource shortage. The command was not started. */
@@ -88,11 +89,11 @@ function isDirectory(path: string): boolean {
 }
 
 /** The errno may come from the directory, the log at `logPath` or the program. */
-function explain(
+export function explain(
   { argv, environment, directory }: Command,
   code: string,
   logPath?: string,
-): LaunchResult {
+): LaunchFailure {
   if (shortages.has(code)) {
     return {
       kind: "short",
@@ -129,7 +130,7 @@ function explain(
   return refused(notRunnable, `Cannot start ${program} (${code}).`);
 }
 
-function refused(exitCode: number, reason: string): LaunchResult {
+function refused(exitCode: number, reason: string): LaunchFailure {
   return { kind: "unstartable", exitCode, reason };
 }
 

@@ -252,7 +252,7 @@ function reasonsOf(run: Run, cause: RunEnd["cause"], loss: Loss | undefined): re
   return reasons;
 }
 
-function leftoverText(names: readonly string[]): string {
+export function leftoverText(names: readonly string[]): string {
   const count = names.length === 1 ? "1 process" : `${names.length} processes`;
   const programs = [...new Set(names)].slice(0, limits.leftoverNamesMax).join(", ");
   return `Killed ${count} that the command left running (${programs}); end the command with "wait" to let background work finish.`;

@@ -5,6 +5,7 @@ import { formsToMask } from "../core/log/masker.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { launch, type LaunchResult, notRunnable } from "./launch.ts";
+import { confinementVariable } from "./limits/guard.ts";
 import { nonceVariable, sharedNoncePrefix, sparingNoncePrefix } from "./process/processes.ts";
 import { finish, forget } from "./report.ts";
 import { createRun, isExec, linesOf, type Run, startLine } from "./run.ts";
@@ -62,7 +63,6 @@ function spawn(state: KeeperState, line: StartLine, run: Run): void {
   }
   run.started = line;
   let isLater = false;
-  const command = { argv, directory, environment: { ...environment, [nonceVariable]: run.nonce } };
   const isHurried = (): boolean => (run.stopCause ?? run.lateStopCause) !== undefined;
   function hangUp(): void {
     terminator.stop(run, "stopped", run.killGraceMs);
@@ -72,11 +72,17 @@ function spawn(state: KeeperState, line: StartLine, run: Run): void {
   const openOutput = () =>
     (run.output ??= outputs.open({ directory, isHurried, secrets: run.secrets, user, tap }));
   const entries = confine(state, run);
+  const command = { argv, directory, environment: { ...environment, ...ownVariables(run) } };
   launch(spawner, { ...command, user, entries }, openOutput, (result) => {
     settle(state, run, result);
     if (isLater) turn();
   });
   isLater = true;
+}
+
+function ownVariables({ nonce, confinement }: Run): StartLine["environment"] {
+  if (confinement?.limits.oomPolicy !== "item") return { [nonceVariable]: nonce };
+  return { [nonceVariable]: nonce, [confinementVariable]: JSON.stringify(confinement) };
 }
 
 function noncePrefixOf({ control, sparesDescendants }: StartLine): string {

@@ -13,7 +13,8 @@ export function limitsFieldOf(line: Fields): { readonly limits?: RunLimits } {
   const given = ["milliCpus", "memoryBytes", "pids"].filter((name) => fields[name] !== undefined);
   const amounts = Object.fromEntries(given.map((name) => [name, countOf(fields, name)]));
   const { oomPolicy } = fields;
-  return { limits: { ...amounts, ...(oomPolicy === "continue" && { oomPolicy }) } };
+  const isKnown = oomPolicy === "continue" || oomPolicy === "item";
+  return { limits: { ...amounts, ...(isKnown && { oomPolicy }) } };
 }
 
 export function enforcementOf(fields: Fields): Enforcement {

@@ -22,9 +22,14 @@ export function holeFor(
   bytesMax: number,
 ): LogHole | undefined {
   if (leftBytes(sizeBytes, hole) <= bytesMax) return undefined;
-  const from = hole?.from ?? wholeBlocks(bytesMax / 4);
+  const from = hole?.from ?? headBytes(bytesMax);
   const to = wholeBlocks(sizeBytes - bytesMax / 2);
   return to > (hole?.to ?? from) ? { from, to } : undefined;
+}
+
+/** The bytes that a log keeps before its hole. */
+export function headBytes(bytesMax: number): number {
+  return wholeBlocks(bytesMax / 4);
 }
 
 /** The log's size on disk. */

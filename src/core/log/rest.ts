@@ -35,6 +35,6 @@ export function offsetInRest(offset: number, hole: LogHole | undefined): number 
   return hole.from + holeLine(hole).length + Math.max(0, offset - hole.to);
 }
 
-function holeLine(hole: LogHole): Uint8Array {
+export function holeLine(hole: LogHole): Uint8Array {
   return new TextEncoder().encode(`${hole.isTailOnly ? "" : "\n"}${holeText(hole)}\n`);
 }

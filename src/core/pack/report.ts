@@ -39,12 +39,14 @@ export interface Manifest {
   readonly killGraceMs: number;
   readonly retry: RetryPolicy;
   readonly failuresMax: number;
+  /** For each attempt of an item. Absent if an older node, which trims the log itself, wrote it. */
+  readonly logBytesMax?: number;
   readonly outputs: readonly string[];
   readonly optionalOutputs: readonly string[];
 }
 
 /** The bytes of an item's output that were dropped. The pack's log has a line in their place. */
-type Cut = readonly [from: number, to: number, lineBytes: number];
+export type Cut = readonly [from: number, to: number, lineBytes: number];
 
 export type ItemDetails = Pick<Outcome, "exitCode" | "signal" | "reason" | "cause" | "result"> & {
   readonly cuts?: Readonly<Partial<Record<LogStream, Cut>>>;
@@ -133,11 +135,27 @@ function readHead(head: unknown, codes: string): Map<number, ReportedItem> {
 function isEndLine(line: unknown): line is EndLine {
   if (!Array.isArray(line) || ![succeeded, failed, timedOut, cancelled].includes(line[0]))
     return false;
-  const { exitCode = 0, signal = "", reason = "", result } = line[4] ?? {};
+  const { exitCode = 0, signal = "", reason = "", cause = "", result, cuts } = line[4] ?? {};
   return (
-    [line[1], line[2], line[3], exitCode].every((one) => Number.isSafeInteger(one) && one >= 0) &&
-    [signal, reason, ...Object.values(result ?? {})].every((one) => typeof one === "string")
+    [line[1], line[2], line[3], exitCode].every(isCount) &&
+    [signal, reason, cause, ...Object.values(result ?? {})].every(
+      (one) => typeof one === "string",
+    ) &&
+    (cuts === undefined ||
+      (isTable(cuts) && fits(cuts["stdout"], line[2]) && fits(cuts["stderr"], line[3])))
   );
+}
+
+function isCount(value: unknown): boolean {
+  return Number.isSafeInteger(value) && Number(value) >= 0;
+}
+
+/** Whether `cut` is absent, or is possible in a range of this size. */
+function fits(cut: unknown, sizeBytes: number): boolean {
+  if (cut === undefined) return true;
+  if (!Array.isArray(cut) || cut.length !== 3 || !cut.every(isCount)) return false;
+  const [from, to, lineBytes] = cut;
+  return from < to && from + lineBytes <= sizeBytes;
 }
 
 const failuresNamedMax = 3;
@@ -169,7 +187,8 @@ export function packOutcome(items: string, report: Report, exit: Outcome): Outco
     pack,
   };
   if (!isFailed) return { kind: "success", exitCode: 0, ...own };
-  const cause = outcomeCause(exit) === "out-of-memory" ? "out-of-memory" : "members-failed";
+  const causes = [outcomeCause(exit), ...runs.map((run) => run.cause)];
+  const cause = causes.includes("out-of-memory") ? "out-of-memory" : "members-failed";
   return { kind: "error", cause, ...own };
 }
 
@@ -197,7 +216,8 @@ function whyFailed(codes: string, report: Report, exit: Outcome): string {
   return `${count} of ${codes.length - countCodes(codes, kept)} items failed: ${list}`;
 }
 
-function endText({ reason, signal, exitCode = 0 }: ItemDetails): string {
+function endText({ code, reason, signal, exitCode = 0 }: Partial<ItemRun>): string {
+  if (code === timedOut && reason === undefined) return "timed out";
   return (
     reason?.slice(0, reasonCharactersMax) ?? (signal ? `signal ${signal}` : `exit ${exitCode}`)
   );

@@ -4,8 +4,12 @@ export interface RunLimits {
   readonly memoryBytes?: number;
   /** Processes and threads. */
   readonly pids?: number;
-  /** Only the largest process is killed at `memoryBytes`. An older keeper kills them all. */
-  readonly oomPolicy?: "continue";
+  /**
+   * With `continue`, only the largest process is killed at `memoryBytes`. With `item`, the command
+   * is the runner of a pack, and applies `memoryBytes` and `pids` to each item. An older keeper
+   * kills all processes.
+   */
+  readonly oomPolicy?: "continue" | "item";
 }
 
 export const limitMethods = ["cgroup2", "cgroup1", "polling", "none"] as const;

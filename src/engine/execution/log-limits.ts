@@ -36,8 +36,11 @@ export function createLogLimits({ ports, options, runs, replica }: LogLimitsDeps
     const attempts = [...finished, ...runs.all()];
     const failed = new Set<TaskId>();
     await mapConcurrent(attempts, trimConcurrency, async ({ id, attempt }) => {
+      // The runner of a pack limits the log of each item.
+      const isPack = replica.rows.get(id)?.details?.member?.pack !== undefined;
+      const bytesMax = isPack ? Infinity : options.logBytesMax;
       try {
-        await files.trimLogs(id, options.logBytesMax, attempt, !runs.has(id, attempt));
+        await files.trimLogs(id, bytesMax, attempt, !runs.has(id, attempt));
       } catch (error) {
         failed.add(id);
         if (failing.has(id)) return;

@@ -16,15 +16,8 @@ export function createV1Guard({ limits, cgroups }: Confinement, onKills: OnKills
   const { memoryBytes, milliCpus, pids } = limits;
   const { memory, cpu, cpuacct } = cgroups;
   const directories = [...new Set(Object.values(cgroups))];
-  const peakBytes = () => readCount(memory, "memory.max_usage_in_bytes");
+  const killReason = () => v1KillReason(memory, memoryBytes ?? 0);
   const takeTotal = watchKernelKills(memory ?? "", limits, killReason, onKills);
-
-  function killReason(): Reason {
-    const limit = memoryBytes ?? 0;
-    const peak = readCount(memory, "memory.memsw.max_usage_in_bytes") ?? peakBytes() ?? 0;
-    const isReached = peak >= reachedShare * limit || limit - peak < 1_000_000;
-    return isReached ? outOfMemory(limit) : machineOutOfMemory(limit);
-  }
 
   return {
     create() {
@@ -43,7 +36,7 @@ export function createV1Guard({ limits, cgroups }: Confinement, onKills: OnKills
       const cpuNs = readCount(cpuacct, "cpuacct.usage");
       return {
         cpuMs: cpuNs === undefined ? undefined : cpuNs / 1e6,
-        peakBytes: peakBytes(),
+        peakBytes: peakBytes(memory),
         limitBytes: memory === undefined ? undefined : memoryBytes,
         cacheBytes: readCount(memory, "memory.stat", "total_cache"),
         refusedForks: readCount(cgroups.pids, "pids.events", "max"),
@@ -51,6 +44,16 @@ export function createV1Guard({ limits, cgroups }: Confinement, onKills: OnKills
     },
     remove: () => directories.map(removeCgroup).every(Boolean),
   };
+}
+
+export function v1KillReason(cgroup: string | undefined, limit: number): Reason {
+  const peak = readCount(cgroup, "memory.memsw.max_usage_in_bytes") ?? peakBytes(cgroup) ?? 0;
+  const isReached = peak >= reachedShare * limit || limit - peak < 1_000_000;
+  return isReached ? outOfMemory(limit) : machineOutOfMemory(limit);
+}
+
+function peakBytes(cgroup: string | undefined): number | undefined {
+  return readCount(cgroup, "memory.max_usage_in_bytes");
 }
 
 function limitMemory(cgroup: string, bytes: number): void {

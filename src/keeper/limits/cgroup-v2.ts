@@ -24,14 +24,10 @@ export function createV2Guard(
   const { memoryBytes } = limits;
   const settings = settingsOf(limits);
   const apply = (): void => applySettings(cgroup, settings);
+  const killReason = () => v2KillReason(cgroup, memoryBytes ?? 0);
   const takeTotal = watchKernelKills(cgroup, limits, killReason, onKills);
   // False for an inherited run, whose history is unknown.
   let isUnbroken = false;
-
-  function killReason(): Reason {
-    const isReached = (readCount(cgroup, "memory.events", "oom") ?? 0) > 0;
-    return (isReached ? outOfMemory : machineOutOfMemory)(memoryBytes ?? 0);
-  }
 
   function isLimited(): boolean {
     const [name = "cgroup.type"] = settings[0] ?? [];
@@ -75,13 +71,18 @@ export function createV2Guard(
   };
 }
 
+export function v2KillReason(cgroup: string | undefined, limit: number): Reason {
+  const isReached = (readCount(cgroup, "memory.events", "oom") ?? 0) > 0;
+  return isReached ? outOfMemory(limit) : machineOutOfMemory(limit);
+}
+
 type Setting = readonly [name: string, value: number | string];
 
 function settingsOf({ memoryBytes, milliCpus, pids, oomPolicy }: RunLimits): readonly Setting[] {
   const settings: Setting[] = [];
   if (memoryBytes !== undefined) {
     settings.push(["memory.max", memoryBytes], ["memory.swap.max", 0]);
-    settings.push(["memory.oom.group", oomPolicy === "continue" ? 0 : 1]);
+    settings.push(["memory.oom.group", oomPolicy === undefined ? 1 : 0]);
   }
   if (milliCpus !== undefined) {
     const { quotaUs, periodUs } = cpuQuota(milliCpus);

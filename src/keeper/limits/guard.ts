@@ -9,6 +9,9 @@ export interface Confinement {
   readonly cgroups: CgroupPaths;
 }
 
+/** Gives the runner of a pack its `Confinement`, as JSON. */
+export const confinementVariable = "BLANKET_PACK_CONFINEMENT";
+
 /** Holds one run to its limits. Only `create` throws. */
 export interface Guard {
   /** Prepares for the command, and returns the files to which it must write 0 before it runs. */

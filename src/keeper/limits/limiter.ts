@@ -1,3 +1,4 @@
+import { chmodSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import type { CgroupPaths } from "../../contract/keeper/own-cgroups.ts";
@@ -49,7 +50,11 @@ export function createLimiter({ members, report }: LimiterDeps): Limiter {
   function attach(run: Run): void {
     if (run.confinement === undefined) return;
     const onKills: OnKills = (kills) => takeKills(run, kills);
-    run.guards = guardsOf(run.confinement, () => members(run), onKills);
+    // The runner of a pack polls its items itself.
+    run.guards =
+      run.confinement.limits.oomPolicy === "item"
+        ? guardsOf(withRunner(run.confinement), () => [], onKills)
+        : guardsOf(run.confinement, () => members(run), onKills);
   }
 
   return {
@@ -69,7 +74,11 @@ export function createLimiter({ members, report }: LimiterDeps): Limiter {
       if (confinement === undefined || means === undefined) return [];
       attach(run);
       try {
-        return run.guards.flatMap((guard) => guard.create());
+        const entries = run.guards.flatMap((guard) => guard.create());
+        // The runner reads the counters, and may run as the task user.
+        if (confinement.limits.oomPolicy === "item")
+          for (const entry of entries) chmodSync(dirname(entry), 0o755);
+        return entries;
       } catch (error) {
         for (const guard of run.guards) guard.remove();
         means = pollingOnly(`cannot set up a cgroup for a task (${errorCode(error)})`);
@@ -82,6 +91,19 @@ export function createLimiter({ members, report }: LimiterDeps): Limiter {
     },
     inherit: attach,
   };
+}
+
+/** The room for the runner in the cgroups of a pack. */
+const runnerBytes = 64_000_000;
+const runnerThreads = 8;
+
+function withRunner({ limits, cgroups }: Confinement): Confinement {
+  const { memoryBytes, pids } = limits;
+  const raised = {
+    ...(memoryBytes !== undefined && { memoryBytes: memoryBytes + runnerBytes }),
+    ...(pids !== undefined && { pids: pids + runnerThreads }),
+  };
+  return { limits: { ...limits, ...raised }, cgroups };
 }
 
 /**

@@ -15,6 +15,8 @@ import type { OnKills, OomKills, Victim } from "./guard.ts";
 export function takeKills(run: Run, { reason, count, victims }: OomKills): Reason | undefined {
   if (victims.some(({ pid }) => pid === run.pid)) return reason;
   run.oomKills = { reason, count: count + (run.oomKills?.count ?? 0) };
+  // A notice would shift the items' ranges in the log of a pack.
+  if (run.confinement?.limits.oomPolicy === "item") return undefined;
   const names = victims.map(({ name, pid }) => `${name} (pid ${pid})`);
   const unknown = count - victims.length;
   if (unknown > 0) names.push(unknown === 1 ? "a process" : `${unknown} processes`);
@@ -42,7 +44,7 @@ export function watchKernelKills(
   let seen = 0;
   const named = new Set<number>();
   return (total) => {
-    if (oomPolicy !== "continue") return total > 0 ? reasonOf() : undefined;
+    if (oomPolicy === undefined) return total > 0 ? reasonOf() : undefined;
     const count = total - seen;
     seen = total;
     if (count <= 0) return undefined;

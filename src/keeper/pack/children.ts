@@ -1,5 +1,6 @@
 import { closeSync } from "node:fs";
 
+import { explain, type LaunchFailure } from "../launch.ts";
 import {
   errorName,
   fileActions,
@@ -23,9 +24,9 @@ export interface Child {
  * Starts one command at a time, and waits for it in the kernel. The keeper's spawner, with its
  * signals and timers, would cost as much as a short command does.
  */
-interface Children {
-  /** The command's `environment` is added to the shared one. @throws if it cannot start */
-  start(command: Command): Child;
+export interface Children {
+  /** The command's `environment` is added to the shared one. */
+  start(command: Command): Child | LaunchFailure;
   /** Blocks until the child ends or writes, a signal arrives, or `ms` have passed. */
   wait(child: Child, ms: number): void;
 }
@@ -80,7 +81,10 @@ export function createChildren(
         [...argv, null],
         variables,
       );
-      if (failure !== 0) throw new Error(`cannot start ${argv[0]}: ${errorName(failure)}`);
+      if (failure !== 0) {
+        const command = { argv, environment: { ...shared, ...environment }, directory };
+        return explain(command, errorName(failure));
+      }
       const pid = number.readInt32LE();
       if (pidFile >= 0) closeSync(pidFile);
       pidFile = syscall(pidfdOpen, pid, 0);

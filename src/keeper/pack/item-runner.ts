@@ -1,26 +1,25 @@
-import { readSync, writeSync } from "node:fs";
 import { setImmediate, setTimeout } from "node:timers/promises";
 
-import { formatDuration } from "../../core/duration.ts";
+import type { RunEnd } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
-import { createMasker } from "../../core/log/masker.ts";
 import type { ItemDetails, Manifest } from "../../core/pack/report.ts";
-import { createPipeCalls, type PipeCalls } from "../output/pipe-calls.ts";
-import type { Koffi } from "../process/posix-spawner.ts";
-import { listProcesses, signal, withDescendants } from "../process/processes.ts";
+import { outcomeOf } from "../../core/retry.ts";
+import type { Reason } from "../../core/task/causes.ts";
+import { listProcesses, nameOf, signal, withDescendants } from "../process/processes.ts";
 import type { Command } from "../process/spawner.ts";
-import { type Child, createChildren } from "./children.ts";
+import { leftoverText } from "../run.ts";
+import type { Child, Children } from "./children.ts";
+import { type ItemLimits, itemProcesses } from "./item-limits.ts";
+import type { ItemLogs } from "./item-logs.ts";
 
 export interface ItemEnd extends ItemDetails {
   readonly kind: "success" | "error" | "timedout" | "stopped";
 }
 
-/** Runs one command at a time, and copies its output to this process's own. */
+/** Runs one command at a time. */
 interface ItemRunner {
   /** Resolves once all of the command's processes are gone. */
   run(command: Command): Promise<ItemEnd>;
-  /** Writes what the masks held back, and returns the bytes written since the last call. */
-  endLogs(): readonly [stdout: number, stderr: number];
   /** Ends early if the pack is stopped. */
   sleepUntil(dueMs: number): Promise<void>;
   isStopping(): boolean;
@@ -29,75 +28,128 @@ interface ItemRunner {
 /** The keeper sends TERM to all processes of a pack, but its scan may miss one that is this new. */
 const unseenMs = 250;
 const waitMsMax = 100;
+/** Limits are checked this often at first, because most items are short. */
+const checkMsMin = 10;
+
+interface ItemRunnerDeps {
+  readonly children: Children;
+  readonly logs: ItemLogs;
+  readonly guard: ItemLimits;
+}
+
+interface Running {
+  readonly child: Child;
+  /** Both are on the clock of `performance.now`. */
+  readonly startMs: number;
+  checkAtMs: number;
+  breach?: Reason | undefined;
+}
 
 export function createItemRunner(
-  koffi: Koffi,
-  manifest: Manifest,
-  shared: Command["environment"],
-  secrets: readonly string[],
+  deps: ItemRunnerDeps,
+  { timeoutMs, killGraceMs }: Manifest,
 ): ItemRunner {
-  const calls = createPipeCalls(koffi);
-  const [out, err] = [createLog(calls, 1, secrets), createLog(calls, 2, secrets)];
-  const children = createChildren(koffi, shared, [out.ends, err.ends]);
+  const { children, guard } = deps;
   let hasTerm = false;
   const isStopping = (): boolean => hasTerm;
   process.on("SIGTERM", () => (hasTerm = true));
 
-  /** Returns false if `ms` pass first. */
-  async function until(child: Child, isMet: () => unknown, ms: number): Promise<boolean> {
-    const endMs = performance.now() + ms;
-    for (let leftMs = ms; !isMet(); leftMs = endMs - performance.now()) {
-      children.wait(child, Math.ceil(Math.max(0, Math.min(leftMs, waitMsMax))));
-      out.copy();
-      err.copy();
-      // Lets the handler of TERM run.
-      await setImmediate();
-      if (leftMs <= 0) return Boolean(isMet());
-    }
-    return true;
-  }
-
-  /** Returns whether anything had to be killed. */
-  async function finish(child: Child, graceMs: number): Promise<boolean> {
-    if (await until(child, () => child.isGone, graceMs)) return false;
-    do {
-      if (!child.exit) signal(-child.pid, "SIGKILL");
-      // The runner is a subreaper, so all leftovers become its children.
-      const own = listProcesses().processes.filter(({ parent }) => parent === process.pid);
-      const answers = new Set(own.map(({ pid }) => signal(pid, "SIGKILL")));
-      if (child.exit && answers.has("denied") && answers.size === 1) break;
-    } while (!(await until(child, () => child.isGone, waitMsMax)));
-    return true;
-  }
-
   async function run(command: Command): Promise<ItemEnd> {
-    const { timeoutMs, killGraceMs } = manifest;
-    const [child, startMs] = [children.start(command), performance.now()];
-    if (!(await until(child, () => child.exit ?? isStopping(), timeoutMs || Infinity))) {
+    const child = guard.asVictim(() => children.start(command));
+    if ("reason" in child) return { ...child, kind: "error", cause: "start-failed" };
+    const startMs = performance.now();
+    const item: Running = { child, startMs, checkAtMs: startMs + checkMsMin };
+    const isOver = () => child.exit ?? item.breach ?? isStopping();
+    if (!(await until(deps, item, isOver, timeoutMs || Infinity))) {
       terminate(child.pid);
-      await finish(child, killGraceMs);
-      const reason = `timed out after ${formatDuration(timeoutMs)}`;
-      return { kind: "timedout", ...child.exit, reason };
+      await finish(deps, item, killGraceMs);
+      return endOf(guard, item, "timedout");
     }
     if (isStopping()) {
       if (!child.exit && performance.now() - startMs < unseenMs) signal(-child.pid, "SIGTERM");
-      await finish(child, killGraceMs);
-      return { kind: "stopped", ...child.exit };
+      await finish(deps, item, killGraceMs);
+      return endOf(guard, item, "stopped");
     }
-    const end: ItemEnd = { kind: child.exit?.exitCode === 0 ? "success" : "error", ...child.exit };
-    const hasKilled = !child.isGone && (await finish(child, limits.leftoverGraceMs));
-    return hasKilled ? { ...end, reason: "killed the processes that it left behind" } : end;
+    const killed = child.isGone ? [] : await finish(deps, item, limits.leftoverGraceMs);
+    return endOf(guard, item, "exited", item.breach ? [] : killed);
   }
 
   return {
     run,
-    endLogs: () => [out.end(), err.end()],
     async sleepUntil(dueMs) {
       while (!isStopping() && performance.now() < dueMs)
         await setTimeout(Math.min(waitMsMax, Math.max(1, dueMs - performance.now())));
     },
     isStopping,
   };
+}
+
+/** Returns false if `ms` pass first. */
+async function until(
+  { children, logs, guard }: ItemRunnerDeps,
+  item: Running,
+  isMet: () => unknown,
+  ms: number,
+): Promise<boolean> {
+  const endMs = performance.now() + ms;
+  while (!isMet()) {
+    const beforeMs = performance.now();
+    children.wait(item.child, Math.ceil(Math.max(0, Math.min(endMs, item.checkAtMs) - beforeMs)));
+    logs.copy();
+    const nowMs = performance.now();
+    if (nowMs >= item.checkAtMs && !item.child.isGone) {
+      item.breach ??= guard.check();
+      item.checkAtMs = nowMs + Math.min(waitMsMax, checkMsMin + (nowMs - item.startMs) / 10);
+    }
+    // Lets the handler of TERM run.
+    await setImmediate();
+    if (beforeMs >= endMs) return Boolean(isMet());
+  }
+  return true;
+}
+
+/** Returns the names of the processes that had to be killed. A breach ends the grace. */
+async function finish(
+  deps: ItemRunnerDeps,
+  item: Running,
+  graceMs: number,
+): Promise<readonly string[]> {
+  const { child } = item;
+  await until(deps, item, () => child.isGone ?? item.breach, graceMs);
+  const names = itemProcesses().flatMap(({ pid }) => nameOf(pid) ?? []);
+  while (!child.isGone) {
+    if (!child.exit) signal(-child.pid, "SIGKILL");
+    const answers = new Set(itemProcesses().map(({ pid }) => signal(pid, "SIGKILL")));
+    if (child.exit && answers.has("denied") && answers.size === 1) break;
+    await until(deps, item, () => child.isGone, waitMsMax);
+  }
+  return names;
+}
+
+/** Follows the keeper's `endOf`. Call it once for each item, when its processes are gone. */
+function endOf(
+  guard: ItemLimits,
+  item: Running,
+  cause: "exited" | "timedout" | "stopped",
+  leftovers: readonly string[] = [],
+): ItemEnd {
+  const kill = guard.takeKill() ?? item.breach;
+  const refusal = guard.takeRefusedFork();
+  const exit = kill && cause === "exited" ? { signal: "SIGKILL" } : item.child.exit;
+  const isSuccess = cause === "exited" && exit?.exitCode === 0;
+  if (isSuccess && leftovers.length === 0) return { kind: "success", exitCode: 0 };
+  const breaches = (isSuccess ? [] : [kill, refusal]).filter((one) => one !== undefined);
+  const reasons = breaches.map(({ text }) => text);
+  if (leftovers.length > 0) reasons.push(leftoverText(leftovers));
+  const end: RunEnd = {
+    cause,
+    at: 0,
+    ...exit,
+    ...(breaches[0] && { breach: breaches[0].cause }),
+    ...(reasons.length > 0 && { reason: reasons.join(" ") }),
+  };
+  const { at: _at, ...outcome } = outcomeOf(end);
+  return outcome as ItemEnd;
 }
 
 /** Signals the item's group, and its processes that have left it, as `timeout` and `setsid` do. */
@@ -108,35 +160,4 @@ function terminate(group: number): void {
   const outside = found.filter((one) => one.group !== group).map(({ pid }) => pid);
   for (const target of [-group, ...outside])
     for (const name of ["SIGTERM", "SIGCONT"] as const) signal(target, name);
-}
-
-/** Secrets are masked here and not by the keeper, which would shift the bytes that were counted. */
-function createLog(calls: PipeCalls, target: number, secrets: readonly string[]) {
-  const ends = calls.pipe();
-  const [pipe] = ends;
-  const buffer = Buffer.allocUnsafe(64 * 1024);
-  let masker: ReturnType<typeof createMasker> | undefined;
-  let written = 0;
-  function copy(): void {
-    for (let left = calls.unreadBytes(pipe); left > 0;) {
-      const chunk = buffer.subarray(0, readSync(pipe, buffer));
-      left -= chunk.length;
-      if (secrets.length > 0) masker ??= createMasker(secrets);
-      written += writeAll(target, masker?.push(chunk) ?? chunk);
-    }
-  }
-  return {
-    ends,
-    copy,
-    end(): number {
-      const bytes = written + (masker ? writeAll(target, masker.end()) : 0);
-      [masker, written] = [undefined, 0];
-      return bytes;
-    },
-  };
-}
-
-export function writeAll(file: number, bytes: Uint8Array): number {
-  for (let done = 0; done < bytes.length;) done += writeSync(file, bytes, done);
-  return bytes.length;
 }

@@ -2,8 +2,9 @@
 // @see docs/protocol.md#packs
 
 import { openSync, readFileSync, unlinkSync } from "node:fs";
+import { createRequire } from "node:module";
 
-import { formsToMask } from "../../core/log/masker.ts";
+import { formsToMask, maskText } from "../../core/log/masker.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import { itemCodes } from "../../core/pack/pack.ts";
 import {
@@ -15,8 +16,14 @@ import {
   shieldPrefix,
 } from "../../core/pack/report.ts";
 import { nextAttempt } from "../../core/retry.ts";
+import { type Confinement, confinementVariable } from "../limits/guard.ts";
+import { createPipeCalls } from "../output/pipe-calls.ts";
+import type { Koffi } from "../process/posix-spawner.ts";
+import { createChildren } from "./children.ts";
 import { createDirectories } from "./directories.ts";
-import { createItemRunner, type ItemEnd, writeAll } from "./item-runner.ts";
+import { createItemLimits } from "./item-limits.ts";
+import { createItemLogs, writeAll } from "./item-logs.ts";
+import { createItemRunner, type ItemEnd } from "./item-runner.ts";
 
 interface Turn {
   readonly item: ManifestItem;
@@ -35,10 +42,20 @@ const codes = {
 const [manifestName = ""] = process.argv.slice(2);
 const manifest = JSON.parse(readFileSync(manifestName, "utf8")) as Manifest;
 unlinkSync(manifestName);
-const shared = packEnvironment();
+const { [confinementVariable]: terms, ...shared } = packEnvironment();
+const confinement: Confinement = terms ? JSON.parse(terms) : { limits: {}, cgroups: {} };
 const secrets = manifest.masked.flatMap((name) => shared[name] || []).flatMap(formsToMask);
 const directories = createDirectories(process.cwd(), manifest, secrets);
-const runner = createItemRunner(await import("koffi"), manifest, shared, secrets);
+// Node.js loads CommonJS faster than an ES module.
+const koffi: Koffi = createRequire(import.meta.url)("koffi");
+const bytesMax = manifest.logBytesMax ?? Number.MAX_SAFE_INTEGER;
+const logs = createItemLogs(createPipeCalls(koffi), {
+  secrets,
+  bytesMax,
+  directory: process.cwd(),
+});
+const children = createChildren(koffi, shared, logs.pipes);
+const runner = createItemRunner({ children, logs, guard: createItemLimits(confinement) }, manifest);
 const report = openSync(reportName, "ax");
 note(
   manifest.items.map(({ index, text, row }) => {
@@ -94,17 +111,22 @@ async function runNoted(turn: Turn): Promise<ItemEnd> {
   const startMs = performance.now();
   note(turn.item.offset);
   const end = await runItem(turn).catch((error: Error): ItemEnd => {
-    return { kind: "error", reason: error.message };
+    return { kind: "error", reason: error.message, cause: "start-failed" };
   });
   const { kind, ...details } = end;
   const durationUs = Math.ceil(1_000 * (performance.now() - startMs));
-  const line = [codes[kind], durationUs, ...runner.endLogs()] as const;
-  note(kind === "success" && !end.result && !end.reason ? line : [...line, details]);
+  const { stdout, stderr, cuts } = logs.endItem();
+  const line = [codes[kind], durationUs, stdout, stderr] as const;
+  // It may quote the program, its PATH or the names of its processes.
+  const reason = end.reason && maskText(end.reason, secrets);
+  if (kind === "success" && !end.result && !reason && !cuts) note(line);
+  else note([...line, { ...details, ...(reason && { reason }), ...(cuts && { cuts }) }]);
   return end;
 }
 
 async function runItem({ item, attempt }: Turn): Promise<ItemEnd> {
-  if (item.problem !== undefined) return { kind: "error", reason: item.problem };
+  if (item.problem !== undefined)
+    return { kind: "error", reason: item.problem, cause: "start-failed" };
   const directory = directories.open(item.index, attempt);
   const environment = {
     ...item.variables,
@@ -115,5 +137,6 @@ async function runItem({ item, attempt }: Turn): Promise<ItemEnd> {
     BLANKET_APP_TASK_RESULTS_DIRECTORY: directory,
   };
   const end = await runner.run({ argv: item.argv ?? manifest.argv, environment, directory });
-  return directories.collect(directory, end);
+  const collected = await directories.collect(directory, end);
+  return collected.kind === end.kind ? collected : { ...collected, cause: "outputs-failed" };
 }

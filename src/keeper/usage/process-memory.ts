@@ -20,6 +20,10 @@ export function residentBytes(processes: readonly Pick<ProcessStat, "pid">[]): R
   return { sum, highest };
 }
 
+export function ownAnonymousBytes(): number {
+  return bytesOf(readProc("/proc/self/status") ?? "", "RssAnon") ?? 0;
+}
+
 /** Resident memory, with each shared page divided among its users. Walks the page tables. */
 export function proportionalBytes(processes: readonly ProcessStat[]): number {
   return sumOf(processes, (rollup) => bytesOf(rollup, "Pss"));

@@ -67,7 +67,13 @@ async function prepare(
   const { outputs = [], optionalOutputs = [], retry } = source.step.spec;
   const { failuresMax = items.length } = pack;
   const rules = { timeoutMs, killGraceMs, retry, failuresMax, outputs, optionalOutputs };
-  const manifest: Manifest = { argv, items, masked, ...rules };
+  const manifest: Manifest = {
+    argv,
+    items,
+    masked,
+    ...rules,
+    logBytesMax: deps.options.logBytesMax,
+  };
   // No upload can have this name.
   const name = `blanket.manifest.${hexOf(deps.ports.random.bytes(8))}`;
   const made = await fillDirectory(deps, task, {
@@ -108,7 +114,7 @@ function planItem(
   };
 }
 
-/** The runner applies the timeout and the masks to each item. */
+/** The runner applies the timeout, the limits and the masks to each item. */
 function runnerRequest(
   { options }: Deps,
   { masked: _masked, ...request }: RunRequest,
@@ -126,5 +132,6 @@ function runnerRequest(
     argv: [...argv, manifest],
     environment: { ...Object.fromEntries(variables), ...environment },
     timeoutMs: 0,
+    ...(request.limits && { limits: { ...request.limits, oomPolicy: "item" } }),
   };
 }

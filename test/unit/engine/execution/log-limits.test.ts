@@ -60,3 +60,12 @@ it.each([
   await pass();
   expect(await world.files.logHole(id, "stdout")).toBeDefined();
 });
+
+it("the log of a pack is left to its runner", async () => {
+  await world.submit({ array: { items: { kind: "range", ranges: [[1, 4, 1]] }, pack: 4 } });
+  await world.clock.run(lookMs);
+  const { id } = world.runner.launched[0] ?? expect.unreachable();
+  world.files.write(id, "blanket.stdout.log", "x".repeat(3 * bytesMax));
+  await world.clock.run(lookMs);
+  expect(await world.files.logHole(id, "stdout")).toBeUndefined();
+});
