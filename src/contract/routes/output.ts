@@ -344,6 +344,7 @@ const PackItem = Type.Object({
   signal,
   result,
   attempt: Task.properties.attempt,
+  startedAt: Type.Optional(Type.String({ description: "An estimate, only while it runs." })),
   durationMs: Type.Union([Type.Number(), Type.Null()], { description: "Of its last attempt." }),
   hasInputs: Type.Boolean({
     description: "Its pack has uploads or inputs, which only the item's own tarball includes.",

@@ -23,6 +23,8 @@ export interface PackItem extends Ending, Pick<TaskView, "state" | "result" | "a
   readonly row?: Environment;
   /** The pack that runs it, which is an earlier one if a retry has kept the item. */
   readonly task: string;
+  /** Only while it runs: an estimate from the durations of the items before it. */
+  readonly startedAt?: string;
   readonly durationMs: number | null;
   /** That pack has uploads or inputs, which its own tarball does not repeat for each item. */
   readonly hasInputs: boolean;
@@ -70,10 +72,10 @@ function endingOf(pack: TaskView, own: ItemRun | undefined, state: TaskState): E
   return { ...exit, reason, cause: reason === null ? null : causeOf({ ...own, state }) };
 }
 
-/** An item as if it were a task. Only its duration is recorded, so it starts with its pack. */
+/** An item as if it were a task. Once it has ended, it has the start time of its pack. */
 export function itemView({ pack: _pack, ...task }: TaskView, item: PackItem): TaskView {
   const { index, state, reason, cause, exitCode, signal, result, attempt } = item;
-  const startedAt = attempt === 0 ? null : task.startedAt;
+  const startedAt = attempt === 0 ? null : (item.startedAt ?? task.startedAt);
   const finishedAt =
     startedAt === null || item.durationMs === null
       ? task.finishedAt
@@ -91,7 +93,7 @@ export function itemView({ pack: _pack, ...task }: TaskView, item: PackItem): Ta
     result,
     attempts: last ? [{ ...last, ...end }] : [],
     startedAt,
-    startedTs: startedAt === null ? 0 : task.startedTs,
+    startedTs: startedAt === null ? 0 : Math.floor(Date.parse(startedAt) / 1_000),
     finishedTs: finishedAt === null ? 0 : Math.floor(Date.parse(finishedAt) / 1_000),
     ...(!isFinal(state) && { finishedAt: null, finishedTs: 0 }),
   };

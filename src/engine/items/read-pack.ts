@@ -8,6 +8,7 @@ import { itemState, type PackItem, packItem } from "../../core/pack/item-view.ts
 import { decodeCodes, itemCodes } from "../../core/pack/pack.ts";
 import { type ItemRun, parseReport, type Report, reportName } from "../../core/pack/report.ts";
 import { nextAttempt } from "../../core/retry.ts";
+import { rfc3339 } from "../../core/rfc3339.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { maskDerived } from "../../core/task-type/mask.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
@@ -179,8 +180,14 @@ export function itemAt(pack: ReadPack, offset: number): PackItem {
   return {
     ...item,
     reason: item.reason && shown.text(item.reason),
+    ...(item.state === "RUNNING" && { startedAt: latestStart(pack) }),
     ...(errorAt(pack, offset) && { attempt: 1, result: pack.results?.[index] ?? null }),
   };
+}
+
+function latestStart({ view, report }: ReadPack): string {
+  const ranUs = [...report.values()].reduce((sum, { run }) => sum + (run?.durationUs ?? 0), 0);
+  return rfc3339(Date.parse(view.startedAt ?? view.createdAt) + Math.floor(ranUs / 1_000));
 }
 
 /** An item that the runner will retry has not ended. */
