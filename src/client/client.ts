@@ -1,6 +1,7 @@
 import type { EventView } from "../core/events/event.ts";
 import type { MembersQuery, MembersView, StepView } from "../core/group/view.ts";
 import type { LogOrder } from "../core/log/order.ts";
+import type { PackItem } from "../core/pack/item-view.ts";
 import type { Why } from "../core/placement/explanation.ts";
 import type { TaskTypeView } from "../core/task-type/type-view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
@@ -27,6 +28,7 @@ import { createLongPoll, pollTask, type WaitOptions, type WaitSource } from "./f
 import type { Http } from "./http.ts";
 import {
   followLog,
+  listItems,
   logLines,
   logOrder,
   watchingTailOnly,
@@ -123,6 +125,8 @@ export interface Client
   steps(id: string): Promise<readonly StepView[]>;
   /** The states of an array's members, including those that have not been launched. */
   members(id: string, query?: MembersQuery): Promise<MembersView>;
+  /** The items of a pack. With `logs`, those that have ended include their log if it is small. */
+  items(id: string, options?: { readonly logs?: boolean }): Promise<readonly PackItem[]>;
   /** Resolves after the task is removed and its processes have exited. */
   removeTask(id: string, isForced?: boolean): Promise<{ readonly id: string }>;
   /**
@@ -302,6 +306,7 @@ function groupRequests(http: Http) {
   return {
     steps: async (id) => (await api("GET /task/:id/steps", { id })).map(withStepFields),
     members: (id, query) => api("GET /task/:id/members", { ...query, id }),
+    items: (id, options) => listItems(http, id, options?.logs),
     teardownTask: (id) =>
       api("PUT /task/:id/cancel", { id, teardown: true }, undefined, noTimeout).catch(
         ifTooOld("a teardown"),

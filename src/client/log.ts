@@ -1,6 +1,7 @@
 import type { LogChoice } from "../contract/rest/log-position.ts";
 import { BlanketError, undefinedIf } from "../core/errors.ts";
 import type { LogOrder } from "../core/log/order.ts";
+import type { LogPiece, PackItem } from "../core/pack/item-view.ts";
 import type { LogStream } from "../core/task/results.ts";
 import { isFinal, type TaskState } from "../core/task/state.ts";
 import { apiOf } from "./api/call.ts";
@@ -31,6 +32,8 @@ export interface LogOptions {
   /** Start at this many lines before the end. */
   readonly tail?: number | undefined;
   readonly attempt?: number | undefined;
+  /** Only the item of a pack that has this index. */
+  readonly item?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called if only the end of the log is available, because no reachable node has all of it. */
   readonly onTailOnly?: (() => void) | undefined;
@@ -188,9 +191,21 @@ export async function logOrder(http: Http, id: string, attempt?: number): Promis
   return (await order.catch(undefinedIf("ROUTE_UNKNOWN"))) ?? [];
 }
 
+/** @throws ROUTE_UNKNOWN if the node has version 0.3.0 or earlier */
+export async function listItems(http: Http, id: string, logs?: boolean): Promise<PackItem[]> {
+  const items = await apiOf(http)("GET /task/:id/items", { id, logs });
+  return items.map(({ log, ...item }) => {
+    const pieces = log?.map((piece): LogPiece => {
+      if (piece.kind === "cut") return piece;
+      return { kind: "bytes", stream: piece.stream, bytes: Buffer.from(piece.data, "base64") };
+    });
+    return Object.assign(item, pieces && { log: pieces });
+  });
+}
+
 function logEndpoint(route: "log" | "log/bytes", id: string, options: LogOptions, follow: boolean) {
-  const { stream, attempt, tail } = options;
-  return endpoint(`GET /task/:id/${route}`, { id, stream, follow, attempt, tail });
+  const { stream, attempt, tail, item } = options;
+  return endpoint(`GET /task/:id/${route}`, { id, stream, follow, attempt, tail, item });
 }
 
 function logItem({ name, data }: ServerEvent, choice: LogChoice): LogItem {

@@ -16,7 +16,7 @@ import { renderWhy, ifPaused } from "../present/why.ts";
 import { fit } from "../present/width.ts";
 import { resolveRun } from "../schedule/find.ts";
 import { approvalNotices } from "./approvals.ts";
-import { failureLines, memberLabel, retryAdvice } from "./failures.ts";
+import { failureLines, itemViews, memberLabel, retryAdvice } from "./failures.ts";
 import { tryLines } from "./gang.ts";
 import { renderMermaid, renderStepTree, stepNodes } from "./steps.ts";
 
@@ -156,7 +156,8 @@ async function explainMembers(
     const text = member.group
       ? await explainWait(client, why, screen, outer)
       : renderWhy(why, screen, outer);
-    return `${member.step === null ? "Member" : "Step"} ${memberLabel(member)}: ${text}`;
+    const item = (await itemViews(client, member))?.find((one) => one.state === state);
+    return `${member.step === null ? "Member" : "Step"} ${memberLabel(item ?? member)}: ${text}`;
   }
   // A group's reason is its counts, then the cause if there is one.
   const cause = /; (.+)$/.exec(task.reason ?? "")?.[1];

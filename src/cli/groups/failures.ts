@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { placeOf, type MemberSource } from "../../client/follow/members.ts";
+import { listedItems } from "../../client/follow/pack-items.ts";
 import { type Failure, type FailureSource, firstFailures } from "../../core/group/failures.ts";
 import { itemLabel } from "../../core/group/item-label.ts";
 import { itemCodes } from "../../core/pack/pack.ts";
@@ -31,24 +32,31 @@ function placeLabel({ path, item }: Pick<Failure, "path" | "item">): string {
   return harmless(path.join("/") + (item === null ? "" : ` (${fit(item, itemColumnsMax)})`));
 }
 
+/** Undefined if the task is not a pack, or if the node cannot list its items. */
+export async function itemViews(client: MemberSource, task: TaskView) {
+  const items = task.pack && (await listedItems(client, { task, path: [] }));
+  return items?.map((item) => item.task);
+}
+
 /** One line for each of a group's first failures, then one that counts the rest. */
 export async function failureLines(
   client: MemberSource,
   group: TaskView,
-  linesAfter?: (member: TaskView) => Promise<readonly string[]>,
+  linesAfter?: (member: TaskView, isItem: boolean) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
   const source: FailureSource = {
     steps: (id) => client.steps(id),
     members: (query) => client.tasks({ ...query, retried: false }),
+    items: (pack) => itemViews(client, pack),
   };
   const { first, more } = await firstFailures(source, group, true);
   const described = first.map(async (failure) => {
-    const { task, reason, isAllowed } = failure;
+    const { task, reason, isAllowed, isItem = false } = failure;
     const end = task
       ? taskSentence(task, Date.now())
       : harmless(reason ?? "failed before it started");
     const line = `${placeLabel(failure)}: ${end}${isAllowed ? " (allowed to fail)" : ""}`;
-    return [line].concat((task && (await linesAfter?.(task))) ?? []);
+    return [line].concat((task && (await linesAfter?.(task, isItem))) ?? []);
   });
   const lines = (await Promise.all(described)).flat();
   if (more > 0)
@@ -63,18 +71,15 @@ export function retryAdvice({ id, state, group }: TaskView): string | undefined 
   if (!group || !isFinal(state) || state === "SUCCESS") return undefined;
   if (group.failed + group.cancelled === 0 && state !== "TIMEDOUT") return undefined;
   if (group.gang) return `To rerun the whole gang: blanket retry ${shortId(id)}`;
-  const what =
-    group.kind === "array"
-      ? `rerun the ${group.pack ? "items" : "members"}`
-      : "resume at the steps";
+  const what = group.kind === "array" ? "rerun the members" : "resume at the steps";
   return `To ${what} that did not succeed: blanket retry ${shortId(id)}`;
 }
 
 /** Follows the error line of a group that did not succeed. Does nothing for another task. */
 export async function sayFailures(client: Client, task: TaskView): Promise<void> {
   // The group's failure has been reported, and decides the exit code.
-  const lines = await failureLines(client, task, (member) =>
-    lastError(client, member).catch(() => []),
+  const lines = await failureLines(client, task, (member, isItem) =>
+    lastError(client, member, isItem).catch(() => []),
   ).catch(() => []);
   for (const line of lines) say(`  ${line}`);
   const advice = retryAdvice(task);
@@ -85,13 +90,19 @@ export async function sayFailures(client: Client, task: TaskView): Promise<void>
 async function lastError(
   client: Client,
   { id, index, pack }: TaskView,
+  isItem: boolean,
 ): Promise<readonly string[]> {
   // The last line of a pack may be from an item that succeeded.
   if (index === null || pack?.items.includes(itemCodes.succeeded)) return [];
   const signal = AbortSignal.timeout(errorWaitMs);
   let last = "";
   // Some programs end their message with blank lines.
-  for await (const item of client.logLines(id, { stream: "stderr", tail: 5, signal })) {
+  for await (const item of client.logLines(id, {
+    stream: "stderr",
+    tail: 5,
+    signal,
+    ...(isItem && { item: index }),
+  })) {
     if (item.kind === "line") last = item.text.trim() || last;
   }
   return last === "" ? [] : [`  ${fit(harmless(last), errorColumnsMax)}`];

@@ -1,7 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { type Selection, visitMembers, readMember } from "../../client/follow/follow.ts";
-import { untilEnded, type Leaf, type Piece } from "../../client/follow/members.ts";
-import { bytesOf, inLines, selectOutput } from "../../client/follow/pack-items.ts";
+import { untilEnded, type Leaf } from "../../client/follow/members.ts";
+import { bytesOf, inLines, outputOf, selectOutput } from "../../client/follow/pack-items.ts";
 import type { LogOptions, LogItem } from "../../client/log.ts";
 import { isFinal, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -76,19 +76,13 @@ async function printMember(client: Client, leaf: Leaf, options: GroupLogOptions)
   const { task } = leaf;
   const follow = options.following !== undefined;
   let isLineOpen = false;
-  const items = leaf.output
-    ? itemOutput(leaf, options)
-    : client.readOutput(task.id, { ...logOptions(task, options), follow });
+  const items = outputOf(client, leaf, { ...logOptions(leaf, options), follow });
   for await (const item of leaf.isRank ? withPrefix(items, `[${task.index}] `) : items) {
     await printOutput(item, options.stream);
     if (item.kind === "bytes" && item.bytes.length > 0) isLineOpen = item.bytes.at(-1) !== newline;
   }
   // The next header starts a line, without a change to piped output.
   if (isLineOpen && process.stdout.isTTY) say("");
-}
-
-async function* itemOutput({ output }: Leaf, options: GroupLogOptions): AsyncGenerator<Piece> {
-  yield* selectOutput((await output?.()) ?? [], options);
 }
 
 async function* itemLines(leaf: Leaf, options: GroupLogOptions): AsyncGenerator<LogItem> {
@@ -109,10 +103,13 @@ function header({ task, path, columns }: Leaf): string {
 function printAsJson(client: Client, leaf: Leaf, options: GroupLogOptions): Promise<void> {
   const { id, step, index, item } = leaf.task;
   const read = options.following === undefined ? client.logLines : client.followLog;
-  const lines = leaf.output ? itemLines(leaf, options) : read(id, logOptions(leaf.task, options));
+  const lines = leaf.output ? itemLines(leaf, options) : read(id, logOptions(leaf, options));
   return printJsonLines(lines, { id, step, index, item });
 }
 
-function logOptions({ id }: TaskView, { stream, tail, following }: GroupLogOptions): LogOptions {
-  return { stream, tail, signal: following, onTailOnly: tailOnlyNotice(id) };
+function logOptions(
+  { task: { id }, item }: Leaf,
+  { stream, tail, following }: GroupLogOptions,
+): LogOptions {
+  return { stream, tail, item: item?.index, signal: following, onTailOnly: tailOnlyNotice(id) };
 }

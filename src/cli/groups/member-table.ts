@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { membersOf, type MemberSource } from "../../client/follow/members.ts";
 import { limits } from "../../core/limits.ts";
+import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
 import { escapedKeepingColour } from "../../present/escape.ts";
@@ -17,12 +18,16 @@ import { forScripts, type PsOptions } from "../ps/ps.ts";
 import { refuseOtherForms } from "../ps/watch-ps.ts";
 import type { Terminal } from "../watch/terminal-page.ts";
 import { watch, type View } from "../watch/watch.ts";
+import { itemViews } from "./failures.ts";
 
 interface MemberTable {
   readonly group: TaskView;
-  /** One more than the table shows, if it is cut. */
+  /** More than the table shows, if it is cut. */
   readonly members: readonly TaskView[];
 }
+
+/** A pack in one of these states can have items in other states. */
+const mixedStates: readonly TaskState[] = ["RUNNING", "ERROR", "STOPPED", "LOST"];
 
 /** An item gets at most this share of a terminal's width. */
 const itemShare = 1 / 3;
@@ -80,9 +85,17 @@ async function readMemberTable(
   options: PsOptions,
 ): Promise<MemberTable> {
   const group = await readGroup(source, id);
-  const { limit = limits.listDefault } = options.filter;
+  const { limit = limits.listDefault, states } = options.filter;
+  const mayHavePacks = group.group?.pack !== undefined || group.group?.kind === "workflow";
+  const wider = mayHavePacks && states && { states: [...new Set([...states, ...mixedStates])] };
   const members: TaskView[] = [];
-  for await (const page of memberPages(source, group, options, limit + 1)) members.push(...page);
+  for await (const member of membersOf(source, group, {
+    filter: { ...options.filter, ...wider },
+  })) {
+    const rows = (await itemViews(source, member)) ?? [member];
+    members.push(...rows.filter(({ state }) => !wider || states.includes(state)));
+    if (members.length > limit) break;
+  }
   return { group, members };
 }
 
@@ -122,7 +135,7 @@ function renderMemberTable(
 
 function renderMembers(members: readonly TaskView[], screen: ListScreen): string {
   const { now, columns, isWide = false } = screen;
-  const short = shortIds(members.map(({ id }) => id));
+  const short = shortIds([...new Set(members.map(({ id }) => id))]);
   const hasSteps = members.some(({ step }) => step !== null);
   const hasItems = members.some(({ index }) => index !== null);
   const itemColumns = Math.floor((columns ?? Infinity) * itemShare);

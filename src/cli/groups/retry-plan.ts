@@ -67,10 +67,7 @@ function share({ group, steps }: Retried): string {
     return `${countText(group.total - group.succeeded)} of ${sizeText(group)}${more}`;
   }
   if (group.kind === "array")
-    return memberShare(
-      first.members ?? { total: group.total, kept: 0 },
-      group.pack ? "item" : "member",
-    );
+    return memberShare(first.members ?? { total: group.total, kept: 0 }, "member");
   const current = steps.filter(({ action }) => action !== "drop");
   const { length } = current.filter(({ action }) => action === "run");
   return `${countText(length)} of ${counted(current.length, "step")}`;

@@ -49,8 +49,7 @@ function stateSentence(task: TaskView, now: number): string {
 }
 
 /** Such as `200 members` or `3 steps`. */
-export function sizeText({ kind, total, pack }: GroupView): string {
-  if (pack !== undefined) return counted(total, "item");
+export function sizeText({ kind, total }: GroupView): string {
   return counted(total, kind === "array" ? "member" : "step");
 }
 

@@ -65,6 +65,6 @@ function only(wanted: ReadonlySet<string>, { have, complete }: Copies): Copies {
   }
   return {
     have,
-    complete: (entries, id, folder) => complete(inWanted(entries, folder), id, folder),
+    complete: (entries, id, folder, item) => complete(inWanted(entries, folder), id, folder, item),
   };
 }

@@ -63,12 +63,13 @@ export function createLocalCopies(
   const unsaved = { files: 0, bytes: 0 };
 
   /** Returns nothing if the file need not be saved. */
-  async function fill(entry: Named, upload: string, id: string, path: string) {
+  async function fill(entry: Named, upload: string, id: string, path: string, item?: number) {
     const source = sent.get(entry.name);
     // The same content can also be an input at another path.
-    if (source === undefined || prefixOf(source) !== upload) return download(client, id, entry);
+    if (source === undefined || prefixOf(source) !== upload)
+      return download(client, id, entry, item);
     if (!inPlace.has(path)) {
-      if (!isUnchanged(source)) return download(client, id, entry);
+      if (!isUnchanged(source)) return download(client, id, entry, item);
       const copy = await copyIn(directory, path, source, entry);
       if (copy === undefined)
         return withContent(entry, source.seen.size, readUnchanged(source.path, source.seen));
@@ -88,14 +89,19 @@ export function createLocalCopies(
     arrivals.set(path, { kind, modifiedAt, ...access });
   }
 
-  async function* complete(entries: AsyncIterable<TarEntry>, id: string, folder = "") {
+  async function* complete(
+    entries: AsyncIterable<TarEntry>,
+    id: string,
+    folder = "",
+    item?: number,
+  ) {
     folders.add(folder);
     for await (const entry of entries) {
       const name = entry.kind === "omissions" ? undefined : innerPath(entry.name);
       const path = name === undefined ? undefined : posix.join(folder, name);
       if (path !== undefined && inPlace.has(path)) note(entry, path);
       const isEmpty = path !== undefined && "upload" in entry;
-      const whole = isEmpty ? await fill(entry, entry.upload, id, path) : entry;
+      const whole = isEmpty ? await fill(entry, entry.upload, id, path, item) : entry;
       if (whole !== undefined) yield whole;
     }
   }
@@ -112,8 +118,9 @@ async function download(
   client: Pick<Client, "resultFile">,
   id: string,
   entry: Named,
+  item: number | undefined,
 ): Promise<TarFile> {
-  const bytes = await client.resultFile(id, entry.name);
+  const bytes = await client.resultFile(id, entry.name, undefined, false, item);
   if (bytes !== undefined) return withContent(entry, bytes.sizeBytes, bytes);
   const message = `${shownName(entry.name)} is no longer a file; download the task again.`;
   throw new BlanketError("DOWNLOAD_FAILED", message);

@@ -21,7 +21,7 @@ type Found = { readonly task: TaskView } & (
 );
 
 /** A task, or an item of a pack. */
-type Searched = TaskView & { readonly output?: Leaf["output"] };
+type Searched = TaskView & { readonly leaf?: Leaf };
 
 /** With `attempt`, a pack is searched as a whole, which includes all attempts of its items. */
 type Selection = Filter & Pick<SearchOptions, "attempt"> & { readonly step?: string | undefined };
@@ -46,11 +46,12 @@ async function* partsOf(
   { states, nodes }: Filter,
 ): AsyncGenerator<Searched> {
   if (leaf.task.state === "SUCCESS" && states?.includes("SUCCESS") === false) return;
-  for (const { task, output } of leaf.task.pack ? await itemsOf(client, leaf) : [leaf]) {
+  for (const part of leaf.task.pack ? await itemsOf(client, leaf) : [leaf]) {
+    const { task, output } = part;
     if (nodes?.includes(task.node ?? "") === false) continue;
     // Its report is unavailable, so its items may be in any state, and a match in any of them.
     if (task.pack && output) yield { ...task, index: null };
-    else if (states?.includes(task.state) !== false) yield { ...task, output };
+    else if (states?.includes(task.state) !== false) yield { ...task, leaf: part };
   }
 }
 
@@ -114,17 +115,21 @@ function started<T>(source: AsyncGenerator<T>): AsyncIterable<T> {
   })();
 }
 
-/** A node searches a pack as a whole. Only a log with findings is downloaded and split by item. */
+/** A 0.3.0 node searches a pack as a whole. Only a log with findings is downloaded and split. */
 function createFinder(client: Client, text: string) {
   const packs = new Map<string, Promise<boolean>>();
   async function hasFindings(id: string, options: SearchOptions): Promise<boolean> {
     for await (const _ of client.searchLog(id, text, options)) return true;
     return false;
   }
-  return async function* ({ id, output }: Searched, options: SearchOptions) {
-    if (output === undefined) return yield* client.searchLog(id, text, options);
-    if (!packs.has(id)) packs.set(id, hasFindings(id, options));
-    if (!(await packs.get(id))) return;
+  return async function* ({ id, leaf }: Searched, options: SearchOptions) {
+    const { item, output } = leaf ?? {};
+    if (output === undefined || (item && options.attempt !== undefined))
+      return yield* client.searchLog(id, text, { ...options, item: item?.index });
+    if (item === undefined) {
+      if (!packs.has(id)) packs.set(id, hasFindings(id, options));
+      if (!(await packs.get(id))) return;
+    }
     const pieces = selectOutput(await output(), { stream: options.stream ?? "both" });
     for (const stream of logStreams)
       for await (const batch of searchLog(selectOutput(pieces, { stream }), stream, text))

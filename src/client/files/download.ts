@@ -13,8 +13,9 @@ import { countText } from "../../present/count.ts";
 import { escaped } from "../../present/escape.ts";
 import { invalidFlag, refuseFlags } from "../../present/invalid-flag.ts";
 import type { Observer } from "../api/observer.ts";
-import { isAboutMember, leavesOf, type Leaf } from "../follow/members.ts";
-import { itemsOf, type OutputSource } from "../follow/pack-items.ts";
+import { hasCode } from "../failures.ts";
+import { isAboutMember, leavesOf, type Leaf, type OutputSource } from "../follow/members.ts";
+import { itemsOf } from "../follow/pack-items.ts";
 import { eachAtOnce } from "../follow/requests.ts";
 import { recorded } from "./download-record.ts";
 import { fetchArchive } from "./fetch.ts";
@@ -51,7 +52,12 @@ export interface Copies {
   /** The uploads that need not be downloaded. */
   readonly have: readonly string[];
   /** Gives their content to the entries that lack it. The task is saved in `folder`. */
-  complete(entries: AsyncIterable<TarEntry>, id: string, folder?: string): AsyncIterable<TarEntry>;
+  complete(
+    entries: AsyncIterable<TarEntry>,
+    id: string,
+    folder?: string,
+    item?: number,
+  ): AsyncIterable<TarEntry>;
 }
 
 export interface Wanted extends DownloadOptions {
@@ -95,24 +101,24 @@ export async function saveTask(
     const why = `finds nothing, because ${task.id.slice(0, shortIdDigits)} declares no outputs; leave it out`;
     refuseFlags({ outputs }, ["outputs"], why);
   }
-  return saveOne(client, task, directory, wanted);
+  return saveOne(client, { task }, directory, wanted);
 }
 
 function saveOne(
   client: FileSource,
-  task: TaskView,
+  { task, item }: Pick<Leaf, "task" | "item">,
   place: string,
   { attempt, outputs, changed = false, copies, ...observer }: Wanted,
   folder?: string,
 ): Promise<Unpacked> {
-  const part = { changed, have: copies?.have ?? [] };
+  const part = { changed, have: copies?.have ?? [], item: item?.index };
   const ask = (isStored: boolean) =>
     fetchArchive(client, task.id, attempt, isStored ? { outputs: true } : part, observer);
   return saveDirectory(
-    () => orStoredOutputs(outputs, ask),
+    () => orStoredOutputs(outputs && !item, ask),
     place,
     outputs === true ? task.outputs : undefined,
-    (entries) => copies?.complete(entries, task.id, folder) ?? entries,
+    (entries) => copies?.complete(entries, task.id, folder, item?.index) ?? entries,
   );
 }
 
@@ -135,32 +141,33 @@ async function saveGroup(
   const placed = ({ task, path }: Leaf) => ({ task, path: path.slice(step === undefined ? 0 : 1) });
   const onMember = (id: string, member: Leaf) => table.addArrayOf(id, placed(member));
 
-  /** Each list has one member, or items that one pack ran. */
+  /** Each list has one member, one item with inputs, or the items of one pack. */
   async function* downloads(): AsyncGenerator<readonly Leaf[]> {
     for await (const found of leavesOf(client, group, { filter: { step }, onMember })) {
       const member = placed(found);
       const { task } = member;
-      const leaves = task.pack ? await itemsOf(client, member, wanted.outputs) : [member];
+      const leaves = task.pack ? await launchedItems(client, group, member, wanted) : [member];
       if (group.group?.kind === "array" || task.index !== null) rows.push(...leaves.map(itemRow));
       leaves.forEach(table.add);
       if (wanted.outputs === true && task.outputs.length === 0) continue;
       for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);
       const savable = leaves.filter((leaf) => hasRun(leaf) && hasFolder(leaf, omitted));
-      yield* groupBy(savable, (leaf) => leaf.task.id);
+      yield* groupBy(savable, (leaf) => (sharesTarball(leaf) ? leaf.task.id : leaf.path.join("/")));
     }
   }
 
   async function save(leaves: readonly Leaf[]): Promise<void> {
     if (leaves[0] === undefined) return;
     const { task, path, output } = leaves[0];
-    const folder = output ? path.slice(0, -1).join("/") || "." : path.join("/");
+    const isShared = sharesTarball(leaves[0]);
+    const folder = isShared ? path.slice(0, -1).join("/") || "." : path.join("/");
     try {
       const place = join(directory, folder);
       // It rejects with the reason why the items of this pack are unknown.
       if (task.pack) await output?.();
-      const { files, bytes, omissions } = await (output
+      const { files, bytes, omissions } = await (isShared
         ? savePack(client, task, leaves, place, wanted)
-        : saveOne(client, task, place, wanted, folder));
+        : saveOne(client, leaves[0], place, wanted, folder));
       sum.members += leaves.length;
       sum.files += files;
       sum.bytes += bytes;
@@ -169,8 +176,7 @@ async function saveGroup(
         omitted.addAll({ ...omissions, named });
       }
     } catch (error) {
-      if (!isAboutMember(error)) throw error;
-      omitted.add({ path: `${path.join("/")}/`, reason: error.message, isLoss: true });
+      omitUnavailable(omitted, leaves, error);
     }
     onProgress?.({ phase: "members", done: sum.members });
   }
@@ -186,6 +192,26 @@ async function saveGroup(
   }
   const omissions = omitted.result();
   return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
+}
+
+/** With `maxParallel`, an array without packs launches a member only when its turn comes. */
+async function launchedItems(client: FileSource, { group }: TaskView, pack: Leaf, wanted: Wanted) {
+  const items = await itemsOf(client, pack, wanted.outputs);
+  if (group?.kind !== "array" || group.maxParallel === null) return items;
+  return items.filter(({ item }, place) => place === 0 || item?.attempt !== 0);
+}
+
+/** The tarball of a pack without inputs has all files of its items. */
+function sharesTarball({ item, output }: Leaf): boolean {
+  return item ? !item.hasInputs : output !== undefined;
+}
+
+/** Rethrows an error that concerns other members too. */
+function omitUnavailable(omitted: OmissionList, leaves: readonly Leaf[], error: unknown): void {
+  const isOldHolder = leaves[0]?.item !== undefined && hasCode(error, "FEATURE_UNSUPPORTED");
+  if (!isOldHolder && !isAboutMember(error)) throw error;
+  for (const { path } of leaves)
+    omitted.add({ path: `${path.join("/")}/`, reason: (error as Error).message, isLoss: true });
 }
 
 /** A step may have a name that Windows does not allow, such as `aux`. Its files are then a loss. */

@@ -4,11 +4,10 @@ import { createGunzip } from "node:zlib";
 
 import { freeBuffers } from "../../archive/free-buffers.ts";
 import { limits } from "../../core/limits.ts";
-import type { ArchiveQuery } from "../../core/task/results.ts";
 import type { Observer } from "../api/observer.ts";
 import { hasCode } from "../failures.ts";
 import { createPatience } from "./patience.ts";
-import type { ResultRequests, FetchedArchive } from "./results.ts";
+import type { ArchiveOptions, ResultRequests, FetchedArchive } from "./results.ts";
 
 type Bytes = AsyncIterable<Uint8Array>;
 
@@ -17,14 +16,20 @@ export async function fetchArchive(
   client: ResultRequests,
   id: string,
   attempt: number | undefined,
-  part: Omit<ArchiveQuery, "offset">,
+  part: Omit<ArchiveOptions, "offset">,
   observer: Observer,
 ): Promise<Bytes> {
   const first = await client.archive(id, attempt, part).catch((error: unknown) => {
     if (!part.have || !hasCode(error, "FEATURE_UNSUPPORTED")) throw error;
   });
   if (first === undefined)
-    return fetchArchive(client, id, attempt, { changed: part.changed === true }, observer);
+    return fetchArchive(
+      client,
+      id,
+      attempt,
+      { changed: part.changed === true, item: part.item },
+      observer,
+    );
   const rest = async (offset: number) =>
     (await client.archive(id, attempt, { ...part, offset })).bytes;
   const bytes = resuming(first.bytes, first.tarBytes ?? 0, rest, observer);

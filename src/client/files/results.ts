@@ -27,9 +27,12 @@ export interface FetchedDirectory {
   readonly isCut: boolean;
 }
 
+export type ArchiveOptions = ArchiveQuery & { readonly item?: number | undefined };
+
+/** `item` is the index of an item, if the task is a pack. */
 export interface ResultRequests {
   /** @throws FEATURE_UNSUPPORTED if the node is too old to send a `part` */
-  archive(id: string, attempt?: number, part?: ArchiveQuery): Promise<FetchedArchive>;
+  archive(id: string, attempt?: number, part?: ArchiveOptions): Promise<FetchedArchive>;
   /**
    * Streams one file from a task's directory, or with `outputs` from its stored outputs. Returns
    * undefined if `path` is a directory.
@@ -39,6 +42,7 @@ export interface ResultRequests {
     path: string,
     attempt?: number,
     outputs?: boolean,
+    item?: number,
   ): Promise<FetchedFile | undefined>;
   /** Lists a directory of a task. An empty `path` is the top one. @throws FILE_UNKNOWN */
   resultDirectory(
@@ -46,6 +50,7 @@ export interface ResultRequests {
     path: string,
     attempt?: number,
     outputs?: boolean,
+    item?: number,
   ): Promise<FetchedDirectory>;
   /** The lines of a task's log that contain literal text, and the parts that are missing. */
   searchLog(id: string, text: string, options?: SearchOptions): AsyncGenerator<LogFinding>;
@@ -60,8 +65,8 @@ function timeoutFrom(offset: number) {
 
 export function resultRequests(http: Http): ResultRequests {
   return {
-    async resultFile(id, path, attempt, outputs) {
-      const request = resultEndpoint(id, path, attempt, outputs);
+    async resultFile(id, path, attempt, outputs, item) {
+      const request = resultEndpoint(id, path, attempt, outputs, item);
       const answer = await http.open(request);
       const { etag = "", "content-length": length, "content-disposition": isFile } = answer.headers;
       // A listing is JSON, but so are some files. Only files have a disposition.
@@ -74,8 +79,8 @@ export function resultRequests(http: Http): ResultRequests {
         });
       return Object.assign(answer, { sizeBytes: Number(length), rest });
     },
-    async resultDirectory(id, path, attempt, outputs) {
-      const answer = await http.open(resultEndpoint(id, path, attempt, outputs));
+    async resultDirectory(id, path, attempt, outputs, item) {
+      const answer = await http.open(resultEndpoint(id, path, attempt, outputs, item));
       if (answer.headers["content-disposition"] !== undefined) {
         answer.destroy();
         throw new BlanketError("FILE_UNKNOWN", `${path} is a file; pass a directory.`);
@@ -84,10 +89,11 @@ export function resultRequests(http: Http): ResultRequests {
       return { entries, isCut: "x-blanket-cut" in answer.headers };
     },
     searchLog: (id, text, options) => findInLog(http, id, text, options),
-    async archive(id, attempt, { changed, outputs, have = [], offset = 0 } = {}) {
+    async archive(id, attempt, { changed, outputs, item, have = [], offset = 0 } = {}) {
       const part = {
         ...(changed && { changed }),
         ...(outputs && { outputs }),
+        ...(item !== undefined && { item }),
         ...(have.length > 0 && { have }),
         ...(offset > 0 && { offset }),
       };
@@ -105,7 +111,19 @@ export function resultRequests(http: Http): ResultRequests {
   };
 }
 
-function resultEndpoint(id: string, path: string, attempt: number | undefined, outputs = false) {
+function resultEndpoint(
+  id: string,
+  path: string,
+  attempt: number | undefined,
+  outputs = false,
+  item?: number,
+) {
   const encoded = path.split("/").map(encodedName).join("/");
-  return endpoint("GET /results/:id/*", { id, "*": encoded, attempt, ...(outputs && { outputs }) });
+  return endpoint("GET /results/:id/*", {
+    id,
+    "*": encoded,
+    attempt,
+    item,
+    ...(outputs && { outputs }),
+  });
 }

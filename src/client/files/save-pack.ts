@@ -5,10 +5,11 @@ import { createOmissionList } from "../../archive/omissions.ts";
 import type { TarEntry } from "../../archive/read-tar.ts";
 import type { Unpacked } from "../../archive/unpack.ts";
 import { logName, logStreams } from "../../core/log/live.ts";
+import type { LogStream } from "../../core/task/results.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { Observer } from "../api/observer.ts";
-import type { Leaf } from "../follow/members.ts";
-import { bytesOf, selectOutput } from "../follow/pack-items.ts";
+import type { Leaf, OutputSource } from "../follow/members.ts";
+import { bytesOf, outputOf } from "../follow/pack-items.ts";
 import { fetchArchive } from "./fetch.ts";
 import type { ResultRequests } from "./results.ts";
 import { saveDirectory } from "./save-archive.ts";
@@ -26,7 +27,7 @@ async function moveFolders(staging: string, directory: string): Promise<void> {
 
 /** Saves items that one pack ran into `directory`, each in a folder with its files and logs. */
 export async function savePack(
-  client: ResultRequests,
+  client: ResultRequests & OutputSource,
   { id, outputs: patterns }: TaskView,
   items: readonly Leaf[],
   directory: string,
@@ -49,28 +50,43 @@ export async function savePack(
   await moveFolders(staging, directory);
   const omitted = createOmissionList();
   if (saved.omissions) omitted.addAll(saved.omissions);
-  for (const [folder, { task, output }] of folders) {
-    if (isStored && task.state !== "SUCCESS") {
+  for (const [folder, leaf] of folders) {
+    if (isStored && leaf.task.state !== "SUCCESS") {
       const reason = "it did not succeed, and no reachable node has its directory";
       omitted.add({ path: `${folder}/`, reason, isLoss: true });
       continue;
     }
     await mkdir(join(directory, folder), { recursive: true });
     for (const stream of outputs ? [] : logStreams) {
-      const pieces = selectOutput((await output?.()) ?? [], { stream });
-      if (pieces.some(({ kind }) => kind === "cut")) {
+      const path = `${folder}/${logName(stream)}`;
+      const { bytes, isCut } = await saveLog(client, leaf, stream, join(directory, path));
+      if (isCut) {
         const reason = "the part that was cut when the pack's log exceeded log_bytes_max";
-        omitted.add({ path: `${folder}/${logName(stream)}`, reason, isLoss: false });
+        omitted.add({ path, reason, isLoss: false });
       }
-      const bytes = Buffer.concat(pieces.map(bytesOf));
-      const path = join(directory, folder, logName(stream));
-      // The item may have left a link of that name.
-      await rm(path, { force: true, recursive: true });
-      await writeFile(path, bytes);
       saved.files += 1;
-      saved.bytes += bytes.length;
+      saved.bytes += bytes;
     }
   }
   const omissions = omitted.result();
   return { ...saved, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
+}
+
+async function saveLog(client: OutputSource, leaf: Leaf, stream: LogStream, path: string) {
+  const saved = { bytes: 0, isCut: false };
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for await (const piece of outputOf(client, leaf, { stream, follow: false })) {
+      if (piece.kind === "end") continue;
+      const isCut = piece.kind === "cut";
+      // As in the tarball of a task, the marker starts a line.
+      const bytes = isCut ? Buffer.concat([Buffer.from("\n"), bytesOf(piece)]) : piece.bytes;
+      saved.isCut ||= isCut;
+      saved.bytes += bytes.length;
+      yield bytes;
+    }
+  }
+  // The item may have left a link of that name.
+  await rm(path, { force: true, recursive: true });
+  await writeFile(path, chunks());
+  return saved;
 }

@@ -6,15 +6,15 @@ import { readEvents } from "../event-reader.ts";
 import type { Http } from "../http.ts";
 import { type LogOptions, readOutput } from "../log.ts";
 
-export type SearchOptions = Partial<Pick<LogOptions, "stream" | "attempt" | "signal">>;
+export type SearchOptions = Partial<Pick<LogOptions, "stream" | "attempt" | "item" | "signal">>;
 
 export async function* findInLog(
   http: Http,
   id: string,
   text: string,
-  { stream = "both", attempt, signal }: SearchOptions = {},
+  { stream = "both", attempt, item, signal }: SearchOptions = {},
 ): AsyncGenerator<LogFinding> {
-  const request = endpoint("GET /task/:id/log/search", { id, text, stream, attempt });
+  const request = endpoint("GET /task/:id/log/search", { id, text, stream, attempt, item });
   const answer = await http.open({ ...request, signal }).catch(undefinedIf("ROUTE_UNKNOWN"));
   if (answer !== undefined) return yield* findingsOf(answer.setEncoding("utf8"));
   // A node before 0.3.0 can only send the whole log.

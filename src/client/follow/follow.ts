@@ -17,9 +17,10 @@ import {
   untilEnded,
   type Leaf,
   type MemberSource,
+  type OutputSource,
   pollMs,
 } from "./members.ts";
-import { itemsOf, type OutputSource, selectOutput } from "./pack-items.ts";
+import { followItems, itemsOf, outputOf } from "./pack-items.ts";
 import { patiently } from "./requests.ts";
 
 export interface Selection {
@@ -51,7 +52,8 @@ export async function followOutput(
 ): Promise<TaskView> {
   const { stream = "both", tail, step, failed, signal, onNotice } = options;
   const failures: BlanketError[] = [];
-  async function visit({ task, path, output }: Leaf): Promise<void> {
+  async function visit(leaf: Leaf): Promise<void> {
+    const { task, path } = leaf;
     const tell = (kind: Notice["kind"], text: string) =>
       onNotice?.({ kind, message: `${task.id}: ${text}` });
     if (task.startedAt === null && isFinal(task.state)) return tell("skipped", "it did not run.");
@@ -59,8 +61,7 @@ export async function followOutput(
     const onTailOnly = () => tell("skipped", "only the end of the log is available.");
     const log = { stream, tail, signal, onAway, onTailOnly, follow: true };
     async function read(): Promise<void> {
-      const items = output ? selectOutput(await output(), log) : client.readOutput(task.id, log);
-      for await (const item of items) {
+      for await (const item of outputOf(client, leaf, log)) {
         if (item.kind === "cut")
           tell("skipped", `${item.sizeBytes} bytes of ${item.stream} are missing.`);
         if (item.kind === "bytes")
@@ -134,16 +135,19 @@ async function* selectedLeaves(
   if (step !== undefined) await checkStep(client, group, step);
   const keepsGangs = following !== undefined && failed !== true;
   for await (const leaf of leavesOf(client, group, { following, filter: { step }, keepsGangs })) {
-    if (failed !== true && !leaf.task.pack) {
-      yield leaf;
-      continue;
-    }
-    const mustWait = following !== undefined && !isFinal(leaf.task.state);
-    const task = mustWait ? await untilEnded(client, leaf.task.id, following) : leaf.task;
-    if (failed === true && task.state === "SUCCESS") continue;
-    const leaves = task.pack ? await itemsOf(client, { ...leaf, task }) : [{ ...leaf, task }];
-    yield* leaves.filter((one) => failed !== true || hasFailed(one.task.state));
+    if (failed === true && leaf.task.state === "SUCCESS") continue;
+    for await (const one of partsOf(client, leaf, { following, failed }))
+      if (failed !== true || hasFailed(one.task.state)) yield one;
   }
+}
+
+/** The member, or the items of a pack. With `failed`, a follower needs to know how it ends. */
+async function* partsOf(client: OutputSource, leaf: Leaf, { following, failed }: Selection) {
+  const { id, state, pack } = leaf.task;
+  const isFollowed = following !== undefined && !isFinal(state);
+  if (pack) yield* isFollowed ? followItems(client, leaf, following) : await itemsOf(client, leaf);
+  else if (isFollowed && failed) yield { ...leaf, task: await untilEnded(client, id, following) };
+  else yield leaf;
 }
 
 /** @throws COMMAND_INVALID */

@@ -3,9 +3,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { BlanketError } from "../../core/errors.ts";
 import type { StepView } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
+import type { PackItem } from "../../core/pack/item-view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import type { OutputItem } from "../log.ts";
+import type { ResultRequests } from "../files/results.ts";
+import type { LogOptions, OutputItem } from "../log.ts";
 import type { TaskQuery } from "../task-query.ts";
 import { patiently } from "./requests.ts";
 import { cursorAfter, pagesOf } from "./task-pages.ts";
@@ -15,6 +17,11 @@ export interface MemberSource extends WaitSource {
   tasks(query: TaskQuery): Promise<readonly TaskView[]>;
   countTasks(query: TaskQuery): Promise<number>;
   steps(id: string): Promise<readonly StepView[]>;
+  items?(id: string, options?: { readonly logs?: boolean }): Promise<readonly PackItem[]>;
+}
+
+export interface OutputSource extends MemberSource, Pick<ResultRequests, "resultFile"> {
+  readOutput(id: string, options: LogOptions & { follow: boolean }): AsyncIterable<OutputItem>;
 }
 
 export interface Walk {
@@ -36,7 +43,9 @@ export interface Leaf {
   readonly columns?: readonly string[] | undefined;
   /** It is followed together with the other ranks of its gang. */
   readonly isRank?: true;
-  /** Set for an item of a pack, whose output is a part of the log of `task`. */
+  /** Set for an item of a pack, if the node serves it. */
+  readonly item?: PackItem;
+  /** The log of an item, if it needs no request of its own. */
   readonly output?: () => Promise<readonly Piece[]>;
 }
 

@@ -1,120 +1,107 @@
-import { text as readText } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 
-import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { holeText } from "../../core/log/hole.ts";
-import { itemState, itemView, packItem } from "../../core/pack/item-view.ts";
-import { decodeCodes, itemCodes } from "../../core/pack/pack.ts";
-import { type ItemRun, parseReport, reportName } from "../../core/pack/report.ts";
+import { itemView, type PackItem } from "../../core/pack/item-view.ts";
 import type { LogStream } from "../../core/task/results.ts";
-import type { TaskView } from "../../core/task/task-view.ts";
-import { counted } from "../../present/count.ts";
-import type { ResultRequests } from "../files/results.ts";
-import { orStoredOutputs } from "../files/stored-outputs.ts";
+import { hasFailed } from "../../core/task/state.ts";
+import { hasCode } from "../failures.ts";
 import type { LogOptions, OutputItem } from "../log.ts";
-import { isAboutMember, type Leaf, type MemberSource, type Piece } from "./members.ts";
-
-export interface OutputSource extends MemberSource, Pick<ResultRequests, "resultFile"> {
-  readOutput(id: string, options: LogOptions & { follow: boolean }): AsyncIterable<OutputItem>;
-}
+import { cutPack } from "./cut-pack.ts";
+import {
+  isAboutMember,
+  type Leaf,
+  type MemberSource,
+  type OutputSource,
+  type Piece,
+  untilEnded,
+} from "./members.ts";
+import { patiently } from "./requests.ts";
 
 /**
- * The items of a pack in order, each as if it were a task, with the id of the pack that ran it. A
- * pack without a report stands for its items. With `isForOutputs`, the report that comes with its
- * stored outputs will do, which does not locate the items' logs.
+ * The items of a pack in order, each as if it were a task, with the id of the pack that ran it.
+ * Undefined if the node is too old to list them, or cannot read the array's file of items.
  */
+export async function listedItems(
+  client: MemberSource,
+  leaf: Leaf,
+  logs = false,
+): Promise<readonly Leaf[] | undefined> {
+  const { task, path } = leaf;
+  const items = await client.items?.(task.id, { logs }).catch((error: unknown) => {
+    const isUnlisted = hasCode(error, "ROUTE_UNKNOWN") || hasCode(error, "NODE_SYNCING");
+    if (!isUnlisted && !isAboutMember(error)) throw error;
+  });
+  if (items === undefined) return undefined;
+  const isStale = task.startedAt === null && items.some(({ attempt }) => attempt > 0);
+  const packs = new Map(isStale ? [] : [[task.id, task]]);
+  const leaves: Leaf[] = [];
+  for (const item of items.filter(isLaunched)) {
+    const { index, log } = item;
+    const pack = packs.get(item.task) ?? (await client.task(item.task));
+    packs.set(pack.id, pack);
+    const own = { task: itemView(pack, item), path: [...path.slice(0, -1), String(index)], item };
+    leaves.push({ ...leaf, ...own, ...(log && { output: async () => log }) });
+  }
+  return leaves;
+}
+
+/** Without packs, an array launches no member for an item that it skips. */
+function isLaunched({ state }: PackItem): boolean {
+  return state !== "SKIPPED";
+}
+
+/** Like `listedItems`, with any node. With `isForOutputs`, the logs are not needed. */
 export async function itemsOf(
   client: OutputSource,
   leaf: Leaf,
   isForOutputs = false,
 ): Promise<readonly Leaf[]> {
-  const leaves: Leaf[] = [];
-  let { task } = leaf;
-  let wanted = Array.from({ length: task.pack?.size ?? 0 }, (_, offset) => offset);
-  for (;;) {
-    const codes = decodeCodes(task.pack?.items ?? "");
-    const own = wanted.filter((offset) => codes[offset] !== itemCodes.kept);
-    if (own.length > 0)
-      leaves.push(...(await ownItems(client, { ...leaf, task }, own, isForOutputs)));
-    wanted = wanted.filter((offset) => codes[offset] === itemCodes.kept);
-    if (wanted.length === 0) break;
-    task = await client.task(task.retryOf ?? "");
-  }
-  return leaves.toSorted((a, b) => (a.task.index ?? 0) - (b.task.index ?? 0));
+  return (await listedItems(client, leaf, !isForOutputs)) ?? cutPack(client, leaf, isForOutputs);
 }
 
-async function ownItems(
+const itemsPollMs = 1_000;
+/** A list repeats the logs of earlier items, so a few new logs are cheaper to read singly. */
+const singleLogsMax = 8;
+
+/** Yields the items of a pack in order, as they end. */
+export async function* followItems(
   client: OutputSource,
   leaf: Leaf,
-  offsets: readonly number[],
-  isForOutputs: boolean,
-): Promise<readonly Leaf[]> {
-  const { task, path } = leaf;
-  if (task.startedAt === null) return [leaf];
-  const { items = "" } = task.pack ?? {};
+  signal: AbortSignal,
+): AsyncGenerator<Leaf> {
+  const seen = new Set<number | null>();
+  const isNew = ({ task }: Leaf) => task.pack !== undefined || !seen.has(task.index);
+  async function newlyEnded(logs: boolean): Promise<readonly Leaf[]> {
+    const all = (await patiently(() => listedItems(client, leaf, logs), signal)) ?? [];
+    const open = all.findIndex(({ task }) => task.state !== "SUCCESS" && !hasFailed(task.state));
+    const ended = (open === -1 ? all : all.slice(0, open)).filter(isNew);
+    return logs || ended.length <= singleLogsMax ? ended : newlyEnded(true);
+  }
+  const left = new AbortController();
+  const waiting = AbortSignal.any([signal, left.signal]);
+  const end = untilEnded(client, leaf.task.id, waiting);
   try {
-    const report = await readReport(client, task, isForOutputs);
-    // Its log says why the runner did not start.
-    if (report.size === 0 && !items.includes(itemCodes.succeeded)) return [leaf];
-    const codes = decodeCodes(items);
-    let log: Promise<readonly OutputItem[]> | undefined;
-    const readLog = () => (log ??= wholeLog(client, task.id));
-    return offsets.map((offset) => {
-      const item = report.get(offset);
-      if (item === undefined) throw missingReport(task.id, offsets.length);
-      return {
-        ...leaf,
-        task: itemView(task, packItem(task, item, itemState(task, codes.charAt(offset), item.run))),
-        path: [...path.slice(0, -1), String(item.index)],
-        async output() {
-          if (item.run === undefined) return [];
-          const whole = await readLog();
-          // A running item may have ended since, and the log then continues with the next one.
-          const latest = item.run.code ? item : (await readReport(client, task)).get(offset);
-          return slice(whole, latest?.run ?? item.run);
-        },
-      };
-    });
-  } catch (error) {
-    if (!isAboutMember(error)) throw error;
-    return [{ ...leaf, output: () => Promise.reject(error) }];
+    for (;;) {
+      const task = await Promise.race([end, sleep(itemsPollMs, undefined, { signal: waiting })]);
+      if (task) return yield* (await itemsOf(client, { ...leaf, task })).filter(isNew);
+      for (const item of await newlyEnded(false)) {
+        seen.add(item.task.index);
+        yield item;
+      }
+    }
+  } finally {
+    left.abort();
   }
 }
 
-function missingReport(id: string, count: number): BlanketError {
-  const items = counted(count, "item");
-  const message = `the report of the pack ${id} is missing; cannot read its ${items}.`;
-  return new BlanketError("FILES_GONE", message);
-}
-
-async function readReport(client: OutputSource, { id, pack }: TaskView, isForOutputs = false) {
-  const ask = (outputs: boolean) => client.resultFile(id, reportName, undefined, outputs);
-  const file = await orStoredOutputs(isForOutputs, ask).catch(undefinedIf("FILE_UNKNOWN"));
-  return parseReport(file ? await readText(file) : "", pack?.items ?? "");
-}
-
-async function wholeLog(client: OutputSource, id: string): Promise<readonly OutputItem[]> {
-  const log: OutputItem[] = [];
-  for await (const piece of client.readOutput(id, { stream: "both", follow: false }))
-    log.push(piece);
-  return log;
-}
-
-/** The item's part of the pack's log. */
-function slice(log: readonly OutputItem[], run: ItemRun): readonly Piece[] {
-  const offsets: Record<LogStream, number> = { stdout: 0, stderr: 0 };
-  const pieces: Piece[] = [];
-  for (const piece of log) {
-    if (piece.kind === "end") continue;
-    const start = offsets[piece.stream];
-    const size = piece.kind === "cut" ? piece.sizeBytes : piece.bytes.length;
-    offsets[piece.stream] += size;
-    const [first, last] = run[piece.stream];
-    const [from, to] = [Math.max(0, first - start), Math.min(size, last - start)];
-    if (from >= to) continue;
-    if (piece.kind === "cut") pieces.push({ ...piece, sizeBytes: to - from });
-    else pieces.push({ ...piece, bytes: piece.bytes.subarray(from, to) });
-  }
-  return pieces;
+/** The output of a member or an item. */
+export async function* outputOf(
+  client: OutputSource,
+  { task, item, output }: Leaf,
+  options: LogOptions & { readonly follow: boolean },
+): AsyncGenerator<OutputItem> {
+  if (output) yield* selectOutput(await output(), options);
+  else yield* client.readOutput(task.id, { ...options, item: item?.index });
 }
 
 /** Applies the options with which a node would read a task's log. */

@@ -7,7 +7,7 @@ import type { TaskView } from "../task/task-view.ts";
 import { itemLabel } from "./item-label.ts";
 import type { StepView } from "./view.ts";
 
-export const failuresListedMax = 5;
+const failuresListedMax = 5;
 
 /** The states of a launched member that its group counts as failed. */
 const failedStates: readonly TaskState[] = ["ERROR", "TIMEDOUT", "LOST", "EXPIRED", "SKIPPED"];
@@ -24,6 +24,8 @@ export interface FailureSource {
   steps(id: string): Promise<readonly StepView[]>;
   /** Those that no retry has replaced, oldest first. */
   members(query: MemberQuery): Promise<readonly TaskView[]>;
+  /** The items of a pack as tasks. Without them, the pack stands for its items. */
+  items(pack: TaskView): Promise<readonly TaskView[] | undefined>;
 }
 
 interface Place {
@@ -33,6 +35,8 @@ interface Place {
   readonly item: string | null;
   /** It is in a step with `allow_failure`. */
   readonly isAllowed: boolean;
+  /** It is an item of the pack whose id its task has. */
+  readonly isItem?: true;
 }
 
 export interface Failure extends Place, Pick<StepView, "state" | "reason"> {
@@ -87,15 +91,36 @@ async function visitPart(walk: Walk, group: TaskView, part: Part, above: Place):
   const path = name === "" ? above.path : [...above.path, name];
   const place = { ...above, path, isAllowed: above.isAllowed || isAllowed };
   const query = { parent: group.id, step: name || undefined, states, limit };
-  const members = (part.task ?? part.counts) ? await walk.source.members(query) : [];
+  const members = (part.task ?? part.counts) ? await badMembers(walk, query, count) : [];
   let left = count;
-  for (const member of members.toSorted((a, b) => (a.index ?? 0) - (b.index ?? 0))) {
+  for (const { member, isItem } of members) {
     if (walk.first.length === failuresListedMax) break;
     left -= member.pack ? countCodes(decodeCodes(member.pack.items), ...failureCodes) : 1;
-    await visit(walk, member, placeOf(member, group, place));
+    await visit(walk, member, { ...placeOf(member, group, place), ...(isItem && { isItem }) });
   }
   if (members.length === 0 && name !== "") walk.first.push({ ...place, state, reason });
   else walk.more += Math.max(0, left);
+}
+
+/** A pack in one of these states can also have items that failed. */
+const mixedStates: readonly TaskState[] = ["RUNNING", "STOPPED"];
+const mixedPacksMax = 64;
+
+/** The first of the `count` members or items that match, by index. */
+async function badMembers({ source }: Walk, query: MemberQuery, count: number) {
+  // An item is skipped because of the failures of others.
+  const isBad = ({ state }: TaskView) => state !== "SKIPPED" && query.states.includes(state);
+  async function partsOf(member: TaskView) {
+    const items = (member.pack && (await source.items(member)))?.filter(isBad) ?? [];
+    if (items.length > 0) return items.map((item) => ({ member: item, isItem: true }));
+    return query.states.includes(member.state) ? [{ member, isItem: false }] : [];
+  }
+  const found = (await Promise.all((await source.members(query)).map(partsOf))).flat();
+  if (query.states === failedStates && found.length < Math.min(count, query.limit)) {
+    const others = await source.members({ ...query, states: mixedStates, limit: mixedPacksMax });
+    found.push(...(await Promise.all(others.filter(({ pack }) => pack).map(partsOf))).flat());
+  }
+  return found.toSorted((a, b) => (a.member.index ?? 0) - (b.member.index ?? 0));
 }
 
 function placeOf(member: TaskView, { group }: TaskView, step: Place): Place {

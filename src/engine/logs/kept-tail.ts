@@ -41,8 +41,9 @@ export async function readLogEnd(
   id: TaskId,
   attempt: number,
   bytesMax: number,
+  source: ResultFiles = createLogFiles(deps),
 ): Promise<string> {
-  const files = tailFiles(await takeTail(createLogFiles(deps), id, attempt, bytesMax), 0);
+  const files = tailFiles(await takeTail(source, id, attempt, bytesMax), 0);
   return logTail({ files }, { id, streams: logStreams, lines: limits.logTailLinesMax, attempt });
 }
 

@@ -7,6 +7,7 @@ import { join } from "node:path";
 
 import { expect } from "vitest";
 
+import { createClient } from "../../../src/client/client.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { eventually } from "../../support/eventually.ts";
 import { hookSecret, hookTable } from "../../support/hooks.ts";
@@ -72,6 +73,14 @@ async function startPacks({ release, nodes, gates, directory }: Cluster): Promis
     untilHeld: (wave) => gates.untilStarted("pack", (wave + 1) * names.length),
     async check(wave) {
       expectRunsUpTo(2 * (wave + 1));
+      // In the first waves, an upgraded node serves the items that the release holds.
+      const client = createClient({ url: rabbit.url });
+      const [pack] = await client.tasks({ parent: groups.at(-1)?.id, limit: 1 });
+      const { id } = pack as TaskView;
+      const [first] = await client.items(id, { logs: true });
+      expect(first).toMatchObject({ state: "SUCCESS", log: [{ bytes: Buffer.from("1\n") }] });
+      for (const path of [`/task/${id}/log/raw`, `/results/${id}/item`])
+        expect(await (await rabbit.request("GET", `${path}?item=1`)).text()).toBe("1\n");
       gates.open("pack");
     },
     async finish() {

@@ -61,13 +61,15 @@ test("each item has its own exit code, log and directory, also after a retry", a
   const line = `echo first; echo {}; echo e{} >&2; echo {} >> seed; [ {} != 20 ] || [ -e ${mended} ] || exit 3`;
   const flags = ["--array", "10-50:10", "--pack", "3", "--name", "sweep", "-f", `${seed}:seed`];
   const first = await cli.blanket("run", ...flags, "--wait", "--", line);
-  expect(first.err).toMatch(/5 items: 4 succeeded, 1 failed.*\n.*#20 \(exit 3\)/);
+  expect(first.err).toMatch(/5 members: 4 succeeded, 1 failed.*\n +20: .*exit 3\n +e20\n/);
+  const table = await cli.output("ps", "--group", "sweep", "-s", "SUCCESS");
+  expect(table.match(/\d+(?= +SUCCESS)/g)).toEqual(["10", "30", "40", "50"]);
   const failed = await cli.blanket("logs", "sweep", "--failed");
   expect(failed.out).toBe("first\n20\n");
   expect(failed.err).toMatch(/^==> 20: \w+, exit 3 <==\ne20\n$/);
 
   writeFileSync(mended, "");
-  expect(await cli.output("retry", "sweep", "--wait")).toMatch(/1 of 5 items.*\n.*5 succeeded/);
+  expect(await cli.output("retry", "sweep", "--wait")).toMatch(/1 of 5 members.*\n.*5 succeeded/);
   const logs = await cli.output("logs", "sweep", "--json", "--stream", "stdout", "--tail", "1");
   expect(
     logs
@@ -149,7 +151,10 @@ test("get blames the missing files of a restored pack, and still finds its outpu
     expect(readdirSync(join(directory, "outputs", item))).toEqual(["out"]);
   const { code, err } = await blanket("get", id, join(directory, "saved"));
   expect(code).toBe(1);
-  expect(err).toContain("cannot read its 3 items");
+  expect(err).toMatch(/1\/.*\n.*2\/.*\n.*3\//);
+  expect(readFileSync(join(directory, "saved", "items.tsv"), "utf8")).toBe(
+    "folder\tstate\titem\n1\tSUCCESS\t1\n2\tSUCCESS\t2\n3\tSUCCESS\t3\n",
+  );
   expect(err).not.toContain("declares outputs");
 });
 
@@ -218,7 +223,15 @@ test("logs does not claim that the items which it printed have not run", async (
   const { out, err } = await cli.blanket("logs", id);
   await cli.output("cancel", id);
   expect(out).toMatch(/^1\n2\n/);
-  expect(err).toContain("not run yet: at most 3 of 4 items");
+  expect(err).toContain("not run yet: at most 3 of 4 members");
+});
+
+test("a follower gets the output of an item before its pack ends", async () => {
+  const seen = join(await tempDirectory(), "seen");
+  const command = `echo $i; until [ $i = 1 ] || [ -e ${seen} ]; do sleep 0.02; done`;
+  const { id } = await submit(command, { range: "1-3", pack: 3 });
+  await client.follow(id, ({ bytes }) => writeFileSync(seen, bytes, { flag: "a" }));
+  expect(readFileSync(seen, "utf8")).toBe("1\n2\n3\n");
 });
 
 test("the death of the runner fails only the item that it was running", async () => {

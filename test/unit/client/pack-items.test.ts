@@ -2,7 +2,8 @@ import { Readable } from "node:stream";
 
 import { expect, test } from "vitest";
 
-import { bytesOf, itemsOf, type OutputSource } from "../../../src/client/follow/pack-items.ts";
+import type { OutputSource } from "../../../src/client/follow/members.ts";
+import { bytesOf, itemsOf } from "../../../src/client/follow/pack-items.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 
 test("a running item does not get the output of one that starts while the log is read", async () => {
@@ -14,7 +15,7 @@ test("a running item does not get the output of one that starts while the log is
       yield { kind: "bytes", stream: "stdout", bytes: Buffer.from("onetwo") };
     },
   } as unknown as OutputSource;
-  const task = { state: "RUNNING", pack: { size: 2, items: "2." } } as TaskView;
+  const task = { state: "RUNNING", attempts: [], pack: { size: 2, items: "2." } } as unknown as TaskView;
   const [first] = await itemsOf(source, { task, path: ["1"] });
   const pieces = (await first?.output?.()) ?? [];
   expect(Buffer.concat(pieces.map(bytesOf)).toString()).toBe("one");
