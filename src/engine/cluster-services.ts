@@ -23,7 +23,7 @@ import type { TaskServices } from "./task-services.ts";
 export type ClusterServices = ReturnType<typeof createClusterServices>;
 
 export function createClusterServices(tasks: TaskServices) {
-  const { replica, runs, feed } = tasks;
+  const { replica, runs } = tasks;
   const localStatus = createLocalStatus(tasks);
   const load = { isBacklogged: () => isBacklogged(tasks) };
   const antiEntropy = createAntiEntropy({ ...tasks, ...load }, localStatus.markSynced);
@@ -39,12 +39,11 @@ export function createClusterServices(tasks: TaskServices) {
         );
       }
     },
-    progress({ id, percent, note }) {
+    progress({ id, percent, note, pack }) {
       // Ignore progress for a closed or unknown task: nothing would ever free the entry.
       const phase = replica.live(id)?.working.decided.value.phase;
       if (phase === undefined || phase === "CLOSED") return;
-      runs.progress.setRemote(id, { percent, note });
-      feed.progressed(id, { percent, note });
+      runs.progress.setRemote(id, { percent, note, ...(pack && { pack }) });
     },
   });
 

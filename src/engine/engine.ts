@@ -113,10 +113,8 @@ function createServices(
     dropExpiredKey: (next) => tasks.expiredKeys.dropPredecessor(next),
   });
   const tasks: TaskServices = createTaskServices(node, {
-    progressed(id, { percent, note }) {
-      node.feed.progressed(id, { percent, note });
-      services.broadcast.progress({ kind: "progress", id, percent, note });
-    },
+    progressed: (id, progress) =>
+      services.broadcast.progress({ kind: "progress", id, ...progress }),
   });
   node.replica.onPublished(({ record }) => void recoverUnrecorded(tasks, record.id));
   const services: FeatureServices = createFeatureServices(createClusterServices(tasks));

@@ -104,7 +104,7 @@ function createDispatchServices(
     launching: claimAhead.enqueue,
     progressed,
   });
-  const memberStates = createMemberStates(node);
+  const memberStates = createMemberStates(node, runs.progress);
   const gangs = createGangs(node);
   const startGate = createStartGate({ ...node, gangs, unrecorded, memberStates });
   const health = createHealth(node, () => picker.pick());

@@ -35,7 +35,7 @@ export function createUnstarted(): Unstarted {
       const group = task?.group;
       if (!group || group.skipped + group.waiting === 0) return;
       const verb = group.waiting > 0 ? "not run yet" : "skipped";
-      // The items that a running pack has finished still count as waiting.
+      // The counts can be a second behind the logs and files of a running pack.
       const bound = group.pack && group.running > 0 && group.waiting > 0 ? "at most " : "";
       say(`${verb}: ${bound}${countText(group.skipped + group.waiting)} of ${sizeText(group)}`);
     },

@@ -32,6 +32,9 @@ const delta = Type.Union([
     id: taskId,
     percent: Type.Number(),
     note: Type.Union([text, Type.Null()]),
+    pack: Type.Optional(
+      Type.Object({ attempt: count, items: text, running: Type.Optional(count) }),
+    ),
   }),
 ]);
 

@@ -42,6 +42,8 @@ export interface ProgressEvent {
   /** 0 to 100. */
   readonly progress: number;
   readonly note: string | null;
+  /** Set for a pack: the group whose counts have changed. */
+  readonly parent?: string;
 }
 
 /** `node:joined` is also emitted when a node returns or refutes a suspicion. */

@@ -1,4 +1,5 @@
 import { formatDuration } from "../duration.ts";
+import { countCodes, decodeCodes, failureCodes, itemCodes } from "../pack/pack.ts";
 import type { Outcome } from "../register/value.ts";
 import type { TaskCause } from "../task/causes.ts";
 import type { Decided } from "../task/record.ts";
@@ -62,10 +63,19 @@ export function arrayCounts(
 ): GroupCounts | undefined {
   const tally = tallies[step];
   if (tally === undefined) return undefined;
-  const { total, succeeded, failed, cancelled } = tally;
-  const running = active.filter(
-    (each) => each[2] === step && stateOf(each).kind === "running",
-  ).length;
+  const { total } = tally;
+  let { succeeded, failed, cancelled } = tally;
+  let running = 0;
+  for (const state of active.filter((each) => each[2] === step).map(stateOf)) {
+    if (state.kind !== "running") continue;
+    const { live } = state;
+    if (live === undefined || live.running !== undefined) running += 1;
+    if (live === undefined) continue;
+    const codes = decodeCodes(live.items);
+    succeeded += countCodes(codes, itemCodes.succeeded);
+    failed += countCodes(codes, ...failureCodes);
+    cancelled += countCodes(codes, itemCodes.cancelled);
+  }
   const left = total - succeeded - failed - cancelled - running;
   const waiting = isUnfinished(steps[step]) ? left - (tally.skipped ?? 0) : 0;
   return { total, succeeded, failed, cancelled, skipped: left - waiting, running, waiting };

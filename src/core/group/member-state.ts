@@ -1,4 +1,4 @@
-import type { PackEnd } from "../pack/pack.ts";
+import type { LivePack, PackEnd } from "../pack/pack.ts";
 import type { Active } from "./progress.ts";
 
 export interface MemberEnd {
@@ -10,6 +10,11 @@ export interface MemberEnd {
 export type MemberState =
   | MemberEnd
   /** `tries` counts the attempts that were retried. `delayed` waits for its next one. */
-  | { readonly kind: "waiting" | "running" | "delayed"; readonly tries: number };
+  | {
+      readonly kind: "waiting" | "running" | "delayed";
+      readonly tries: number;
+      /** Set only for views. */
+      readonly live?: LivePack;
+    };
 
 export type StateOf = (active: Active) => MemberState;

@@ -42,6 +42,15 @@ export type PackEnd = {
   readonly results?: { readonly sha256: string; readonly sizeBytes: number };
 };
 
+/** How far a running pack is. It is never stored, and only views may use it. */
+export type LivePack = {
+  readonly attempt: number;
+  /** An item that runs, or waits for its automatic retry, is `due`. */
+  readonly items: string;
+  /** The offset of the item that runs. */
+  readonly running?: number;
+};
+
 /** What the tally of a packed array has beside its counts, which are by item. */
 export type PackTally = {
   /** By position: the number of items that each active pack has to run. */

@@ -50,6 +50,8 @@ export type Cut = readonly [from: number, to: number, lineBytes: number];
 
 export type ItemDetails = Pick<Outcome, "exitCode" | "signal" | "reason" | "cause" | "result"> & {
   readonly cuts?: Readonly<Partial<Record<LogStream, Cut>>>;
+  /** The runner has planned another attempt. */
+  readonly willRetry?: true;
 };
 
 /** The report's first line: the items to run. One whose text is its index is only that number. */

@@ -1,7 +1,14 @@
 import { finalOutcome } from "../task/late-outcome.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { isFinal, ownState, type TaskState } from "../task/state.ts";
-import { decodeCodes, itemCodes, type Pack, type PackEnd } from "./pack.ts";
+import {
+  countCodes,
+  decodeCodes,
+  itemCodes,
+  type LivePack,
+  type Pack,
+  type PackEnd,
+} from "./pack.ts";
 
 /** A pack with the latest codes of its items. */
 export type KnownPack = Pick<Pack, "position" | "items"> & Pick<PackEnd, "itemUs">;
@@ -37,11 +44,16 @@ export function stateOfCode(code: string): TaskState | undefined {
   return states[code];
 }
 
-/** Only its node knows how far a running pack is, so its first item is shown as running. */
-export function itemStates(items: string, packState: TaskState): readonly TaskState[] {
-  const codes = decodeCodes(items);
+/** Without `live`, a running pack has a running item only if there is no other that it could be. */
+export function itemStates(
+  items: string,
+  packState: TaskState,
+  live?: LivePack,
+): readonly TaskState[] {
+  const codes = decodeCodes(live?.items ?? items);
   const own = isFinal(packState) ? "SKIPPED" : packState;
   const rest = own === "RUNNING" || own === "CLAIMED" ? "WAITING" : own;
-  const first = codes.indexOf(itemCodes.due);
-  return codes.split("").map((code, offset) => states[code] ?? (offset === first ? own : rest));
+  const only = countCodes(codes, itemCodes.due) === 1 ? codes.indexOf(itemCodes.due) : undefined;
+  const running = live ? live.running : only;
+  return codes.split("").map((code, offset) => states[code] ?? (offset === running ? own : rest));
 }

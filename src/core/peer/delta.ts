@@ -1,4 +1,5 @@
 import type { TaskId } from "../ids.ts";
+import type { LivePack } from "../pack/pack.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import type { Epoch, Started, TaskRecord } from "../task/record.ts";
 
@@ -28,4 +29,5 @@ export type Delta =
       /** 0 to 100. */
       readonly percent: number;
       readonly note: string | null;
+      readonly pack?: LivePack;
     };

@@ -4,7 +4,7 @@ import { userTags } from "../features.ts";
 import { uploadsOf } from "../group/plan.ts";
 import type { GroupView } from "../group/view.ts";
 import type { NodeId } from "../ids.ts";
-import { decodeCodes } from "../pack/pack.ts";
+import { decodeCodes, type LivePack } from "../pack/pack.ts";
 import { knownPack } from "../pack/states.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
@@ -24,6 +24,7 @@ export interface Progress {
   /** 0 to 100. */
   readonly percent: number;
   readonly note: string | null;
+  readonly pack?: LivePack;
 }
 
 /** Inputs to a task's view that are not in its record. */

@@ -15,7 +15,7 @@ export interface Feed {
   readonly ring: EventRing;
   /** Emits the events for a record change that has become visible to users. */
   onPublished(change: Pick<RecordChange, "record" | "before">): void;
-  progressed(id: TaskId, progress: Progress): void;
+  progressed(id: TaskId, progress: Progress, parent: TaskId | undefined): void;
   /** Reports a gap to readers, because tasks may have changed without an event. */
   interrupt(): void;
   /** Calls `listener` after new events or a gap. Returns a function that unsubscribes. */
@@ -63,8 +63,10 @@ export function createFeed({ self, clock, isSyncing, members }: FeedDeps): Feed 
       if (isSyncing() || !traitsOf(record).emitsEvents) return;
       add(taskEvents(before, record, clock.now(), members.nameOf));
     },
-    progressed: (id, { percent, note }) =>
-      add([{ event: "task:progress", id, progress: percent, note }]),
+    progressed: (id, { percent, note, pack }, parent) =>
+      add([
+        { event: "task:progress", id, progress: percent, note, ...(pack && parent && { parent }) },
+      ]),
     interrupt() {
       ring.clear();
       notify();

@@ -18,31 +18,45 @@ export interface ProgressBoard {
   clear(): void;
 }
 
-const pollEveryMs = 500;
+interface ProgressHooks {
+  /** Receives new progress, both local and remote. */
+  changed(id: TaskId, progress: Progress): void;
+  /** Sends local progress to the other nodes. */
+  send(id: TaskId, progress: Progress): void;
+  /** Removes secrets from a local note. */
+  mask(id: TaskId, note: string): string;
+  /** The packs that run on this node. `read` returns their progress if it is new. */
+  packs(): readonly { readonly id: TaskId; read(): Promise<Progress | undefined> }[];
+}
 
-/**
- * `running` returns the tasks whose files to poll. `onChange` receives new local progress, after
- * `mask` has removed secrets from its note.
- */
+const pollEveryMs = 500;
+const pollsPerPackRead = 2;
+/** A pack's progress is repeated for the nodes that have missed it, or have started since. */
+const pollsPerPackRepeat = 6;
+
+/** `running` returns the tasks whose files to poll. */
 export function createProgressBoard(
   { clock, files, log }: EnginePorts,
   running: () => readonly TaskId[],
-  onChange: (id: TaskId, progress: Progress) => void = () => undefined,
-  mask: (id: TaskId, note: string) => string = (_id, note) => note,
+  hooks?: ProgressHooks,
 ): ProgressBoard {
-  const latest = new Map<TaskId, Progress>();
+  const { latest, set, setRemote } = createEntries(hooks);
   /** The version of each file when it was last read. A file is read again only after it changes. */
   const marks = new Map<TaskId, string>();
   const nextRunning = roundRobin(running);
   let cancel: (() => void) | undefined;
   /** The tasks that ended during the current poll; undefined between polls. */
   let endedMeanwhile: Set<TaskId> | undefined;
+  let polls = 0;
 
-  function set(id: TaskId, { percent, note }: Progress): void {
-    const progress = { percent, note: note && mask(id, note) };
-    if (sameData(latest.get(id), progress)) return;
-    latest.set(id, progress);
-    onChange(id, progress);
+  async function pollPacks(ended: ReadonlySet<TaskId>): Promise<void> {
+    for (const { id, read } of hooks?.packs() ?? []) {
+      const progress = await read();
+      if (endedMeanwhile !== ended) return;
+      if (progress !== undefined && !ended.has(id)) set(id, progress);
+      const known = latest.get(id);
+      if (known?.pack && polls % pollsPerPackRepeat === 0) hooks?.send(id, known);
+    }
   }
 
   async function poll(): Promise<void> {
@@ -58,6 +72,9 @@ export function createProgressBoard(
       const progress = parseProgress(line.text);
       if (progress !== undefined) set(id, progress);
     }
+    polls += 1;
+    if (polls % pollsPerPackRead === 0) await pollPacks(ended);
+    if (endedMeanwhile !== ended) return;
     endedMeanwhile = undefined;
     if (running().length > 0) wake();
   }
@@ -70,7 +87,7 @@ export function createProgressBoard(
   return {
     get: (id) => latest.get(id),
     set,
-    setRemote: (id, progress) => void latest.set(id, progress),
+    setRemote,
     forget(id) {
       latest.delete(id);
       marks.delete(id);
@@ -85,6 +102,26 @@ export function createProgressBoard(
       endedMeanwhile = undefined;
     },
   };
+}
+
+function createEntries(hooks: ProgressHooks | undefined) {
+  const latest = new Map<TaskId, Progress>();
+  /** Returns whether the progress is new. */
+  function record(id: TaskId, progress: Progress): boolean {
+    const known = latest.get(id);
+    const isSuperseded = progress.pack && known?.pack && progress.pack.attempt < known.pack.attempt;
+    if (isSuperseded || sameData(known, progress)) return false;
+    latest.set(id, progress);
+    hooks?.changed(id, progress);
+    return true;
+  }
+  /** An item that reports its own progress leaves the codes of its pack as they are. */
+  function set(id: TaskId, { percent, note, pack = latest.get(id)?.pack }: Progress): void {
+    const masked = note && hooks ? hooks.mask(id, note) : note;
+    const progress = { percent, note: masked, ...(pack && { pack }) };
+    if (record(id, progress)) hooks?.send(id, progress);
+  }
+  return { latest, set, setRemote: record };
 }
 
 async function readLine(

@@ -18,6 +18,7 @@ import type { Feed } from "../events/feed.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { AttemptPlan } from "./attempt-plan.ts";
+import { createPackReader } from "./pack-progress.ts";
 import { createProgressBoard, type ProgressBoard } from "./progress.ts";
 import type { ReadyPlan } from "./run-plan.ts";
 import type { Prepared, StartHooks } from "./start-hooks.ts";
@@ -118,10 +119,7 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
   const runs = new Map<string, Run>();
   const finished: Pick<Run, "id" | "attempt">[] = [];
   const finishListeners: Parameters<Runs["onFinish"]>[0][] = [];
-  const launched = (): TaskId[] => [...runs.values()].filter(writesDirectory).map((run) => run.id);
-  const mask = (id: TaskId, note: string): string =>
-    deps.secrets.mask(deps.replica.live(id)?.working.decided.spec ?? { type: "" }, note);
-  const progress = createProgressBoard(deps.ports, launched, callbacks.progressed, mask);
+  const progress = createBoard(deps, runs, callbacks);
   const state: State = { ...callbacks, deps, runs, progress };
   return {
     progress,
@@ -149,7 +147,8 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
       runs.delete(attemptKey(id, attempt));
       finished.push({ id, attempt });
       deps.leases.end(id, attempt);
-      progress.forget(id);
+      // The counts of a pack's group must not fall back until its end is published.
+      if (!isClaimedPack(deps.replica.live(id)?.published)) progress.forget(id);
       for (const listener of finishListeners) listener(id, attempt);
       if (run?.worker !== undefined) deps.workers.release(run.worker, id);
       else deps.workers.ledger.giveBack(run?.journal.reserved);
@@ -182,6 +181,33 @@ export function writesDirectory({ launched, traits }: Run): boolean {
 
 function awaitsSlot({ worker }: Run): boolean {
   return worker?.standIn !== undefined && worker.standIn.slot() === undefined;
+}
+
+function createBoard(
+  { ports, replica, secrets, feed }: RunsDeps,
+  runs: ReadonlyMap<string, Run>,
+  { progressed }: RunCallbacks,
+): ProgressBoard {
+  const launched = () => [...runs.values()].filter(writesDirectory);
+  const specOf = (id: TaskId) => replica.live(id)?.working.decided.spec;
+  const readPack = createPackReader(ports);
+  return createProgressBoard(ports, () => launched().map(({ id }) => id), {
+    changed: (id, progress) => feed.progressed(id, progress, specOf(id)?.member?.group),
+    send: progressed,
+    mask: (id, note) => secrets.mask(specOf(id) ?? { type: "" }, note),
+    packs: () =>
+      launched().flatMap((run) => {
+        const record = replica.live(run.id)?.published;
+        const isCurrent = record?.decided.value.n === run.attempt && isClaimedPack(record);
+        return isCurrent ? { id: run.id, read: () => readPack(run, record) } : [];
+      }),
+  });
+}
+
+function isClaimedPack(record: TaskRecord | undefined): boolean {
+  return (
+    record?.decided.value.phase === "CLAIMED" && record.decided.spec.member?.pack !== undefined
+  );
 }
 
 function add({ runs, progress }: State, run: Run): void {

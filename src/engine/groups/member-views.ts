@@ -12,6 +12,7 @@ import { itemStates } from "../../core/pack/states.ts";
 import { maskDerived } from "../../core/task-type/mask.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
+import type { MemberStates } from "../query/member-states.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Row } from "../replica/rows/row.ts";
 import { forEachStanding, type StepOf, countingRows, roundOf } from "./member-rows.ts";
@@ -20,6 +21,7 @@ import { readItems } from "./read-items.ts";
 
 interface MemberViewsDeps extends PlansDeps {
   readonly plans: Plans;
+  readonly memberStates: MemberStates;
   readonly presenter: TaskPresenter;
 }
 
@@ -101,7 +103,8 @@ function forEachItem(
     const { position = 0, items = "" } = row.details?.member?.pack ?? {};
     const stands = roundOf(row) >= round || steps[of.number] === stepCodes.excused;
     const codes = decodeCodes(items);
-    for (const [offset, state] of itemStates(items, stateOf(deps, row)).entries()) {
+    const live = deps.memberStates.livePack(row.id);
+    for (const [offset, state] of itemStates(items, stateOf(deps, row), live).entries()) {
       if (codes[offset] === itemCodes.kept || isSeen[position + offset]) continue;
       isSeen[position + offset] = 1;
       if (stands || state === "SUCCESS") visit(row, position + offset, state);

@@ -105,7 +105,7 @@ async function launched(
   const rows = currentRows(replica, of);
   const record = rows[0] && (await replica.fetch(rows[0].id));
   const first = record && presenter.show(record);
-  const counts = arrayCounts(progress, of.number, memberStates.snapshot(progress));
+  const counts = arrayCounts(progress, of.number, memberStates.forViews(progress));
   const launchedAt = first?.createdAt ?? null;
   if (counts === undefined) {
     if (!first) return { state: states[code] ?? "WAITING", reason: null };

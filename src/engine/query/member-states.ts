@@ -3,9 +3,11 @@ import type { MemberState, StateOf } from "../../core/group/member-state.ts";
 import type { Active, Progress } from "../../core/group/progress.ts";
 import { type TaskId, taskIdOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import type { LivePack } from "../../core/pack/pack.ts";
 import { claimableInMs } from "../../core/task/claimable-at.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
+import type { ProgressBoard } from "../execution/progress.ts";
 import type { Members } from "../membership/members.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -24,6 +26,10 @@ export interface MemberStates {
   hasArrived(progress: Progress, member: Active): boolean;
   /** Each member is looked up once, so the states do not change between calls of the result. */
   snapshot(progress: Progress | undefined): StateOf;
+  /** Like `snapshot`, with the items of running packs. No decision may depend on it. */
+  forViews(progress: Progress | undefined): StateOf;
+  /** How far the current attempt of a running pack is, if its node has said so. */
+  livePack(id: TaskId): LivePack | undefined;
   /**
    * An active member whose record is damaged on this node, if the group can do nothing but wait for
    * it: no other member is active, or the group is a gang.
@@ -38,7 +44,7 @@ const idsCachedMax = 20 * limits.activeMembersMax;
 
 const unseen: MemberState = { kind: "waiting", tries: 0 };
 
-export function createMemberStates(deps: MemberStatesDeps): MemberStates {
+export function createMemberStates(deps: MemberStatesDeps, board: ProgressBoard): MemberStates {
   const { ports, replica, gone } = deps;
   const ids = new Map<number, { origin: string; boot: number; id: TaskId }>();
 
@@ -78,6 +84,14 @@ export function createMemberStates(deps: MemberStatesDeps): MemberStates {
         return state;
       };
     },
+    forViews: (progress) => (member) => {
+      if (progress === undefined) return unseen;
+      const state = stateOf(progress, member);
+      if (state.kind !== "running") return state;
+      const live = livePack(replica, board, idOf(progress, member));
+      return live ? { ...state, live } : state;
+    },
+    livePack: (id) => livePack(replica, board, id),
     damagedMember(progress) {
       if (progress === undefined || replica.damaged.size === 0) return undefined;
       const active = progress.active.map((member) => idOf(progress, member));
@@ -96,6 +110,14 @@ export function createMemberStates(deps: MemberStatesDeps): MemberStates {
       );
     },
   };
+}
+
+function livePack({ rows }: Replica, board: ProgressBoard, id: TaskId): LivePack | undefined {
+  const live = board.get(id)?.pack;
+  const record = live && rows.get(id)?.record;
+  if (record === undefined || record.forced) return undefined;
+  const { phase, n } = record.decided.value;
+  return phase === "CLAIMED" && n === live?.attempt ? live : undefined;
 }
 
 function numberOf({ sources }: Progress, [source, seq]: Active) {

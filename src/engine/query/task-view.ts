@@ -132,7 +132,7 @@ function groupOf(
   state: TaskState,
 ): GroupView | undefined {
   if (!isGroup(spec)) return undefined;
-  return groupView(spec, isFinal(state), memberStates.snapshot(spec.progress));
+  return groupView(spec, isFinal(state), memberStates.forViews(spec.progress));
 }
 
 function isUnstarted(deps: PresenterDeps, { id, decided }: TaskRecord, group: GroupView): boolean {

@@ -219,11 +219,14 @@ test("logs does not claim that the items which it printed have not run", async (
   const held = join(await tempDirectory(), "held");
   const command = `echo $i; [ $i != 3 ] || { touch ${held}; sleep 600; }`;
   const { id } = await submit(command, { range: "1-4", pack: 4 });
-  await eventually("the third item runs", () => existsSync(held));
+  await eventually("the third item runs", async () => {
+    const { group } = await client.task(id);
+    return existsSync(held) && group.succeeded === 2 && group.running === 1;
+  });
   const { out, err } = await cli.blanket("logs", id);
   await cli.output("cancel", id);
   expect(out).toMatch(/^1\n2\n/);
-  expect(err).toContain("not run yet: at most 3 of 4 members");
+  expect(err).toContain("not run yet: at most 1 of 4 members");
 });
 
 test("a follower gets the output of an item before its pack ends", async () => {
