@@ -113,6 +113,7 @@ const tally = Type.Object({
       active: Type.Record(text, count),
       ended: count,
       earlier: count,
+      repeated: Type.Optional(count),
       itemUs: Type.Optional(count),
     }),
   ),

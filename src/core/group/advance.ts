@@ -1,6 +1,6 @@
 // How a group's progress follows from the ends of its members. @see docs/protocol.md#groups
 
-import { withPackEnd } from "../pack/tally.ts";
+import { failuresAgainstLimit, withPackEnd } from "../pack/tally.ts";
 import type { Decided } from "../task/record.ts";
 import { mayRunAfterFailure } from "./dependency.ts";
 import type { StateOf } from "./member-state.ts";
@@ -87,7 +87,7 @@ export function hasItemsLeft(progress: Progress, number: number, step: PlanStep)
 }
 
 export function hasTooManyFailures({ maxFailures = Infinity }: PlanStep, tally: Tally): boolean {
-  return tally.failed >= maxFailures;
+  return failuresAgainstLimit(tally) >= maxFailures;
 }
 
 /** A retry passes over a lost member whose success was reported after it was counted as failed. */

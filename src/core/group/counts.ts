@@ -4,7 +4,7 @@ import type { Outcome } from "../register/value.ts";
 import type { TaskCause } from "../task/causes.ts";
 import type { Decided } from "../task/record.ts";
 import type { TaskSpec } from "../task/spec.ts";
-import { countEnds, hasTooManyFailures, isBad, isUnfinished } from "./advance.ts";
+import { countEnds, isBad, isUnfinished } from "./advance.ts";
 import { describeAnswer, describeQuestions } from "./approval.ts";
 import type { StateOf } from "./member-state.ts";
 import type { Plan } from "./plan.ts";
@@ -163,7 +163,7 @@ function whyStopped([step]: Plan, progress: Progress | undefined): string | unde
   const isEarly =
     step &&
     tally &&
-    hasTooManyFailures(step, tally) &&
+    tally.failed >= (step.maxFailures ?? Infinity) &&
     tally.succeeded + tally.failed < tally.total;
   return isEarly ? "stopped at its limit of failures" : progress?.problems?.[0];
 }

@@ -51,7 +51,10 @@ export type Tally = {
    * In a packed one: those that their pack did not start.
    */
   readonly skipped?: number;
-  /** The positions that come after all others, because they have failed before. Ascending. */
+  /**
+   * The positions that come after all others, because they have failed before. Ascending. In a
+   * packed array, each comes after the others of its pack.
+   */
   readonly later?: readonly number[];
   readonly packs?: PackTally;
   /** In a table whose first column repeats: the further columns that tell its rows apart. */

@@ -58,6 +58,8 @@ export type PackTally = {
   /** The packs that were counted, and those of them that belong to earlier rounds. */
   readonly ended: number;
   readonly earlier: number;
+  /** The failures in this round of the items in `Tally.later`. */
+  readonly repeated?: number;
   /** A moving average of `PackEnd.itemUs`. */
   readonly itemUs?: number;
 };

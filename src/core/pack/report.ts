@@ -26,6 +26,8 @@ export interface ManifestItem {
   /** Set if it differs from the pack's. */
   readonly argv?: readonly string[];
   readonly variables?: Environment;
+  /** It has failed in an earlier round, and starts after the others. */
+  readonly isLater?: true;
   /** It fails without a start. */
   readonly problem?: string;
 }
@@ -43,6 +45,10 @@ export interface Manifest {
   readonly logBytesMax?: number;
   readonly outputs: readonly string[];
   readonly optionalOutputs: readonly string[];
+}
+
+export function inStartOrder(items: readonly ManifestItem[]): readonly ManifestItem[] {
+  return [...items.filter(({ isLater }) => !isLater), ...items.filter(({ isLater }) => isLater)];
 }
 
 /** The bytes of an item's output that were dropped. The pack's log has a line in their place. */

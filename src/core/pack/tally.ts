@@ -10,6 +10,7 @@ import {
   failureCodes,
   itemCodes,
   type Pack,
+  type PackEnd,
   type PackSize,
   type PackTally,
   successCodes,
@@ -31,14 +32,37 @@ export function withPackEnd(tally: Tally, position: number, { kind, pack }: Memb
   const codes = pack ? decodeCodes(pack.items) : itemCodes[kind].repeat(size);
   const latest = pack?.itemUs;
   const pace = latest && { itemUs: Math.ceil((latest + (before.itemUs ?? latest)) / 2) };
+  const again = tally.later?.filter((at) => failureCodes.includes(codes.charAt(at - position)));
+  const repeats = again?.length && { repeated: (before.repeated ?? 0) + again.length };
   return {
     ...tally,
     succeeded: tally.succeeded + countCodes(codes, succeeded),
     failed: tally.failed + countCodes(codes, ...failureCodes),
     cancelled: tally.cancelled + countCodes(codes, cancelled),
     skipped: (tally.skipped ?? 0) + countCodes(codes, due),
-    packs: { ...before, ...pace, active, ended: before.ended + 1 },
+    packs: { ...before, ...pace, ...repeats, active, ended: before.ended + 1 },
   };
+}
+
+/** A repeated failure stops only its own pack, because later packs may have items that never ran. */
+export function failuresAgainstLimit({ failed, packs }: Tally): number {
+  return failed - (packs?.repeated ?? 0);
+}
+
+/** The positions of the items that have failed, and not succeeded since. `packs` are oldest first. */
+export function failedPositions(packs: readonly (Pack & PackEnd)[]): readonly number[] {
+  const positions = new Set<number>();
+  for (const { position, items, itemUs } of packs) {
+    const codes = decodeCodes(items);
+    // Such a pack, like a lost one, gives its end to items that never ran.
+    const hasFailedWhole = itemUs === undefined && countCodes(codes, itemCodes.failed) > 1;
+    for (const [offset, code] of codes.split("").entries()) {
+      const hasFailed = code === itemCodes.failed || code === itemCodes.timedOut;
+      if (isSuccess(code)) positions.delete(position + offset);
+      else if (hasFailed && !hasFailedWhole) positions.add(position + offset);
+    }
+  }
+  return [...positions].toSorted((a, b) => a - b);
 }
 
 interface Cut {

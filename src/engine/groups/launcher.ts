@@ -16,7 +16,7 @@ import { type Launch, type Progress, stepCodes } from "../../core/group/progress
 import { assertDefined, placeholdersIn } from "../../core/group/step-controls.ts";
 import { type NodeId, taskIdOf } from "../../core/ids.ts";
 import { reportsApprovals } from "../../core/notify/rule.ts";
-import { takePacks } from "../../core/pack/tally.ts";
+import { failuresAgainstLimit, takePacks } from "../../core/pack/tally.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
@@ -156,7 +156,7 @@ async function fillPacks(
     const launch = {
       ...(await launchOf(deps, due, positions)),
       packs: packs.map(({ items }) => items),
-      ...(maxFailures !== undefined && { failuresMax: maxFailures - tally.failed }),
+      ...(maxFailures !== undefined && { failuresMax: maxFailures - failuresAgainstLimit(tally) }),
     };
     draft.launches.push(launch);
     draft.members -= packs.length;

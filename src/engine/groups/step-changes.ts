@@ -1,19 +1,20 @@
 import { canonicalText } from "../../core/canonical.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { preciseRetriesFeature } from "../../core/features.ts";
+import { itemsFeature, preciseRetriesFeature } from "../../core/features.ts";
 import { indexesOf } from "../../core/group/inline-items.ts";
 import { accepted } from "../../core/group/member-records.ts";
 import { movedIndex } from "../../core/group/moves.ts";
 import { isGroupFile, type Plan, type PlanStep } from "../../core/group/plan.ts";
-import { type Progress, wholeRun } from "../../core/group/progress.ts";
+import { type Progress, type Tally, wholeRun } from "../../core/group/progress.ts";
 import { type Redo, runsAgain, type StepChange, withStaleSteps } from "../../core/group/rounds.ts";
+import { failedPositions } from "../../core/pack/tally.ts";
 import { undated } from "../../core/task/file-reference.ts";
 import { type TaskRecord, withSpec } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { currentRows, indexOf, type StepOf, successfulRows } from "./member-rows.ts";
-import { allPacks } from "./packs/rows.ts";
+import { allPacks, knownPacks } from "./packs/rows.ts";
 import { readItems } from "./read-items.ts";
 import { asRequested, type Request, requestOf, withRequest } from "./retry/from-paths.ts";
 import { type InputChanges, inputChanges, withChangedFiles } from "./retry/input-changes.ts";
@@ -227,7 +228,7 @@ async function changedItems(
 
 /** With `maxFailures`, a member that fails again would stop those that have never run. */
 function laterOf(
-  { replica }: InputsDeps,
+  deps: InputsDeps,
   { last, progress, lastPlan, plan }: Versions,
   number: number,
   change: StepChange,
@@ -236,10 +237,10 @@ function laterOf(
   const [before, step] = [lastPlan[was], plan[number]];
   if (!before || step?.maxFailures === undefined || cause || !runsAgain(progress.steps, change))
     return {};
-  if (step.pack !== undefined) return {};
   const old = { group: last, number: was, step: before };
+  if (step.pack !== undefined) return { later: laterInPacks(deps, old, progress.tallies[was]) };
   const failed = new Set(
-    currentRows(replica, old)
+    currentRows(deps.replica, old)
       .filter(({ bucket }) => bucket !== "SUCCESS" && bucket !== "STOPPED")
       .map((row) => movedIndex(redo ?? {}, indexOf(old, row))),
   );
@@ -250,4 +251,12 @@ function laterOf(
     if (failed.has(indexAt(position))) later.push(position);
   }
   return { later };
+}
+
+/** Older nodes would neither run these items last, nor agree on when the limit is reached. */
+function laterInPacks(deps: InputsDeps, old: StepOf, tally: Tally | undefined): readonly number[] {
+  if (!tally || featuresSomeNodeLacks(deps, { requires: [itemsFeature] }).length > 0) return [];
+  const failed = failedPositions(knownPacks(deps.replica, old));
+  const hasUntried = tally.succeeded + failed.length < tally.total;
+  return hasUntried ? failed.slice(0, laterMax) : [];
 }

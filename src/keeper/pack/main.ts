@@ -10,6 +10,7 @@ import { itemCodes } from "../../core/pack/pack.ts";
 import {
   type EndLine,
   type HeadLine,
+  inStartOrder,
   type Manifest,
   type ManifestItem,
   reportName,
@@ -86,7 +87,7 @@ function note(line: HeadLine | number | EndLine): void {
 
 /** Other items run while one waits for its retry, unless its failure would reach the limit. */
 async function runAll(): Promise<boolean> {
-  const fresh = manifest.items.map((item): Turn => ({ item, attempt: 1, dueMs: 0 }));
+  const fresh = inStartOrder(manifest.items).map((item): Turn => ({ item, attempt: 1, dueMs: 0 }));
   const retries: Turn[] = [];
   let failures = 0;
   for (;;) {

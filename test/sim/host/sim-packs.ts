@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 
 import type { TaskId } from "../../../src/core/ids.ts";
-import { type Manifest, reportName } from "../../../src/core/pack/report.ts";
+import { inStartOrder, type Manifest, reportName } from "../../../src/core/pack/report.ts";
 import { readWhole } from "../../../src/engine/files/blob-text.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { MemoryFiles } from "../../doubles/memory-files.ts";
@@ -13,6 +13,8 @@ export interface ItemRun {
   readonly attempt: number;
   readonly index: number;
   readonly isSuccess: boolean;
+  /** False if its runner was killed first. */
+  readonly hasEnded: boolean;
 }
 
 /**
@@ -37,17 +39,21 @@ export function createSimPacks(
     const { items, failuresMax, outputs } = manifest;
     const note = (line: unknown) => files().append(pack, reportName, `${JSON.stringify(line)}\n`);
     const luck = hash("sha256", pack, "buffer");
-    const unlucky = items[luck.readUInt16LE() % items.length];
+    // In a retry, the first item has usually failed before. Half of the time, only it fails.
+    const isFirstOnly = luck.readUInt8(31) < 128;
+    const unlucky = items[isFirstOnly ? 0 : luck.readUInt16LE() % items.length];
     note(items.map(({ index }) => index));
     let failures = 0;
-    for (const item of items) {
+    for (const item of inStartOrder(items)) {
       const isSuccess =
-        exitCode === 0 || (item !== unlucky && luck.readUInt8(item.offset % 32) > 99);
-      runs.push({ pack, attempt, index: item.index, isSuccess });
+        exitCode === 0 ||
+        (item !== unlucky && (isFirstOnly || luck.readUInt8(item.offset % 32) > 99));
+      failures += Number(!isSuccess);
+      const isKilled = exitCode === undefined && (item === unlucky || failures === failuresMax);
+      runs.push({ pack, attempt, index: item.index, isSuccess, hasEnded: !isKilled });
       for (const path of outputs) files().write(pack, `${item.index}/${path}`, "done\n");
       note(item.offset);
-      failures += Number(!isSuccess);
-      if (exitCode === undefined && (item === unlucky || failures === failuresMax)) return;
+      if (isKilled) return;
       note([isSuccess ? "s" : "f", 30_000, 0, 0]);
       if (failures === failuresMax) return;
     }

@@ -47,8 +47,35 @@ export function itemsFault(tasks: TaskBook, group: Stored): string | undefined {
       ({ round, isReported, isSuccess }) => round === value.n && isReported && !isSuccess,
     ),
   );
-  return progress.round === value.n && tally.failed !== failed
-    ? `it counts ${tally.failed} items as failed, not ${failed} (I39)`
+  if (progress.round !== value.n) return undefined;
+  if (tally.failed !== failed)
+    return `it counts ${tally.failed} items as failed, not ${failed} (I39)`;
+  // The runner of a pack that was killed or lost leaves items out, whatever the limit is.
+  const isUndisturbed = packs.every((pack) => mustKnow(group, pack) && hasEndedItself(pack, items));
+  return isUndisturbed ? turnsFault(group, items) : undefined;
+}
+
+function hasEndedItself(pack: Stored, items: readonly SeenItem[]): boolean {
+  const own = items.filter((item) => item.pack === pack.record.id);
+  return (
+    own.every((item) => item.isReported && item.hasEnded) &&
+    (own.length > 0 || failuresOf(pack) === 0)
+  );
+}
+
+/** Only new failures keep an item from its first run, and they still stop a serial array (I43). */
+function turnsFault(group: Stored, items: readonly SeenItem[]): string | undefined {
+  const { value, spec } = group.record.decided;
+  const { total = 0, maxFailures, maxParallel } = spec.array ?? {};
+  const isHalted = value.outcome?.kind !== "error" || spec.progress?.problems !== undefined;
+  if (maxFailures === undefined || isHalted) return undefined;
+  const failures = items.filter(({ isSuccess }) => !isSuccess);
+  const added =
+    countIndexes(failures) - countIndexes(failures.filter(({ round }) => round < value.n));
+  if (maxParallel === 1 && added > maxFailures) return `it went on to ${added} new failures (I43)`;
+  const untried = total - countIndexes(items);
+  return untried > 0 && added < maxFailures
+    ? `${untried} of its items never ran, after only ${added} new failures (I43)`
     : undefined;
 }
 

@@ -55,6 +55,22 @@ export const groupBugs: Bugs = {
       { file: "src/core/pack/tally.ts", text: "pack ? decodeCodes(pack.items) : ", fault: "" },
     ],
   },
+  "repeats-first": {
+    what: "a pack starts with the items that have failed before (F78)",
+    story: "packed-sweeps",
+    changes: [
+      {
+        file: "src/engine/groups/packs/start-hook.ts",
+        text: "later?.includes(position + offset)",
+        fault: "false",
+      },
+    ],
+  },
+  "repeats-counted": {
+    what: "an item that fails again stops the packs after its own (F78)",
+    story: "packed-sweeps",
+    changes: [{ file: "src/core/pack/tally.ts", text: " - (packs?.repeated ?? 0)", fault: "" }],
+  },
   "packs-overlap": {
     what: "a pack begins at the last item of the pack before it (I39)",
     mode: "groups",

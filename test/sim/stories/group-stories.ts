@@ -139,7 +139,12 @@ const packedSweeps: Story = {
   async tell(scene) {
     const { chance, history } = scene.world;
     const machines = await begin(scene);
-    const bounds = [{ pack: 7 }, { pack: "auto" }, { pack: 5, maxFailures: 1 }] as const;
+    const bounds = [
+      { pack: 7 },
+      { pack: "auto" },
+      { pack: 5, maxFailures: 1 },
+      { pack: 5, maxFailures: 1, maxParallel: 1 },
+    ] as const;
     const ids: string[] = [];
     for (const each of bounds) {
       const array = arrayOf("plain", 40, varyingEnvironment(1_000, 0.6), each);

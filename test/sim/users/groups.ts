@@ -61,7 +61,11 @@ function anyArray(chance: Chance, total: number): ArrayRequest {
 /** About as many packs as other arrays have members. */
 function packedArray(chance: Chance): ArrayRequest {
   const pack = chance.pick([2, 7, "auto"] as const);
-  return { ...anyArray(chance, chance.pick(pack === 2 ? [1, 5, 8] : [5, 14, 30])), pack };
+  return {
+    ...anyArray(chance, chance.pick(pack === 2 ? [1, 5, 8] : [5, 14, 30])),
+    pack,
+    ...(chance.holds(0.4) && { maxFailures: 1 }),
+  };
 }
 
 function anyDependencies(chance: Chance, known: readonly string[]): readonly DependencyRequest[] {

@@ -99,9 +99,15 @@ function planItem(
     environment: memberEnvironment(group.decided.spec, step, spec.inherited, { index, item }),
     ...(spec.member && { member: { ...spec.member, index, item: item.text } }),
   });
-  const { columns } = group.decided.spec.progress?.tallies[source.number] ?? {};
+  const { columns, later } = group.decided.spec.progress?.tallies[source.number] ?? {};
   const cells = columns?.map((name) => [name, maskValue(name, item.variables[name] ?? "")]);
-  const own = { offset, index, text: item.text, ...(cells && { row: Object.fromEntries(cells) }) };
+  const own = {
+    offset,
+    index,
+    text: item.text,
+    ...(cells && { row: Object.fromEntries(cells) }),
+    ...(later?.includes(position + offset) && { isLater: true as const }),
+  };
   if (problem !== undefined) return { ...own, problem };
   const { BLANKET_ITEM: _item, BLANKET_INDEX: _index, ...others } = merged;
   const changed = Object.entries(others).filter(
