@@ -97,9 +97,8 @@ async function runAll(): Promise<boolean> {
     if (turn === undefined) return failures === 0;
     if (turn.attempt > 1) await runner.sleepUntil(turn.dueMs);
     if (runner.isStopping()) return false;
-    const end = await runNoted(turn);
+    const { end, next } = await runNoted(turn);
     if (end.kind === "success") continue;
-    const next = nextAttempt(manifest.retry, turn.attempt, { ...end, at: 0 }, Math.random());
     if (next === undefined) failures += 1;
     else {
       retries.push({ ...turn, attempt: turn.attempt + 1, dueMs: performance.now() + next.delayMs });
@@ -108,13 +107,14 @@ async function runAll(): Promise<boolean> {
   }
 }
 
-async function runNoted(turn: Turn): Promise<ItemEnd> {
+async function runNoted(turn: Turn) {
   const startMs = performance.now();
   note(turn.item.offset);
   const end = await runItem(turn).catch((error: Error): ItemEnd => {
     return { kind: "error", reason: error.message, cause: "start-failed" };
   });
-  const { kind, ...details } = end;
+  const next = nextAttempt(manifest.retry, turn.attempt, { ...end, at: 0 }, Math.random());
+  const { kind, ...details } = { ...end, ...(next && { willRetry: true as const }) };
   const durationUs = Math.ceil(1_000 * (performance.now() - startMs));
   const { stdout, stderr, cuts } = logs.endItem();
   const line = [codes[kind], durationUs, stdout, stderr] as const;
@@ -122,7 +122,7 @@ async function runNoted(turn: Turn): Promise<ItemEnd> {
   const reason = end.reason && maskText(end.reason, secrets);
   if (kind === "success" && !end.result && !reason && !cuts) note(line);
   else note([...line, { ...details, ...(reason && { reason }), ...(cuts && { cuts }) }]);
-  return end;
+  return { end, next };
 }
 
 async function runItem({ item, attempt }: Turn): Promise<ItemEnd> {
