@@ -17,11 +17,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 from urllib.parse import quote
 
-from ._download import report, save, unpack
-from ._errors import BlanketError, Json, TaskFailed, failure_of, log
+from ._download import report, unpack
+from ._errors import BlanketError, Json, TaskFailed, failure_of
 from ._http import PAUSE_SECONDS, ask, is_outage, patience, with_query
 from ._merge import NOTHING_SENT, Merge, Sent, make_directory
-from ._packs import STREAMS, Piece, bytes_of, codes_of, split_log
+from ._packs import STREAMS, Piece, bytes_of, download_items, items_of
 from ._results import Trust, check_kind, result_of, results_of
 from ._resume import fetch_file, fetch_tarball
 from ._uploads import LocalPath
@@ -189,14 +189,20 @@ class Task:
                 if part not in (None, ""):
                     folder = make_directory(folder / re.sub(r"^\.|/", "_", str(part)))
             if is_pack:
-                yield from member._download_items(folder)
+                yield from download_items(member, folder, changed)
             else:
                 yield from member._download(folder, changed)
 
-    def _unpack(self, root: Path, changed: bool, folders: Container[str] | None = None) -> Json:
+    def _unpack(
+        self,
+        root: Path,
+        changed: bool,
+        folders: Container[str] | None = None,
+        item: int | None = None,
+    ) -> Json:
         path = f"/task/{self.id}/archive.tar.gz"
         use = partial(unpack, merge=Merge(root, self._sent, changed), folders=folders)
-        return fetch_tarball(self._cluster, path, {"changed": changed or None}, use)
+        return fetch_tarball(self._cluster, path, {"changed": changed or None, "item": item}, use)
 
     def _started_members(self) -> list[Task]:
         # A pack that has not started may have kept items.
@@ -206,46 +212,13 @@ class Task:
     def _member_logs(self, stream: Stream) -> str:
         if "pack" not in self.fields:
             return self.logs(stream)
-        logs = {index: log for _, items in self._items(stream) for index, log in items.items()}
-        return "".join(text for index in sorted(logs) for text in _decode(logs[index]))
+        return "".join(text for item in items_of(self) for text in _decode(item.pieces(stream)))
 
-    def _download_items(self, root: Path) -> Iterator[Json]:
-        for pack, items in self._items("both"):
-            yield pack._unpack(root, False, set(map(str, items)))
-            for index, pieces in items.items():
-                folder = make_directory(root / str(index))
-                for stream in STREAMS:
-                    content = b"".join(bytes_of(data) for name, data in pieces if name == stream)
-                    save(folder / f"blanket.{stream}.log", content)
-
-    def _items(self, stream: Stream) -> Iterator[tuple[Task, dict[int, list[Piece]]]]:
-        """This pack and those that ran its kept items, each with its items' logs by index."""
-        pack, wanted = self, set(range(self.fields["pack"]["size"]))
-        while wanted:
-            codes = codes_of(pack.fields["pack"]["items"])
-            own = {offset for offset in wanted if codes[offset] != "k"}
-            if own and pack.fields["startedAt"]:
-                # The log comes first, so that the report of a running pack covers all of it.
-                found = split_log(list(pack._log(stream, follow=False)), pack._report(), codes)
-                if any(codes[offset] == "s" for offset in own - found.keys()):
-                    raise BlanketError(f"the report of the pack {pack.id} is missing", "FILES_GONE")
-                yield pack, dict(found[offset] for offset in own & found.keys())
-            wanted -= own
-            if wanted:
-                pack = self._client.task(pack.fields["retryOf"])
-
-    def _report(self) -> bytes:
-        try:
-            return self.read("blanket.pack")
-        except BlanketError as error:
-            if error.code != "FILE_UNKNOWN":
-                raise
-            if self.ended:
-                log.warning("the pack %s has no report: %s", self.id, self.fields["reason"])
-            return b""
-
-    def _log(self, stream: Stream, follow: bool, cursor: Cursor | None = None) -> Iterator[Piece]:
-        path = with_query(f"/task/{self.id}/log/bytes", {"stream": stream, "follow": follow})
+    def _log(
+        self, stream: str, follow: bool, cursor: Cursor | None = None, item: int | None = None
+    ) -> Iterator[Piece]:
+        query = {"stream": stream, "follow": follow, "item": item}
+        path = with_query(f"/task/{self.id}/log/bytes", query)
         cursor = cursor or Cursor()
         while True:
             with self._cluster.stream(path, cursor.position) as response:
