@@ -60,7 +60,8 @@ export async function savePack(
     for (const stream of outputs ? [] : logStreams) {
       const path = `${folder}/${logName(stream)}`;
       const { bytes, isCut } = await saveLog(client, leaf, stream, join(directory, path));
-      if (isCut) {
+      // A 0.3.0 node limits the whole pack, so even a short log can be cut.
+      if (isCut && !leaf.item) {
         const reason = "the part that was cut when the pack's log exceeded log_bytes_max";
         omitted.add({ path, reason, isLoss: false });
       }

@@ -178,18 +178,25 @@ test("a pack's reason has the warnings of the items that succeeded", async () =>
   expect(pack.reason).toMatch(/^#2 and 1 more: Killed 2 processes that the command left running/);
 });
 
-test("get names the items whose logs were cut", async () => {
+test("the limit on logs applies to each item", async () => {
   const environment = { BLANKET_LOG_BYTES_MAX: `${limits.logBytesMaxMin}` };
   const small = await startTestNode({ environment });
   onTestFinished(() => small.dispose());
   const { blanket } = createCli(small.url);
-  const line = `yes | head -c ${limits.logBytesMaxMin / 4}`;
-  await blanket("run", "--array", "1-8", "--pack", "8", "--name", "loud", "--wait", "--", line);
-  await eventually("the log is cut", async () =>
-    (await blanket("logs", "loud")).err.includes("log_bytes_max"),
-  );
-  const { err } = await blanket("get", "loud", join(await tempDirectory(), "saved"));
-  expect(err).toMatch(/4\/blanket\.stdout\.log.*log_bytes_max/);
+  const half = limits.logBytesMaxMin / 2;
+  const line = `head -c $(({} == 2 ? ${3 * half} : ${half})) /dev/zero; echo; echo end{}`;
+  await blanket("run", "--array", "1-3", "--pack", "3", "--name", "loud", "--wait", "--", line);
+  const saved = join(await tempDirectory(), "saved");
+  const { code, err } = await blanket("get", "loud", saved);
+  expect({ code, err }).toEqual({ code: 0, err: "" });
+  const logOf = (index: number) => readFileSync(join(saved, `${index}/blanket.stdout.log`), "utf8");
+  expect([logOf(1).length, logOf(3).length]).toEqual([half + 6, half + 6]);
+  const [marker = "", cutBytes] = /\n\[cut: (\d+) bytes.*\n/.exec(logOf(2)) ?? [];
+  expect(logOf(2).length - marker.length + Number(cutBytes)).toBe(3 * half + 6);
+  expect((await blanket("logs", "loud", "--tail", "1")).out).toBe("end1\nend2\nend3\n");
+  const [pack] = JSON.parse((await blanket("ps", "--group", "loud", "--json")).out);
+  const raw = await small.request("GET", `/task/${pack.id}/log/raw?item=2`);
+  expect((await raw.text()) === logOf(2)).toBe(true);
 });
 
 test("items that wait for a retry count towards the limit of failures", async () => {
