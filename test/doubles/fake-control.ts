@@ -2,7 +2,6 @@ import { createHash } from "node:crypto";
 
 import { BlanketError } from "../../src/core/errors.ts";
 import type { TaskId, WorkerId } from "../../src/core/ids.ts";
-import { logRest } from "../../src/core/log/rest.ts";
 import { isFinal } from "../../src/core/task/state.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { WorkerView } from "../../src/core/worker.ts";
@@ -14,6 +13,7 @@ import type { FakeControl } from "./fake-control-facts.ts";
 import { createFakeCarry } from "./fake-export-import.ts";
 import { fakeNode, fakePeer, fakePosition, fakeStats, fakeStatus, fakeType } from "./fake-facts.ts";
 import { fakeNodes } from "./fake-nodes.ts";
+import { fakeOutput } from "./fake-output.ts";
 
 /** A node in memory behind the port that REST talks to: its tasks never run by themselves. */
 export function createFakeControl(): FakeControl {
@@ -291,27 +291,8 @@ export function createFakeControl(): FakeControl {
       );
       return lines === 0 ? "" : texts.slice(-lines).join("");
     },
-    async items(idOrPrefix) {
-      found(idOrPrefix);
-      return [];
-    },
-    findItem: async (idOrPrefix) => found(idOrPrefix),
-    outputOf() {
-      return this;
-    },
-    async logOrder(idOrPrefix) {
-      found(idOrPrefix);
-      return [];
-    },
-    async rawLog(idOrPrefix, stream, offset) {
-      const node = results.get(`${found(idOrPrefix).id}/blanket.${stream}.log`);
-      return node?.kind === "file" ? logRest(node, offset, undefined) : undefined;
-    },
-    async result(idOrPrefix, path) {
-      const node = results.get(`${found(idOrPrefix).id}/${path}`);
-      if (node !== undefined) return node;
-      throw new BlanketError("FILE_UNKNOWN", `there is no file ${path}.`);
-    },
+    ...fakeOutput(found, results),
+    outputOf: () => fake,
     async archive(idOrPrefix, _attempt, signal) {
       const id = found(idOrPrefix).id as TaskId;
       fake.open += 1;

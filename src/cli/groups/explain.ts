@@ -156,8 +156,7 @@ async function explainMembers(
     const text = member.group
       ? await explainWait(client, why, screen, outer)
       : renderWhy(why, screen, outer);
-    const item = (await itemViews(client, member))?.find((one) => one.state === state);
-    return `${member.step === null ? "Member" : "Step"} ${memberLabel(item ?? member)}: ${text}`;
+    return `${member.step === null ? "Member" : "Step"} ${await waitingLabel(client, member)}: ${text}`;
   }
   // A group's reason is its counts, then the cause if there is one.
   const cause = /; (.+)$/.exec(task.reason ?? "")?.[1];
@@ -166,4 +165,10 @@ async function explainMembers(
   return maxParallel === null || waiting === 0
     ? ""
     : `The others wait for their turn, because --max-parallel is ${maxParallel}.\n`;
+}
+
+/** A pack is named by the first item that waits with it. */
+async function waitingLabel(client: Client, member: TaskView): Promise<string> {
+  const items = await itemViews(client, member);
+  return memberLabel(items?.find(({ state }) => state === member.state) ?? member);
 }

@@ -40,7 +40,7 @@ export const claimTask = {
       examples: ["rabbit-external-1"],
     }),
   }),
-  query: waitQuery("How long to wait for a task."),
+  query: waitQuery("How long to wait for a task.", {}),
   answers: { 200: AssignmentAnswer, 204: Type.Null() },
   errors: ["WORKER_UNKNOWN", "ID_AMBIGUOUS", "TRANSITION_ILLEGAL"],
 } as const satisfies Route;

@@ -1,4 +1,4 @@
-import { Type } from "typebox";
+import { type TProperties, Type } from "typebox";
 
 import { errorKinds, type ErrorCode } from "../../core/errors.ts";
 
@@ -21,9 +21,9 @@ export const exampleKey = "nightly-2026-11-24";
 /** The task id that {@link exampleKey} produces on any node; a test checks this. */
 export const exampleId = "8f991486-f27f-8238-aced-17024d634ec4";
 
-export const waitQuery = (description: string) =>
+export const waitQuery = <Others extends TProperties>(description: string, others: Others) =>
   Type.Object(
-    { wait: Type.Optional(Type.String({ description, examples: ["30s"] })) },
+    { wait: Type.Optional(Type.String({ description, examples: ["30s"] })), ...others },
     { additionalProperties: false },
   );
 

@@ -88,6 +88,7 @@ export const submitTask = {
   summary: "Submit a task or an array of tasks.",
   query: waitQuery(
     "Wait up to this long for the task to end, then return 504. Seconds or a duration such as 30s.",
+    {},
   ),
   body: Type.Union([SubmitBody, Type.Array(SubmitBody, { maxItems: limits.submissionsMax })], {
     description:

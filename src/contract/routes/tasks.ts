@@ -173,14 +173,9 @@ export const findTask = {
   isForTasks: true,
   summary: "Get a task.",
   params: IdParams,
-  query: Type.Object(
-    {
-      ...waitQuery("Wait up to this long for the task to end, then return it in any state.")
-        .properties,
-      item: ItemIndex,
-    },
-    { additionalProperties: false },
-  ),
+  query: waitQuery("Wait up to this long for the task to end, then return it in any state.", {
+    item: ItemIndex,
+  }),
   answers: { 200: Task },
   errors: ["STREAMS_TOO_MANY", "NODE_AWAY", "FILES_GONE"],
   answerHeaders: revisionTag,

@@ -1,3 +1,4 @@
+import { parseTime } from "../parse-time.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { causeOf } from "../task/causes.ts";
@@ -76,10 +77,9 @@ function endingOf(pack: TaskView, own: ItemRun | undefined, state: TaskState): E
 export function itemView({ pack: _pack, ...task }: TaskView, item: PackItem): TaskView {
   const { index, state, reason, cause, exitCode, signal, result, attempt } = item;
   const startedAt = attempt === 0 ? null : (item.startedAt ?? task.startedAt);
-  const finishedAt =
-    startedAt === null || item.durationMs === null
-      ? task.finishedAt
-      : rfc3339(Date.parse(startedAt) + Math.round(item.durationMs));
+  const endMs =
+    item.durationMs === null ? unixMs(task.finishedAt) : unixMs(startedAt) + item.durationMs;
+  const finishedAt = isFinal(state) && endMs > 0 ? rfc3339(Math.round(endMs)) : null;
   const end = { attempt, reason, cause, exitCode, signal, usage: null, finishedAt };
   const last = attempt === 0 ? undefined : task.attempts.at(-1);
   const variables = { ...item.row, BLANKET_ITEM: item.item, BLANKET_INDEX: String(index) };
@@ -93,8 +93,11 @@ export function itemView({ pack: _pack, ...task }: TaskView, item: PackItem): Ta
     result,
     attempts: last ? [{ ...last, ...end }] : [],
     startedAt,
-    startedTs: startedAt === null ? 0 : Math.floor(Date.parse(startedAt) / 1_000),
-    finishedTs: finishedAt === null ? 0 : Math.floor(Date.parse(finishedAt) / 1_000),
-    ...(!isFinal(state) && { finishedAt: null, finishedTs: 0 }),
+    startedTs: Math.floor(unixMs(startedAt) / 1_000),
+    finishedTs: Math.floor(unixMs(finishedAt) / 1_000),
   };
+}
+
+function unixMs(time: string | null): number {
+  return time ? (parseTime(time) ?? 0) : 0;
 }

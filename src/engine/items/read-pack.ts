@@ -7,6 +7,7 @@ import { limits } from "../../core/limits.ts";
 import { itemState, type PackItem, packItem } from "../../core/pack/item-view.ts";
 import { decodeCodes, itemCodes } from "../../core/pack/pack.ts";
 import { type ItemRun, parseReport, type Report, reportName } from "../../core/pack/report.ts";
+import { parseTime } from "../../core/parse-time.ts";
 import { nextAttempt } from "../../core/retry.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
@@ -187,7 +188,7 @@ export function itemAt(pack: ReadPack, offset: number): PackItem {
 
 function latestStart({ view, report }: ReadPack): string {
   const ranUs = [...report.values()].reduce((sum, { run }) => sum + (run?.durationUs ?? 0), 0);
-  return rfc3339(Date.parse(view.startedAt ?? view.createdAt) + Math.floor(ranUs / 1_000));
+  return rfc3339((parseTime(view.startedAt ?? view.createdAt) ?? 0) + Math.floor(ranUs / 1_000));
 }
 
 /** An item that the runner will retry has not ended. */
