@@ -321,11 +321,11 @@ const stream = Type.Enum(["stdout", "stderr"]);
 
 const LogPiece = Type.Union([
   Type.Object({
-    kind: Type.Literal("bytes"),
+    kind: Type.Enum(["bytes"]),
     stream,
     data: Type.String({ description: "In base64.", examples: ["ZnJvZ3MgPSA1Cg=="] }),
   }),
-  Type.Object({ kind: Type.Literal("cut"), stream, sizeBytes: Type.Integer() }),
+  Type.Object({ kind: Type.Enum(["cut"]), stream, sizeBytes: Type.Integer() }),
 ]);
 
 const { state, reason, cause, exitCode, signal, result } = Task.properties;
