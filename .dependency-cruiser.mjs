@@ -118,6 +118,7 @@ const engineModules = [
   "named",
   "schedules",
   "pools",
+  "items",
   "notifications",
   "stats",
   "recovery",
