@@ -45,14 +45,17 @@ test("the grid has a cell for each item of a pack", { tags: ["smoke"] }, async (
   const page = await open(`tasks/${id}`);
   for (const index of [10, 30, 40, 50])
     await page.getByRole("link", { name: `${index}: Success` }).waitFor();
-  await page.getByRole("region", { name: "Failures" }).getByText("#20 (exit 1)").waitFor();
+  await page
+    .getByRole("region", { name: "Failures" })
+    .getByText(/#20.*exited with code 1/)
+    .waitFor();
   await page.getByRole("link", { name: "10: Success" }).press("ArrowRight");
-  await page.getByRole("tooltip").getByText("in a pack").waitFor();
+  await page.getByRole("tooltip").getByText("exited with code 1").waitFor();
   expect(await page.getByRole("tooltip").innerText()).toContain("#20");
   await page.keyboard.press("Enter");
   const answer = await node.request("GET", `/task/?parent=${id}&states=ERROR`);
   const [failed] = (await answer.json()) as { id: string }[];
-  await page.waitForURL(`**/tasks/${failed?.id}`);
+  await page.waitForURL(`**/tasks/${failed?.id}?item=20`);
 });
 
 test(

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { GroupCounts, MemberView } from "../../../core/group/view.ts";
 import { statedReason, type TaskState } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
-import { link } from "../../api/urls.ts";
+import { link, withQuery } from "../../api/urls.ts";
 import { onTask, useQuery } from "../../api/use-query.ts";
 import { iconOf, StateBadge, stateText, toneOf } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
@@ -12,6 +12,11 @@ import { Elapsed } from "../../ui/time.tsx";
 /** Such as `#3 cat.jpg`. The item of a range is its index, so it is not repeated. */
 export function memberLabel({ index, item }: Pick<TaskView, "index" | "item">): string {
   return item === null || item === String(index) ? `#${index}` : `#${index} ${item}`;
+}
+
+/** An item has the id of its pack. */
+export function memberLink(id: string, index: number | null, isItem: boolean): string {
+  return withQuery(link("tasks", id), isItem && index !== null ? { item: index } : {});
 }
 
 export function reasonOf(task: TaskView): string | undefined {
@@ -56,10 +61,11 @@ function Mark({ state }: { readonly state: TaskState }) {
 interface GridProps {
   readonly members: readonly MemberView[];
   readonly total: number;
+  readonly isPacked: boolean;
 }
 
 /** One tab stop. The arrow keys, Home and End move within it. */
-export function MemberGrid({ members, total }: GridProps) {
+export function MemberGrid({ members, total, isPacked }: GridProps) {
   const grid = useRef<HTMLDivElement>(null);
   const [focused, setFocused] = useState(0);
   const [pointed, setPointed] = useState<{ place: number; cell: HTMLElement }>();
@@ -110,7 +116,7 @@ export function MemberGrid({ members, total }: GridProps) {
           <a
             key={index}
             class="members-cell"
-            {...(task === null ? { role: "img" } : { href: link("tasks", task) })}
+            {...(task === null ? { role: "img" } : { href: memberLink(task, index, isPacked) })}
             aria-label={`${index}: ${stateText(state)}`}
             tabIndex={place === tabStop ? 0 : -1}
             data-place={place}
@@ -122,7 +128,9 @@ export function MemberGrid({ members, total }: GridProps) {
           </a>
         ))}
       </div>
-      {member && <Tooltip key={member.index} member={member} cell={pointed.cell} />}
+      {member && (
+        <Tooltip key={member.index} member={member} cell={pointed.cell} isItem={isPacked} />
+      )}
     </div>
   );
 }
@@ -131,14 +139,21 @@ const tooltipWidthPx = 260;
 /** A pointer that only passes over a cell causes no request. */
 const restMs = 80;
 
-function Tooltip({ member, cell }: { readonly member: MemberView; readonly cell: HTMLElement }) {
+interface TooltipProps {
+  readonly member: MemberView;
+  readonly cell: HTMLElement;
+  readonly isItem: boolean;
+}
+
+function Tooltip({ member, cell, isItem }: TooltipProps) {
   const { index, state, task: id } = member;
   const [isResting, setResting] = useState(false);
   useEffect(() => {
     const timer = setTimeout(() => setResting(true), restMs);
     return () => clearTimeout(timer);
   }, []);
-  const { data: task } = useQuery("GET /task/:id", isResting && id ? { id } : undefined, {
+  const item = isItem ? index : undefined;
+  const { data: task } = useQuery("GET /task/:id", isResting && id ? { id, item } : undefined, {
     on: onTask(id ?? ""),
   });
   const room = cell.offsetParent?.clientWidth ?? 0;
@@ -149,17 +164,17 @@ function Tooltip({ member, cell }: { readonly member: MemberView; readonly cell:
       role="tooltip"
       style={{ left: `${left}px`, top: `${cell.offsetTop}px`, width: `${tooltipWidthPx}px` }}
     >
-      <strong>{memberLabel(task && !task.pack ? task : { index, item: null })}</strong>
+      <strong>{memberLabel(task ?? { index, item: null })}</strong>
       <span class="row muted">
         <StateBadge state={state} />
         {id === null && "Not launched"}
         {task?.startedAt && (
           <span>
-            {task.pack ? "in a pack" : <Elapsed of={task} />} on {task.node}
+            <Elapsed of={task} /> on {task.node}
           </span>
         )}
       </span>
-      {task && !task.pack && reasonOf(task) && <span class="muted">{reasonOf(task)}</span>}
+      {task && reasonOf(task) && <span class="muted">{reasonOf(task)}</span>}
     </div>
   );
 }

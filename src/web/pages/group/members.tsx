@@ -1,13 +1,16 @@
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 
-import type { GroupCounts, MembersView } from "../../../core/group/view.ts";
+import { BlanketError } from "../../../core/errors.ts";
+import type { GroupCounts, GroupView, MembersView } from "../../../core/group/view.ts";
 import { limits } from "../../../core/limits.ts";
+import type { TaskState } from "../../../core/task/state.ts";
+import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
-import { onTask, type QueryOptions, useQuery } from "../../api/use-query.ts";
-import { StateBadge } from "../../ui/badge.tsx";
+import { onTask, type QueryOptions, useLoader, useQuery } from "../../api/use-query.ts";
 import { Icon } from "../../ui/icon.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
-import { Legend, MemberGrid, memberLabel, reasonOf } from "./member-grid.tsx";
+import { Legend, MemberGrid } from "./member-grid.tsx";
+import { type Listed, loadItems, MemberList } from "./member-list.tsx";
 
 import "./members.css";
 
@@ -15,7 +18,7 @@ interface MembersProps {
   readonly group: string;
   /** Set for an array step of a workflow run. */
   readonly step?: string;
-  readonly counts: GroupCounts;
+  readonly counts: GroupCounts & Pick<GroupView, "pack">;
 }
 
 const pageSize = limits.memberStatesMax;
@@ -25,6 +28,13 @@ const failuresShownMax = 10;
 
 function liveOptions({ group, counts }: MembersProps): QueryOptions {
   return counts.total > liveMembersMax ? { everyMs: 3_000 } : { on: onTask(group) };
+}
+
+/** The view of a step does not say so, but each of its members does. */
+function useIsPacked({ step, counts }: MembersProps, view: MembersView | undefined): boolean {
+  const id = step && view?.members.find(({ task }) => task !== null)?.task;
+  const member = useQuery("GET /task/:id", id ? { id } : undefined, { keepsPrevious: true });
+  return (counts.pack ?? member.data?.pack) !== undefined;
 }
 
 /** An array: a page of its members as a grid, a map of all pages, and the first failures. */
@@ -40,6 +50,11 @@ export function Members(props: MembersProps) {
     { id: group, step, offset },
     { ...liveOptions(props), keepsPrevious: true },
   );
+  const isPacked = useIsPacked(props, query.data);
+  // The items of a running pack end without events.
+  useEffect(() => {
+    if (isPacked && counts.total <= liveMembersMax) query.refresh();
+  }, [counts.succeeded, counts.failed]);
   if (counts.total === 0) return <Empty icon="grid" title="This array has no items" />;
   return (
     <div class="stack members">
@@ -48,11 +63,11 @@ export function Members(props: MembersProps) {
         {(view) => (
           <>
             {view.total > pageSize && <Pager view={view} offset={offset} onMove={setOffset} />}
-            <MemberGrid members={view.members} total={view.total} />
+            <MemberGrid members={view.members} total={view.total} isPacked={isPacked} />
           </>
         )}
       </Loaded>
-      {counts.failed > 0 && <Failures {...props} />}
+      {counts.failed > 0 && <Failures {...props} isPacked={isPacked} />}
     </div>
   );
 }
@@ -127,32 +142,59 @@ function PartBar({ part }: { readonly part: GroupCounts }) {
     ));
 }
 
-function Failures(props: MembersProps) {
-  const { group: parent, step, counts } = props;
-  // A group counts every end but a success or a cancel as a failure.
-  const filter = { parent, step, states: "ERROR,TIMEDOUT,LOST,EXPIRED,SKIPPED", retried: false };
+/** A group counts every end but a success or a cancel as a failure. */
+const failedStates: readonly TaskState[] = ["ERROR", "TIMEDOUT", "LOST", "EXPIRED", "SKIPPED"];
+
+function failureFilter({ group: parent, step }: MembersProps) {
+  return { parent, step, states: failedStates.join(","), retried: false };
+}
+
+/** A pack stands for its items if the node cannot list them, or if none of them is to blame. */
+async function failuresIn(pack: Listed): Promise<readonly Listed[]> {
+  const items = await loadItems(pack).catch((error: unknown) => {
+    if (error instanceof BlanketError) return [];
+    throw error;
+  });
+  // An item is skipped because of the failures of others.
+  const failed = items.filter(({ state }) => state !== "SKIPPED" && failedStates.includes(state));
+  return failed.length === 0 && failedStates.includes(pack.state) ? [pack] : failed;
+}
+
+async function loadFailedItems(props: MembersProps, limit: number, signal: AbortSignal) {
+  const filter = failureFilter(props);
+  const found: Listed[] = [];
+  const isDone = () => signal.aborted || found.length >= Math.min(limit, props.counts.failed);
+  // A pack that runs or was cancelled can have failed items too.
+  for (const query of [{ limit }, { states: "RUNNING,STOPPED", limit: limits.activeMembersMax }]) {
+    if (isDone()) break;
+    for (const pack of await api("GET /task/", { ...filter, ...query })) {
+      if (isDone()) break;
+      found.push(...(await failuresIn(pack)));
+    }
+  }
+  return found.toSorted((a, b) => (a.index ?? 0) - (b.index ?? 0)).slice(0, limit);
+}
+
+function Failures(props: MembersProps & { readonly isPacked: boolean }) {
+  const { counts, isPacked } = props;
+  const filter = failureFilter(props);
   const [limit, setLimit] = useState(failuresShownMax);
-  const query = useQuery(
-    "GET /task/",
-    { ...filter, limit },
-    { ...liveOptions(props), keepsPrevious: true },
+  // Items take a request for each pack, so they follow the count and not every event.
+  const query = useLoader<readonly Listed[]>(
+    JSON.stringify([filter, limit, isPacked]),
+    (signal) =>
+      isPacked ? loadFailedItems(props, limit, signal) : api("GET /task/", { ...filter, limit }),
+    { ...(!isPacked && liveOptions(props)), keepsPrevious: true },
   );
+  useEffect(() => {
+    if (isPacked) query.refresh();
+  }, [Math.min(limit, counts.failed)]);
   return (
     <Loaded query={query}>
       {(tasks) => (
         <section class="members-failures" aria-label="Failures">
           <h2>Failures</h2>
-          <ul>
-            {tasks.map((task) => (
-              <li key={task.id}>
-                <StateBadge state={task.state} />
-                <a class="truncate" href={link("tasks", task.id)} title={task.item ?? ""}>
-                  {memberLabel(task)}
-                </a>
-                <span class="muted">{reasonOf(task)}</span>
-              </li>
-            ))}
-          </ul>
+          <MemberList members={tasks} />
           {counts.failed > tasks.length && tasks.length === limit && (
             <div class="row">
               {limit < pageSize && (
@@ -161,7 +203,9 @@ function Failures(props: MembersProps) {
                 </button>
               )}
               <a href={withQuery(link("tasks"), filter)}>
-                All {counts.failed.toLocaleString("en")} failures
+                {isPacked
+                  ? "All failed packs"
+                  : `All ${counts.failed.toLocaleString("en")} failures`}
               </a>
             </div>
           )}

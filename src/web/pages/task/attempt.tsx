@@ -15,6 +15,12 @@ export function useParameter(name: string) {
   return [query[name], set] as const;
 }
 
+/** The index that the URL names, if the page shows one item of a pack. */
+export function useItem(): number | undefined {
+  const [named] = useParameter("item");
+  return named ? Number(named) : undefined;
+}
+
 /** The attempt that the URL names, or else the latest. */
 export function useAttempt(task: TaskView): number {
   const named = Number(useParameter("attempt")[0]);
@@ -24,9 +30,12 @@ export function useAttempt(task: TaskView): number {
 export function AttemptChoice({ task }: { readonly task: TaskView }) {
   const [, setAttempt] = useParameter("attempt");
   const current = useAttempt(task);
+  const isItem = useItem() !== undefined;
   if (task.attempt < 2) return null;
   const outcomes = new Map(task.attempts.map((each) => [each.attempt, outcomeOf(each, task).text]));
-  const numbers = [...new Set([task.attempt, current, ...outcomes.keys()])];
+  // An item lists only its last attempt, but has the logs of all.
+  const kept = isItem ? Array.from({ length: task.attempt }, (_, at) => at + 1) : outcomes.keys();
+  const numbers = [...new Set([task.attempt, current, ...kept])];
   return (
     <select
       class="task-attempt"

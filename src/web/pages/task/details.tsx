@@ -11,6 +11,7 @@ import { CopyButton } from "../../ui/copy.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Card, Facts } from "../../ui/page.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
+import { useItem } from "./attempt.tsx";
 import { download, DownloadButton } from "./download.tsx";
 import { Enter } from "./enter.tsx";
 import { NodeLink, PoolLink, TaskLink } from "./links.tsx";
@@ -21,9 +22,10 @@ interface Props {
 }
 
 export function Details({ task }: Props) {
+  const isItem = useItem() !== undefined;
   return (
     <>
-      {task.group === null && <TimelineCard task={task} />}
+      {task.group === null && !isItem && <TimelineCard task={task} />}
       <div class="task-details">
         <div class="stack">
           {task.result && <Values title="Result" values={task.result} />}
@@ -34,7 +36,7 @@ export function Details({ task }: Props) {
           {(task.notifications.length > 0 || task.notify) && <Notifications task={task} />}
         </div>
         <div class="stack">
-          <Enter task={task} />
+          {!isItem && <Enter task={task} />}
           <About task={task} />
           <Options task={task} />
         </div>
@@ -191,6 +193,8 @@ function taskOf(id: string | null) {
 
 function About({ task }: Props) {
   const { schedule, node, copies } = task;
+  // Only the duration of an item is recorded.
+  const hasTimes = useItem() === undefined;
   const holders = copies?.map((copy) => copy.node + (copy.holds === "tail" ? " (log tail)" : ""));
   return (
     <Card title="About">
@@ -204,7 +208,7 @@ function About({ task }: Props) {
           ...gangRows(task),
           ["Step", task.step],
           ["Index", task.index],
-          ["Item", codeOf(task.item)],
+          ["Item", !task.pack && codeOf(task.item)],
           [
             "Schedule",
             schedule &&
@@ -219,8 +223,8 @@ function About({ task }: Props) {
               {timeOf(task.createdAt)} {byCaller(task.submittedBy)}
             </>,
           ],
-          ["Started", timeOf(task.startedAt)],
-          ["Ended", timeOf(task.finishedAt)],
+          ["Started", hasTimes && timeOf(task.startedAt)],
+          ["Ended", hasTimes && timeOf(task.finishedAt)],
           ["Changes", changesOf(task)],
           ["Exit code", task.exitCode],
           ["Signal", task.signal],

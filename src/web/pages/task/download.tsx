@@ -19,6 +19,11 @@ export async function download(target: Endpoint, name: string): Promise<void> {
   click(apiUrl(target.path), name);
 }
 
+/** The name of a download, without its extension. */
+export function stemOf(id: string, item: number | undefined): string {
+  return item === undefined ? id : `${id}-${item}`;
+}
+
 export function save(content: Blob, name: string): void {
   // A blob has the page's origin, so it must never have a type that a browser would run.
   const url = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));

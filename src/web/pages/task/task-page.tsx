@@ -8,7 +8,7 @@ import type { TaskView } from "../../../core/task/task-view.ts";
 import { waitsForApproval } from "../../../present/approvals.ts";
 import { counted } from "../../../present/count.ts";
 import { taskName } from "../../../present/task-name.ts";
-import { link } from "../../api/urls.ts";
+import { link, withQuery } from "../../api/urls.ts";
 import { onTask, useQuery } from "../../api/use-query.ts";
 import { caller } from "../../app/caller.ts";
 import { GroupMeter, Meter, StateBadge } from "../../ui/badge.tsx";
@@ -17,8 +17,10 @@ import { Page, Tabs } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { Elapsed, RelativeTime } from "../../ui/time.tsx";
 import { groupTabs, GroupView } from "../group/group-view.tsx";
+import { PackItems } from "../group/member-list.tsx";
 import { Approvals } from "../group/run-controls.tsx";
 import { TaskActions } from "./actions.tsx";
+import { useItem } from "./attempt.tsx";
 import { Details } from "./details.tsx";
 import { FilesTab } from "./files/files-tab.tsx";
 import { NodeLink } from "./links.tsx";
@@ -33,7 +35,8 @@ const tasksLink = { label: "Tasks", href: link("tasks") };
 export function TaskPage() {
   const { id = "", tab } = useRoute().params;
   const { route } = useLocation();
-  const query = useQuery("GET /task/:id", { id }, { on: onTask(id), everyMs: 2_000 });
+  const item = useItem();
+  const query = useQuery("GET /task/:id", { id, item }, { on: onTask(id), everyMs: 2_000 });
   const fullId = query.data?.id ?? id;
   // Events name a task by its full id, and a prefix or name can come to mean another task.
   useLayoutEffect(() => {
@@ -45,10 +48,11 @@ export function TaskPage() {
 
 const details = { id: "details", label: "Details" };
 const taskTabs = [{ id: "log", label: "Log" }, details, { id: "files", label: "Files" }];
+const packTabs = [{ id: "items", label: "Items" }, ...taskTabs];
 
 function tabsOf(task: TaskView, named: string | undefined) {
-  const tabs = task.group ? [...groupTabs(task), details] : taskTabs;
-  const first = task.group === null && task.attempt === 0 ? details : tabs[0];
+  const tabs = task.group ? [...groupTabs(task), details] : task.pack ? packTabs : taskTabs;
+  const first = tabs === taskTabs && task.attempt === 0 ? details : tabs[0];
   return { tabs, tab: (tabs.find(({ id }) => id === named) ?? first ?? details).id };
 }
 
@@ -59,6 +63,8 @@ function Task({ task, named }: { readonly task: TaskView; readonly named: string
     { on: onTask(task.parent ?? "") },
   );
   const { tabs, tab } = tabsOf(task, named);
+  const item = useItem();
+  const tabLink = (id: string) => withQuery(link("tasks", task.id, id), { item });
   const group = task.parent && {
     label: parent ? taskName(parent) : "Group",
     href: link("tasks", task.parent),
@@ -69,20 +75,17 @@ function Task({ task, named }: { readonly task: TaskView; readonly named: string
       trail={group ? [tasksLink, group] : [tasksLink]}
       badge={<StateBadge state={task.state} />}
       subtitle={<Summary task={task} />}
-      actions={<TaskActions task={task} parent={parent} />}
+      // An action would apply to the whole pack.
+      actions={item === undefined && <TaskActions task={task} parent={parent} />}
       isFull={tab === "log"}
     >
-      <Progress task={task} />
-      <Usage task={task} />
-      {waitsForApproval(task) && <Approvals run={task} />}
-      <Reason task={task} />
-      <FailedCleanup task={task} />
-      <WhyCard task={task} />
+      {item === undefined ? <Status task={task} /> : <Reason task={task} />}
       <Tabs
         label="Views of the task"
-        tabs={tabs.map(({ id, label }) => ({ label, href: link("tasks", task.id, id) }))}
-        current={link("tasks", task.id, tab)}
+        tabs={tabs.map(({ id, label }) => ({ label, href: tabLink(id) }))}
+        current={tabLink(tab)}
       />
+      {tab === "items" && <PackItems pack={task} />}
       {tab === "details" && <Details task={task} />}
       {tab === "log" && <LogTab task={task} />}
       {tab === "files" && <FilesTab task={task} />}
@@ -91,18 +94,46 @@ function Task({ task, named }: { readonly task: TaskView; readonly named: string
   );
 }
 
+function Status({ task }: { readonly task: TaskView }) {
+  return (
+    <>
+      <Progress task={task} />
+      <Usage task={task} />
+      {waitsForApproval(task) && <Approvals run={task} />}
+      <Reason task={task} />
+      <FailedCleanup task={task} />
+      <WhyCard task={task} />
+    </>
+  );
+}
+
+function Identity({ id }: { readonly id: string }) {
+  const short = <code>{id.slice(0, shortIdDigits)}</code>;
+  if (useItem() !== undefined) return <a href={link("tasks", id)}>in pack {short}</a>;
+  return (
+    <span>
+      {short}
+      <CopyButton text={id} label="Copy the id" />
+    </span>
+  );
+}
+
+function RetryLink({ task: { retriedBy, state } }: { readonly task: TaskView }) {
+  const item = useItem();
+  const isKept = item !== undefined && state === "SUCCESS";
+  if (!retriedBy || isKept) return null;
+  return <a href={withQuery(link("tasks", retriedBy), { item })}>See its retry</a>;
+}
+
 function Summary({ task }: { readonly task: TaskView }) {
-  const { id, type, node, retriedBy } = task;
+  const { id, type, node } = task;
   return (
     <div class="task-subtitle">
-      <span>
-        <code>{id.slice(0, shortIdDigits)}</code>
-        <CopyButton text={id} label="Copy the id" />
-      </span>
+      <Identity id={id} />
       <a href={link("types", type)}>{type}</a>
       {task.group?.gang && <span>gang of {counted(task.group.total, "node")}</span>}
       {task.step !== null && <span>step {task.step}</span>}
-      {task.item !== null && <span>item {task.item}</span>}
+      {task.item !== null && !task.pack && <span>item {task.item}</span>}
       {node && <NodeLink name={node} />}
       {task.attempt > 1 && <span>attempt {task.attempt}</span>}
       {task.cleanupOf && (
@@ -112,7 +143,7 @@ function Summary({ task }: { readonly task: TaskView }) {
       )}
       {task.owner !== caller.value?.owner && <span>owned by {task.owner}</span>}
       <Times task={task} />
-      {retriedBy && <a href={link("tasks", retriedBy)}>See its retry</a>}
+      <RetryLink task={task} />
     </div>
   );
 }
@@ -123,10 +154,11 @@ function Times({ task }: { readonly task: TaskView }) {
     state === "SCHEDULED" && notBefore !== null
       ? ["starts", notBefore]
       : [finishedAt === null ? "submitted" : "ended", finishedAt ?? task.createdAt];
+  const isItem = useItem() !== undefined;
   const isRunning = state === "RUNNING" && startedAt !== null;
   return (
     <>
-      {!isRunning && (
+      {!isRunning && !isItem && (
         <span>
           {verb} <RelativeTime at={at} />
         </span>

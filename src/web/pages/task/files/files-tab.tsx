@@ -10,8 +10,8 @@ import { link, withQuery } from "../../../api/urls.ts";
 import { useLoader } from "../../../api/use-query.ts";
 import { Icon } from "../../../ui/icon.tsx";
 import { Empty, Loaded } from "../../../ui/states.tsx";
-import { AttemptChoice, NotStarted, useAttempt } from "../attempt.tsx";
-import { download, DownloadButton } from "../download.tsx";
+import { AttemptChoice, NotStarted, useAttempt, useItem } from "../attempt.tsx";
+import { download, DownloadButton, stemOf } from "../download.tsx";
 import {
   type Entry,
   loadListing,
@@ -37,8 +37,19 @@ export function FilesTab({ task }: { readonly task: TaskView }) {
   return task.attempt === 0 ? <NotStarted task={task} subject="files" /> : <Files task={task} />;
 }
 
+/** The stored outputs of a pack have a folder for each item. */
+function OutputsNotice({ id }: { readonly id: string }) {
+  const outputs = withQuery(link("tasks", id, "files"), { outputs: "true", dir: useItem() });
+  return (
+    <p class="notice" data-tone="warning">
+      The directory is unavailable. <a href={outputs}>Show the stored outputs</a>
+    </p>
+  );
+}
+
 function Files({ task }: { readonly task: TaskView }) {
   const { query } = useLocation();
+  const item = useItem();
   const attempt = useAttempt(task);
   const directory = segmentsOf(query["dir"] ?? "");
   const outputs = query["outputs"] === "true" || undefined;
@@ -46,6 +57,7 @@ function Files({ task }: { readonly task: TaskView }) {
     directory,
     page: (path, file) =>
       withQuery(link("tasks", task.id, "files"), {
+        item,
         attempt: query["attempt"],
         outputs: outputs && "true",
         dir: path.join("/"),
@@ -53,7 +65,7 @@ function Files({ task }: { readonly task: TaskView }) {
       }),
     rest(entry) {
       const path = [...directory, ...(entry ? [segmentOf(entry)] : [])].join("/");
-      return endpoint("GET /results/:id/*", { id: task.id, "*": path, attempt, outputs });
+      return endpoint("GET /results/:id/*", { id: task.id, "*": path, item, attempt, outputs });
     },
   };
   const listing = useLoader(places.rest().path, (signal) => loadListing(places.rest(), signal), {
@@ -61,7 +73,7 @@ function Files({ task }: { readonly task: TaskView }) {
     // Stored outputs never change, and a listing reads all of them.
     everyMs: outputs ? Infinity : isFinal(task.state) ? 30_000 : 3_000,
   });
-  const archive = endpoint("GET /task/:id/archive.tar.gz", { id: task.id, attempt, outputs });
+  const archive = endpoint("GET /task/:id/archive.tar.gz", { id: task.id, item, attempt, outputs });
   return (
     <section class="card flush" aria-label="Files">
       <div class="task-toolbar">
@@ -70,17 +82,12 @@ function Files({ task }: { readonly task: TaskView }) {
         <DownloadButton
           name={outputs ? "Download outputs" : "Download all"}
           isLabelled
-          run={() => download(archive, `${task.id}.tar.gz`)}
+          run={() => download(archive, `${stemOf(task.id, item)}.tar.gz`)}
         />
       </div>
       {outputs && <p class="notice">These are only the declared outputs.</p>}
       {listing.error instanceof BlanketError && "hasOutputs" in listing.error.details && (
-        <p class="notice" data-tone="warning">
-          The directory is unavailable.{" "}
-          <a href={withQuery(link("tasks", task.id, "files"), { outputs: "true" })}>
-            Show the stored outputs
-          </a>
-        </p>
+        <OutputsNotice id={task.id} />
       )}
       <Loaded query={listing}>
         {({ entries, isCut }) => {

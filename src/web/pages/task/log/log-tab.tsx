@@ -9,8 +9,8 @@ import { updates } from "../../../api/updates.ts";
 import { Icon } from "../../../ui/icon.tsx";
 import { toast } from "../../../ui/overlays.tsx";
 import { Empty, Loading } from "../../../ui/states.tsx";
-import { AttemptChoice, NotStarted, useAttempt, useParameter } from "../attempt.tsx";
-import { download, DownloadButton, save } from "../download.tsx";
+import { AttemptChoice, NotStarted, useAttempt, useItem, useParameter } from "../attempt.tsx";
+import { download, DownloadButton, save, stemOf } from "../download.tsx";
 import { createLogFeed, type LogFeed, type LogView } from "./feed.ts";
 import { LogLines, type Scroll } from "./log-lines.tsx";
 import { SearchBox, SearchScope, useSearch } from "./search.tsx";
@@ -32,7 +32,7 @@ function Log({ task }: { readonly task: TaskView }) {
   const attempt = useAttempt(task);
   const [named, setStream] = useParameter("stream");
   const stream = named === "stdout" || named === "stderr" ? named : "both";
-  const choice = { id: task.id, attempt, stream } as const;
+  const choice = { id: task.id, item: useItem(), attempt, stream } as const;
   const [feed, redraw] = useFeed(choice);
   const view = feed.view();
   const search = useSearch(feed, view);
@@ -97,7 +97,7 @@ function useFeed(choice: LogChoice): readonly [LogFeed, () => void] {
         redraw({});
       }, drawMs);
     });
-  }, [choice.id, choice.attempt, choice.stream]);
+  }, [choice.id, choice.item, choice.attempt, choice.stream]);
   useEffect(() => {
     const unsubscribe = updates.subscribe((mode) =>
       feed.setActive(mode !== "off", mode === "poll"),
@@ -129,11 +129,12 @@ function setWrapped(isOn: boolean): void {
 }
 
 async function downloadLog(choice: LogChoice): Promise<void> {
-  const { id, attempt, stream } = choice;
-  if (stream === "both") return save(await wholeLog(choice), `${id}.log`);
+  const { id, item, attempt, stream } = choice;
+  const stem = stemOf(id, item);
+  if (stream === "both") return save(await wholeLog(choice), `${stem}.log`);
   return download(
-    endpoint("GET /task/:id/log/raw", { id, stream, attempt }),
-    `${id}.${stream}.log`,
+    endpoint("GET /task/:id/log/raw", { id, item, stream, attempt }),
+    `${stem}.${stream}.log`,
   );
 }
 

@@ -8,17 +8,18 @@ import type { LogSource, SourceEvent } from "./feed.ts";
 
 export interface LogChoice {
   readonly id: string;
+  readonly item?: number | undefined;
   readonly attempt: number;
   readonly stream: LogStream | "both";
 }
 
 /** Reads a log from `GET /task/:id/log/bytes`. */
 export function logSource(choice: LogChoice): LogSource {
-  const { id, attempt, stream } = choice;
+  const { id, item, attempt, stream } = choice;
   return async function* read({ from, before, tailBytes, follow }, signal) {
     const query = { stream, attempt, follow, tailBytes, before: before && idOf(before, choice) };
     const headers = from === undefined ? {} : { "last-event-id": idOf(from, choice) };
-    const response = await open(endpoint("GET /task/:id/log/bytes", { id, ...query }), {
+    const response = await open(endpoint("GET /task/:id/log/bytes", { id, item, ...query }), {
       headers,
       signal,
     });
