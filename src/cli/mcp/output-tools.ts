@@ -9,9 +9,11 @@ import { limits } from "../../core/limits.ts";
 import type { LogMatch } from "../../core/log/search.ts";
 import { gapText, matchText, searchLogs, tasksIn } from "../search/search-logs.ts";
 import {
+  choose,
   compact,
   firstLines,
   inputOf,
+  itemIndex,
   refuse,
   room,
   taskId,
@@ -22,10 +24,11 @@ import {
 
 interface OfAttempt {
   readonly id: string;
+  readonly index?: string;
   readonly attempt?: number;
 }
 
-const ofAttempt = { id: taskId, attempt: whole("From 1. Default: the latest.") };
+const ofAttempt = { id: taskId, index: itemIndex, attempt: whole("From 1. Default: the latest.") };
 
 export const logs: Tool<OfAttempt & { stream?: LogChoice; lines?: number; grep?: string }> = {
   name: "logs",
@@ -40,9 +43,9 @@ export const logs: Tool<OfAttempt & { stream?: LogChoice; lines?: number; grep?:
     },
     "id",
   ),
-  async run({ client, signal }, { id, attempt, stream = "both", lines = 100, grep }) {
-    const task = await client.task(id);
-    const options = { stream, attempt, signal };
+  async run({ client, signal }, { id, index, attempt, stream = "both", lines = 100, grep }) {
+    const { task, item } = await choose(client, await client.task(id), index);
+    const options = { stream, attempt, item, signal };
     async function* matches(wanted: string) {
       for await (const found of searchLogs(client, tasksIn(client, task, options), wanted, options))
         yield found.kind === "match"
@@ -119,16 +122,17 @@ export const files: Tool<OfAttempt & { path?: string; offset?: number }> = {
     },
     "id",
   ),
-  async run({ client }, { id: word, attempt, path: given = "", offset = 0 }) {
+  async run({ client }, { id: word, index, attempt, path: given = "", offset = 0 }) {
     // A proxy would resolve "..", and so reach other routes with the token.
     if (given.split("/").includes("..")) refuse('path must stay in the directory; remove "..".');
     const path = given.replace(/^\.(?:\/|$)/, "");
-    const { id, group } = await client.task(word);
+    const { task, item } = await choose(client, await client.task(word), index);
+    const { id, group } = task;
     if (group) refuse(`${id} is a group; call list with group for its members.`);
     return orStoredOutputs(true, async (outputs) => {
-      const file = await client.resultFile(id, path, attempt, outputs);
+      const file = await client.resultFile(id, path, attempt, outputs, item);
       if (file !== undefined) return readPart(file, offset);
-      const { entries, isCut } = await client.resultDirectory(id, path, attempt, outputs);
+      const { entries, isCut } = await client.resultDirectory(id, path, attempt, outputs, item);
       const lines = entries.slice(offset).map(compact);
       if (isCut) lines.push(`[cut: the node lists only ${entries.length} entries]`);
       const note = outputs ? "[the directory is unavailable; these are only its outputs]\n" : "";

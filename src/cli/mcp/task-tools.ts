@@ -1,13 +1,21 @@
+import type { Client } from "../../client/client.ts";
 import { cursorAfter } from "../../client/follow/task-pages.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { hasFailed, type TaskState } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { readStates } from "../flags/read-flag.ts";
 import { explainWait } from "../groups/explain.ts";
+import { itemViews } from "../groups/failures.ts";
 import { renderWhy } from "../present/why.ts";
 import {
+  choose,
   compact,
   firstLines,
   inputOf,
+  itemIndex,
+  itemsIn,
+  refuse,
   summaryOf,
   taskId,
   text,
@@ -16,7 +24,40 @@ import {
   whole,
 } from "./tool.ts";
 
-export const list: Tool<{ states?: readonly string[]; group?: string; limit?: number }> = {
+const failedItemsMax = 5;
+
+/** The summary of a pack names its first failed items. */
+async function describe(client: Client, task: TaskView): Promise<object> {
+  if (!task.pack || task.state === "SUCCESS" || task.startedAt === null) return summaryOf(task);
+  const firstFailedItems = (await itemViews(client, task))
+    ?.filter(({ state }) => hasFailed(state))
+    .slice(0, failedItemsMax)
+    .map(({ index, item, reason }) => ({ index, item, reason }));
+  return { ...summaryOf(task), firstFailedItems };
+}
+
+/** The cursor is a position in the pack, so it stays valid while states change. */
+function itemLines(
+  items: readonly TaskView[],
+  states: readonly TaskState[] | undefined,
+  limit: number,
+  cursor = "0",
+) {
+  if (!/^\d+$/.test(cursor)) refuse(`the cursor ${cursor} is from another list; leave it out.`);
+  const rest = [...items.entries()].slice(Number(cursor));
+  const chosen = rest.filter(([, { state }]) => states?.includes(state) !== false);
+  const lines = chosen.map(([, item]) => compact(summaryOf(item)));
+  return firstLines(lines, (shown) => `pass the cursor ${chosen[shown]?.[0]}`, limit);
+}
+
+interface ListInput {
+  readonly states?: readonly string[];
+  readonly group?: string;
+  readonly limit?: number;
+  readonly cursor?: string;
+}
+
+export const list: Tool<ListInput> = {
   name: "list",
   description: "List tasks, newest first. An array or a workflow run is one task, called a group.",
   annotations: { readOnlyHint: true },
@@ -26,42 +67,51 @@ export const list: Tool<{ states?: readonly string[]; group?: string; limit?: nu
     search: text("Text in the name, labels, command or variables."),
     since: text("Only tasks that ended, or else were submitted, since this RFC 3339 time."),
     mine: { type: "boolean", description: "Only your own tasks." },
-    group: text("List the members of the group with this id."),
+    group: text("List the members of the group, or the items of the pack, with this id."),
     limit: whole("Default: 20.", 100),
     cursor: text("Continues a list that was cut."),
   }),
-  async run({ client }, { states, group, limit = 20, ...filter }) {
+  async run({ client }, { states: words, group, limit = 20, cursor, ...filter }) {
+    const states = words?.length ? readStates("states", words) : undefined;
+    const parent = group === undefined ? undefined : await client.task(group);
+    if (parent?.pack) {
+      const [other] = Object.keys(filter);
+      if (other) refuse(`only states can select the items of a pack; leave out ${other}.`);
+      return itemLines(await itemsIn(client, parent), states, limit, cursor);
+    }
     const tasks = await client.tasks({
       ...filter,
-      states: states?.length ? readStates("states", states) : undefined,
+      cursor,
+      states,
       parent: group,
       limit: limit + 1,
       reverseSort: true,
     });
     const cursors = tasks.map(cursorAfter);
-    const lines = tasks.map(summaryOf).map(compact);
+    const lines = (await Promise.all(tasks.map((task) => describe(client, task)))).map(compact);
     return firstLines(lines, (shown) => `pass the cursor ${cursors[shown - 1]}`, limit);
   },
 };
 
-export const show: Tool<{ id: string; wait?: number }> = {
+export const show: Tool<{ id: string; index?: string; wait?: number }> = {
   name: "show",
   description: "Show a task: its state, exit code, variables, result and attempts.",
   annotations: { readOnlyHint: true },
   inputSchema: inputOf(
     {
       id: taskId,
+      index: itemIndex,
       wait: whole("First wait up to this many seconds for it to end.", limits.toolWaitSecondsMax),
     },
     "id",
   ),
-  async run({ client, signal }, { id, wait = 0 }) {
+  async run({ client, signal }, { id, index, wait = 0 }) {
     const waiting = { timeoutMs: wait * 1_000, signal };
     const ended = wait > 0 && (await client.wait(id, waiting).catch(undefinedIf("WAIT_TIMEOUT")));
-    const task = ended || (await client.task(id));
+    const { task } = await choose(client, ended || (await client.task(id)), index);
     // The fields that can be long come last, where a cut takes them first.
     const { defaultEnv, attempts, files, ...rest } = task;
-    return compact({ ...summaryOf(task), ...rest, defaultEnv, attempts, files });
+    return compact({ ...(await describe(client, task)), ...rest, defaultEnv, attempts, files });
   },
 };
 
@@ -80,7 +130,7 @@ export const why: Tool<{ id: string }> = {
 
 export const cancel: Tool<{ id: string }> = {
   name: "cancel",
-  description: "Cancel a task or a whole group, and stop its processes.",
+  description: "Cancel a task, or a whole group or pack, and stop its processes.",
   annotations: { readOnlyHint: false },
   inputSchema: inputOf({ id: taskId }, "id"),
   async run({ client }, { id }) {

@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { itemView } from "../../core/pack/item-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { taskName } from "../../present/task-name.ts";
 
@@ -35,6 +36,25 @@ export const whole = (description: string, maximum?: number) => ({
   description,
 });
 export const taskId = { ...text("A task's id, or a unique prefix, name or key."), minLength: 1 };
+/** A string, because the integer 0 counts as omitted. */
+export const itemIndex = text('If id is a pack: the index of one of its items, such as "0".');
+
+export async function itemsIn(client: Client, pack: TaskView): Promise<readonly TaskView[]> {
+  const items = await client.items(pack.id);
+  return items.map((item) => itemView({ ...pack, id: item.task }, item));
+}
+
+/** The task itself, or its item with this index. */
+export async function choose(client: Client, task: TaskView, index: string | undefined) {
+  if (index === undefined) return { task, item: undefined };
+  if (task.group) refuse(`${task.id} is a group; call list with group for its members.`);
+  if (!task.pack) refuse(`${task.id} is not a pack; leave out index.`);
+  const found =
+    (await client.items(task.id)).find((item) => String(item.index) === index) ??
+    refuse(`the pack has no index ${index}; call list with the group ${task.id} for its items.`);
+  // A retry keeps the items that an earlier pack has finished.
+  return { task: itemView(await client.task(found.task), found), item: found.index };
+}
 
 export function inputOf(properties: object, ...required: readonly string[]): object {
   return { type: "object", properties, required, additionalProperties: false };

@@ -125,7 +125,7 @@ function createFinder(client: Client, text: string) {
   return async function* ({ id, leaf }: Searched, options: SearchOptions) {
     const { item, output } = leaf ?? {};
     if (output === undefined || (item && options.attempt !== undefined))
-      return yield* client.searchLog(id, text, { ...options, item: item?.index });
+      return yield* client.searchLog(id, text, { ...options, item: item?.index ?? options.item });
     if (item === undefined) {
       if (!packs.has(id)) packs.set(id, hasFindings(id, options));
       if (!(await packs.get(id))) return;
