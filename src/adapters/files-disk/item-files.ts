@@ -12,7 +12,7 @@ import { errnoOf } from "../../core/errors.ts";
 import { hasNul } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
 import { logName, logStreams } from "../../core/log/live.ts";
-import { logRest } from "../../core/log/rest.ts";
+import { logRest, readRange } from "../../core/log/rest.ts";
 import { changesBytesMax, changesName, changesOf } from "../../core/pack/changes.ts";
 import { originalsName } from "../../core/pack/report.ts";
 import type { DirectoryEntry, ItemPart } from "../../core/task/results.ts";
@@ -157,13 +157,5 @@ export async function* withItemLogs(
 
 function startOf(file: ResultFile, end: number): ResultFile {
   const sizeBytes = Math.min(end, file.sizeBytes);
-  async function* read(start = 0): AsyncGenerator<Uint8Array> {
-    let left = sizeBytes - start;
-    for await (const chunk of left > 0 ? file.read(start) : []) {
-      yield chunk.subarray(0, left);
-      left -= chunk.length;
-      if (left <= 0) return;
-    }
-  }
-  return { ...file, sizeBytes, read };
+  return { ...file, sizeBytes, read: (start = 0) => readRange(file, [start, sizeBytes]) };
 }

@@ -1,3 +1,4 @@
+import type { ByteRange } from "../task/results.ts";
 import { holeText, type LogHole } from "./hole.ts";
 
 interface LogFile {
@@ -37,4 +38,14 @@ export function offsetInRest(offset: number, hole: LogHole | undefined): number 
 
 export function holeLine(hole: LogHole): Uint8Array {
   return new TextEncoder().encode(`${hole.isTailOnly ? "" : "\n"}${holeText(hole)}\n`);
+}
+
+export async function* readRange(file: LogFile, [from, to]: ByteRange) {
+  let left = to - from;
+  for await (const chunk of left > 0 ? file.read(from) : []) {
+    const part = chunk.subarray(0, left);
+    left -= part.length;
+    yield part;
+    if (left === 0) return;
+  }
 }

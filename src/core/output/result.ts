@@ -1,3 +1,4 @@
+import { limits } from "../limits.ts";
 import { isVariableName, nameAdvice } from "../task-type/variable.ts";
 
 /** The file in a task's directory that `$BLANKET_OUTPUT` names. */
@@ -11,7 +12,9 @@ export type ResultReading =
     }
   | { readonly kind: "problem"; readonly reason: string };
 
-export const secretInResult =
+export const resultIsNoFile = "$BLANKET_OUTPUT is not a regular file; write NAME=value lines to it";
+
+const secretInResult =
   "warning: its result contained a secret, so dependents get *** in its place; give them the secret itself";
 
 const quotedCharsMax = 60;
@@ -40,4 +43,57 @@ function lineFault(line: string): string | undefined {
   if (equals < 0) return "is not NAME=value; write each value on one line";
   if (!isVariableName(line.slice(0, equals))) return `has an invalid name; ${nameAdvice}`;
   return line.includes("\0") ? "contains a NUL byte; pass binary data in outputs" : undefined;
+}
+
+export function resultProblem(reason: string): ResultReading {
+  return { kind: "problem", reason };
+}
+
+/** `content` can end anywhere after the limit. */
+export function readResultFile(content: Uint8Array, mask: (text: string) => string): ResultReading {
+  const { resultBytesMax } = limits;
+  const bytes = content.subarray(0, resultBytesMax);
+  const lines = new TextDecoder().decode(bytes).split("\n");
+  if (content.length > resultBytesMax) {
+    return resultProblem(
+      `line ${lines.length} of $BLANKET_OUTPUT exceeds the file's limit of ${resultBytesMax} bytes; pass large data in outputs`,
+    );
+  }
+  if (!isUtf8(bytes)) {
+    const line = lines.findIndex((each) => each.includes("\uFFFD")) + 1;
+    return resultProblem(
+      `line ${line} of $BLANKET_OUTPUT is not UTF-8; pass binary data in outputs`,
+    );
+  }
+  // Mask first, because a secret may span lines and an error quotes its line.
+  const masked = mask(lines.join("\n"));
+  const reading = parseResult(masked);
+  return masked === lines.join("\n") || reading.kind === "problem"
+    ? reading
+    : { ...reading, warning: secretInResult };
+}
+
+function isUtf8(bytes: Uint8Array): boolean {
+  try {
+    new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** The reason is part of the task's record, so it names only a few patterns. */
+const patternsNamedMax = 3;
+const patternCharsMax = 100;
+
+export function describeUnmatched(patterns: readonly string[], cwd?: string): string {
+  const named = patterns
+    .slice(0, patternsNamedMax)
+    .map((pattern) => JSON.stringify(pattern.slice(0, patternCharsMax)));
+  const more = patterns.length > named.length ? ` and ${patterns.length - named.length} more` : "";
+  const advice =
+    cwd === undefined
+      ? "create it in the task's directory, or fix outputs"
+      : "outputs are relative to the task's directory, not to cwd, so write it to $BLANKET_APP_TASK_RESULTS_DIRECTORY";
+  return `no file matches the ${patterns.length === 1 ? "output" : "outputs"} ${named.join(", ")}${more}; ${advice}`;
 }

@@ -4,17 +4,18 @@ import { supports } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import {
-  parseResult,
+  describeUnmatched,
+  readResultFile,
   resultFileName,
   type ResultReading,
-  secretInResult,
+  resultIsNoFile,
+  resultProblem,
 } from "../../core/output/result.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { backoffMs } from "../../core/retry.ts";
 import { sleep } from "../../core/sleep.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { PackedOutputs, StoredBlob } from "../../ports/files.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -41,9 +42,6 @@ export interface EndedRun {
 const copyBackoffMs = { first: 500, max: 30_000 };
 /** How long an unreachable peer is waited for, which covers connecting after a restart. */
 const peerWaitMs = 3_000;
-/** The reason is part of the task's record, so it names only a few patterns. */
-const patternsNamedMax = 3;
-const patternCharsMax = 100;
 
 /** Whether the task's current attempt left anything to collect. It runs for every task. */
 export function hasAnythingToCollect(
@@ -64,7 +62,7 @@ export function hasAnythingToCollect(
 export async function collectOutputs(deps: CollectDeps, run: EndedRun): Promise<Outcome> {
   const { outcome, record } = run;
   const reading = await readResult(deps, run).catch((error: unknown) =>
-    problem(`$BLANKET_OUTPUT cannot be read: ${errorMessage(error)}`),
+    resultProblem(`$BLANKET_OUTPUT cannot be read: ${errorMessage(error)}`),
   );
   if (reading.kind === "problem") {
     return outcome.kind === "success" ? failed(outcome, reading.reason) : outcome;
@@ -79,7 +77,8 @@ export async function collectOutputs(deps: CollectDeps, run: EndedRun): Promise<
   const { uploadBytesMax } = deps.options;
   try {
     const packed = await pack(deps, run, spec.outputs);
-    if (packed.kind === "unmatched") return failed(reported, unmatched(spec, packed.patterns));
+    if (packed.kind === "unmatched")
+      return failed(reported, describeUnmatched(packed.patterns, spec.cwd));
     await copyToSecondNode(deps, run, packed.blob);
     return { ...reported, outputs: packed.blob };
   } catch (error) {
@@ -116,10 +115,6 @@ function failed({ at, result }: Outcome, why: string): Outcome {
   return { kind: "error", at, reason, cause: "outputs-failed", ...(result && { result }) };
 }
 
-function problem(reason: string): ResultReading {
-  return { kind: "problem", reason };
-}
-
 async function readResult(
   { ports: { files }, secrets }: CollectDeps,
   { record: { id, decided }, attempt }: EndedRun,
@@ -127,7 +122,7 @@ async function readResult(
   if (!files.hasResultFile(id, attempt)) return { kind: "result", result: {} };
   const file = await files.open(id, resultFileName, attempt);
   if (file?.kind !== "file") {
-    return problem("$BLANKET_OUTPUT is not a regular file; write NAME=value lines to it");
+    return resultProblem(resultIsNoFile);
   }
   const { resultBytesMax } = limits;
   const chunks: Uint8Array[] = [];
@@ -137,44 +132,7 @@ async function readResult(
     sizeBytes += chunk.length;
     if (sizeBytes > resultBytesMax) break;
   }
-  const bytes = joinChunks(chunks).subarray(0, resultBytesMax);
-  const lines = new TextDecoder().decode(bytes).split("\n");
-  if (sizeBytes > resultBytesMax) {
-    return problem(
-      `line ${lines.length} of $BLANKET_OUTPUT exceeds the file's limit of ${resultBytesMax} bytes; pass large data in outputs`,
-    );
-  }
-  if (!isUtf8(bytes)) {
-    const line = lines.findIndex((each) => each.includes("\uFFFD")) + 1;
-    return problem(`line ${line} of $BLANKET_OUTPUT is not UTF-8; pass binary data in outputs`);
-  }
-  // Mask first, because a secret may span lines and an error quotes its line.
-  const masked = secrets.mask(decided.spec, lines.join("\n"));
-  const reading = parseResult(masked);
-  return masked === lines.join("\n") || reading.kind === "problem"
-    ? reading
-    : { ...reading, warning: secretInResult };
-}
-
-function isUtf8(bytes: Uint8Array): boolean {
-  try {
-    new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-function unmatched({ cwd }: TaskSpec, patterns: readonly string[]): string {
-  const named = patterns
-    .slice(0, patternsNamedMax)
-    .map((pattern) => JSON.stringify(pattern.slice(0, patternCharsMax)));
-  const more = patterns.length > named.length ? ` and ${patterns.length - named.length} more` : "";
-  const advice =
-    cwd === undefined
-      ? "create it in the task's directory, or fix outputs"
-      : "outputs are relative to the task's directory, not to cwd, so write it to $BLANKET_APP_TASK_RESULTS_DIRECTORY";
-  return `no file matches the ${patterns.length === 1 ? "output" : "outputs"} ${named.join(", ")}${more}; ${advice}`;
+  return readResultFile(joinChunks(chunks), (text) => secrets.mask(decided.spec, text));
 }
 
 /** Retries while another node is alive, or is about to be. */

@@ -4,6 +4,7 @@ import type { TaskId } from "../../core/ids.ts";
 import type { LogHole } from "../../core/log/hole.ts";
 import { logName, logStreams } from "../../core/log/live.ts";
 import { formatLogOrder, type LogOrder, logOrderName } from "../../core/log/order.ts";
+import { readRange } from "../../core/log/rest.ts";
 import type { ItemRun } from "../../core/pack/report.ts";
 import type { ByteRange, ItemPart, LogStream } from "../../core/task/results.ts";
 import type { ResultFile, ResultNode } from "../../ports/files.ts";
@@ -142,16 +143,6 @@ async function openLog(place: ItemPlace, stream: LogStream, attempt?: number) {
       yield* readRange(file, inPack(span, to));
     },
   } satisfies ResultFile;
-}
-
-export async function* readRange(file: ResultFile, [from, to]: ByteRange) {
-  let left = to - from;
-  for await (const chunk of left > 0 ? file.read(from) : []) {
-    const part = chunk.subarray(0, left);
-    left -= part.length;
-    yield part;
-    if (left === 0) return;
-  }
 }
 
 async function openOrder(place: ItemPlace, attempt?: number): Promise<ResultFile> {

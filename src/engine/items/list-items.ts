@@ -2,6 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { logName, logStreams } from "../../core/log/live.ts";
 import type { LogOrder } from "../../core/log/order.ts";
+import { readRange } from "../../core/log/rest.ts";
 import type { LogPiece, PackItem } from "../../core/pack/item-view.ts";
 import { type ItemRun, originalsName } from "../../core/pack/report.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -11,7 +12,7 @@ import { readWhole } from "../files/blob-text.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
 import { cursorAt, logChanges } from "../logs/follow.ts";
 import { readLogOrder } from "../logs/order.ts";
-import { itemFiles, type ItemPlace, readRange } from "./item-files.ts";
+import { itemFiles, type ItemPlace } from "./item-files.ts";
 import {
   ifUnreadable,
   itemAt,

@@ -8,7 +8,6 @@ import { itemState, type PackItem, packItem } from "../../core/pack/item-view.ts
 import { decodeCodes, itemCodes } from "../../core/pack/pack.ts";
 import { type ItemRun, parseReport, type Report, reportName } from "../../core/pack/report.ts";
 import { parseTime } from "../../core/parse-time.ts";
-import { nextAttempt } from "../../core/retry.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { maskDerived } from "../../core/task-type/mask.ts";
@@ -191,10 +190,7 @@ function latestStart({ view, report }: ReadPack): string {
   return rfc3339((parseTime(view.startedAt ?? view.createdAt) ?? 0) + Math.floor(ranUs / 1_000));
 }
 
-/** An item that the runner will retry has not ended. */
-function stateAt({ view, codes, source }: ReadPack, offset: number, run?: ItemRun): TaskState {
-  const state = itemState(view, codes.charAt(offset), run);
-  if (!run || isFinal(view.state) || (state !== "ERROR" && state !== "TIMEDOUT")) return state;
-  const outcome = { ...run, kind: state === "ERROR" ? "error" : "timedout", at: 0 } as const;
-  return nextAttempt(source.step.spec.retry, run.attempt, outcome, 0) ? "WAITING" : state;
+function stateAt({ view, codes }: ReadPack, offset: number, run?: ItemRun): TaskState {
+  if (run?.willRetry && !isFinal(view.state)) return "WAITING";
+  return itemState(view, codes.charAt(offset), run);
 }

@@ -1,9 +1,13 @@
-import { isUtf8 } from "node:buffer";
 import * as fs from "node:fs";
 
 import { limits } from "../../core/limits.ts";
 import { maskText } from "../../core/log/masker.ts";
-import { parseResult, resultFileName, secretInResult } from "../../core/output/result.ts";
+import {
+  describeUnmatched,
+  readResultFile,
+  resultFileName,
+  resultIsNoFile,
+} from "../../core/output/result.ts";
 import { selectOutputs } from "../../core/output/select.ts";
 import { type Manifest, originalsName } from "../../core/pack/report.ts";
 import { codeOf } from "../error-code.ts";
@@ -73,17 +77,14 @@ const noOutputs: Outputs = { paths: [], hasLinks: false };
 function withResult(end: ItemEnd, path: string, secrets: readonly string[]): ItemEnd {
   const found = fs.lstatSync(path, { throwIfNoEntry: false });
   if (found === undefined) return end;
-  const { resultBytesMax } = limits;
-  const bytes = found.isFile() && found.size <= resultBytesMax && fs.readFileSync(path);
-  if (!bytes || !isUtf8(bytes)) {
-    const rule = `a file with at most ${resultBytesMax} bytes of UTF-8`;
-    throw new Error(`$BLANKET_OUTPUT is not ${rule}; pass other data in outputs`);
-  }
-  const text = new TextDecoder().decode(bytes);
-  const masked = maskText(text, secrets);
-  const reading = parseResult(masked);
+  if (!found.isFile()) throw new Error(resultIsNoFile);
+  const file = fs.openSync(path, "r");
+  const start = Buffer.allocUnsafe(Math.min(found.size, limits.resultBytesMax + 1));
+  const size = fs.readSync(file, start);
+  fs.closeSync(file);
+  const reading = readResultFile(start.subarray(0, size), (text) => maskText(text, secrets));
   if (reading.kind === "problem") throw new Error(reading.reason);
-  const warning = masked !== text && end.kind === "success" && { reason: secretInResult };
+  const warning = reading.warning && end.kind === "success" && { reason: reading.warning };
   return { ...end, ...warning, result: reading.result };
 }
 
@@ -97,8 +98,8 @@ async function findOutputs(directory: string, manifest: Manifest): Promise<Outpu
     names: async (path) => fs.readdirSync(`${directory}/${path}`).toSorted(),
     isDirectory: async (path) => fs.lstatSync(`${directory}/${path}`).isDirectory(),
   });
-  const missing = unmatched.find((pattern) => !manifest.optionalOutputs.includes(pattern));
-  if (missing !== undefined) throw new Error(`no file matches the output "${missing}"`);
+  const missing = unmatched.filter((pattern) => !manifest.optionalOutputs.includes(pattern));
+  if (missing.length > 0) throw new Error(describeUnmatched(missing));
   const paths = new Set(entries.map(({ path }) => `${directory}/${path}`));
   let hasLinks = false;
   for (const { path } of entries) {
