@@ -81,7 +81,10 @@ export function openings(
   const arrays = ready.filter(([, { items }]) => items !== undefined).length;
   const share = Math.floor(activeMax(plan) / Math.max(arrays, 1));
   return ready.flatMap(([number, step]) => {
-    const window = step.items === undefined ? 1 : Math.min(windowOf(step, slotsFor(step)), share);
+    const window =
+      step.items === undefined
+        ? 1
+        : Math.min(windowOf(step, slotsFor(step), progress.tallies[number]), share);
     const room = window - (busy.get(number) ?? 0);
     return room > 0 ? { step: number, room } : [];
   });
@@ -102,10 +105,16 @@ function isReady(progress: Progress, number: number, step: PlanStep): boolean {
 }
 
 /** With `maxFailures` nothing is queued ahead, or it would start before a failure is counted. */
-function windowOf({ maxParallel = Infinity, maxFailures, pack }: PlanStep, slots: number): number {
+function windowOf(
+  { maxParallel = Infinity, maxFailures, pack }: PlanStep,
+  slots: number,
+  tally: Tally | undefined,
+): number {
   // Packs last longer, and `auto` sizes each from those that have ended.
   const queued = Math.max(pack === undefined ? windowMin : 2, 2 * slots);
-  const window = maxFailures === undefined ? queued : Math.max(slots, 1);
+  // Until then its packs have one item each, and cost more than plain members.
+  const isProbing = pack === "auto" && tally?.packs?.itemUs === undefined;
+  const window = maxFailures === undefined && !isProbing ? queued : Math.max(slots, 1);
   return Math.min(window, maxParallel);
 }
 

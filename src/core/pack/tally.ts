@@ -22,6 +22,8 @@ const noPacks: PackTally = { active: {}, ended: 0, earlier: 0 };
 /** `auto` aims at the first, and splits the last items no finer than the second. */
 const packUs = 1_000_000;
 const packUsMin = 200_000;
+/** Each pack copies its files twice, so packs with files last this many times as long. */
+const filesFactor = 5;
 /** A few quick items say little about the rest, so a pack is at most this many times as large. */
 const growthMax = 16;
 
@@ -69,6 +71,7 @@ interface Cut {
   readonly size: PackSize;
   /** The packs that can run at once. */
   readonly slots: number;
+  readonly hasFiles?: boolean;
   /** The packs to take, and the room for their codes. */
   readonly room: number;
   readonly bytes: number;
@@ -97,12 +100,13 @@ export function takePacks(
   return { tally: { ...start, next, packs: { ...noPacks, ...start.packs, active } }, packs };
 }
 
-function codesAt(tally: Tally, { size, slots, earlier }: Cut): string {
+function codesAt(tally: Tally, cut: Cut): string {
+  const { size, earlier } = cut;
   const { next, total } = tally;
   const last = earlier.get(next);
   if (last !== undefined)
     return decodeCodes(last.items).replaceAll(/./g, (code) => (isSuccess(code) ? kept : due));
-  const end = Math.min(total, next + (size === "auto" ? autoSize(tally, slots) : size));
+  const end = Math.min(total, next + (size === "auto" ? autoSize(tally, cut) : size));
   let count = 1;
   while (next + count < end && !earlier.has(next + count)) count += 1;
   return due.repeat(count);
@@ -113,10 +117,11 @@ function isSuccess(code: string): boolean {
 }
 
 /** Packs shrink towards the end, as in guided self-scheduling, so that all slots end together. */
-function autoSize(tally: Tally, slots: number): number {
+function autoSize(tally: Tally, { slots, hasFiles }: Cut): number {
   const itemUs = tally.packs?.itemUs;
   if (itemUs === undefined) return 1;
-  const share = Math.max((tally.total - tally.next) / (2 * slots), packUsMin / itemUs);
+  const itemsIn = (us: number): number => (hasFiles ? filesFactor * us : us) / itemUs;
+  const share = Math.max((tally.total - tally.next) / (2 * slots), itemsIn(packUsMin));
   const proven = growthMax * (tally.succeeded + tally.failed);
-  return Math.max(1, Math.round(Math.min(packUs / itemUs, share, proven, limits.packItemsMax)));
+  return Math.max(1, Math.round(Math.min(itemsIn(packUs), share, proven, limits.packItemsMax)));
 }

@@ -150,6 +150,7 @@ async function fillPacks(
     room: Math.min(room, draft.members),
     bytes: draft.bytes,
     earlier: ready.packs,
+    hasFiles: of.group.decided.spec.files.some(({ unpack }) => unpack),
   });
   if (packs.length > 0) {
     const positions = packs.map(({ position }) => position);

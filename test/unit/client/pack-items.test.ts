@@ -15,7 +15,11 @@ test("a running item does not get the output of one that starts while the log is
       yield { kind: "bytes", stream: "stdout", bytes: Buffer.from("onetwo") };
     },
   } as unknown as OutputSource;
-  const task = { state: "RUNNING", attempts: [], pack: { size: 2, items: "2." } } as unknown as TaskView;
+  const task = {
+    state: "RUNNING",
+    attempts: [],
+    pack: { size: 2, items: "2." },
+  } as unknown as TaskView;
   const [first] = await itemsOf(source, { task, path: ["1"] });
   const pieces = (await first?.output?.()) ?? [];
   expect(Buffer.concat(pieces.map(bytesOf)).toString()).toBe("one");

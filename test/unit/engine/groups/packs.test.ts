@@ -7,6 +7,7 @@
 import { expect, test } from "vitest";
 
 import { packHint } from "../../../../src/cli/groups/pack-hint.ts";
+import { takePacks } from "../../../../src/core/pack/tally.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const step = '[steps.work]\ncommand = "work"\npack = 4\n';
@@ -99,4 +100,14 @@ test("the hint is for large arrays of very short members", async () => {
   }
   expect(await hintFor(2, 1_000)).toContain("--pack auto");
   expect([await hintFor(500, 1_000), await hintFor(2, 12)]).toEqual([undefined, undefined]);
+});
+
+test("auto makes larger packs if each has to copy a directory", () => {
+  const packs = { active: {}, ended: 16, earlier: 0, itemUs: 100_000 };
+  const tally = { total: 100, next: 16, succeeded: 16, failed: 0, cancelled: 0, packs };
+  const cut = { size: "auto" as const, slots: 16, room: 1, bytes: 100, earlier: new Map() };
+  const sizes = [false, true].map(
+    (hasFiles) => takePacks(tally, { ...cut, hasFiles }).packs[0].items,
+  );
+  expect(sizes).toEqual(["3.", "10."]);
 });
