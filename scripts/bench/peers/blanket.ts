@@ -76,7 +76,8 @@ export const threeNodesPacked: Tool = {
   ...oneNode,
   name: "three nodes, packed",
   durability: "syncs the claim and outcome of each pack on 2 of 3 nodes",
-  use: (workload, act) => withThreeNodes(workload, ([url = ""]) => act(sweepOn(url, workload))),
+  use: (workload, act, checkout) =>
+    withThreeNodes(workload, ([url = ""]) => act(sweepOn(url, workload)), checkout),
 };
 
 /** A sweep that uploads a project of small files, 50 in each directory. */

@@ -162,6 +162,12 @@ const comparisons: readonly Comparison[] = [
 const paired = { workload: noop, tasks: 500, warmUpTasks: 3_000, rounds: 16 };
 const pairedLatency = { ...paired, tasks: 60, warmUpTasks: 600, isLatency: true };
 const pairs = [
+  {
+    ...sweep,
+    id: "pair-packs",
+    title: "A packed sweep on three nodes, against another build",
+    subject: threeNodesPacked,
+  },
   { ...paired, id: "pair", title: "No-op tasks on one node", subject: oneNode },
   { ...paired, id: "pair-cluster", title: "No-op tasks on three nodes", subject: threeNodes },
   { ...pairedLatency, id: "pair-latency", title: "Latency on one node", subject: oneNodeLatency },
