@@ -26,6 +26,9 @@ export function cancelledSentence(task: TaskView, now: number): string {
     const cause = task.job.status || "its driver has not stopped the job yet";
     return harmless(`${shortId(task.id)} has not ended, so the cancel is pending: ${cause}`);
   }
+  // The user may have taken this id from the row of one item.
+  if (task.pack && task.state === "STOPPED")
+    return `${taskSentence(task, now)}, with all unfinished items of its pack; a retry of its group runs them`;
   const isPending = Boolean(task.group) && !isFinal(task.state);
   if (!isPending && task.state !== "HELD") return taskSentence(task, now);
   const why = harmless(taskDetail(task, now).replace(new RegExp(`^${cancellingPrefix}`), ""));

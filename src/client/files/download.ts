@@ -172,7 +172,10 @@ async function saveGroup(
       sum.files += files;
       sum.bytes += bytes;
       if (omissions !== undefined) {
-        const named = omissions.named.map((one) => ({ ...one, path: `${folder}/${one.path}` }));
+        const named = omissions.named.map((one) => ({
+          ...one,
+          path: folder === "." ? one.path : `${folder}/${one.path}`,
+        }));
         omitted.addAll({ ...omissions, named });
       }
     } catch (error) {

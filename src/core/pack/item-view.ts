@@ -91,6 +91,8 @@ export function itemView({ pack: _pack, ...task }: TaskView, item: PackItem): Ta
     defaultEnv: { ...task.defaultEnv, ...variables },
     state,
     result,
+    progress: state === "SUCCESS" ? 100 : 0,
+    progressNote: null,
     attempts: last ? [{ ...last, ...end }] : [],
     startedAt,
     startedTs: Math.floor(unixMs(startedAt) / 1_000),

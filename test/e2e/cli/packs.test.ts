@@ -222,6 +222,15 @@ test("a cancellation keeps the items that have succeeded", async () => {
   expect(await statesOf(id)).toBe("SUCCESS STOPPED STOPPED");
 });
 
+test("the id of a running item cancels its pack, and says so", async () => {
+  const { id } = await submit("[ $i = 1 ] || sleep 600", { range: "1-3", pack: 3 });
+  await eventually("item 2 runs", async () => (await statesOf(id)) === "SUCCESS RUNNING WAITING");
+  const [pack] = await client.tasks({ parent: id });
+  const item = await node.request("GET", `/task/${pack.id}?item=2`);
+  expect(await item.json()).toMatchObject({ state: "RUNNING", progress: 0 });
+  expect(await cli.output("cancel", pack.id)).toContain("all unfinished items of its pack");
+});
+
 test("logs does not claim that the items which it printed have not run", async () => {
   const held = join(await tempDirectory(), "held");
   const command = `echo $i; [ $i != 3 ] || { touch ${held}; sleep 600; }`;
