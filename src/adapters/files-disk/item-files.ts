@@ -86,7 +86,7 @@ function isPresent(pack: string, path: string): boolean {
   }
 }
 
-/** Like `openWithLiveFiles`. In a pack, `INDEX/` also has the inputs that the item left unchanged. */
+/** Like `openWithLiveFiles`. In a pack, `INDEX/` also has the item's unchanged inputs. */
 export async function openWithItems(
   directory: string,
   path: string,

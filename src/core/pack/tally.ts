@@ -46,12 +46,16 @@ export function withPackEnd(tally: Tally, position: number, { kind, pack }: Memb
   };
 }
 
-/** A repeated failure stops only its own pack, because later packs may have items that never ran. */
+/**
+ * A repeated failure stops only its own pack, because later packs may have items that never ran.
+ */
 export function failuresAgainstLimit({ failed, packs }: Tally): number {
   return failed - (packs?.repeated ?? 0);
 }
 
-/** The positions of the items that have failed, and not succeeded since. `packs` are oldest first. */
+/**
+ * The positions of the items that have failed, and not succeeded since. `packs` are oldest first.
+ */
 export function failedPositions(packs: readonly (Pack & PackEnd)[]): readonly number[] {
   const positions = new Set<number>();
   for (const { position, items, itemUs } of packs) {

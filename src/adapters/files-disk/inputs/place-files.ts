@@ -22,7 +22,7 @@ import { roomAt } from "../room.ts";
 /** Matches the four threads of libuv's pool. */
 const copiesAtOnce = 4;
 
-/** Like `placeFiles`, for a task that may be a pack. Its inputs go into a directory of their own. */
+/** Like `placeFiles`, for a task that may be a pack. Its inputs get a directory of their own. */
 export async function placeInputs(
   ...[directory, plan, blobs]: Parameters<typeof placeFiles>
 ): ReturnType<typeof placeFiles> {
