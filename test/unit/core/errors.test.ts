@@ -51,6 +51,8 @@ test("every code is thrown or answered somewhere", () => {
   const source = fileURLToPath(new URL("../../../src/", import.meta.url));
   const texts = readdirSync(source, { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".ts") && file !== "core/errors.ts")
+    // Only the Python package raises RESULT_UNTRUSTED.
+    .concat("../clients/python/src/blanket_client/_results.py")
     .map((file) => readFileSync(source + file, "utf8"))
     .join("\n");
   expect(codes.filter((code) => !texts.includes(`"${code}"`))).toEqual([]);
