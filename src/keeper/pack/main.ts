@@ -2,7 +2,6 @@
 // @see docs/protocol.md#packs
 
 import { openSync, readFileSync, unlinkSync } from "node:fs";
-import { createRequire } from "node:module";
 
 import { formsToMask, maskText } from "../../core/log/masker.ts";
 import { resultFileName } from "../../core/output/result.ts";
@@ -19,7 +18,6 @@ import {
 import { nextAttempt } from "../../core/retry.ts";
 import { type Confinement, confinementVariable } from "../limits/guard.ts";
 import { createPipeCalls } from "../output/pipe-calls.ts";
-import type { Koffi } from "../process/posix-spawner.ts";
 import { createChildren } from "./children.ts";
 import { createDirectories } from "./directories.ts";
 import { createItemLimits } from "./item-limits.ts";
@@ -47,8 +45,7 @@ const { [confinementVariable]: terms, ...shared } = packEnvironment();
 const confinement: Confinement = terms ? JSON.parse(terms) : { limits: {}, cgroups: {} };
 const secrets = manifest.masked.flatMap((name) => shared[name] || []).flatMap(formsToMask);
 const directories = createDirectories(process.cwd(), manifest, secrets);
-// Node.js loads CommonJS faster than an ES module.
-const koffi: Koffi = createRequire(import.meta.url)("koffi");
+const koffi = await import("koffi");
 const bytesMax = manifest.logBytesMax ?? Number.MAX_SAFE_INTEGER;
 const logs = createItemLogs(createPipeCalls(koffi), {
   secrets,
