@@ -44,7 +44,7 @@ export function stateOfCode(code: string): TaskState | undefined {
   return states[code];
 }
 
-/** Without `live`, a running pack has a running item only if there is no other that it could be. */
+/** Without `live`, the running item is known only if the pack has just one item to run. */
 export function itemStates(
   items: string,
   packState: TaskState,
