@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { closeSync, constants, readlinkSync } from "node:fs";
 import { rename, rm, symlink } from "node:fs/promises";
 
-import { holeFor, leftBytes, type LogHole } from "../../core/log/hole.ts";
+import { holeFor, leftBytes, type LogHole, shareBeside } from "../../core/log/hole.ts";
 import { logName, logStreams } from "../../core/log/live.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { diskFault } from "./fault.ts";
@@ -57,8 +57,7 @@ function readMark(directory: string, stream: LogStream): LogHole | undefined {
 }
 
 /**
- * Drops the middle of the logs if together they exceed `bytesMax`. Each log may use the space that
- * the other does not, and always at least half.
+ * Drops the middle of the logs if together they exceed `bytesMax`.
  * @throws STORE_UNAVAILABLE if the file system cannot punch holes
  */
 export async function trimLogs(
@@ -77,8 +76,8 @@ export async function trimLogs(
     leftBytes(sizes[index] ?? 0, hasMark ? readHole(directory, stream) : undefined),
   );
   if ((out ?? 0) + (err ?? 0) <= bytesMax) return;
-  await trimLog(directory, "stdout", Math.max(bytesMax / 2, bytesMax - (err ?? 0)));
-  await trimLog(directory, "stderr", Math.max(bytesMax / 2, bytesMax - (out ?? 0)));
+  await trimLog(directory, "stdout", shareBeside(err ?? 0, bytesMax));
+  await trimLog(directory, "stderr", shareBeside(out ?? 0, bytesMax));
 }
 
 /** Must run before the log grows past the stale hole, which would then hide new output. */

@@ -27,6 +27,11 @@ export function holeFor(
   return to > (hole?.to ?? from) ? { from, to } : undefined;
 }
 
+/** Each of two logs may use the space that the other does not, and always at least half. */
+export function shareBeside(otherBytes: number, bytesMax: number): number {
+  return Math.max(bytesMax / 2, bytesMax - otherBytes);
+}
+
 /** The bytes that a log keeps before its hole. */
 export function headBytes(bytesMax: number): number {
   return wholeBlocks(bytesMax / 4);

@@ -1,6 +1,6 @@
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 
-import { headBytes, holeFor } from "../../core/log/hole.ts";
+import { headBytes, holeFor, shareBeside } from "../../core/log/hole.ts";
 import { createMasker } from "../../core/log/masker.ts";
 import { holeLine } from "../../core/log/rest.ts";
 import type { Cut, ItemDetails } from "../../core/pack/report.ts";
@@ -27,7 +27,7 @@ const buffer = Buffer.allocUnsafe(64 * 1024);
 /** Copies the items' output to this process's own, and cuts it as `trimLogs` cuts a task's. */
 export function createItemLogs(calls: PipeCalls, rules: LogRules) {
   const [out, err] = [createLog(calls, 1, rules), createLog(calls, 2, rules)];
-  const beside = (other: number): number => Math.max(rules.bytesMax / 2, rules.bytesMax - other);
+  const beside = (other: number): number => shareBeside(other, rules.bytesMax);
   return {
     pipes: [out.ends, err.ends] as const,
     copy(): void {
