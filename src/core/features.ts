@@ -26,6 +26,9 @@ export const compactProbesFeature = "compact-probes";
 /** Uploads with their modification times. The node also keeps the text of their links. */
 export const fileTimesFeature = "file-times";
 
+/** The options `gpuMemory` and `gpuModel`, and the requests about a node's cards. */
+export const gpuCardsFeature = "gpu-cards";
+
 /** A fraction in `gpus`. */
 export const gpuSharesFeature = "gpu-shares";
 
@@ -54,6 +57,9 @@ export const pipelinesFeature = "pipelines";
 
 /** The step keys `uses` and `if = "no_failure"`, and retries that move or name single members. */
 export const preciseRetriesFeature = "precise-retries";
+
+/** The option and the key `preemptible`. */
+export const preemptibleFeature = "preemptible";
 
 /** The node gives a `private` upload to its owner alone. */
 export const privateFilesFeature = "private-files";
@@ -130,6 +136,8 @@ export const supportedFeatures: readonly string[] = [
   fileTimesFeature,
   preciseRetriesFeature,
   itemsFeature,
+  gpuCardsFeature,
+  preemptibleFeature,
 ];
 
 /** A spec, or anything else that may require features. */

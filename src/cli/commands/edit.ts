@@ -56,7 +56,7 @@ export class Edit extends Command {
   static override summary = "Change a waiting task, or the timeout of a running one.";
   static override description = [
     "You can edit a task until a worker claims it, and again between attempts. While it runs, you can change only its name, labels and timeout; for any other change, the command reports the claim and exits with code 5.",
-    "An edit is atomic: either all changes apply or none do. To clear --name, --cwd, --pool, --driver, --image, --oom-policy, a driver option or a resource such as --memory, pass an empty value. Without flags, the task opens in $VISUAL, $EDITOR or vi. If someone else edits the task in the meantime, your edit is rejected and saved to a temporary file.",
+    "An edit is atomic: either all changes apply or none do. To clear --name, --cwd, --pool, --driver, --image, --oom-policy, --gpu-memory, --gpu-model, a driver option or a resource such as --memory, pass an empty value. Without flags, the task opens in $VISUAL, $EDITOR or vi. If someone else edits the task in the meantime, your edit is rejected and saved to a temporary file.",
   ].join("\n\n");
   static override examples = [
     "blanket edit 9ab0 --tags linux",
@@ -93,8 +93,7 @@ export class Edit extends Command {
 
 export function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
   const { env = [], unset = [], tags, unlabel = [], "rm-file": gone = [] } = flags;
-  const { "oom-policy": oomPolicy, ...others } = flags;
-  const options = readUserFields(oomPolicy === "" ? others : flags, Date.now());
+  const options = readOptions(flags);
   const labels = { ...withNull(readList(unlabel)), ...options.labels };
 
   const environment = {
@@ -108,10 +107,20 @@ export function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
     ...options,
     ...(Object.keys(labels).length === 0 ? {} : { labels }),
     ...withNull(clearable.filter((name) => options[name] === "")),
-    ...(oomPolicy === "" && { oomPolicy: null }),
     ...(options.driverOptions && { driverOptions: withoutEmpty(options.driverOptions) }),
     ...(gone.includes(stdinFile) && options.stdin === undefined ? { stdin: null } : {}),
     ...(gone.length === 0 ? {} : { files: withNull(gone.map(withoutSlashes)) }),
+  };
+}
+
+/** The readers of these two flags refuse the empty value that clears them. */
+function readOptions(flags: GivenFlags<typeof editFlags>) {
+  const { "oom-policy": oomPolicy, "gpu-memory": gpuMemory } = flags;
+  const filled = { "oom-policy": oomPolicy || undefined, "gpu-memory": gpuMemory || undefined };
+  return {
+    ...readUserFields({ ...flags, ...filled }, Date.now()),
+    ...(oomPolicy === "" && { oomPolicy: null }),
+    ...(gpuMemory === "" && { gpuMemory: null }),
   };
 }
 

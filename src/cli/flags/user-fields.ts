@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 
 import type { UserFieldsBody } from "../../contract/rest/user-fields.ts";
 import { limits } from "../../core/limits.ts";
+import { readGpuMemory, readGpuModels } from "../../core/resources/gpu-options.ts";
 import { oomPolicies, type OomPolicy } from "../../core/resources/oom-policy.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { OnLost } from "../../core/task/user-fields.ts";
@@ -43,6 +44,26 @@ export const userFieldFlags = {
   },
   retries: { kind: "text", value: "N", summary: "Retry a failed attempt up to N times." },
   ...resourceFlags,
+  "gpu-memory": {
+    kind: "text",
+    value: "SIZE",
+    summary: "Use a GPU with at least this much memory, such as 20GB. Implies one GPU.",
+  },
+  "gpu-model": {
+    kind: "texts",
+    value: "MODELS",
+    summary:
+      "Use a GPU of one of these models, such as h100,l40s. Implies one GPU. Pass '' for any.",
+  },
+  preemptible: {
+    kind: "switch",
+    summary:
+      "Let ordinary tasks take its place, and exempt it from gpus_per_owner. It must be safe to start again.",
+  },
+  "no-preemptible": {
+    kind: "switch",
+    summary: "Never preempt the task, even if its type allows it.",
+  },
   "oom-policy": {
     kind: "text",
     value: "kill|continue",
@@ -153,6 +174,11 @@ const readers: {
   notify: readNotifyFlags,
   resources: readResourceFlags,
   oomPolicy: (flags) => ifGiven(flags["oom-policy"], readOomPolicy),
+  gpuMemory: (flags) =>
+    ifGiven(flags["gpu-memory"], (text) => readGpuMemory(text, refusing("--gpu-memory", text))),
+  gpuModel: ({ "gpu-model": given }) =>
+    given && readGpuModels(given, refusing("--gpu-model", given.join())),
+  preemptible: readPreemptible,
   pool: ({ pool }) => pool,
   driver: ({ driver }) => driver,
   image: ({ image }) => image,
@@ -189,6 +215,20 @@ function readOomPolicy(text: string): OomPolicy {
   const choice = oomPolicies.find((word) => word === text.toLowerCase());
   if (choice === undefined) throw invalidFlag("--oom-policy", text, "use kill or continue");
   return choice;
+}
+
+function refusing(flag: string, text: string) {
+  return (advice: string): never => {
+    throw invalidFlag(flag, text, advice);
+  };
+}
+
+function readPreemptible({
+  preemptible: isOn,
+  "no-preemptible": isOff,
+}: Flags): boolean | undefined {
+  if (isOn && isOff) throw usage("--preemptible and --no-preemptible cannot be used together.");
+  return isOff ? false : isOn || undefined;
 }
 
 function readNotifyFlags(flags: Flags): UserFieldsBody["notify"] {

@@ -19,6 +19,7 @@ import { Rfc3339 } from "../routes/shared.ts";
 import { notifySchema, readNotify } from "../schema/notify.ts";
 import { invalid } from "../schema/text-checks.ts";
 import { parseDriver, parseDriverOption, parseImage } from "./driver-fields.ts";
+import { gpuFields } from "./gpu-fields.ts";
 import { streamFields } from "./stream-fields.ts";
 
 /**
@@ -213,6 +214,7 @@ const restFields = {
     }),
     parse: (given) => given,
   }),
+  ...gpuFields,
   pool: restField({
     field: "pool",
     body: Type.String({ examples: ["db"] }),

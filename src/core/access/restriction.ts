@@ -192,6 +192,7 @@ function never(because: string, instead: string): FieldCheck {
 }
 
 const ofStreams = never("it opens a way into the task", "");
+const ofGpus = never("it decides which GPUs the task holds", ", or set it in the type's file");
 const ofDriver = never("it decides what the command runs", ", or set it in the type's file");
 
 /** What a restricted token may do with each option. A free one cannot change what runs. */
@@ -205,6 +206,9 @@ export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free
   onLost: "free",
   retries: "free",
   oomPolicy: "free",
+  preemptible: "free",
+  gpuMemory: ofGpus,
+  gpuModel: ofGpus,
   cwd: never("the directory can decide what the command runs", ", and leave out --here"),
   pool: never("other task types share its permits", ", or set [concurrency] in the type's file"),
   tty: ofStreams,

@@ -1,4 +1,5 @@
 import { pickTaskDriver } from "../driver/choice.ts";
+import { pickGpuOptions } from "../resources/gpu-options.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { type FileReference, type ListedUpload, listedUploads } from "../task/file-reference.ts";
 import { noRetry, type TaskSpec } from "../task/spec.ts";
@@ -108,6 +109,8 @@ export function arrayPlan(group: TaskSpec, { total: _total, isGang, ...array }: 
     retry,
     ...(resources && { resources }),
     ...(oomPolicy && { oomPolicy }),
+    ...pickGpuOptions(group),
+    ...(group.preemptible && { preemptible: true }),
     ...(tty && { tty }),
     ...(ports && { ports }),
     ...pickTaskDriver(group),

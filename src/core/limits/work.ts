@@ -107,6 +107,10 @@ export const workLimits = {
   /** Keys in a `[resources]` table. A node's table is gossiped with its other facts. */
   resourcesMax: 16,
   resourceNameBytesMax: 32,
+  /** The alternatives in `gpuModel`. Placement compares each with every card. */
+  gpuModelsMax: 16,
+  /** The size of NVML's buffer for the name of a card. */
+  gpuModelBytesMax: 96,
   /** The kernel's smallest CPU quota: 1 ms in each period of 100 ms. */
   millicoresMin: 10,
   /** No shell starts with less, so a smaller number lacks its unit. */

@@ -72,6 +72,9 @@ const placementFields: ReadonlySet<string> = new Set<keyof TaskEdit>([
   "retries",
   "notify",
   "resources",
+  "gpuMemory",
+  "gpuModel",
+  "preemptible",
   "pool",
   "tags",
 ]);

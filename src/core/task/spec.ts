@@ -18,6 +18,7 @@ import type { Hash, TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { Needs } from "../placement/eligible.ts";
 import type { PoolRule } from "../pool/rule.ts";
+import { withImpliedGpu } from "../resources/gpu-options.ts";
 import { withStreamOptions } from "../stream/options.ts";
 import { type FileReference, hasTimes, undated } from "./file-reference.ts";
 import type { Retention } from "./retention.ts";
@@ -178,11 +179,13 @@ export type NamedHeader = {
 
 /**
  * Checks the options against the rest of the spec, applies `retries` to its retry policy, and
- * drops a `notify` without channels and an empty `outputs`.
+ * drops the options that only switch off those of the type, such as an empty `outputs`.
  * @throws FIELD_INVALID
  */
 export function withOptionsApplied(given: TaskSpec): TaskSpec {
-  const spec = changeUserFields(withStreamOptions(given), {
+  const spec = changeUserFields(withStreamOptions(withImpliedGpu(given)), {
+    ...(given.gpuModel?.length === 0 && { gpuModel: null }),
+    ...(given.preemptible === false && { preemptible: null }),
     ...(given.notify?.to.length === 0 && { notify: null }),
     ...(given.outputs?.length === 0 && { outputs: null }),
   });

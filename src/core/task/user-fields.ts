@@ -1,6 +1,13 @@
 import type { TaskDriver } from "../driver/choice.ts";
-import { gpuSharesFeature, oomPolicyFeature, streamsFeature } from "../features.ts";
+import {
+  gpuCardsFeature,
+  gpuSharesFeature,
+  oomPolicyFeature,
+  preemptibleFeature,
+  streamsFeature,
+} from "../features.ts";
 import { featuresOfRule, type NotifyRule, toNotifyView } from "../notify/rule.ts";
+import type { GpuOptions } from "../resources/gpu-options.ts";
 import type { OomPolicy } from "../resources/oom-policy.ts";
 import {
   type Resources,
@@ -17,7 +24,7 @@ import { rfc3339 } from "../rfc3339.ts";
 export type OnLost = "hold" | "rerun" | "skip";
 
 /** The options as they are stored in a task's spec. Use only whole numbers. */
-export interface UserFields extends TaskDriver {
+export interface UserFields extends TaskDriver, GpuOptions {
   /** For people. It need not be unique. */
   readonly name?: string;
   /** For finding tasks. Absent if there are none. */
@@ -53,6 +60,8 @@ export interface UserFields extends TaskDriver {
   readonly resources?: Resources;
   /** Absent for the default of `oomPolicyOf`. */
   readonly oomPolicy?: OomPolicy;
+  /** It may be stopped for an ordinary task, and start again. Never false in a spec. */
+  readonly preemptible?: boolean;
   /** Joins a pool. Absent if the task's type puts it in one. */
   readonly pool?: string;
 }
@@ -104,6 +113,9 @@ const rules: Readonly<Record<UserFieldName, FieldRule>> = {
   outputs: { feature: "outputs" },
   resources: { feature: "resources" },
   oomPolicy: { feature: oomPolicyFeature },
+  gpuMemory: { feature: gpuCardsFeature },
+  gpuModel: { feature: gpuCardsFeature },
+  preemptible: { feature: preemptibleFeature },
   pool: { feature: "pool" },
   driver: { feature: "drivers" },
   image: { feature: "drivers" },
@@ -139,8 +151,20 @@ export function userFieldsView(
   };
 }
 
-function resourceFieldsView({ resources, oomPolicy }: UserFields) {
-  return { resources: toResourcesView(resources), oomPolicy: oomPolicy ?? null };
+function resourceFieldsView({
+  resources,
+  oomPolicy,
+  gpuMemory,
+  gpuModel,
+  preemptible,
+}: UserFields) {
+  return {
+    resources: toResourcesView(resources),
+    oomPolicy: oomPolicy ?? null,
+    gpuMemory: gpuMemory ?? null,
+    gpuModel: gpuModel ?? [],
+    preemptible: preemptible === true,
+  };
 }
 
 function streamFieldsView({ tty, interactive, here, ports = [] }: UserFields) {
