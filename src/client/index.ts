@@ -3,7 +3,7 @@ export { BlanketError, type ErrorCode, type ErrorDetails } from "../core/errors.
 export type { EventView } from "../core/events/event.ts";
 export type { GroupView, MembersView, StepRetryView, StepView } from "../core/group/view.ts";
 export type { Finding, HealthReport } from "../core/health/finding.ts";
-export type { UsageView } from "../core/resources/usage-view.ts";
+export type { UsageHistoryView, UsageView } from "../core/resources/usage-view.ts";
 export type { OpenCommandsView } from "../core/stream/commands.ts";
 export type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view.ts";
 export type { TaskTypeView } from "../core/task-type/type-view.ts";

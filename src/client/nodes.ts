@@ -9,7 +9,7 @@ import type {
   Removal,
   RemovalPreview,
 } from "../core/membership/removal.ts";
-import type { UsageView } from "../core/resources/usage-view.ts";
+import type { UsageHistoryView, UsageView } from "../core/resources/usage-view.ts";
 import type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view.ts";
 import type { OpenCommandsView } from "../core/stream/commands.ts";
 import { type Api, apiOf, noTimeout } from "./api/call.ts";
@@ -55,6 +55,8 @@ export interface NodeRequests {
   currentStats(): Promise<CurrentStatsView>;
   /** The CPU and memory that running tasks use now. It takes full ids, and ignores other tasks. */
   usage(ids: readonly string[]): Promise<UsageView>;
+  /** The CPU, memory and GPU use of each of a task's attempts over time. */
+  usageHistory(id: string): Promise<UsageHistoryView>;
   /** The commands of `exec` and `shell` that are open in a task. */
   commandsInTask(id: string): Promise<OpenCommandsView>;
   /** The same for all tasks of a node. */
@@ -91,6 +93,7 @@ export function nodeRequests(http: Http): NodeRequests {
     stats: ({ range = "hour", type } = {}) => api("GET /stats", { range, type }),
     currentStats: () => api("GET /stats/current"),
     usage: (ids) => fetchUsage(api, ids),
+    usageHistory: (id) => api("GET /task/:id/usage", { id }),
     commandsInTask: (id) => api("GET /task/:id/commands", { id }),
     commandsOnNode: (id) => api("GET /node/:id/commands", { id }),
     joinToken: () => api("POST /cluster/join-token"),

@@ -12,6 +12,7 @@ import { createAntiEntropy } from "./replication/anti-entropy.ts";
 import { createBroadcast } from "./replication/broadcast.ts";
 import { createDraftResolver } from "./replication/drafts.ts";
 import { deleteFilesFirst } from "./retention/free-space.ts";
+import { createSampler } from "./stats/sampler.ts";
 import { createUsageMeter } from "./stats/usage-meter.ts";
 import { createOpenCommands } from "./streams/open-commands.ts";
 import { createStreamServer } from "./streams/serve.ts";
@@ -59,6 +60,8 @@ export function createClusterServices(tasks: TaskServices) {
 
   const keySpaceRepair = createKeySpaceRepair({ ...tasks, antiEntropy });
   const usageMeter = createUsageMeter(tasks);
+  const gpuWatch = { isWatching: () => false, sample: () => undefined, useOf: () => [] };
+  tasks.lifecycle.add(createSampler({ ...tasks, gpuWatch }));
   const openCommands = createOpenCommands(tasks);
   const shells = tasks.lifecycle.add(createShells(tasks));
   const serveStream = createStreamServer({ ...tasks, openCommands, shells });

@@ -2,6 +2,7 @@ import type { TaskId } from "../core/ids.ts";
 import type { LogHole } from "../core/log/hole.ts";
 import type { LogTail } from "../core/log/tail.ts";
 import type { HashedEntry, TreeEntry } from "../core/output/match-tree.ts";
+import type { UsagePoint } from "../core/resources/history.ts";
 import type { ExportedTask, UnpackQuota } from "../core/task/exported-task.ts";
 import type { FileReference, Slice } from "../core/task/file-reference.ts";
 import type { ArchivePart, DirectoryEntry, LogStream } from "../core/task/results.ts";
@@ -281,6 +282,11 @@ export interface Files extends BlobFiles {
    * fails, because the logs are readable without that record.
    */
   noteLogOrder(id: TaskId): () => void;
+  /**
+   * Adds a point to the attempt's history, which `open` serves as `historyName`. Throws if the disk
+   * fails. If it is absent, as in the simulator, attempts are not sampled.
+   */
+  appendUsage?(id: TaskId, attempt: number, point: UsagePoint): void;
   /** Appends to an attempt's log on behalf of its command. @throws STORE_UNAVAILABLE */
   appendLog(id: TaskId, stream: LogStream, bytes: Uint8Array, attempt: number): Promise<void>;
   /** Adds an upload to an attempt's results. @throws FILE_UNKNOWN, STORE_UNAVAILABLE */

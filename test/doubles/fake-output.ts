@@ -8,13 +8,14 @@ import type { ResultNode } from "../../src/ports/files.ts";
 export function fakeOutput(
   found: (idOrPrefix: string) => TaskView,
   results: ReadonlyMap<string, ResultNode>,
-): Pick<LogControl, "items" | "findItem" | "logOrder" | "rawLog" | "result"> {
+): Pick<LogControl, "items" | "findItem" | "logOrder" | "rawLog" | "result" | "usageHistory"> {
   return {
     async items(idOrPrefix) {
       found(idOrPrefix);
       return [];
     },
     findItem: async (idOrPrefix) => found(idOrPrefix),
+    usageHistory: async () => ({ attempts: [] }),
     async logOrder(idOrPrefix) {
       found(idOrPrefix);
       return [];

@@ -6,9 +6,11 @@ import { syncPath } from "../../archive/sync-path.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { LogTail, StreamTail } from "../../core/log/tail.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
+import { historyName } from "../../core/resources/history.ts";
 import type { Files, StagedCopy } from "../../ports/files.ts";
 import { diskFault } from "./fault.ts";
-import { exists, hasLiveLog, omissionsPath } from "./live-files.ts";
+import { exists, hasLiveLog, historyPath, omissionsPath } from "./live-files.ts";
+import { fileAt } from "./logs.ts";
 import { removeTree } from "./remove-tree.ts";
 import type { TaskDirectories } from "./task-directories.ts";
 
@@ -55,6 +57,8 @@ export function createDiskCopies(results: string, directories: TaskDirectories):
       if (omissions !== undefined) {
         await writeFile(omissionsPath(target), JSON.stringify(omissions), { flush: true });
       }
+      const history = join(path, historyName);
+      if (fileAt(history) !== undefined) await rename(history, historyPath(target));
       directories.moveIn(path, id, attempt);
       await Promise.all(directories.parents().filter(exists).map(syncPath));
     }

@@ -23,6 +23,7 @@ import { createOrderNotes } from "./order-notes.ts";
 import { handOver, type TaskOwner } from "./other-user.ts";
 import { createPacking } from "./packing.ts";
 import { createTaskDirectories, type TaskDirectories } from "./task-directories.ts";
+import { appendUsage } from "./usage-history.ts";
 import { checkWorkingDirectory, pathExists } from "./working-directory.ts";
 
 interface DiskFilesOptions {
@@ -91,6 +92,7 @@ export function createDiskFiles(
       await trimLogs(directories.pathOf(id, attempt), bytesMax, hasEnded);
     },
     noteLogOrder: (id) => noteOrder(directories.pathOf(id)),
+    appendUsage: (id, attempt, point) => appendUsage(directories.pathOf(id, attempt), point),
     appendLog: async (id, stream, bytes, attempt) =>
       appendPart(`${directories.pathOf(id, attempt)}/${logName(stream)}`, bytes),
     placeResult: async (id, { path, sha256 }, attempt) =>

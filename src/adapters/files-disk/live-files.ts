@@ -1,8 +1,9 @@
-import { lstatSync, renameSync } from "node:fs";
+import { constants, lstatSync, renameSync } from "node:fs";
 import { rm } from "node:fs/promises";
 
 import { livePath, logName, logStreams } from "../../core/log/live.ts";
 import { logOrderName } from "../../core/log/order.ts";
+import { historyName } from "../../core/resources/history.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 
@@ -19,7 +20,32 @@ export function holeMarkName(stream: LogStream): string {
 const noteNames = [logOrderName, ...logStreams.map(holeMarkName)];
 const omissionsName = "blanket.omitted";
 const inputsName = "blanket.inputs";
-const allNames = [...logStreams.map(logName), ...noteNames, omissionsName, inputsName];
+const newHistoryName = `${historyName}.new`;
+const allNames = [
+  ...logStreams.map(logName),
+  ...noteNames,
+  omissionsName,
+  inputsName,
+  historyName,
+  newHistoryName,
+];
+
+/** A task can replace a note with a link or a pipe: do not follow it or block on it. */
+export const noteFlags =
+  constants.O_RDWR |
+  constants.O_APPEND |
+  constants.O_CREAT |
+  constants.O_NOFOLLOW |
+  constants.O_NONBLOCK;
+
+/** The attempt's usage history. It stays outside the directory for good. */
+export function historyPath(directory: string): string {
+  return livePath(directory, historyName);
+}
+
+export function newHistoryPath(directory: string): string {
+  return livePath(directory, newHistoryName);
+}
 
 /** The list of the attempt's inputs. It stays outside the directory for good. */
 export function inputListPath(directory: string): string {

@@ -6,6 +6,7 @@ import { limits } from "../../core/limits.ts";
 import { livePath, logName, logStreams } from "../../core/log/live.ts";
 import { logOrderName } from "../../core/log/order.ts";
 import { logRest } from "../../core/log/rest.ts";
+import { historyName } from "../../core/resources/history.ts";
 import type { DirectoryEntry } from "../../core/task/results.ts";
 import type { ResultFile, ResultNode } from "../../ports/files.ts";
 import { placesOf } from "./live-files.ts";
@@ -15,6 +16,8 @@ import { openResult } from "./open-result.ts";
 
 /** The live files that are served as if they were in the task's directory. */
 const servedNames = [logOrderName, ...logStreams.map(logName)].toSorted();
+/** The history is in no listing, and only in the tarballs of copies and backups. */
+const namesWithHistory = [...servedNames, historyName];
 
 /** Like `openResult`, but includes the live files of a running attempt. */
 export async function openWithLiveFiles(
@@ -22,7 +25,8 @@ export async function openWithLiveFiles(
   path: string,
 ): Promise<ResultNode | undefined> {
   const name = path.split("/").includes("..") ? path : posix.normalize(path);
-  if (servedNames.includes(name)) return openLive(directory, name) ?? openResult(directory, path);
+  if (namesWithHistory.includes(name))
+    return openLive(directory, name) ?? openResult(directory, path);
   const live = name === "." || name === "./" ? openAllLive(directory) : undefined;
   const node = await openResult(directory, path);
   if (live === undefined || live.size === 0 || node?.kind === "file") return node;
@@ -38,8 +42,9 @@ export async function openWithLiveFiles(
 export async function* withLiveEntries(
   directory: string,
   entries: AsyncIterable<ArchiveEntry>,
+  withHistory = false,
 ): AsyncGenerator<ArchiveEntry> {
-  const live = openAllLive(directory);
+  const live = openAllLive(directory, withHistory ? namesWithHistory : servedNames);
   for (const [path, file] of live) {
     // Logs are packed without their holes, which invalidates the recorded offsets.
     if (path === logOrderName && hasHole(directory)) continue;
@@ -53,9 +58,9 @@ export async function* withLiveEntries(
   }
 }
 
-function openAllLive(directory: string): ReadonlyMap<string, ResultFile> {
+function openAllLive(directory: string, names = servedNames): ReadonlyMap<string, ResultFile> {
   return new Map(
-    servedNames.flatMap((name) => {
+    names.flatMap((name) => {
       const file = openLive(directory, name);
       return file === undefined ? [] : [[name, file] as const];
     }),

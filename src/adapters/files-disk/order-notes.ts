@@ -1,6 +1,5 @@
 import {
   closeSync,
-  constants,
   fstatSync,
   ftruncateSync,
   openSync,
@@ -20,7 +19,7 @@ import {
 } from "../../core/log/order.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
-import { moveNotesIn, notePath } from "./live-files.ts";
+import { moveNotesIn, noteFlags, notePath } from "./live-files.ts";
 import { logSize } from "./logs.ts";
 
 interface Watched {
@@ -32,13 +31,6 @@ interface Watched {
 
 const lookEveryMs = 100;
 const empty: LogSizes = { stdout: 0, stderr: 0 };
-/** A task can replace the file with a link or a pipe: do not follow it or block on it. */
-const openFlags =
-  constants.O_RDWR |
-  constants.O_APPEND |
-  constants.O_CREAT |
-  constants.O_NOFOLLOW |
-  constants.O_NONBLOCK;
 
 /**
  * Records the order in which a directory's two logs grow, until the returned function is called.
@@ -97,7 +89,7 @@ function look(watched: Watched): void {
 
 /** Synchronous, so the last entry is written before the end is reported or the directory moved. */
 function note(path: string, sizes: LogSizes): void {
-  const fd = openSync(path, openFlags);
+  const fd = openSync(path, noteFlags);
   try {
     const line = formatLogOrder([sizes]);
     if (fstatSync(fd).size + line.length > limits.logOrderBytesMax) thinOut(fd);

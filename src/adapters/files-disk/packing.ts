@@ -132,7 +132,7 @@ async function entriesOf(
   const entries = archiveEntries({ ...walk, omit });
   return part.item
     ? withItemLogs(directory, part.item, entries)
-    : withLiveEntries(directory, entries);
+    : withLiveEntries(directory, entries, part.withHistory);
 }
 
 /** An item lacks only what its own directory or the inputs lack, if the list says where that is. */

@@ -3,7 +3,7 @@ import { Type } from "typebox";
 import { limits } from "../../core/limits.ts";
 import { type StatsRange, statsRanges } from "../../core/stats/view.ts";
 import type { Route } from "../rest/route.ts";
-import { CommaList, exampleId } from "./shared.ts";
+import { CommaList, exampleId, IdParams } from "./shared.ts";
 import { usageProperties } from "./task.ts";
 
 const Durations = Type.Object(
@@ -140,6 +140,12 @@ export const showCurrentStats = {
   },
 } as const satisfies Route;
 
+const measured = (description: string, example: number) =>
+  Type.Union([Type.Number(), Type.Null()], {
+    description: `${description} Null if it was not measured.`,
+    examples: [example],
+  });
+
 const TaskUsage = Type.Object(
   {
     id: Type.String({ examples: [exampleId] }),
@@ -182,4 +188,52 @@ export const showUsage = {
       { title: "Usage" },
     ),
   },
+} as const satisfies Route;
+
+const UsagePoint = Type.Object(
+  {
+    at: Type.String({
+      format: "date-time",
+      description: "The end of the period.",
+      examples: ["2026-01-05T09:30:05.000Z"],
+    }),
+    durationMs: Type.Integer({ description: "The length of the period.", examples: [5_000] }),
+    cpus: measured("The average number of cores in use.", 1.5),
+    memoryBytes: measured("The most memory in use.", 32_000_000),
+    gpuLoad: measured("The average load of the task's cards, in percent.", 87),
+    gpuMemoryBytes: measured("The most memory in use on all of its cards together.", 2_000_000_000),
+  },
+  { title: "UsagePoint" },
+);
+
+const MissingUsage = Type.Object(
+  {
+    code: Type.String({ examples: ["NODE_AWAY"] }),
+    message: Type.String({ examples: ["otter is unreachable."] }),
+  },
+  { title: "MissingUsage" },
+);
+
+const AttemptUsage = Type.Object(
+  {
+    attempt: Type.Integer({ examples: [1] }),
+    node: Type.String({ examples: ["otter"] }),
+    points: Type.Array(UsagePoint, { description: "Oldest first." }),
+    missing: Type.Union([MissingUsage, Type.Null()], {
+      description: "The error that explains why there are no points.",
+      examples: [null],
+    }),
+  },
+  { title: "AttemptUsage" },
+);
+
+export const showUsageHistory = {
+  method: "GET",
+  path: "/task/:id/usage",
+  scope: "read",
+  isForRestricted: true,
+  summary: "Get the CPU, memory and GPU use of each of a task's attempts over time.",
+  params: IdParams,
+  answers: { 200: Type.Object({ attempts: Type.Array(AttemptUsage) }, { title: "UsageHistory" }) },
+  errors: ["FILE_UNKNOWN"],
 } as const satisfies Route;

@@ -79,6 +79,14 @@ export const fileLimits = {
   logSearchesAheadMax: 8,
   /** An attempt's log order file: a few thousand entries. Beyond that, older ones are thinned. */
   logOrderBytesMax: 64 * 1024,
+  /** An attempt's usage history: about three hours of samples. Beyond that, it is thinned. */
+  historyBytesMax: 96 * 1024,
+  /** The most points that thinning leaves: about one for each pixel of a chart. */
+  historyPointsThinned: 700,
+  /** The points of all attempts in one response, which a viewer requests every few seconds. */
+  historyPointsServedMax: 2_000,
+  /** The histories that one request reads at once: enough to hide the round trips. */
+  historyReadsMax: 4,
   /**
    * The default for the combined size of an attempt's logs, and the smallest configurable value.
    * The tail that survives trimming must hold `logTailBytesMax`.

@@ -108,12 +108,13 @@ function readSearchRequest(
   return { kind: "search", ...task, stream, text };
 }
 
-function readArchivePart({ changed, have, offset, item }: Fields): ArchivePart {
+function readArchivePart({ changed, have, offset, item, withHistory }: Fields): ArchivePart {
   return {
     ...(changed === true && { changed }),
     ...(isStringArray(have) && { have }),
     ...(typeof offset === "number" && { offset }),
     ...(isItemPart(item) && { item }),
+    ...(withHistory === true && { withHistory }),
   };
 }
 

@@ -83,7 +83,7 @@ export type NodeRequest =
       /** Requests only `tarBytes`. An older node ignores this and describes the path. */
       readonly isMeasured?: true;
       /** What to measure. Needs the feature `transfers`. */
-      readonly part?: ArchivePart;
+      readonly part?: Omit<ArchivePart, "withHistory">;
     }
   /** Responds with `done` if the timeout of this running task can change. Needs `amend`. */
   | { readonly kind: "retimable"; readonly id: TaskId }

@@ -27,9 +27,11 @@ export interface ArchivePart {
   readonly offset?: number;
   /** The directory and the logs of this item, instead of the pack's. */
   readonly item?: ItemPart;
+  /** Adds the usage history, for a copy or a backup. An older node has none, and ignores this. */
+  readonly withHistory?: boolean;
 }
 
-export interface ArchiveQuery extends Omit<ArchivePart, "item"> {
+export interface ArchiveQuery extends Omit<ArchivePart, "item" | "withHistory"> {
   /** The stored outputs instead of the directory. Of the part, only `offset` applies to them. */
   readonly outputs?: boolean;
 }

@@ -27,6 +27,7 @@ import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
+import { gatherHistory } from "../stats/usage-history.ts";
 import { noResult, openResult, packResults, type ResultsDeps } from "./results.ts";
 
 interface LogApiDeps extends ResultsDeps {
@@ -52,6 +53,10 @@ export function createLogApi(given: LogApiDeps): LogControl {
   const { lookup } = deps;
   return {
     ...outputApi(deps),
+    async usageHistory(idOrPrefix) {
+      const id = await findAttempt(deps, idOrPrefix, undefined);
+      return gatherHistory(deps, await lookup.record(id));
+    },
     outputOf: (item) => outputApi(deps, item),
     items: async (idOrPrefix, request) => listItems(deps, await lookup.record(idOrPrefix), request),
     findItem: async (idOrPrefix, item) =>

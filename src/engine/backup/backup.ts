@@ -167,7 +167,7 @@ async function* resultItems({ deps, gone }: Run, record: TaskRecord): AsyncGener
   for (const attempt of endedAttemptsOf(record)) {
     try {
       // Undefined if retention or a quota has deleted the files.
-      const bytes = await createResultFiles(deps).pack(id, attempt);
+      const bytes = await createResultFiles(deps).pack(id, attempt, { withHistory: true });
       if (bytes !== undefined) yield { kind: "results", id, attempt, bytes };
     } catch (error) {
       if (!(error instanceof BlanketError)) throw error;

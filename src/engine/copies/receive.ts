@@ -74,7 +74,7 @@ async function download(
     return record;
   }
   assertRoom(deps, sizeBytes);
-  const archive = readRemote(deps, from, { kind: "archive", id, attempt });
+  const archive = readRemote(deps, from, { kind: "archive", id, attempt, withHistory: true });
   const staged = await deps.ports.files.stageCopy(archive);
   try {
     return await place(deps, request, () => staged.place(id, attempt));

@@ -81,6 +81,8 @@ export interface Runs {
   retime(record: TaskRecord): void;
   /** Forgets an attempt that has ended, and frees its worker. */
   finish(id: TaskId, attempt: number): void;
+  /** `listener` is called when a command has started, or a running one was adopted. */
+  onStart(listener: () => void): void;
   /** `listener` is called before the attempt's worker and resources are freed. */
   onFinish(listener: (id: TaskId, attempt: number) => void): void;
   has(id: TaskId, attempt: number): boolean;
@@ -112,6 +114,7 @@ export interface RunCallbacks {
 interface State extends RunCallbacks {
   readonly deps: RunsDeps;
   readonly runs: Map<string, Run>;
+  readonly startListeners: (() => void)[];
   readonly progress: ProgressBoard;
 }
 
@@ -120,7 +123,7 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
   const finished: Pick<Run, "id" | "attempt">[] = [];
   const finishListeners: Parameters<Runs["onFinish"]>[0][] = [];
   const progress = createBoard(deps, runs, callbacks);
-  const state: State = { ...callbacks, deps, runs, progress };
+  const state: State = { ...callbacks, deps, runs, progress, startListeners: [] };
   return {
     progress,
     launch: (claim, directory) => void launch(state, claim, directory),
@@ -153,6 +156,7 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
       if (run?.worker !== undefined) deps.workers.release(run.worker, id);
       else deps.workers.ledger.giveBack(run?.journal.reserved);
     },
+    onStart: (listener) => void state.startListeners.push(listener),
     onFinish: (listener) => void finishListeners.push(listener),
     has: (id, attempt) => runs.has(attemptKey(id, attempt)),
     ofTask: (id) => [...runs.values()].filter((run) => run.id === id),
@@ -301,6 +305,7 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
   if (run === undefined || task === undefined) return;
   run.startedAt ??= at;
   run.stopNotes ??= ports.files.noteLogOrder(id);
+  for (const listener of state.startListeners) listener();
   ports.metrics.count("tasks_started_total");
   retime(state, task.working);
   if (task.working.started[attempt] !== undefined) return;

@@ -2,6 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import type { LogOrder } from "../../core/log/order.ts";
 import type { LogFindings } from "../../core/log/search.ts";
 import type { PackItem } from "../../core/pack/item-view.ts";
+import type { UsageHistoryView } from "../../core/resources/usage-view.ts";
 import type { ArchiveQuery } from "../../core/task/results.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
@@ -146,6 +147,8 @@ export interface ItemChoice extends Pick<ItemsRequest, "types"> {
 }
 
 export interface LogControl extends OutputControl {
+  /** @throws TASK_UNKNOWN, and FILE_UNKNOWN for a group */
+  usageHistory(idOrPrefix: string): Promise<UsageHistoryView>;
   /** The items of a pack in order. Empty for any other task. */
   items(idOrPrefix: string, request?: ItemsRequest): Promise<readonly PackItem[]>;
   /** An item of a pack as if it were a task. @throws TASK_UNKNOWN */

@@ -29,6 +29,11 @@ export const logCases = {
     wrong: ["/task/SUCCESS/items?logs=some", "QUERY_INVALID"],
     boundary: ["/task/WAITING/items", 200],
   },
+  "GET /task/{id}/usage": {
+    right: ["/task/SUCCESS/usage", 200],
+    wrong: ["/task/ffffffff/usage", "TASK_UNKNOWN"],
+    boundary: ["/task/WAITING/usage", 200],
+  },
   "GET /task/{id}/log/order": {
     right: ["/task/SUCCESS/log/order", 200],
     wrong: ["/task/SUCCESS/log/order?attempt=9", "FILE_UNKNOWN"],
