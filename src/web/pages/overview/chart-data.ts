@@ -1,29 +1,44 @@
-import type { BucketView, StatsView } from "../../../core/stats/view.ts";
+import { bytesText } from "../../../core/bytes.ts";
+import type { StatsRange, StatsView } from "../../../core/stats/view.ts";
 import { counted } from "../../../present/count.ts";
+import { coresText } from "../../../present/usage.ts";
 import { count, duration, ended } from "./numbers.ts";
 
-export interface Series {
+interface Bucket {
+  readonly at: string;
+  /** Shown after the time. */
+  readonly note?: string;
+}
+
+/** The data of a chart. With the range `all`, its buckets are moments at any distance. */
+export interface Timeline<B extends Bucket = Bucket> {
+  readonly range: StatsRange | "all";
+  readonly bucketSeconds: number;
+  readonly buckets: readonly B[];
+}
+
+export interface Series<B = Bucket> {
   readonly label: string;
   /** The name of a colour token. */
   readonly color: "success" | "danger" | "neutral" | "active" | "accent" | "warning";
   /** Null leaves a gap. */
-  valueOf(bucket: BucketView): number | null;
+  valueOf(bucket: B): number | null;
 }
 
-export interface ChartSpec {
+export interface ChartSpec<T extends Timeline = Timeline> {
   readonly title: string;
   /** `bars` are stacked, with the first series at the bottom. */
   readonly shape: "bars" | "area" | "lines";
-  readonly unit: "tasks" | "seconds";
-  readonly series: readonly Series[];
+  readonly unit: keyof typeof formats;
+  readonly series: readonly Series<T["buckets"][number]>[];
   /** Shown if every value is zero or null. */
   readonly empty: string;
-  caption(stats: StatsView): string;
+  caption(stats: T): string;
   /** The text alternative. */
-  summary(stats: StatsView): string;
+  summary(stats: T): string;
 }
 
-export const throughput: ChartSpec = {
+export const throughput: ChartSpec<StatsView> = {
   title: "Throughput",
   shape: "bars",
   unit: "tasks",
@@ -42,7 +57,7 @@ export const throughput: ChartSpec = {
     `${counted(ended(total), "task")} ended: ${count(total.succeeded)} succeeded and ${count(total.failed)} failed.`,
 };
 
-export const queueLength: ChartSpec = {
+export const queueLength: ChartSpec<StatsView> = {
   title: "Queue length",
   shape: "area",
   unit: "tasks",
@@ -53,7 +68,7 @@ export const queueLength: ChartSpec = {
     `${counted(total.queued, "task")} queued now, and at most ${count(Math.max(...buckets.map(({ queued }) => queued)))}.`,
 };
 
-export const waitingTime: ChartSpec = {
+export const waitingTime: ChartSpec<StatsView> = {
   title: "Waiting time",
   shape: "lines",
   unit: "seconds",
@@ -74,12 +89,20 @@ function bucketName(seconds: number): string {
   return seconds < 3_600 ? `${seconds / 60} minutes` : `${seconds / 3_600} hours`;
 }
 
-export function formatValue({ unit }: ChartSpec, value: number | null): string {
+const formats = {
+  tasks: count,
+  seconds: duration,
+  cores: coresText,
+  bytes: bytesText,
+  percent: (value: number) => `${Math.round(value)}%`,
+};
+
+export function formatValue({ unit }: Pick<ChartSpec, "unit">, value: number | null): string {
   if (value === null) return "–";
-  return unit === "seconds" ? duration(value) : count(value);
+  return formats[unit](value);
 }
 
-export function isEmpty({ series }: ChartSpec, { buckets }: StatsView): boolean {
+export function isEmpty({ series }: ChartSpec, { buckets }: Timeline): boolean {
   return series.every((each) => buckets.every((bucket) => !each.valueOf(bucket)));
 }
 
@@ -87,7 +110,7 @@ export function isEmpty({ series }: ChartSpec, { buckets }: StatsView): boolean 
  * The middle of each bucket in Unix seconds, and then the series in reverse order. That is the
  * order of drawing, in which each bar covers the lower part of the taller one behind it.
  */
-export function columnsOf({ shape, series }: ChartSpec, { buckets, bucketSeconds }: StatsView) {
+export function columnsOf({ shape, series }: ChartSpec, { buckets, bucketSeconds }: Timeline) {
   const times = buckets.map(({ at }) => Date.parse(at) / 1_000 + bucketSeconds / 2);
   const columns = series.map((each, index) =>
     buckets.map((bucket) => {
@@ -105,13 +128,23 @@ const time = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" } as const;
 const clockTime = new Intl.DateTimeFormat(undefined, time);
 const dayAndTime = new Intl.DateTimeFormat(undefined, { weekday: "short", ...time });
 const day = new Intl.DateTimeFormat(undefined, { weekday: "short", day: "numeric" });
+const withSeconds = new Intl.DateTimeFormat(undefined, { ...time, second: "2-digit" });
+const date = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
 
-export function formatTick({ range }: StatsView, seconds: number): string {
+export function formatTick({ range }: Timeline, seconds: number, stepSeconds: number): string {
+  if (range === "all") return tickFormat(stepSeconds).format(seconds * 1_000);
   return (range === "week" ? day : clockTime).format(seconds * 1_000);
 }
 
-export function formatPeriod({ range, bucketSeconds }: StatsView, { at }: BucketView): string {
+function tickFormat(stepSeconds: number): Intl.DateTimeFormat {
+  if (stepSeconds < 60) return withSeconds;
+  if (stepSeconds < 6 * 3_600) return clockTime;
+  return stepSeconds < 86_400 ? dayAndTime : date;
+}
+
+export function formatPeriod({ range, bucketSeconds }: Timeline, { at }: Bucket): string {
   const from = Date.parse(at);
+  if (range === "all") return `${date.format(from)}, ${withSeconds.format(from)}`;
   const start = (range === "hour" ? clockTime : dayAndTime).format(from);
   return `${start} – ${clockTime.format(from + bucketSeconds * 1_000)}`;
 }

@@ -1,17 +1,18 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
-import type { StatsView } from "../../../core/stats/view.ts";
 import { Icon } from "../../ui/icon.tsx";
-import { type ChartSpec, formatPeriod, formatValue, isEmpty } from "./chart-data.ts";
+import { type ChartSpec, formatPeriod, formatValue, isEmpty, type Timeline } from "./chart-data.ts";
 import { createPlot, type Hover, type Plot } from "./plot.ts";
 
-interface ChartProps {
-  readonly spec: ChartSpec;
-  readonly stats: StatsView;
+import "./chart.css";
+
+interface ChartProps<T extends Timeline = Timeline> {
+  readonly spec: ChartSpec<T>;
+  readonly stats: T;
 }
 
 /** A card with a chart, which can also be read as a table. */
-export function Chart({ spec, stats }: ChartProps) {
+export function Chart<T extends Timeline>({ spec, stats }: ChartProps<T>) {
   const [isTable, setTable] = useState(false);
   const toggle = `Show ${spec.title.toLowerCase()} as a table`;
   return (
@@ -72,6 +73,7 @@ function Canvas({ spec, stats }: ChartProps) {
           style={{ left: `${hover.left}px` }}
         >
           <div class="muted">{formatPeriod(stats, bucket)}</div>
+          {bucket.note && <div class="muted">{bucket.note}</div>}
           {spec.series.map((each) => (
             <div key={each.label}>
               <Swatch color={each.color} />
@@ -104,6 +106,7 @@ function Values({ spec, stats }: ChartProps) {
             <tr key={bucket.at}>
               <td>
                 <time dateTime={bucket.at}>{formatPeriod(stats, bucket)}</time>
+                {bucket.note && <span class="muted"> · {bucket.note}</span>}
               </td>
               {spec.series.map((each) => (
                 <td key={each.label} class="number">

@@ -1,8 +1,14 @@
 import UPlot from "uplot";
 
-import type { StatsView } from "../../../core/stats/view.ts";
-import { type ChartSpec, columnsOf, formatTick, type Series } from "./chart-data.ts";
-import { duration, shortCount } from "./numbers.ts";
+import {
+  type ChartSpec,
+  columnsOf,
+  formatTick,
+  formatValue,
+  type Series,
+  type Timeline,
+} from "./chart-data.ts";
+import { shortCount } from "./numbers.ts";
 
 import "uplot/dist/uPlot.min.css";
 
@@ -14,7 +20,7 @@ export interface Hover {
 }
 
 export interface Plot {
-  show(stats: StatsView): void;
+  show(stats: Timeline): void;
   destroy(): void;
 }
 
@@ -22,21 +28,21 @@ export interface Plot {
 export function createPlot(
   host: HTMLElement,
   spec: ChartSpec,
-  stats: StatsView,
+  stats: Timeline,
   onHover: (hover: Hover | undefined) => void,
 ): Plot {
   const size = () => ({ width: host.clientWidth, height: host.clientHeight });
   const paint = painter(host);
-  const margin = stats.bucketSeconds / 2;
+  const margin = Math.max(stats.bucketSeconds, 1) / 2;
   const options: UPlot.Options = {
     ...size(),
-    padding: [8, 4, 0, 0],
+    padding: [8, stats.range === "all" ? 24 : 4, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
     scales: {
       x: { range: (_plot, min, max) => [min - margin, max + margin] },
       y: {
-        range: (_plot, _min, max) => [0, Math.max(1.1 * max, spec.unit === "tasks" ? 4 : 0.01)],
+        range: (_plot, _min, max) => [0, Math.max(1.1 * max, axisTopMin[spec.unit])],
       },
     },
     axes: axesOf(spec, stats, paint, `11px ${getComputedStyle(host).fontFamily}`),
@@ -78,8 +84,13 @@ function hoverOf(plot: UPlot): Hover | undefined {
 
 const [minute, hour, day] = [60, 3_600, 86_400];
 const powers = [1, 10, 100, 1_000, 10_000, 100_000, 1_000_000];
+const wholeSteps = powers.flatMap((power) => [power, 2 * power, 5 * power]);
+const axisTopMin = { tasks: 4, seconds: 0.01, cores: 1, bytes: 1_000_000, percent: 100 };
 const steps = {
-  tasks: powers.flatMap((power) => [power, 2 * power, 5 * power]),
+  tasks: wholeSteps,
+  cores: [0.5, ...wholeSteps],
+  bytes: [500_000, ...wholeSteps.map((step) => step * 1_000_000)],
+  percent: [25, 50],
   seconds: [
     ...[0.001, 0.01, 0.1, 1].flatMap((power) => [power, 2 * power, 5 * power]),
     ...[1, minute].flatMap((unit) => [10, 20, 30, 60, 120, 300].map((each) => each * unit)),
@@ -90,9 +101,14 @@ const timeSteps = {
   hour: [5, 10, 15, 30].map((each) => each * minute),
   day: [2, 3, 6, 12].map((each) => each * hour),
   week: [day, 2 * day, 3 * day],
+  all: [
+    ...[1, minute].flatMap((unit) => [1, 2, 5, 10, 15, 30].map((each) => each * unit)),
+    ...[1, 2, 3, 6, 12].map((each) => each * hour),
+    ...[1, 2, 4, 7, 15, 30, 90, 365].map((each) => each * day),
+  ],
 };
 
-function axesOf({ unit }: ChartSpec, stats: StatsView, paint: Paint, font: string): UPlot.Axis[] {
+function axesOf({ unit }: ChartSpec, stats: Timeline, paint: Paint, font: string): UPlot.Axis[] {
   const common = { font, stroke: () => paint("muted"), ticks: { show: false } };
   return [
     {
@@ -102,16 +118,18 @@ function axesOf({ unit }: ChartSpec, stats: StatsView, paint: Paint, font: strin
       space: 72,
       incrs: timeSteps[stats.range],
       grid: { show: false },
-      values: (_plot, ticks) => ticks.map((tick) => formatTick(stats, tick)),
+      values: (_plot, ticks, _axis, _space, step) =>
+        ticks.map((tick) => formatTick(stats, tick, step)),
     },
     {
       ...common,
-      size: 46,
+      size: stats.range === "all" ? 60 : 46,
       gap: 8,
       space: 32,
       incrs: steps[unit],
       grid: { stroke: () => paint("border", 0.8), width: 1 },
-      values: (_plot, ticks) => ticks.map(unit === "tasks" ? shortCount : duration),
+      values: (_plot, ticks) =>
+        ticks.map(unit === "tasks" ? shortCount : (tick) => formatValue({ unit }, tick)),
     },
   ];
 }

@@ -9,7 +9,7 @@ import { waitsForApproval } from "../../../present/approvals.ts";
 import { counted } from "../../../present/count.ts";
 import { taskName } from "../../../present/task-name.ts";
 import { link, withQuery } from "../../api/urls.ts";
-import { onTask, useQuery } from "../../api/use-query.ts";
+import { onTask, useLoader, useQuery } from "../../api/use-query.ts";
 import { caller } from "../../app/caller.ts";
 import { GroupMeter, Meter, StateBadge } from "../../ui/badge.tsx";
 import { CopyButton } from "../../ui/copy.tsx";
@@ -47,12 +47,14 @@ export function TaskPage() {
 }
 
 const details = { id: "details", label: "Details" };
-const taskTabs = [{ id: "log", label: "Log" }, details, { id: "files", label: "Files" }];
+const itemTabs = [{ id: "log", label: "Log" }, details, { id: "files", label: "Files" }];
+const taskTabs = [...itemTabs, { id: "charts", label: "Charts" }];
 const packTabs = [{ id: "items", label: "Items" }, ...taskTabs];
 
-function tabsOf(task: TaskView, named: string | undefined) {
-  const tabs = task.group ? [...groupTabs(task), details] : task.pack ? packTabs : taskTabs;
-  const first = tabs === taskTabs && task.attempt === 0 ? details : tabs[0];
+function tabsOf(task: TaskView, named: string | undefined, isItem: boolean) {
+  const own = isItem ? itemTabs : taskTabs;
+  const tabs = task.group ? [...groupTabs(task), details] : task.pack ? packTabs : own;
+  const first = tabs === own && task.attempt === 0 ? details : tabs[0];
   return { tabs, tab: (tabs.find(({ id }) => id === named) ?? first ?? details).id };
 }
 
@@ -62,8 +64,8 @@ function Task({ task, named }: { readonly task: TaskView; readonly named: string
     task.parent ? { id: task.parent } : undefined,
     { on: onTask(task.parent ?? "") },
   );
-  const { tabs, tab } = tabsOf(task, named);
   const item = useItem();
+  const { tabs, tab } = tabsOf(task, named, item !== undefined);
   const tabLink = (id: string) => withQuery(link("tasks", task.id, id), { item });
   const group = task.parent && {
     label: parent ? taskName(parent) : "Group",
@@ -88,10 +90,17 @@ function Task({ task, named }: { readonly task: TaskView; readonly named: string
       {tab === "items" && <PackItems pack={task} />}
       {tab === "details" && <Details task={task} />}
       {tab === "log" && <LogTab task={task} />}
+      {tab === "charts" && <Charts task={task} />}
       {tab === "files" && <FilesTab task={task} />}
       {task.group && tab !== "details" && <GroupView task={task} tab={tab} />}
     </Page>
   );
+}
+
+/** The chart library loads only with this tab. */
+function Charts({ task }: { readonly task: TaskView }) {
+  const code = useLoader("charts", () => import("./charts/charts-tab.tsx"), { everyMs: Infinity });
+  return <Loaded query={code}>{({ ChartsTab }) => <ChartsTab task={task} />}</Loaded>;
 }
 
 function Status({ task }: { readonly task: TaskView }) {

@@ -1,0 +1,60 @@
+import { useMemo, useState } from "preact/hooks";
+
+import type { UsageHistoryView } from "../../../../core/resources/usage-view.ts";
+import type { TaskView } from "../../../../core/task/task-view.ts";
+import { useQuery } from "../../../api/use-query.ts";
+import { Empty, Loaded } from "../../../ui/states.tsx";
+import { Chart } from "../../overview/chart.tsx";
+import { chartsOf, timelineOf } from "./series.ts";
+
+export function ChartsTab({ task }: { readonly task: TaskView }) {
+  const query = useQuery("GET /task/:id/usage", { id: task.id }, { everyMs: 3_000 });
+  return <Loaded query={query}>{({ attempts }) => <Charts attempts={attempts} />}</Loaded>;
+}
+
+function Charts({ attempts }: UsageHistoryView) {
+  const [only, setOnly] = useState("");
+  const shown = attempts.filter(({ attempt }) => only === "" || String(attempt) === only);
+  const timeline = useMemo(() => timelineOf(shown), [attempts, only]);
+  const lacking = Map.groupBy(
+    shown.filter(({ missing }) => missing),
+    ({ missing }) => missing?.message,
+  );
+  return (
+    <div class="stack task-charts">
+      {attempts.length > 1 && (
+        <div class="task-toolbar">
+          <select
+            class="task-attempt"
+            aria-label="Attempt"
+            value={only}
+            onChange={(event) => setOnly(event.currentTarget.value)}
+          >
+            <option value="">All attempts</option>
+            {attempts.map(({ attempt, node }) => (
+              <option key={attempt} value={attempt}>
+                Attempt {attempt} on {node}
+              </option>
+            ))}
+          </select>
+        </div>
+      )}
+      {[...lacking].map(([message, some]) => (
+        <p key={message} class="notice" data-tone="neutral">
+          For {some.length > 1 ? "attempts" : "attempt"}{" "}
+          {some.map(({ attempt }) => attempt).join(", ")}, {message}
+        </p>
+      ))}
+      {timeline.buckets.length === 0 && lacking.size === 0 && (
+        <Empty icon="clock" title="No usage was recorded">
+          Charts begin two seconds after a task starts, if its driver measures usage.
+        </Empty>
+      )}
+      <div class="task-chart-grid">
+        {chartsOf(timeline).map((spec) => (
+          <Chart key={spec.title} spec={spec} stats={timeline} />
+        ))}
+      </div>
+    </div>
+  );
+}
