@@ -56,8 +56,8 @@ it("starts a share exactly if one GPU has room for it, and overfills none", () =
           }
           const needed = readResources({ gpus: step.share / 1_000 }, "task", expect.unreachable);
           const hasRoom = Math.min(loadOf("a"), loadOf("b")) + step.share <= 1_000;
-          expect(fitOf(needed, ledger.room())).toBe(hasRoom ? "now" : "later");
-          if (hasRoom) taken.push({ ...step, reserved: ledger.plan(needed) });
+          expect(fitOf({ resources: needed }, ledger.room())).toBe(hasRoom ? "now" : "later");
+          if (hasRoom) taken.push({ ...step, reserved: ledger.plan({ resources: needed }) });
           ledger.take(taken.at(-1)?.reserved);
           expect(Math.max(loadOf("a"), loadOf("b"))).toBeLessThanOrEqual(1_000);
           const gpus = taken.reduce((sum, each) => sum + each.share, 0) / 1_000;
@@ -77,7 +77,8 @@ it("never reserves more than the capacity, or one GPU twice", () => {
       const taken: Reservation[] = [];
       for (const step of steps) {
         if (typeof step === "number") ledger.giveBack(taken.splice(step, 1)[0]);
-        else if (fitOf(step, ledger.room()) === "now") taken.push(ledger.plan(step));
+        else if (fitOf({ resources: step }, ledger.room()) === "now")
+          taken.push(ledger.plan({ resources: step }));
         for (const each of taken) ledger.take(each);
         const gpus = taken.flatMap((each) => each.gpus ?? []);
         expect(new Set(gpus).size).toBe(ledger.room().used["gpus"] ?? 0);

@@ -90,7 +90,7 @@ function isUnrunnable(
     tags.every((tag) => node.tags.includes(tag));
   if (there.some(hasJobs)) return false;
   const isLargeEnough = (node: NodeView): boolean =>
-    fitOf(resources, { capacity: node.resources?.total ?? {}, used: {} }) !== "never";
+    fitOf({ resources }, { capacity: node.resources?.total ?? {}, used: {} }) !== "never";
   const holders = new Set(
     there.filter((node) => type in node.types && isLargeEnough(node)).map(({ name }) => name),
   );

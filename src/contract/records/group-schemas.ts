@@ -139,6 +139,9 @@ const needs = Type.Object({
   tags: texts,
   requires: Type.Optional(texts),
   resources: Type.Optional(resources),
+  gpuMemory: Type.Optional(count),
+  gpuModel: Type.Optional(texts),
+  preemptible: Type.Optional(Type.Boolean()),
   driver: Type.Optional(text),
   step: Type.Optional(text),
 });

@@ -1,5 +1,6 @@
 import Type from "typebox";
 
+import type { GpuCard } from "../../core/resources/gpus.ts";
 import { count, milliseconds, namedTexts, nodeId, resources, text, texts } from "./spec-schemas.ts";
 
 const allocation = Type.Object({
@@ -15,6 +16,14 @@ const allocation = Type.Object({
   waitingFor: Type.Optional(text),
   problem: Type.Optional(text),
   retryAt: Type.Optional(milliseconds),
+});
+
+const gpuCard = Type.Object({
+  id: text,
+  model: Type.Optional(text),
+  memoryBytes: Type.Optional(count),
+  // A state of a later release counts as unavailable.
+  state: Type.Optional(Type.Unsafe<NonNullable<GpuCard["state"]>>(text)),
 });
 
 const member = Type.Object({
@@ -63,6 +72,10 @@ const member = Type.Object({
   autoSlots: Type.Optional(Type.Object({ min: count, max: count, current: count, reason: text })),
   features: Type.Optional(texts),
   capacity: Type.Optional(resources),
+  gpus: Type.Optional(
+    Type.Object({ cards: Type.Immutable(Type.Array(gpuCard)), problem: Type.Optional(text) }),
+  ),
+  gpusPerOwner: Type.Optional(Type.Number()),
   enforcement: Type.Optional(
     Type.Object({ memory: text, cpus: text, pids: text, reason: Type.Optional(text) }),
   ),
@@ -93,6 +106,9 @@ export const vitals = Type.Object({
       used: resources,
       gpusFree: Type.Optional(Type.Immutable(Type.Array(count))),
       held: Type.Optional(resources),
+      heldGpus: Type.Optional(
+        Type.Object({ gpuMemory: Type.Optional(count), gpuModel: Type.Optional(texts) }),
+      ),
       isSlotHeld: Type.Optional(Type.Boolean()),
     }),
   ),

@@ -152,6 +152,7 @@ export const started = Type.Object({
   typeEnvironment: namedTexts,
   image: Type.Optional(text),
   ports: Type.Optional(Type.Record(text, count)),
+  gpus: Type.Optional(texts),
 });
 
 /** Configuration history: the voters and the initial value of each epoch. */

@@ -190,6 +190,13 @@ export const Task = Type.Object(
     hasSealedEnvironment: Type.Optional(
       Type.Literal(true, { description: "Set if it was submitted with a `sealedEnvironment`." }),
     ),
+    gpus: Type.Optional(
+      Type.Immutable(
+        Type.Array(Type.String(), {
+          description: "The cards of its last attempt, as in `CUDA_VISIBLE_DEVICES`.",
+        }),
+      ),
+    ),
     addresses: Type.Record(Type.String(), Type.String(), {
       description: "`HOST:PORT` for each of its `ports`, by name, while it runs.",
       examples: [{}],

@@ -2,6 +2,7 @@ import { formatDuration } from "../duration.ts";
 import { userTags } from "../features.ts";
 import type { TaskId } from "../ids.ts";
 import { describeTimeout, usableMs } from "../membership/temporary.ts";
+import type { GpuFilter } from "../resources/gpus.ts";
 import { countThatFit } from "../resources/room.ts";
 import { backoffMs } from "../retry.ts";
 import type { TaskSpec } from "../task/spec.ts";
@@ -9,7 +10,7 @@ import type { AllocationStatus, Offer } from "./allocation.ts";
 
 // Decides how many jobs an allocation should have (docs/batch-systems.md#borrowing-whole-nodes).
 
-type Wanted = Pick<TaskSpec, "tags" | "resources" | "requires" | "driver">;
+type Wanted = Pick<TaskSpec, "tags" | "resources" | "requires" | "driver"> & GpuFilter;
 
 /** A node needs time to start and to sync before it can take a task. */
 const startupMsMax = 30_000;
@@ -25,7 +26,7 @@ export function tasksPerNode(offer: Offer, task: Wanted): number {
   if (task.driver !== undefined || task.requires?.includes("gangs") === true) return 0;
   if (!userTags(task.tags).every((tag) => offer.tags.includes(tag))) return 0;
   const room = { capacity: offer.capacity, used: {} };
-  return Math.min(offer.slots, countThatFit(task.resources, room));
+  return Math.min(offer.slots, countThatFit(task, room));
 }
 
 export function fitsWallTime(offer: Offer, timeoutMs: number): boolean {

@@ -3,6 +3,7 @@ import type { DriverOffer } from "../driver/offer.ts";
 import type { AutoSlots, Fence } from "../health/status.ts";
 import type { Hash, NodeId } from "../ids.ts";
 import type { AnnouncedEnforcement } from "../resources/enforcement.ts";
+import type { GpuCards } from "../resources/gpus.ts";
 import type { Resources } from "../resources/resources.ts";
 import type { Occupancy, Room } from "../resources/room.ts";
 import type { Build, Installation } from "./build.ts";
@@ -80,6 +81,9 @@ export interface Member {
   readonly features?: readonly string[];
   /** The resources that it offers to tasks. Older nodes omit it. */
   readonly capacity?: Resources;
+  /** Absent for a node without GPUs, and for older nodes. */
+  readonly gpus?: GpuCards;
+  readonly gpusPerOwner?: number;
   /** Absent until its keeper has started, and for older nodes. */
   readonly enforcement?: AnnouncedEnforcement;
   /** Its drivers besides the keeper. Absent if it has none. */
@@ -121,8 +125,8 @@ export interface Vitals {
 export type MemberStatus = "alive" | "suspect" | "dead" | "left" | "retired";
 
 /** Another node's resources, as of its last message. */
-export function roomOfMember({ capacity = {} }: Member, vitals: Vitals | undefined): Room {
-  return { used: {}, ...vitals?.occupancy, capacity };
+export function roomOfMember({ capacity = {}, gpus }: Member, vitals: Vitals | undefined): Room {
+  return { used: {}, ...vitals?.occupancy, capacity, ...(gpus && { gpus }) };
 }
 
 /** A fallback for an unknown node name. Uses the end of the id, because ids share a prefix. */

@@ -1,23 +1,28 @@
 import { type Requirements, userTags } from "../features.ts";
+import { type GpuFilter, gpuFilterOf } from "../resources/gpus.ts";
 import { inOrder, type Resources } from "../resources/resources.ts";
 
 /** The requirements that a worker must meet to run a task. */
-export type Needs = Pick<Requirements, "requires"> & {
-  readonly type: string;
-  readonly tags: readonly string[];
-  readonly resources?: Resources;
-  readonly driver?: string;
-  /** Set only with `driver`, which may be unable to pass the step's secrets. */
-  readonly step?: string;
-};
+export type Needs = Pick<Requirements, "requires"> &
+  GpuFilter & {
+    readonly type: string;
+    readonly tags: readonly string[];
+    readonly resources?: Resources;
+    readonly preemptible?: boolean;
+    readonly driver?: string;
+    /** Set only with `driver`, which may be unable to pass the step's secrets. */
+    readonly step?: string;
+  };
 
 /** Takes them from a spec. */
-export function needsOf({ type, tags, requires, resources, driver, step }: Needs): Needs {
+export function needsOf(spec: Needs): Needs {
+  const { type, tags, requires, resources, preemptible, driver, step } = spec;
   return {
     type,
     tags: userTags(tags),
     ...(requires && { requires }),
-    ...(resources && { resources }),
+    ...(resources && { resources, ...gpuFilterOf(spec) }),
+    ...(preemptible && { preemptible }),
     ...(driver !== undefined && { driver, ...(step !== undefined && { step }) }),
   };
 }
@@ -40,5 +45,8 @@ export function needsKey(needs: Needs): string {
     needs.resources && inOrder(needs.resources),
     needs.driver,
     needs.step,
+    needs.gpuMemory,
+    needs.gpuModel,
+    needs.preemptible,
   ]);
 }

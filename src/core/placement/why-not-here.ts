@@ -28,10 +28,10 @@ export function whyNotHere(
   const fewest = lacks.reduce((least, each) => (each.length < least.length ? each : least));
   if (fewest.length > 0) return `lacks ${fewest.join(", ")}${suggestTags(fewest, working)}`;
   const tagged = working.filter((_group, index) => lacks[index]?.length === 0);
-  const fitting = tagged.filter(({ room }) => fitOf(needs.resources, room) !== "never");
+  const fitting = tagged.filter(({ room }) => fitOf(needs, room) !== "never");
   if (fitting.length === 0) {
     return whyTooLargeHere(
-      needs.resources ?? {},
+      needs,
       tagged.map(({ room }) => room),
     );
   }

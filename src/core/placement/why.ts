@@ -2,6 +2,7 @@ import type { WorkerKind } from "../driver/offer.ts";
 import { describeMissingSecrets } from "../named/secret.ts";
 import { amountOf, gpuCountOf } from "../resources/resources.ts";
 import { fitOf, namesWith, type Room, totalOf } from "../resources/room.ts";
+import { whyUnavailable } from "../resources/why-no-gpu.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
 import type { TaskCause } from "../task/causes.ts";
 import { missingTags, type Needs } from "./eligible.ts";
@@ -58,7 +59,7 @@ export function waitingCause(
 ): TaskCause {
   if (typeFault !== undefined) return "type-unavailable";
   const open = groups.filter((group) => acceptsTasks(group) && canRun(needs, group));
-  if (open.length === 0) return "no-node";
+  if (open.length === 0) return whyNoGpus(needs, groups) ? "gpus-unavailable" : "no-node";
   const idle = open.filter((group) => group.free > 0);
   if (idle.length === 0) return "slots-busy";
   if (whyNotStarted(needs, idle) === "") return "nodes-declined";
@@ -89,17 +90,30 @@ function whyUnable(needs: Needs, groups: readonly WorkerGroup[]): string {
   if (needs.resources !== undefined && small.length > 0) {
     const isEveryNode = nodesOf(small).length === nodesOf(working).length;
     const rooms = small.map(({ room }) => room);
-    return whyTooLarge(needs.resources, rooms, isEveryNode ? "node" : "matching node");
+    return (
+      whyNoGpus(needs, small) ?? whyTooLarge(needs, rooms, isEveryNode ? "node" : "matching node")
+    );
   }
   const isTagged = working.some((group) => missingTags(needs.tags, group.tags).length === 0);
   return isTagged ? noTypeOnMatchingNodes(needs) : noTags(needs, working);
 }
 
+/** Set if some node could run the task, were its cards not busy or broken. */
+function whyNoGpus(needs: Needs, groups: readonly WorkerGroup[]): string | undefined {
+  const texts = groups
+    .filter((group) => group.total > 0 && acceptsTasks(group) && matches(needs, group))
+    .flatMap(({ node, room }) => {
+      const why = whyUnavailable(needs, room);
+      return why === undefined ? [] : `on ${node}, ${why}`;
+    });
+  return [...new Set(texts)].slice(0, 3).join("; ") || undefined;
+}
+
 /** Why none of these groups starts the task, although each has a free worker; empty if one can. */
-export function whyNotStarted({ resources }: Needs, idle: readonly WorkerGroup[]): string {
+export function whyNotStarted(needs: Needs, idle: readonly WorkerGroup[]): string {
   const rooms = idle.map(({ room }) => room);
-  const canStart = rooms.some((room) => fitOf(resources, room) === "now" && !room?.isSlotHeld);
-  return canStart ? "" : whyNoRoom(resources, rooms);
+  const canStart = rooms.some((room) => fitOf(needs, room) === "now" && !room?.isSlotHeld);
+  return canStart ? "" : whyNoRoom(needs, rooms);
 }
 
 /**
@@ -128,7 +142,7 @@ function resourceBlockers<Task extends Needs>(
   running: readonly Task[],
 ): readonly Task[] {
   if (needs.resources === undefined || room === undefined || room.isUnbounded) return [];
-  for (const name of namesWith("later", needs.resources, room)) {
+  for (const name of namesWith("later", needs, room)) {
     const amount = ({ resources }: Needs) =>
       name === "gpus" ? gpuCountOf(resources) : amountOf(resources, name);
     const wanted = running.reduce((sum, task) => sum + amount(task), amount(needs));
@@ -156,7 +170,7 @@ function canRun(needs: Needs, group: WorkerGroup): boolean {
 }
 
 function fits(needs: Needs, group: WorkerGroup): boolean {
-  return matches(needs, group) && fitOf(needs.resources, group.room) !== "never";
+  return matches(needs, group) && fitOf(needs, group.room) !== "never";
 }
 
 function matches(needs: Needs, { tags, lacksType }: WorkerGroup): boolean {

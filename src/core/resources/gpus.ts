@@ -1,26 +1,97 @@
 import { amountOf, gpuShareOf, type Resources, wholeGpu } from "./resources.ts";
 
+/** What placement knows about a GPU. It is gossiped, so it has no live figures. */
+export interface GpuCard {
+  /** Its value for `CUDA_VISIBLE_DEVICES`. */
+  readonly id: string;
+  readonly model?: string;
+  readonly memoryBytes?: number;
+  /**
+   * - `outside`: a program outside Blanket uses it, so it is chosen last
+   * - `busy`: that use has reached `gpu_busy_memory`, so it is not handed out
+   */
+  readonly state?: "outside" | "busy" | "broken";
+}
+
+export interface GpuCards {
+  readonly cards: readonly GpuCard[];
+  /** Why cards are broken, or why none was found. */
+  readonly problem?: string;
+}
+
+/** The cards that a task accepts. */
+export type GpuFilter = {
+  /** In bytes. */
+  readonly gpuMemory?: number;
+  readonly gpuModel?: readonly string[];
+};
+
+/** What a task asks of a node's capacity. */
+export interface Demand extends GpuFilter {
+  readonly resources?: Resources | undefined;
+}
+
 /** The thousandths that are free on each of a node's GPUs. */
 export type GpusFree = readonly number[];
 
-/**
- * The indexes of the GPUs for a task, or too few if it does not fit. A share takes the fullest GPU
- * that has room for it, which leaves the others to larger tasks.
- */
-export function chooseGpus(needed: Resources | undefined, free: GpusFree): readonly number[] {
-  const share = gpuShareOf(needed);
-  return [...free.entries()]
-    .filter(([, left]) => left >= share)
-    .toSorted(([, a], [, b]) => a - b)
-    .slice(0, amountOf(needed, "gpus"))
-    .map(([index]) => index);
+export function gpuFilterOf({ gpuMemory, gpuModel }: GpuFilter): GpuFilter {
+  return { ...(gpuMemory !== undefined && { gpuMemory }), ...(gpuModel && { gpuModel }) };
 }
 
-/** The GPUs once the task has started. Undefined if it does not fit. */
-export function gpusAfter(needed: Resources | undefined, free: GpusFree): GpusFree | undefined {
-  const chosen = chooseGpus(needed, free);
-  if (chosen.length < amountOf(needed, "gpus")) return undefined;
-  return free.map((left, index) => (chosen.includes(index) ? left - gpuShareOf(needed) : left));
+/** Firmware and error correction take some memory: an A10G of "24 GB" reports 23.8. */
+const memoryTolerance = 1.01;
+
+/** Whatever the card's state. A card of unknown size or model passes no filter on that. */
+export function matchesCard({ gpuMemory = 0, gpuModel }: GpuFilter, card?: GpuCard): boolean {
+  if ((card?.memoryBytes ?? 0) * memoryTolerance < gpuMemory) return false;
+  return gpuModel?.some((name) => isModel(name, card?.model ?? "")) ?? true;
+}
+
+/** Whole words in a row, however they are joined: `rtx4090` is an RTX 4090, but `l4` is no L40S. */
+function isModel(name: string, model: string): boolean {
+  const [wanted, words] = [wordsOf(name).join(""), wordsOf(model)];
+  return words.some((_first, start) =>
+    words.some((_last, end) => end >= start && words.slice(start, end + 1).join("") === wanted),
+  );
+}
+
+function wordsOf(text: string): readonly string[] {
+  return text.toLowerCase().match(/[a-z\d]+/g) ?? [];
+}
+
+export function isAvailable(card: GpuCard | undefined): boolean {
+  return card?.state === undefined || card.state === "outside";
+}
+
+/** More than any sum of sizes. */
+const outsideCost = 2 ** 46;
+
+/** Lower is better. A task that names no size must not be sent to the weakest card. */
+export function costOfCard({ gpuMemory }: GpuFilter, card: GpuCard | undefined): number {
+  const size = gpuMemory === undefined ? 0 : (card?.memoryBytes ?? 0);
+  return (card?.state === "outside" ? outsideCost : 0) + size;
+}
+
+/**
+ * The indexes of the GPUs for a task, or undefined if it does not fit. Among equal cards, a share
+ * takes the fullest that has room for it, which leaves the others to larger tasks.
+ */
+export function chooseGpus(
+  demand: Demand,
+  free: GpusFree,
+  cards: readonly GpuCard[] = [],
+): readonly number[] | undefined {
+  const [count, share] = [amountOf(demand.resources, "gpus"), gpuShareOf(demand.resources)];
+  const cost = (index: number): number => costOfCard(demand, cards[index]);
+  const usable = [...free.entries()].filter(
+    ([index, left]) =>
+      left >= share && isAvailable(cards[index]) && matchesCard(demand, cards[index]),
+  );
+  if (usable.length < count) return undefined;
+  return usable
+    .toSorted(([a, leftOfA], [b, leftOfB]) => cost(a) - cost(b) || leftOfA - leftOfB)
+    .slice(0, count)
+    .map(([index]) => index);
 }
 
 export function countIdleGpus(free: GpusFree): number {

@@ -1,9 +1,9 @@
 import { isPortResource, portResources } from "../stream/ports.ts";
 import type { RunLimits } from "./enforcement.ts";
-import { chooseGpus, type GpusFree } from "./gpus.ts";
+import type { Demand, GpuCards, GpusFree } from "./gpus.ts";
 import type { OomPolicy } from "./oom-policy.ts";
-import { amountOf, gpuShareKey, gpuShareOf, type Resources, wholeGpu } from "./resources.ts";
-import { type Capacity, isReserved, type Occupancy, type Room } from "./room.ts";
+import { gpuShareKey, gpuShareOf, type Resources, wholeGpu } from "./resources.ts";
+import { type Capacity, isReserved, type Occupancy, placeOnGpus, type Room } from "./room.ts";
 
 /** One attempt's share of its node. It is in the start journal, so it survives a restart. */
 export interface Reservation {
@@ -28,7 +28,7 @@ export type Hold = Omit<Occupancy, "used" | "gpusFree">;
 export interface Ledger {
   room(): Room;
   /** The reservation for a task that fits now. Take it in the same event loop turn. */
-  plan(needed: Resources, ports?: Resources): Reservation;
+  plan(demand: Demand, ports?: Resources): Reservation;
   /** A reservation of the whole node, for an attempt whose own is unknown. */
   everything(): Reservation;
   /** Never refuses: an adopted attempt runs even if the node has become smaller. */
@@ -36,58 +36,82 @@ export interface Ledger {
   giveBack(reservation: Reservation | undefined): void;
   /** Replaces what the node keeps for a waiting task. */
   hold(hold: Hold): void;
+  /** Replaces the cards, and with them the count of GPUs. Reservations stay. */
+  setGpus(gpus: GpuCards): void;
   clear(): void;
 }
 
-export function createLedger({ amounts: capacity, gpus }: Capacity): Ledger {
+export function createLedger({ amounts: capacity, gpus: ids }: Capacity): Ledger {
   const taken = new Set<Reservation>();
-  let room: Room = { capacity, used: {} };
-
-  function count({ amounts }: Reservation, sign: 1 | -1): void {
-    const sums = Object.keys({ ...room.used, ...amounts }).map(
-      (name) => [name, amountOf(room.used, name) + sign * amountOf(amounts, name)] as const,
-    );
-    const used = Object.fromEntries(sums.filter(([, sum]) => sum > 0));
-    const { gpusFree: _before, ...rest } = room;
-    room = { ...rest, used, ...(gpuShareKey in used && { gpusFree: gpusLeft(gpus, taken) }) };
-  }
-
-  function gpusFor(needed: Resources): readonly string[] {
-    if (amountOf(needed, "gpus") === 0) return [];
-    return chooseGpus(needed, gpusLeft(gpus, taken)).flatMap((index) => gpus[index] ?? []);
+  const cards = ids.map((id) => ({ id }));
+  let idle: Room = { capacity, used: {}, ...(cards.length > 0 && { gpus: { cards } }) };
+  let hold: Hold = {};
+  let occupied: Room | undefined;
+  let current: Room | undefined;
+  const room = (): Room => (current ??= { ...(occupied ??= roomWith(idle, taken)), ...hold });
+  function changed(): void {
+    occupied = undefined;
+    current = undefined;
   }
 
   return {
-    room: () => room,
-    plan(needed, ports) {
-      const amounts = Object.entries(needed).filter(
-        ([name]) => isReserved(name) || name === gpuShareKey,
-      );
-      const isOnlyPorts = ports !== undefined && Object.keys(needed).every(isPortResource);
-      return {
-        amounts: { ...Object.fromEntries(amounts), ...portResources(Object.values(ports ?? {})) },
-        ...(gpus.length > 0 && !isOnlyPorts && { gpus: gpusFor(needed) }),
-        ...(ports && { ports }),
-      };
-    },
-    everything: () => ({ amounts: capacity, gpus }),
+    room,
+    plan: (demand, ports) => planReservation(demand, room(), ports),
+    everything: () => ({ amounts: idle.capacity, gpus: idsOf(idle) }),
     take(reservation) {
-      if (reservation === undefined || taken.has(reservation)) return;
+      if (reservation === undefined) return;
       taken.add(reservation);
-      count(reservation, 1);
+      changed();
     },
     giveBack(reservation) {
-      if (reservation !== undefined && taken.delete(reservation)) count(reservation, -1);
+      if (reservation !== undefined && taken.delete(reservation)) changed();
     },
-    hold(hold) {
-      const { used, gpusFree } = room;
-      room = { capacity, used, ...(gpusFree && { gpusFree }), ...hold };
+    hold(next) {
+      hold = next;
+      current = undefined;
+    },
+    setGpus(gpus) {
+      const { length } = gpus.cards;
+      const count = (length > 0 || "gpus" in capacity) && { gpus: length };
+      idle = { capacity: { ...capacity, ...count }, used: {}, gpus };
+      changed();
     },
     clear() {
       taken.clear();
-      room = { capacity, used: {} };
+      hold = {};
+      changed();
     },
   };
+}
+
+/** What is left of an `idle` room beside these reservations. */
+export function roomWith(idle: Room, taken: Iterable<Reservation>): Room {
+  const sums = new Map<string, number>();
+  for (const { amounts } of taken) {
+    for (const [name, amount] of Object.entries(amounts))
+      if (amount > 0) sums.set(name, (sums.get(name) ?? 0) + amount);
+  }
+  const gpusFree = sums.has("gpus") && idle.gpus && gpusLeft(idsOf(idle), taken);
+  return { ...idle, used: Object.fromEntries(sums), ...(gpusFree && { gpusFree }) };
+}
+
+export function planReservation(demand: Demand, room: Room, ports?: Resources): Reservation {
+  const { resources: needed = {} } = demand;
+  const amounts = Object.entries(needed).filter(
+    ([name]) => isReserved(name) || name === gpuShareKey,
+  );
+  const isOnlyPorts = ports !== undefined && Object.keys(needed).every(isPortResource);
+  const ids = idsOf(room);
+  const gpus = placeOnGpus(demand, room).chosen.flatMap((index) => ids[index] ?? []);
+  return {
+    amounts: { ...Object.fromEntries(amounts), ...portResources(Object.values(ports ?? {})) },
+    ...(ids.length > 0 && !isOnlyPorts && { gpus }),
+    ...(ports && { ports }),
+  };
+}
+
+function idsOf({ gpus }: Room): readonly string[] {
+  return gpus?.cards.map(({ id }) => id) ?? [];
 }
 
 function gpusLeft(gpus: readonly string[], taken: Iterable<Reservation>): GpusFree {

@@ -1,14 +1,24 @@
 import type { WorkerKind } from "../driver/offer.ts";
 import { isPortResource } from "../stream/ports.ts";
 import type { GpuMask } from "./gpu-mask.ts";
-import { countIdleGpus, gpusAfter, type GpusFree } from "./gpus.ts";
+import {
+  chooseGpus,
+  costOfCard,
+  countIdleGpus,
+  type Demand,
+  type GpuCards,
+  type GpuFilter,
+  gpuFilterOf,
+  type GpusFree,
+  isAvailable,
+  matchesCard,
+} from "./gpus.ts";
 import {
   amountOf,
   gpuShareKey,
   gpuShareOf,
   type Resources,
   type ResourcesView,
-  sharesGpu,
   toResourcesView,
   wholeGpu,
   withoutGpuShare,
@@ -29,10 +39,12 @@ export const noCapacity: Capacity = { amounts: {}, gpus: [] };
 export interface Occupancy {
   /** The sum of what its attempts have reserved. */
   readonly used: Resources;
-  /** Set while an attempt has a share of a GPU. It then replaces the count in `used`. */
+  /** Set while an attempt has a GPU; by older nodes, only for a share. It overrides `used`. */
   readonly gpusFree?: GpusFree;
   /** What it keeps for a waiting task. Tasks behind that one get only the rest. */
   readonly held?: Resources;
+  /** The cards that this task accepts. */
+  readonly heldGpus?: GpuFilter;
   /** It also keeps its last free slot for that task. */
   readonly isSlotHeld?: boolean;
 }
@@ -40,6 +52,8 @@ export interface Occupancy {
 /** The resources that a group of workers draws on. */
 export interface Room extends Occupancy {
   readonly capacity: Resources;
+  /** In the order of `gpusFree`. Older nodes omit it. */
+  readonly gpus?: GpuCards;
   /** Another scheduler finds the resources, so every task fits. */
   readonly isUnbounded?: true;
 }
@@ -57,40 +71,80 @@ export function roomOf(workers: WorkerKind, node: Room): Room | undefined {
 
 /**
  * The one place that decides whether a task fits.
- * - `never`: not even if the node were idle
+ * - `never`: not even if the node were idle, while its cards stay busy or broken
  * - `later`: once running attempts have ended
  * - `held`: now, but only by delaying the task that the node keeps resources for
  */
 export type Fit = "never" | "later" | "held" | "now";
 
-export function fitOf(needed: Resources | undefined, room: Room | undefined): Fit {
+export function fitOf(demand: Demand, room: Room | undefined): Fit {
+  const needed = demand.resources;
   if (needed === undefined || room?.isUnbounded) return "now";
   if (room === undefined) return "never";
   let fit: Fit = "now";
   for (const name in needed) {
-    const own = fitOfOne(name, needed, room);
+    const own = fitOfOne(name, demand, room);
     if (own === "never") return own;
     if (own === "later" || fit === "now") fit = own;
   }
   return fit;
 }
 
-function fitOfOne(name: string, needed: Resources, room: Room): Fit {
+function fitOfOne(name: string, demand: Demand, room: Room): Fit {
   if (!isReserved(name)) return "now";
   const { capacity, used, held } = room;
-  const amount = amountOf(needed, name);
+  const amount = amountOf(demand.resources, name);
   const total = totalOf(capacity, name);
   if (amount > total) return "never";
-  if (name === "gpus" && (room.gpusFree || sharesGpu(needed))) return fitOfGpus(needed, room);
+  if (name === "gpus" && amount > 0) return fitOfGpus(demand, room);
   const free = total - amountOf(used, name);
   if (amount > free) return "later";
   return amount > free - amountOf(held, name) ? "held" : "now";
 }
 
-function fitOfGpus(needed: Resources, room: Room): Fit {
-  const left = gpusAfter(needed, gpusFreeIn(room));
-  if (left === undefined) return "later";
-  return gpusAfter(room.held, left) === undefined ? "held" : "now";
+function fitOfGpus(demand: Demand, room: Room): Fit {
+  if (countUsableGpus(demand, room) < amountOf(demand.resources, "gpus")) return "never";
+  return placeOnGpus(demand, room).fit;
+}
+
+function countUsableGpus(filter: GpuFilter, { capacity, gpus }: Room): number {
+  if (gpus === undefined) return matchesCard(filter) ? amountOf(capacity, "gpus") : 0;
+  return gpus.cards.filter((card) => isAvailable(card) && matchesCard(filter, card)).length;
+}
+
+/** The indexes of the task's GPUs. It avoids those that the node keeps for a waiting task. */
+export function placeOnGpus(
+  demand: Demand,
+  room: Room,
+): { readonly fit: Fit; readonly chosen: readonly number[] } {
+  const [free, cards] = [gpusFreeIn(room), room.gpus?.cards];
+  const chosen = chooseGpus(demand, free, cards);
+  if (chosen === undefined) return { fit: "later", chosen: [] };
+  const waiting = { resources: room.held, ...room.heldGpus };
+  const share = gpuShareOf(demand.resources);
+  const after = free.map((left, index) => (chosen.includes(index) ? left - share : left));
+  if (chooseGpus(waiting, after, cards)) return { fit: "now", chosen };
+  const unwanted = free.map((left, index) => (matchesCard(waiting, cards?.[index]) ? 0 : left));
+  const others = chooseGpus(demand, unwanted, cards);
+  return others ? { fit: "now", chosen: others } : { fit: "held", chosen };
+}
+
+/** Compares the cards that nodes would give a task that fits. Lower is better. */
+export function costOfGpus(demand: Demand, room: Room | undefined): number {
+  if (room?.gpus === undefined) return 0;
+  const { cards } = room.gpus;
+  const { chosen } = placeOnGpus(demand, room);
+  return chosen.reduce((sum, index) => sum + costOfCard(demand, cards[index]), 0);
+}
+
+/** What a node keeps for a waiting task. */
+export function holdFor(demand: Demand): Pick<Occupancy, "held" | "heldGpus"> {
+  return demand.resources ? { held: demand.resources, heldGpus: gpuFilterOf(demand) } : {};
+}
+
+/** The same node without any attempts. */
+export function idleRoom({ capacity, gpus }: Room): Room {
+  return { capacity, used: {}, ...(gpus && { gpus }) };
 }
 
 export function gpusFreeIn({ capacity, used, gpusFree }: Room): GpusFree {
@@ -108,29 +162,31 @@ export function isReserved(name: string): boolean {
 }
 
 /** The resources because of which the task's fit is `fit`. */
-export function namesWith(fit: Fit, needed: Resources, room: Room): readonly string[] {
-  return Object.keys(needed).filter((name) => fitOfOne(name, needed, room) === fit);
+export function namesWith(fit: Fit, demand: Demand, room: Room): readonly string[] {
+  return Object.keys(demand.resources ?? {}).filter((name) => fitOfOne(name, demand, room) === fit);
 }
 
 /** How many such tasks an idle node can run at once, slots aside. */
-export function countThatFit(needed: Resources | undefined, room: Room | undefined): number {
+export function countThatFit(demand: Demand, room: Room | undefined): number {
+  const needed = demand.resources;
   if (needed === undefined || room?.isUnbounded) return Infinity;
   if (room === undefined) return 0;
   const perGpu = Math.floor(wholeGpu / gpuShareOf(needed));
   return Math.min(
     ...Object.entries(needed)
       .filter(([name]) => isReserved(name))
-      .map(
-        ([name, amount]) =>
-          Math.floor(totalOf(room.capacity, name) / amount) * (name === "gpus" ? perGpu : 1),
+      .map(([name, amount]) =>
+        name === "gpus"
+          ? Math.floor(countUsableGpus(demand, room) / amount) * perGpu
+          : Math.floor(totalOf(room.capacity, name) / amount),
       ),
   );
 }
 
 /** The room as it is gossiped. Older nodes read only `used`, where a shared GPU counts once. */
-export function toOccupancy({ capacity: _capacity, ...occupancy }: Room): Occupancy {
+export function toOccupancy({ capacity: _capacity, gpus: _gpus, ...occupancy }: Room): Occupancy {
   const { used, gpusFree } = occupancy;
-  if (gpusFree === undefined) return occupancy;
+  if (gpusFree === undefined || !(gpuShareKey in used)) return occupancy;
   const gpus = gpusFree.length - countIdleGpus(gpusFree);
   return { ...occupancy, used: { ...withoutGpuShare(used), gpus } };
 }

@@ -15,6 +15,7 @@ export const taskCauses = [
   "timeout",
   "condition-unmet",
   "cancelled",
+  "preempted",
   "expired",
   "dependency-unmet",
   "given-up",
@@ -50,6 +51,9 @@ export const taskCauses = [
   "nodes-declined",
   "slots-busy",
   "resources-busy",
+  "gpus-unavailable",
+  "gpu-cap",
+  "preempting",
   "held-by-submitters",
   "driver",
 ] as const;

@@ -29,6 +29,8 @@ export interface Started {
   readonly image?: string;
   /** The numbers of the task's ports, by name. */
   readonly ports?: Readonly<Record<string, number>>;
+  /** The ids of its cards. Absent if it has none. */
+  readonly gpus?: readonly string[];
 }
 
 /** The files that the task's next attempt starts with. */

@@ -78,6 +78,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView {
   readonly attempts: readonly AttemptView[];
   readonly exitCode: number | null;
   readonly signal: string | null;
+  /** The cards of its last attempt, as in `CUDA_VISIBLE_DEVICES`. */
+  readonly gpus?: readonly string[];
   /** `HOST:PORT` for each of its ports, while it runs. */
   readonly addresses: Readonly<Record<string, string>>;
   /** Of the last attempt, once it has ended. */

@@ -199,6 +199,7 @@ function runFields(record: TaskRecord, started: Started | undefined, context: Vi
     typeDigest: started?.typeDigest ?? context.type.digest,
     ...userFieldsView(spec, { timeoutMs, retries: spec.retry.attempts - 1 }),
     ...driverFields(record, started, context),
+    ...(started?.gpus && { gpus: started.gpus }),
     addresses: record.decided.value.phase === "CLAIMED" ? addressesOf(started, context) : {},
   };
 }

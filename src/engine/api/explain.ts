@@ -13,6 +13,7 @@ import { whyNotHere } from "../../core/placement/why-not-here.ts";
 import { tagsToRun, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
 import { permitRule } from "../../core/pool/membership.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
+import { idleRoom } from "../../core/resources/room.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
@@ -211,8 +212,6 @@ function peerFault(peer: Member | undefined, type: string, own: TypeEntry | unde
  * Treats all slots as free: for an unreachable node, capacity matters and its last load does not.
  */
 function asIdle(group: WorkerGroup): WorkerGroup {
-  const room = group.room?.isUnbounded
-    ? group.room
-    : group.room && { capacity: group.room.capacity, used: {} };
+  const room = group.room?.isUnbounded ? group.room : group.room && idleRoom(group.room);
   return { ...group, free: group.total, room };
 }

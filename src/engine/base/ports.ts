@@ -78,6 +78,8 @@ export interface EngineOptions {
   readonly confinesTasks?: boolean;
   /** If false, owners do not affect the order of tasks. */
   readonly fairShare?: boolean;
+  /** The most GPUs that one owner may hold in the cluster. */
+  readonly gpusPerOwner?: number | undefined;
   /** The features that this node supports (see core/features.ts). */
   readonly features: readonly string[];
   /** Peer addresses to dial in addition to those in the address book. */

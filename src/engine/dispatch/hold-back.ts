@@ -7,8 +7,8 @@ import {
   type ReadyQueues,
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
-import { amountOf, type Resources } from "../../core/resources/resources.ts";
-import { fitOf, namesWith } from "../../core/resources/room.ts";
+import { amountOf } from "../../core/resources/resources.ts";
+import { fitOf, holdFor, namesWith } from "../../core/resources/room.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { SlotGroup, Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
@@ -69,9 +69,9 @@ export function createHoldBack(deps: HoldBackDeps, waiting: Waiting): HoldBack {
   const state: State = { deps, waiting, favoured: undefined, keptGroups: [], first: undefined };
   return {
     update: () => update(state),
-    allows(group, { resources }, task) {
+    allows(group, needs, task) {
       const { favoured, keptGroups } = state;
-      const fit = fitOf(resources, deps.workers.roomOf(group));
+      const fit = fitOf(needs, deps.workers.roomOf(group));
       if (fit === "never" || fit === "later") return false;
       if (favoured === undefined || (fit === "now" && !keptGroups.includes(group))) return true;
       const isAhead =
@@ -119,7 +119,7 @@ function groupsFor({ deps: { workers }, waiting }: State, needs: Needs): readonl
   return [...workers.groups()].filter(
     (group) =>
       group.driver === undefined &&
-      fitOf(needs.resources, workers.roomOf(group)) !== "never" &&
+      fitOf(needs, workers.roomOf(group)) !== "never" &&
       waiting.matches(group, needs) &&
       (group.free.size > 0 || [...group.members].some(workers.acceptsTasks)),
   );
@@ -135,23 +135,23 @@ function isOverdue(state: State, { id, needs }: WaitingTask): boolean {
 
 function favour(state: State, task: WaitingTask | undefined): void {
   const { workers } = state.deps;
-  const held = task?.needs.resources;
-  const groups = task === undefined ? [] : groupsFor(state, task.needs);
-  const isSlotHeld = held !== undefined && needsLastSlot(workers, held, groups);
+  const needs = task?.needs;
+  const groups = needs === undefined ? [] : groupsFor(state, needs);
+  const isSlotHeld = needs !== undefined && needsLastSlot(workers, needs, groups);
   state.favoured = task;
   state.keptGroups = isSlotHeld ? groups : [];
-  workers.ledger.hold({ ...(held && { held }), ...(isSlotHeld && { isSlotHeld }) });
+  workers.ledger.hold({ ...(needs && holdFor(needs)), ...(isSlotHeld && { isSlotHeld }) });
 }
 
 /**
  * An attempt frees its slot together with its resources. So the last slot must be kept only if some
  * of what the task lacks is used outside of `groups`.
  */
-function needsLastSlot(workers: Workers, needed: Resources, groups: readonly SlotGroup[]): boolean {
+function needsLastSlot(workers: Workers, needs: Needs, groups: readonly SlotGroup[]): boolean {
   if (groups.reduce((sum, { free }) => sum + free.size, 0) !== 1) return false;
   const room = workers.ledger.room();
   const usable = groups.flatMap(({ members }) => [...members]).filter(workers.acceptsTasks);
-  return namesWith("later", needed, room).some((name) => {
+  return namesWith("later", needs, room).some((name) => {
     const inside = usable.reduce((sum, { reserved }) => sum + amountOf(reserved?.amounts, name), 0);
     return inside < amountOf(room.used, name);
   });

@@ -89,10 +89,11 @@ export function planAttempt(
 }
 
 function reservationFor({ workers: { ledger }, ports }: AttemptPlanDeps, task: TaskRecord) {
-  const { resources, ports: wanted } = task.decided.spec;
-  if (wanted === undefined) return resources && ledger.plan(resources);
+  const { spec } = task.decided;
+  const { resources, ports: wanted } = spec;
+  if (wanted === undefined) return resources && ledger.plan(spec);
   const taken = { used: ledger.room().used, listening: ports.sockets?.listening() ?? [] };
-  return ledger.plan(resources ?? {}, choosePorts(wanted, taken, ports.random.float()));
+  return ledger.plan(spec, choosePorts(wanted, taken, ports.random.float()));
 }
 
 /** Begins to fetch the version if it is not here. The picker tries the task again soon. */

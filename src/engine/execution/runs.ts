@@ -343,6 +343,11 @@ function storeStart({ deps }: State, task: LiveTask, record: TaskRecord, canWait
 function startedFact(run: Run, node: NodeId, pid: number, at: number): Started {
   const { typeDigest, timeoutMs, typeEnvironment, image, reserved } = run.journal;
   const worker = run.worker?.standIn?.slot()?.id ?? run.journal.worker;
-  const optional = { ...(image && { image }), ...(reserved?.ports && { ports: reserved.ports }) };
+  const { ports, gpus = [] } = reserved ?? {};
+  const optional = {
+    ...(image && { image }),
+    ...(ports && { ports }),
+    ...(gpus.length > 0 && { gpus }),
+  };
   return { at, node, pid, worker, typeDigest, timeoutMs, typeEnvironment, ...optional };
 }

@@ -61,7 +61,7 @@ export function driverNeeds(entry: TypeEntry | undefined, { driver, step }: Need
 export function slotsFor(deps: WorkerGroupsDeps, needs: Needs): number {
   const byNode = new Map<string, number>();
   for (const { node, tags, total, room, lacksType, isCordoned } of workerGroups(deps, needs)) {
-    const most = countThatFit(needs.resources, room);
+    const most = countThatFit(needs, room);
     if (!hasTags(needs.tags, tags) || lacksType || isCordoned || most === 0) continue;
     byNode.set(node, Math.min((byNode.get(node) ?? 0) + total, most));
   }

@@ -12,7 +12,7 @@ export function couldRun(seen: SeenMember, needs: Needs, also?: "syncing"): bool
   const { type } = needs;
   if (!isAlive(seen) || member.cordoned || (member.syncing && !also)) return false;
   if (member.types[type] === undefined || !supports(needs, member.features)) return false;
-  return groupsFor(seen, needs).some(({ room }) => fitOf(needs.resources, room) !== "never");
+  return groupsFor(seen, needs).some(({ room }) => fitOf(needs, room) !== "never");
 }
 
 /** A fence is about the node's own machine, so it does not apply to a driver that is not local. */

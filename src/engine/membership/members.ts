@@ -266,7 +266,7 @@ function runnerFor(
   const free = nodes.filter((node) => {
     const seen = node === self ? undefined : known(state).get(node);
     const groups = seen === undefined ? [] : groupsFor(seen, needs);
-    const group = groups.find((one) => one.free > 0 && fitOf(needs.resources, one.room) === "now");
+    const group = groups.find((one) => one.free > 0 && fitOf(needs, one.room) === "now");
     freeWorkers += group?.free ?? 0;
     return group !== undefined;
   });

@@ -75,7 +75,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         features: options.features,
         ...buildFields(options.build, options.installation?.()),
         ...(options.confinesTasks && { confinesTasks: true }),
-        ...(options.capacity && { capacity: options.capacity.amounts }),
+        ...capacityFacts(deps),
         ...(enforcement && { enforcement }),
         ...(workers.offers().length > 0 && { drivers: workers.offers() }),
         ...(Object.keys(channels).length > 0 && { channels }),
@@ -101,5 +101,15 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         told: { boot: session.boot, number: lastEvent() },
       };
     },
+  };
+}
+
+function capacityFacts({ options, workers }: LocalMemberDeps): Partial<MemberFacts> {
+  const { capacity, gpus } = workers.ledger.room();
+  const { gpusPerOwner } = options;
+  return {
+    ...(options.capacity && { capacity }),
+    ...(gpus && { gpus }),
+    ...(gpusPerOwner !== undefined && { gpusPerOwner }),
   };
 }

@@ -22,7 +22,7 @@ export function withPortHolders(
 ): string {
   const rooms = groups.flatMap(({ free, room }) => (free > 0 && room) || []);
   const lacking = fixedPorts(spec.ports).filter((port) =>
-    rooms.some((room) => namesWith("later", portResources([port]), room).length > 0),
+    rooms.some((room) => namesWith("later", { resources: portResources([port]) }, room).length > 0),
   );
   if (lacking.length === 0) return why;
   const nodes = members.eligible(needsOf(spec));

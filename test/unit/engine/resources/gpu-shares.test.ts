@@ -54,9 +54,7 @@ it.each([
   for (let count = 0; count <= 2 * times; count += 1) await submit(share);
   expect(placed()).toBe("a".repeat(times) + "b".repeat(times));
   expect(await used()).toEqual({ gpus, license: 0 });
-  expect(countThatFit(needing(share).resources, { capacity: capacity.amounts, used: {} })).toBe(
-    2 * times,
-  );
+  expect(countThatFit(needing(share), { capacity: capacity.amounts, used: {} })).toBe(2 * times);
 });
 
 it("takes the fullest GPU and never parts of two, also after a restart", async () => {
