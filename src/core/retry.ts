@@ -143,6 +143,7 @@ export interface EndedAttempt {
 export function commandAfter(ended: EndedAttempt, now: number, random01: number): Command {
   const { n, outcome, stop, onLost } = ended;
   if (stop) return { kind: "finish", n, outcome };
+  if (outcome.cause === "preempted") return { kind: "retry", n, outcome };
   if (outcome.kind === "lost" && onLost === "skip") {
     return { kind: "giveup", n, why: "skipped", outcome };
   }

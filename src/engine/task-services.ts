@@ -5,8 +5,10 @@ import { createClaimAhead } from "./dispatch/claim-ahead.ts";
 import { createClaimer } from "./dispatch/claimer.ts";
 import { createCompleter } from "./dispatch/complete.ts";
 import { createFairShare } from "./dispatch/fair-share.ts";
+import { createGpuCap } from "./dispatch/gpu-cap.ts";
 import { createLocalWorkers } from "./dispatch/local-workers.ts";
 import { type Picker, createPicker } from "./dispatch/picker.ts";
+import { createPreempter } from "./dispatch/preempter.ts";
 import { createAbsentDirectories } from "./execution/absent-directories.ts";
 import { createUnsealHook } from "./execution/caller-environment.ts";
 import { createLogLimits } from "./execution/log-limits.ts";
@@ -17,6 +19,7 @@ import type { NodeServices } from "./node-services.ts";
 import { createPoolQueues } from "./pools/pool-queues.ts";
 import { createGangs } from "./query/gangs.ts";
 import { createMemberStates } from "./query/member-states.ts";
+import { createExplainPreemption } from "./query/preemptions.ts";
 import { createStalls } from "./query/stalls.ts";
 import { createStartGate } from "./query/start-gate.ts";
 import { createTaskPresenter } from "./query/task-view.ts";
@@ -101,6 +104,7 @@ function createDispatchServices(
     skipped: (id, attempt, reason) => completer.skipped(id, attempt, reason),
     unstarted: (id, attempt) => completer.unstarted(id, attempt),
     incomplete: (id, attempt) => completer.incomplete(id, attempt),
+    running: (record) => preempter.started(record),
     launching: claimAhead.enqueue,
     progressed,
   });
@@ -110,6 +114,7 @@ function createDispatchServices(
   const health = createHealth(node, () => picker.pick());
   const absentDirectories = createAbsentDirectories(node, () => picker.reconsiderHeld());
   node.startHooks.add(createUnsealHook({ ...node, absentDirectories }));
+  const fairShare = createFairShare(node);
   const execution = {
     ...node,
     absentDirectories: lifecycle.add(absentDirectories),
@@ -120,7 +125,12 @@ function createDispatchServices(
     stalls: lifecycle.add(createStalls()),
     startGate,
     claimAhead,
-    fairShare: createFairShare(node),
+    fairShare,
+    gpuCap: createGpuCap(
+      { ...node, fairShare },
+      { lists: () => picker.lists(), entryOf: (id) => picker.entryOf(id) },
+    ),
+    explainPreemption: createExplainPreemption(node),
     runs: lifecycle.add(runs),
   };
 
@@ -132,6 +142,7 @@ function createDispatchServices(
   });
   const dispatch = { ...execution, picker: lifecycle.add(picker) };
   const claimer = lifecycle.add(createClaimer(dispatch));
+  const preempter = lifecycle.add(createPreempter(dispatch));
   const completer = createCompleter(dispatch);
 
   return {

@@ -31,6 +31,7 @@ export interface VirtualMember extends Pick<
   | "drivers"
   | "borrowing"
   | "fairShare"
+  | "gpusPerOwner"
   | "formerId"
   | "transfers"
   | "confinesTasks"
@@ -130,6 +131,7 @@ export async function startVirtualCluster<Name extends string>(
           drivers: members[name].drivers,
           borrowing: members[name].borrowing,
           fairShare: members[name].fairShare,
+          gpusPerOwner: members[name].gpusPerOwner,
           formerId: members[name].formerId,
           confinesTasks: members[name].confinesTasks,
           transfers: members[name].transfers,

@@ -1,4 +1,4 @@
-import type { EventView } from "../../core/events/event.ts";
+import type { EventView, TaskEvent } from "../../core/events/event.ts";
 import { harmless } from "../../present/harmless.ts";
 import { shortId } from "./short-id.ts";
 import { endText } from "./task-detail.ts";
@@ -19,10 +19,8 @@ function subject(event: EventView): string {
     case "task:created":
     case "task:changed":
     case "task:ended":
-    case "task:removed": {
-      const place = event.node === null ? "" : `on ${event.node}`;
-      return words(shortId(event.id), event.type, event.state, place, endText(event));
-    }
+    case "task:removed":
+      return taskSubject(event);
     case "node:joined":
     case "node:suspect":
     case "node:dead":
@@ -32,6 +30,12 @@ function subject(event: EventView): string {
     case "worker:gone":
       return words(event.node, String(event.count), event.tags.join());
   }
+}
+
+function taskSubject(event: TaskEvent): string {
+  const { id, type, state, node, preemptedBy } = event;
+  const end = preemptedBy ? `preempted by ${shortId(preemptedBy)}` : endText(event);
+  return words(shortId(id), type, state, node && `on ${node}`, end);
 }
 
 function words(...parts: readonly (string | null)[]): string {

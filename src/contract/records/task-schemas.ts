@@ -79,6 +79,8 @@ const valueBase = {
   n: count,
   // Attempts that ended and were retried.
   ended: Type.Optional(count),
+  // Those of them that were preempted.
+  preempted: Type.Optional(count),
   // Revision of the spec.
   rev: count,
   specHash: text,
@@ -187,6 +189,7 @@ export const taskRecord = compiledOnce(
         state: Type.Optional(text),
       }),
     ),
+    preemption: Type.Optional(Type.Object({ attempt: count, by: taskId })),
     retryOf: Type.Optional(taskId),
     ready: Type.Optional(Type.Object({ attempt: count, boot: count })),
     imported: Type.Optional(

@@ -33,6 +33,8 @@ export interface TaskEvent {
   readonly attempt: number;
   readonly exitCode: number | null;
   readonly signal: string | null;
+  /** The task for which this attempt is being stopped, or was. */
+  readonly preemptedBy?: string;
 }
 
 /** Progress reported by a running task. */

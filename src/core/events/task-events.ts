@@ -1,5 +1,6 @@
 import type { NodeId } from "../ids.ts";
 import { finalOutcome } from "../task/late-outcome.ts";
+import { preemptedBy } from "../task/preemption.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { isFinal, taskState, type TaskState } from "../task/state.ts";
 import type { TaskEvent } from "./event.ts";
@@ -31,7 +32,12 @@ export function taskEvents(
     exitCode: outcome?.exitCode ?? null,
     signal: outcome?.signal ?? null,
   };
-  return names.map((event) => ({ event, ...facts }));
+  return names.map((event) => ({ event, ...facts, ...preemptionOf(record) }));
+}
+
+function preemptionOf(record: TaskRecord): Pick<TaskEvent, "preemptedBy"> {
+  const by = preemptedBy(record);
+  return by && record.decided.value.phase !== "CLOSED" ? { preemptedBy: by } : {};
 }
 
 function namesFor(
@@ -52,10 +58,11 @@ function namesFor(
   return names;
 }
 
-/** Whether the task has another attempt or job status, or the group has made progress. */
-function hasAdvanced({ decided: old, job }: TaskRecord, record: TaskRecord): boolean {
+/** Whether the task has another attempt, job status or preemption, or the group has advanced. */
+function hasAdvanced({ decided: old, job, preemption }: TaskRecord, record: TaskRecord): boolean {
   const { spec, value } = record.decided;
   if (old.value.n !== value.n || job?.change !== record.job?.change) return true;
+  if (preemption?.attempt !== record.preemption?.attempt) return true;
   return old.spec.progress !== spec.progress && old.value.rev !== value.rev;
 }
 

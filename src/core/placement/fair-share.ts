@@ -9,6 +9,7 @@ import { comparePick, type WaitingTask } from "./ready-queue.ts";
 
 /** By owner. */
 export interface Shares {
+  /** Tasks, or within the shares of GPUs, thousandths of a GPU. */
   readonly running: ReadonlyMap<string, number>;
   /** Greater for a more recent claim. */
   readonly lastTurn: ReadonlyMap<string, number>;
@@ -24,11 +25,21 @@ export function bottleneckOf(spec: TaskSpec): string | undefined {
   const [rule, { resources }] = [permitRule(spec), spec];
   if (rule !== undefined) return `pool ${rule.pool}`;
   if (resources === undefined) return undefined;
-  if (amountOf(resources, "gpus") > 0) return "gpus";
+  if (amountOf(resources, "gpus") > 0) return gpuBottleneckOf(spec);
   return Object.keys(resources)
     .filter((name) => !builtInResources.includes(name) && !isPortResource(name))
     .toSorted()
     .find((name) => amountOf(resources, name) > 0);
+}
+
+/** Using idle GPUs costs an owner nothing in the competition of ordinary tasks. */
+export function gpuBottleneckOf({ preemptible }: TaskSpec): string {
+  return preemptible ? "idle gpus" : "gpus";
+}
+
+/** An ordinary task goes first, or it would preempt the other at once. */
+export function comparePreemptible(a: WaitingTask, b: WaitingTask): number {
+  return Number(a.needs.preemptible === true) - Number(b.needs.preemptible === true);
 }
 
 function sharesFor({ within }: Shares, { bottleneck }: WaitingTask): Shares | undefined {
@@ -42,7 +53,7 @@ function holdsUpOthers(shares: Shares, task: WaitingTask): boolean {
 }
 
 /** A gang holds slots while it waits for the rest, so its members must not fall behind for that. */
-function goesByAge({ needs }: WaitingTask): boolean {
+export function goesByAge({ needs }: WaitingTask): boolean {
   return needs.requires?.includes("gangs") === true;
 }
 
@@ -83,10 +94,14 @@ export function placeAmong(
       firstPassing(0, queue.length, (index) => isPast(queue[index] ?? task));
     const [head = task] = queue;
     const urgent = countUntil(({ priority }) => priority <= task.priority);
+    const equal = countUntil(({ priority }) => priority < task.priority) - urgent;
+    if (comparePreemptible(head, task) !== 0) {
+      addCount(ahead, head.owner, task.needs.preemptible ? urgent + equal : urgent);
+      continue;
+    }
     const older = countUntil((other) => comparePick(other, task) >= 0);
     const isRival = shares !== undefined && head.owner !== task.owner;
     addCount(ahead, head.owner, isRival ? urgent : older);
-    const equal = countUntil(({ priority }) => priority < task.priority) - urgent;
     if (isRival)
       rivals.set(head.owner, { head, count: equal + (rivals.get(head.owner)?.count ?? 0) });
     else turns += older - urgent;

@@ -101,3 +101,20 @@ function lastBlocker(
   if (isGroup(spec)) return { kind: "group" };
   return facts.gang === "elsewhere" ? { kind: "gang-elsewhere" } : undefined;
 }
+
+/** The blockers that end with a change to the task, or to the record that blocks it. */
+const passiveKinds = [
+  "paused",
+  "blocked",
+  "restrained",
+  "type-paused",
+  "gang-elsewhere",
+  "group",
+  "unsupported",
+] as const;
+
+export function endsWithChange(
+  blocker: StartBlocker,
+): blocker is Extract<StartBlocker, { kind: (typeof passiveKinds)[number] }> {
+  return passiveKinds.some((kind) => kind === blocker.kind);
+}

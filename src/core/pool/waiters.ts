@@ -26,7 +26,7 @@ export interface Waiters {
   /** The tasks of one lane: a sorted list for each owner and needs. */
   lists(lane: string): readonly (readonly Waiter[])[];
   /** In the order of granting: those that may get a permit, and those that hold up their lane. */
-  next(pool: Pool, accepts: (needs: Needs) => boolean): readonly Waiter[];
+  next(pool: Pool, accepts: (needs: Needs, owner: string) => boolean): readonly Waiter[];
   /** The first `count` tasks, in the order in which they will probably get a permit. */
   first(count: number): readonly Waiter[];
 }
@@ -34,6 +34,7 @@ export interface Waiters {
 /** The tasks that have the same needs and owner. */
 interface Queue {
   readonly needs: Needs;
+  readonly owner: string;
   readonly lanes: Map<string, SortedList<Waiter>>;
   /** The first task of each lane. */
   readonly heads: SortedList<Waiter>;
@@ -45,7 +46,7 @@ export function createWaiters(shares: CompareShares = () => 0): Waiters {
 
   function change(waiter: Waiter, apply: (lane: SortedList<Waiter>) => void): void {
     const key = queueKey(waiter);
-    const queue = queues.get(key) ?? newQueue(waiter.needs);
+    const queue = queues.get(key) ?? newQueue(waiter);
     const lane = queue.lanes.get(waiter.lane) ?? createSortedList<Waiter>(comparePick);
     const [before] = lane.items;
     apply(lane);
@@ -76,7 +77,7 @@ export function createWaiters(shares: CompareShares = () => 0): Waiters {
     lists: (lane) => Array.from(queues.values(), ({ lanes }) => lanes.get(lane)?.items ?? []),
     next: (pool, accepts) =>
       [...queues.values()]
-        .flatMap((queue) => (accepts(queue.needs) ? nextIn(queue, pool) : []))
+        .flatMap((queue) => (accepts(queue.needs, queue.owner) ? nextIn(queue, pool) : []))
         .toSorted((a, b) => compareFairly(shares, a, b)),
     first: (count) =>
       inTurns(
@@ -107,8 +108,8 @@ function queueKey({ needs, rule, owner }: Waiter): string {
   return `${(rule.limit ?? rule.rate) === undefined ? "?" : ""}${needsKey(needs)}${owner}`;
 }
 
-function newQueue(needs: Needs): Queue {
-  return { needs, lanes: new Map(), heads: createSortedList<Waiter>(comparePick) };
+function newQueue({ needs, owner }: Waiter): Queue {
+  return { needs, owner, lanes: new Map(), heads: createSortedList<Waiter>(comparePick) };
 }
 
 /** Only lanes that have entries in the pool's record can be full, so few are passed over. */

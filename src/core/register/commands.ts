@@ -221,7 +221,11 @@ function endAttempt(value: ClaimedValue, command: AttemptCommand): OpenValue | C
     case "retry":
       return value.stop
         ? close(value, "cancelled", command.outcome)
-        : { ...reopen(value, command.notBefore), ended: (value.ended ?? 0) + 1 };
+        : {
+            ...reopen(value, command.notBefore),
+            ended: (value.ended ?? 0) + 1,
+            ...(command.outcome.cause === "preempted" && { preempted: (value.preempted ?? 0) + 1 }),
+          };
     case "giveup":
       return close(value, command.why, command.outcome);
   }
@@ -315,6 +319,8 @@ function move(value: OpenValue | ClaimedValue, to: readonly NodeId[]): MovedValu
 }
 
 /** The fields that all phases share, with `seq` incremented. */
-function next({ seq, n, ended, rev, specHash, ops }: Value) {
-  return { seq: seq + 1, n, ...(ended === undefined ? {} : { ended }), rev, specHash, ops };
+function next({ seq, n, ended, preempted, rev, specHash, ops }: Value) {
+  const counts =
+    ended === undefined ? {} : { ended, ...(preempted !== undefined && { preempted }) };
+  return { seq: seq + 1, n, ...counts, rev, specHash, ops };
 }

@@ -89,6 +89,8 @@ interface ValueBase {
   readonly n: number;
   /** The number of attempts that ended in a retry; absent if there are none. */
   readonly ended?: number;
+  /** How many of those were preempted, and so used no retry. */
+  readonly preempted?: number;
   /** The spec's revision, incremented by each edit. */
   readonly rev: number;
   readonly specHash: string;

@@ -43,6 +43,10 @@ export function gpuCountOf(resources: Resources | undefined): number {
   return sharesGpu(resources) ? (gpus * gpuShareOf(resources)) / wholeGpu : gpus;
 }
 
+export function gpuThousandthsOf(resources: Resources | undefined): number {
+  return amountOf(resources, "gpus") * gpuShareOf(resources);
+}
+
 export function withoutGpuShare(resources: Resources = {}): Resources {
   const { [gpuShareKey]: _share, ...others } = resources;
   return others;

@@ -77,6 +77,8 @@ export interface TaskRecord {
   readonly imported?: Imported;
   readonly checkpoint?: Checkpoint;
   readonly job?: Job;
+  /** The last attempt that its owner chose to stop, for the waiting task `by`. */
+  readonly preemption?: { readonly attempt: number; readonly by: TaskId };
   /** In a gang: the latest attempt that has reached the barrier, and its owner's boot. */
   readonly ready?: { readonly attempt: number; readonly boot: number };
 }

@@ -1,3 +1,4 @@
+import { preemptibleFeature } from "../../core/features.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { attemptKey } from "../../core/journal.ts";
 import type { Needs } from "../../core/placement/eligible.ts";
@@ -53,8 +54,8 @@ const successesPerClaim = 8;
 const slotWaitMs = 500;
 /** How long a stopping node waits for its releases. */
 const releaseMs = { poll: 10, max: 1_000 };
-/** A task that requires one of these holds more than a slot while it is claimed. */
-const exclusiveFeatures: readonly string[] = ["pool", "gangs"];
+/** A task that requires one of these holds more than a slot, or must leave its slot to others. */
+const exclusiveFeatures: readonly string[] = ["pool", "gangs", preemptibleFeature];
 
 interface Claim {
   readonly id: TaskId;

@@ -2,12 +2,16 @@ import { leastFailed, retryYieldMs, yieldsRetry } from "../../core/health/retry-
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { graceMs, lagOf } from "../../core/peer/lag.ts";
+import type { Needs } from "../../core/placement/eligible.ts";
 import { rankOf } from "../../core/placement/rank.ts";
 import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts";
+import { costOfGpus, fitOf } from "../../core/resources/room.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isSensor } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Workers } from "../execution/workers.ts";
 import type { Health } from "../health/health.ts";
+import { groupsFor } from "../membership/could-run.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { sensorNodes } from "./sensor-nodes.ts";
@@ -17,6 +21,7 @@ interface ClaimOrderDeps {
   readonly options: EngineOptions;
   readonly replica: Replica;
   readonly members: Members;
+  readonly workers: Workers;
   readonly health: Health;
 }
 
@@ -38,6 +43,8 @@ const rankWaitMs = 250;
 const permitRankWaitMs = 25;
 const rankWaitMsMax = 5_000;
 const fileRanksMax = 8;
+/** Time for a node with a better card to claim the task. */
+const betterCardWaitMs = 2_000;
 
 interface Turn {
   /** The monotonic time from which this node may claim the task. */
@@ -59,7 +66,8 @@ export function createClaimOrder(deps: ClaimOrderDeps): ClaimOrder {
     if (known?.version === version) return known;
     const seenAt = known?.seenAt ?? clock.monotonic();
     const waitMs = sensorWaitMs(deps, task) ?? waitMsFor(deps, task, members.preferred(task.needs));
-    const from = waitMs === 0 ? 0 : seenAt + waitMs;
+    const totalMs = waitMs + (hasBetterCards(deps, task.needs) ? betterCardWaitMs : 0);
+    const from = totalMs === 0 ? 0 : seenAt + totalMs;
     const turn = { from, version, seenAt };
     turns.set(task.id, turn);
     return turn;
@@ -134,4 +142,21 @@ function sensorWaitMs(deps: ClaimOrderDeps, { id }: WaitingTask): number | undef
   const nodes = sensorNodes(deps.members, decided.spec);
   const rank = (nodes.indexOf(deps.options.nodeId) + decided.value.n) % nodes.length;
   return Math.min((rank || 0) * rankWaitMs, rankWaitMsMax);
+}
+
+/** Whether another node has a free card that is smaller, or is not used from outside. */
+export function hasBetterCards(
+  { options, members, workers }: ClaimOrderDeps,
+  needs: Needs,
+): boolean {
+  const cost = needs.resources === undefined ? 0 : costOfGpus(needs, workers.ledger.room());
+  if (cost === 0) return false;
+  return members
+    .preferred(needs)
+    .flatMap((node) => (node === options.nodeId ? [] : (members.find(node) ?? [])))
+    .flatMap((seen) => groupsFor(seen, needs))
+    .some(
+      ({ free, room }) =>
+        free > 0 && fitOf(needs, room) === "now" && costOfGpus(needs, room) < cost,
+    );
 }

@@ -15,6 +15,7 @@ import type { Worker, Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
+import type { GpuCap } from "./gpu-cap.ts";
 import type { Picker } from "./picker.ts";
 
 interface ClaimerDeps {
@@ -30,6 +31,7 @@ interface ClaimerDeps {
   readonly drivers: Drivers;
   readonly runs: Runs;
   readonly picker: Picker;
+  readonly gpuCap: GpuCap;
   readonly typeVersions: TypeVersions;
 }
 
@@ -98,7 +100,8 @@ function isWon(result: ChangeResult): boolean {
 }
 
 function onClaimFailed(state: State, { task, worker }: AttemptPlan, result: ChangeResult): void {
-  const { picker } = state.deps;
+  const { picker, gpuCap, replica } = state.deps;
+  gpuCap.pause({ owner: replica.rows.ownerOf(task.working), needs: task.working.decided.spec });
   state.deps.workers.release(worker, task.id);
   if (result.kind === "decided") picker.reconsider(task.id);
   else if (result.kind === "undecided") picker.postpone(task.id, nextBackoffMs(state, task.id));

@@ -7,6 +7,7 @@ import { isClaimedBy, isStopping, type Outcome } from "../../core/register/value
 import { backoffMs, commandAfter, growsMemory, outcomeOf } from "../../core/retry.ts";
 import { sleep } from "../../core/sleep.ts";
 import { withAttemptEnd } from "../../core/task/late-outcome.ts";
+import { triesUsed, withPreemption } from "../../core/task/preemption.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { Secrets } from "../access/secrets.ts";
@@ -114,8 +115,7 @@ function ended(
 ): void {
   if (!canSettle(deps.session)) return;
   const task = claimedHere(deps, id, attempt);
-  const why = isStopping(task?.working.decided.value) ? undefined : deps.session.interruption;
-  const outcome = why === undefined ? exit : interrupted(exit, why);
+  const outcome = withStopCause(deps, task?.working, exit);
   if (task === undefined) {
     return reportLateOutcome(deps, id, attempt, collectLate(deps, id, attempt, outcome));
   }
@@ -126,6 +126,18 @@ function ended(
   }
   collected.set(task, attempt);
   void collectAndConclude(deps, task, attempt, outcome);
+}
+
+/** The keeper does not know why it was told to stop an attempt. */
+function withStopCause(
+  { session }: CompleterDeps,
+  record: TaskRecord | undefined,
+  exit: Outcome,
+): Outcome {
+  if (isStopping(record?.decided.value)) return exit;
+  const outcome = record === undefined ? exit : withPreemption(record, exit);
+  const why = outcome.cause === "preempted" ? undefined : session.interruption;
+  return why === undefined ? outcome : interrupted(outcome, why);
 }
 
 /**
@@ -172,7 +184,7 @@ function concludeWith(
   const { spec, value } = task.working.decided;
   const attemptEnd = {
     n: attempt,
-    endedBefore: value.ended ?? 0,
+    endedBefore: triesUsed(value),
     outcome,
     stop: isStopping(task.working.decided.value),
     onLost: spec.onLost,

@@ -1,23 +1,36 @@
 import { limits } from "../../core/limits.ts";
-import { bottleneckOf, compareShares, type Shares } from "../../core/placement/fair-share.ts";
+import type { Needs } from "../../core/placement/eligible.ts";
+import {
+  bottleneckOf,
+  comparePreemptible,
+  compareShares,
+  gpuBottleneckOf,
+  type Shares,
+} from "../../core/placement/fair-share.ts";
 import type { CompareShares } from "../../core/placement/ready-queue.ts";
+import { gpuThousandthsOf } from "../../core/resources/resources.ts";
 import { addCount } from "../../core/stats/histogram.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Workers } from "../execution/workers.ts";
+import { isRemoteDriver } from "../membership/known-drivers.ts";
+import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 
 interface FairShareDeps {
   readonly options: EngineOptions;
   readonly replica: Replica;
+  readonly members: Members;
   readonly workers: Workers;
 }
 
-/** This node's view of what each owner runs. It counts only when two owners compete. */
+/** This node's view of what each owner runs. It counts only when it is asked. */
 export interface FairShare {
   /** Undefined if fair share is turned off. */
   shares(): Shares | undefined;
   readonly compare: CompareShares;
+  /** The thousandths of GPUs that count toward the owner's cap. */
+  gpusOf(owner: string): number;
   /** Call this when a worker may have become busy or free. */
   recount(): void;
   /** Call this when this node proposes a claim. */
@@ -29,13 +42,13 @@ const newTally = () => ({
   lastTurn: new Map<string, number>(),
 });
 type Tally = ReturnType<typeof newTally>;
-type Tallies = Tally & { readonly within: Map<string, Tally> };
+type Tallies = Tally & { readonly within: Map<string, Tally>; readonly gpus: Map<string, number> };
 
 export function createFairShare(deps: FairShareDeps): FairShare {
   const { options, replica } = deps;
-  const all: Tallies = { ...newTally(), within: new Map() };
+  const all: Tallies = { ...newTally(), within: new Map(), gpus: new Map() };
   let turns = 0;
-  let counted: Shares | undefined;
+  let counted: Tallies | undefined;
   const shares = () =>
     options.fairShare === false ? undefined : (counted ??= countRunning(deps, all));
   const recount = () => (counted = undefined);
@@ -58,7 +71,9 @@ export function createFairShare(deps: FairShareDeps): FairShare {
   });
   return {
     shares,
+    gpusOf: (owner) => (counted ??= countRunning(deps, all)).gpus.get(owner) ?? 0,
     compare(a, b) {
+      if (a.needs.preemptible !== b.needs.preemptible) return comparePreemptible(a, b);
       const isEqual =
         a.owner === b.owner && (a.bottleneck === b.bottleneck || all.lastTurn.size < 2);
       const current = isEqual ? undefined : shares();
@@ -69,21 +84,38 @@ export function createFairShare(deps: FairShareDeps): FairShare {
   };
 }
 
+/** In thousandths. The GPUs of a batch job are not the cluster's. */
+export function cappedGpusOf(deps: Pick<FairShareDeps, "members">, needs: Needs): number {
+  const amount = gpuThousandthsOf(needs.resources);
+  return amount === 0 || needs.preemptible || isRemoteDriver(deps, needs.driver) ? 0 : amount;
+}
+
 function talliesFor(all: Tallies, bottleneck: string | undefined): readonly Tally[] {
-  if (bottleneck === undefined) return [all];
-  const tally = all.within.get(bottleneck) ?? newTally();
-  all.within.set(bottleneck, tally);
-  return [all, tally];
+  return bottleneck === undefined ? [all] : [all, tallyOf(all, bottleneck)];
+}
+
+function tallyOf({ within }: Tallies, bottleneck: string): Tally {
+  const tally = within.get(bottleneck) ?? newTally();
+  within.set(bottleneck, tally);
+  return tally;
 }
 
 /** This node's workers know of its claims and ends before the records do. */
-function countRunning({ options, replica, workers }: FairShareDeps, all: Tallies): Shares {
+function countRunning(deps: FairShareDeps, all: Tallies): Tallies {
+  const { options, replica, workers } = deps;
   const { rows } = replica;
   function count(owner: string, record: TaskRecord | undefined): void {
-    const bottleneck = record && bottleneckOf(record.decided.spec);
-    for (const { running } of talliesFor(all, bottleneck)) addCount(running, owner, 1);
+    addCount(all.running, owner, 1);
+    const spec = record?.decided.spec;
+    const bottleneck = spec && bottleneckOf(spec);
+    if (spec === undefined || bottleneck === undefined) return;
+    const gpus = gpuBottleneckOf(spec);
+    if (bottleneck !== gpus) addCount(tallyOf(all, bottleneck).running, owner, 1);
+    addCount(tallyOf(all, gpus).running, owner, gpuThousandthsOf(spec.resources));
+    addCount(all.gpus, owner, cappedGpusOf(deps, spec));
   }
   for (const { running } of [all, ...all.within.values()]) running.clear();
+  all.gpus.clear();
   for (const row of rows.bucket("claimed")) {
     const isElsewhere = row.node !== undefined && row.node !== options.nodeId;
     if (isElsewhere && !row.record?.forced) count(rows.ownerOf(row), row.record);

@@ -1,6 +1,7 @@
 import { limits } from "../../core/limits.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { firstPassing } from "../../core/sorted-list.ts";
+import { triesUsed } from "../../core/task/preemption.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
@@ -20,7 +21,7 @@ interface GrowMemoryDeps {
  */
 export async function growMemory(deps: GrowMemoryDeps, task: LiveTask, n: number): Promise<void> {
   await requireDuring(deps, task, n, (before) => {
-    const isLast = (task.working.decided.value.ended ?? 0) + 1 >= before.retry.attempts;
+    const isLast = triesUsed(task.working.decided.value) + 1 >= before.retry.attempts;
     const limit = before.resources?.["memory"];
     if (isLast || before.grownAfter === n || limit === undefined) return undefined;
     return { ...withMemory(before, grownLimit(deps, before, limit)), grownAfter: n };

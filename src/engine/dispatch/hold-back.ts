@@ -13,6 +13,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { SlotGroup, Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
 import type { FairShare } from "./fair-share.ts";
+import type { GpuCap } from "./gpu-cap.ts";
 
 interface HoldBackDeps {
   readonly ports: EnginePorts;
@@ -20,6 +21,7 @@ interface HoldBackDeps {
   readonly members: Members;
   readonly workers: Workers;
   readonly fairShare: FairShare;
+  readonly gpuCap: GpuCap;
 }
 
 interface Waiting {
@@ -39,6 +41,11 @@ export interface HoldBack {
   update(): void;
   /** Whether the group may start such a task now. Without `task`, it is behind all waiting ones. */
   allows(group: SlotGroup, needs: Needs, task?: WaitingTask): boolean;
+  /** The first tasks of each queue that the cap admits, in the order of starting. */
+  firstInLine(): readonly WaitingTask[];
+  /** Keeps the places that a preemption frees from preemptible tasks. True if that is a change. */
+  expect(tasks: readonly WaitingTask[]): boolean;
+  turnOf(task: WaitingTask): ClaimTurn;
   /** The task for which resources are kept. */
   task(): TaskId | undefined;
   clear(): void;
@@ -49,11 +56,14 @@ export interface HoldBack {
  * for the first task in line.
  */
 const widenAfterMs = 60_000;
+/** For how many tasks of one queue places are freed at once. */
+const lineDepth = 32;
 
 interface State {
   readonly deps: HoldBackDeps;
   readonly waiting: Waiting;
   favoured: WaitingTask | undefined;
+  expected: readonly WaitingTask[];
   /**
    * The task for which another was last kept from starting. It keeps its turn against other owners,
    * whose share falls as the node drains, and who would otherwise fill the node again.
@@ -66,13 +76,21 @@ interface State {
 }
 
 export function createHoldBack(deps: HoldBackDeps, waiting: Waiting): HoldBack {
-  const state: State = { deps, waiting, favoured: undefined, keptGroups: [], first: undefined };
+  const state: State = {
+    deps,
+    waiting,
+    favoured: undefined,
+    expected: [],
+    keptGroups: [],
+    first: undefined,
+  };
   return {
     update: () => update(state),
     allows(group, needs, task) {
       const { favoured, keptGroups } = state;
       const fit = fitOf(needs, deps.workers.roomOf(group));
       if (fit === "never" || fit === "later") return false;
+      if (isExcluded(state, group, needs, task)) return false;
       if (favoured === undefined || (fit === "now" && !keptGroups.includes(group))) return true;
       const isAhead =
         task !== undefined && compareFairly(deps.fairShare.compare, task, favoured) <= 0;
@@ -80,6 +98,13 @@ export function createHoldBack(deps: HoldBackDeps, waiting: Waiting): HoldBack {
       state.drainingFor = favoured;
       return false;
     },
+    firstInLine: () => firstInLine(state),
+    expect(tasks) {
+      const before = state.expected;
+      state.expected = tasks;
+      return before.length !== tasks.length || before.some((task) => !tasks.includes(task));
+    },
+    turnOf: (task) => turnHere(state, task),
     task: () => state.favoured?.id,
     clear() {
       state.first = undefined;
@@ -88,29 +113,83 @@ export function createHoldBack(deps: HoldBackDeps, waiting: Waiting): HoldBack {
   };
 }
 
+function isExcluded(state: State, group: SlotGroup, needs: Needs, task?: WaitingTask): boolean {
+  const { gpuCap } = state.deps;
+  if (needs.preemptible) return wouldBePreempted(state, group, task?.priority ?? -Infinity);
+  // Under the cap, a new task goes through the queue, where all nodes see its place.
+  return task ? !gpuCap.admits(task) || gpuCap.isPaused(task) : gpuCap.applies(needs);
+}
+
+/** Whether an ordinary task waits only for a stop here, or for this node's turn to claim it. */
+function wouldBePreempted(
+  { deps, waiting, expected }: State,
+  group: SlotGroup,
+  priority: number,
+): boolean {
+  const outranks = (task: WaitingTask): boolean =>
+    !task.needs.preemptible && task.priority >= priority;
+  if (expected.some((task) => outranks(task) && waiting.has(task))) return true;
+  const fitsNow = (needs: Needs, task: WaitingTask): boolean =>
+    outranks(task) &&
+    fitOf(needs, deps.workers.roomOf(group)) === "now" &&
+    waiting.matches(group, needs) &&
+    deps.gpuCap.admits(task);
+  return waiting.queues.first(fitsNow) !== undefined;
+}
+
+function turnHere({ waiting, expected }: State, task: WaitingTask): ClaimTurn {
+  return expected.includes(task) ? "first" : waiting.turnOf(task);
+}
+
+function firstInLine(state: State): readonly WaitingTask[] {
+  const { fairShare, gpuCap } = state.deps;
+  const overtakes = (a: WaitingTask, b: WaitingTask): number =>
+    Number(a === state.favoured && keepsTurn(state, b));
+  fairShare.recount();
+  update(state);
+  return state.waiting.queues
+    .lists()
+    .flatMap((list) => list.slice(0, lineDepth))
+    .filter(gpuCap.admits)
+    .toSorted(
+      (a, b) => overtakes(b, a) - overtakes(a, b) || compareFairly(fairShare.compare, a, b),
+    );
+}
+
 function keepsTurn({ deps, favoured, drainingFor }: State, rival: WaitingTask): boolean {
   if (favoured === undefined || favoured !== drainingFor) return false;
+  if (favoured.needs.preemptible && !rival.needs.preemptible) return false;
   return rival.priority === favoured.priority && deps.fairShare.compare(rival, favoured) !== 0;
 }
 
 function update(state: State): void {
-  const { queues, turnOf, has } = state.waiting;
+  const { queues, has } = state.waiting;
+  const { gpuCap } = state.deps;
+  gpuCap.update();
   if (!queues.hasSized()) {
     if (state.favoured !== undefined) favour(state, undefined);
     return;
   }
-  const couldRun = (needs: Needs): boolean =>
-    needs.resources !== undefined && groupsFor(state, needs).length > 0;
+  const couldRun = (needs: Needs, task: WaitingTask): boolean =>
+    needs.resources !== undefined && groupsFor(state, needs).length > 0 && gpuCap.admits(task);
+  const isOurs = (task: WaitingTask): boolean =>
+    gpuCap.admits(task) && turnHere(state, task) === "first";
   const first = queues.first(couldRun);
   const { favoured } = state;
-  if (first && favoured && keepsTurn(state, first) && has(favoured) && couldRun(favoured.needs))
+  if (
+    first &&
+    favoured &&
+    keepsTurn(state, first) &&
+    has(favoured) &&
+    couldRun(favoured.needs, favoured)
+  )
     return favour(state, favoured);
-  if (first === undefined || turnOf(first) === "first" || isOverdue(state, first)) {
+  if (first === undefined || isOurs(first) || isOverdue(state, first)) {
     return favour(state, first);
   }
   favour(
     state,
-    queues.first(couldRun, (task) => (turnOf(task) === "first" ? "first" : "later")),
+    queues.first(couldRun, (task) => (isOurs(task) ? "first" : "later")),
   );
 }
 

@@ -10,7 +10,7 @@ import {
   type ReadyQueues,
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
-import type { StartBlocker } from "../../core/placement/start-blocker.ts";
+import { endsWithChange, type StartBlocker } from "../../core/placement/start-blocker.ts";
 import { secretsOf } from "../../core/task-type/run-variables.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -25,8 +25,9 @@ import type { Members } from "../membership/members.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { ClaimAhead } from "./claim-ahead.ts";
-import { createClaimOrder, type ClaimOrder } from "./claim-order.ts";
+import { createClaimOrder, type ClaimOrder, hasBetterCards } from "./claim-order.ts";
 import type { FairShare } from "./fair-share.ts";
+import type { GpuCap } from "./gpu-cap.ts";
 import { createHoldBack, type HoldBack } from "./hold-back.ts";
 import { sensorNodes } from "./sensor-nodes.ts";
 
@@ -42,6 +43,7 @@ interface PickerDeps {
   readonly startGate: StartGate;
   readonly claimAhead: ClaimAhead;
   readonly fairShare: FairShare;
+  readonly gpuCap: GpuCap;
 }
 
 /** Matches claimable tasks with free workers. */
@@ -63,6 +65,9 @@ export interface Picker {
   readonly lists: ReadyQueues["lists"];
   /** Undefined if the task is in no queue. */
   entryOf(id: TaskId): WaitingTask | undefined;
+  readonly firstInLine: HoldBack["firstInLine"];
+  /** Names the tasks for which this node frees places. */
+  expect(tasks: readonly WaitingTask[]): void;
   reset(): void;
 }
 
@@ -133,6 +138,10 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
     queues: state.queues.summaries,
     lists: queues.lists,
     entryOf: (id) => state.waiting.get(id),
+    firstInLine: state.holdBack.firstInLine,
+    expect(tasks) {
+      if (state.holdBack.expect(tasks)) pick(state);
+    },
     reset: () => reset(state),
   };
 }
@@ -164,6 +173,7 @@ function reconsider(state: State, id: TaskId): void {
   const entry = waitingTask(working, deps.replica.rows.ownerOf(working));
   waiting.set(id, entry);
   queues.add(entry);
+  if (deps.gpuCap.applies(entry.needs) && queues.sizeOf(entry) === 1) deps.gpuCap.pause(entry);
   pick(state);
 }
 
@@ -172,23 +182,6 @@ function leavesToOthers(deps: PickerDeps, record: TaskRecord): boolean {
   if (deps.absentDirectories.includes(spec)) return true;
   const nodes = spec.checksFor && sensorNodes(deps.members, spec);
   return nodes?.includes(deps.options.nodeId) === false || declines(deps, record);
-}
-
-/** The blockers that end with a change to the task, or to the record that blocks it. */
-const passiveKinds = [
-  "paused",
-  "blocked",
-  "restrained",
-  "type-paused",
-  "gang-elsewhere",
-  "group",
-  "unsupported",
-] as const;
-
-function endsWithChange(
-  blocker: StartBlocker,
-): blocker is Extract<StartBlocker, { kind: (typeof passiveKinds)[number] }> {
-  return passiveKinds.some((kind) => kind === blocker.kind);
 }
 
 /** Arranges for a blocked task to be reconsidered when its blocker may have cleared. */
@@ -240,8 +233,8 @@ function pick(state: State): void {
   deps.fairShare.recount();
   while (pickOnce(state));
   pickAhead(state);
-  const nextMs = claimOrder.nextIn();
-  if (nextMs !== undefined) pickAfter(state, nextMs);
+  const nextMs = Math.min(claimOrder.nextIn() ?? Infinity, deps.gpuCap.takeRetryMs() ?? Infinity);
+  if (nextMs < Infinity) pickAfter(state, nextMs);
 }
 
 /** Returns whether to repeat: a group may have stayed idle for a task that a later group took. */
@@ -284,12 +277,12 @@ function pickFor(
   group: SlotGroup,
   workerFor: (task: WaitingTask) => Worker | undefined,
 ): boolean {
-  const { deps, callbacks, queues, claimOrder, holdBack } = state;
+  const { deps, callbacks, queues, holdBack } = state;
   const accepts = (needs: Needs, task: WaitingTask): boolean =>
     holdBack.allows(group, needs, task) && matches(state, group, needs);
   function turnOf(task: WaitingTask): ClaimTurn {
     if (!holdBack.allows(group, task.needs, task)) return "later";
-    const turn = claimOrder.turnOf(task);
+    const turn = holdBack.turnOf(task);
     // Otherwise the tasks that prefer this node would take every slot before it.
     return turn === "due" && holdBack.task() === task.id ? "first" : turn;
   }
@@ -356,6 +349,7 @@ function freeWorkerFor(state: State, needs: Needs): Worker | undefined {
   if (startsFrom(session) === undefined || !members.mayClaim()) return undefined;
   // A temporary node first hands over its vote on a new task.
   if (session.temporary !== undefined) return undefined;
+  if (hasBetterCards(state.deps, needs)) return undefined;
   for (const group of workers.groups()) {
     const [worker] = group.free;
     if (worker === undefined || !matches(state, group, needs)) continue;

@@ -107,6 +107,8 @@ export interface RunCallbacks {
   incomplete(id: TaskId, attempt: number): void;
   /** Returns `maxRunning` if the attempt must wait in the keeper for a slot. */
   launching(id: TaskId, attempt: number, worker: Worker): number | undefined;
+  /** An attempt has started, or was adopted. */
+  running(record: TaskRecord): void;
   /** A task on this node has reported its progress. */
   progressed(id: TaskId, progress: Progress): void;
 }
@@ -308,6 +310,7 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
   for (const listener of state.startListeners) listener();
   ports.metrics.count("tasks_started_total");
   retime(state, task.working);
+  state.running(task.working);
   if (task.working.started[attempt] !== undefined) return;
   const fact = startedFact(run, options.nodeId, pid, at);
   const starts = newestAttempts({ ...task.working.started, [attempt]: fact });

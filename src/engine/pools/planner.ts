@@ -6,6 +6,7 @@ import type { Waiter } from "../../core/pool/waiters.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import type { GpuCap } from "../dispatch/gpu-cap.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { clusterTypeFault, isRunnable, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
@@ -20,6 +21,7 @@ export interface PlannerDeps extends HoldersDeps {
   readonly workers: Workers;
   readonly startGate: StartGate;
   readonly picker: Picker;
+  readonly gpuCap: GpuCap;
   readonly poolQueues: PoolQueues;
   readonly scheduleClock: ScheduleClock;
 }
@@ -145,8 +147,11 @@ function isWasted(deps: PlannerDeps, name: string, pool: Pool, holder: Holder): 
   if (blocker !== undefined && blocker.kind !== "gang-elsewhere")
     return blocker.kind !== "held" && blocker.kind !== "no-permit";
   const own = needsOf(record.decided.spec);
-  if (!isRunnable(deps, own)) return true;
-  const isRival = (needs: Needs) => needsKey(needs) !== needsKey(own) && hasFreeWorker(deps, needs);
+  if (!canUsePermit(deps, own, deps.replica.rows.ownerOf(record))) return true;
+  const isRival = (needs: Needs, owner: string) =>
+    needsKey(needs) !== needsKey(own) &&
+    !deps.gpuCap.isReached({ needs, owner }) &&
+    hasFreeWorker(deps, needs);
   const rivals = deps.poolQueues.of(name)?.next(pool, isRival) ?? [];
   const [, , , , lane] = permit;
   return rivals.some((rival) => rival.lane === lane);
@@ -168,7 +173,10 @@ function applicants(
   const waiters = deps.poolQueues.of(name);
   const found = (passedOver.size === 0 ? [false] : [false, true]).flatMap(
     (last) =>
-      waiters?.next(pool, (needs) => isLast(needs) === last && isRunnable(deps, needs)) ?? [],
+      waiters?.next(
+        pool,
+        (needs, owner) => isLast(needs) === last && canUsePermit(deps, needs, owner),
+      ) ?? [],
   );
   return found.filter((waiter) => isStillWaiting(deps, waiter));
 }
@@ -185,4 +193,8 @@ function isStillWaiting(deps: PlannerDeps, { id }: Waiter): boolean {
 
 function hasFreeWorker(deps: PlannerDeps, needs: Needs): boolean {
   return whyWaiting(needs, clusterTypeFault(deps, needs.type), workerGroups(deps, needs)) === "";
+}
+
+function canUsePermit(deps: PlannerDeps, needs: Needs, owner: string): boolean {
+  return isRunnable(deps, needs) && !deps.gpuCap.isReached({ needs, owner });
 }

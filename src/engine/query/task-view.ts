@@ -9,7 +9,8 @@ import { describeDependencies, unended } from "../../core/group/dependency.ts";
 import { isGroup } from "../../core/group/plan.ts";
 import type { Restraint } from "../../core/group/restraint.ts";
 import type { GroupView } from "../../core/group/view.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
+import type { TaskId } from "../../core/ids.ts";
+import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { waitingCause, whyWaiting } from "../../core/placement/why.ts";
 import { describePausedType } from "../../core/pool/view.ts";
 import { whyRetrying } from "../../core/retry.ts";
@@ -42,6 +43,7 @@ import type { MemberStates } from "./member-states.ts";
 import { type NoticesDeps, showNotifications } from "./notifications.ts";
 import { whyNoPermit } from "./pool-reasons.ts";
 import { withPortHolders } from "./port-holders.ts";
+import type { ExplainPreemption } from "./preemptions.ts";
 import type { Stalls } from "./stalls.ts";
 import type { StartGate } from "./start-gate.ts";
 import { type SubmittersCache, whyHeldBySubmitters } from "./submitters.ts";
@@ -59,6 +61,8 @@ interface PresenterDeps extends NoticesDeps, GangReasonDeps {
   readonly cleanupIndex: CleanupIndex;
   readonly memberStates: MemberStates;
   readonly stalls: Stalls;
+  readonly explainPreemption: ExplainPreemption;
+  readonly gpuCap: { why(id: TaskId, owner: string, needs: Needs): string | undefined };
   /** Lasts for one call of `show` or `showAll`. */
   readonly submitters: SubmittersCache;
 }
@@ -198,7 +202,10 @@ function reasonFor(
   if (value.phase === "OPEN" && value.restored === "active")
     return { cause: "restored", text: restoredReason };
   const text = jobStatusOf(record.job, value);
-  return text ? { cause: "driver", text } : whyUnfinished(deps, record, state, group);
+  return deps.explainPreemption(
+    record,
+    text ? { cause: "driver", text } : whyUnfinished(deps, record, state, group),
+  );
 }
 
 function whyScheduled(deps: PresenterDeps, record: TaskRecord, group?: GroupView): Reason | null {
@@ -233,7 +240,14 @@ function whyUnfinished(
   if (state !== "WAITING") return null;
   const lacksPermit = kind === "no-permit" && (group || isRunnable(deps, needsOf(spec)));
   const reason = lacksPermit ? whyNoPermit(deps, spec) : whyUnclaimed(deps, record);
-  return withSubmitters(deps, record, reason);
+  return withCap(deps, record, withSubmitters(deps, record, reason));
+}
+
+/** The cap comes first if the task would wait for it even with a free card. */
+function withCap(deps: PresenterDeps, record: TaskRecord, reason: Reason | null): Reason | null {
+  if (reason !== null && !busyCauses.has(reason.cause)) return reason;
+  const text = deps.gpuCap.why(record.id, deps.replica.rows.ownerOf(record), record.decided.spec);
+  return text === undefined ? reason : { cause: "gpu-cap", text };
 }
 
 const busyCauses = new Set<TaskCause>(["slots-busy", "resources-busy", "pool"]);

@@ -7,6 +7,7 @@ import {
 } from "../../core/journal.ts";
 import { decideRecovery, type Recovery, type RunSeen } from "../../core/recovery.ts";
 import { isClaimedBy, type Value } from "../../core/register/value.ts";
+import { triesUsed } from "../../core/task/preemption.ts";
 import type { DriverFacts } from "../../ports/driver.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -167,7 +168,7 @@ function decide(
     self: options.nodeId,
     onLost: spec.onLost,
     retry: spec.retry,
-    endedBefore: value.ended ?? 0,
+    endedBefore: triesUsed(value),
     at: clock.now(),
     random01: random.float(),
   });

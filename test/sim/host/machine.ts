@@ -127,6 +127,7 @@ export interface MachineOptions {
   readonly tags: readonly string[];
   readonly slots: number;
   readonly fairShare?: boolean;
+  readonly gpusPerOwner?: number;
   /** The identity that the next daemon has replaced after damage. */
   readonly formerId?: (() => NodeId | undefined) | undefined;
   readonly confinesTasks?: boolean;
@@ -238,6 +239,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       channels,
       capacity,
       fairShare: options.fairShare,
+      gpusPerOwner: options.gpusPerOwner,
       confinesTasks: options.confinesTasks,
       ...(options.transfers && { largeBytes }),
       ...options.borrowing,

@@ -1,0 +1,142 @@
+import type { TaskId } from "../../core/ids.ts";
+import type { Needs } from "../../core/placement/eligible.ts";
+import { withinCap } from "../../core/placement/gpu-cap.ts";
+import type { ReadyQueues, WaitingTask } from "../../core/placement/ready-queue.ts";
+import { amountText, gpuThousandthsOf, wholeGpu } from "../../core/resources/resources.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import { type GpuCapDeps, gpuCapOf } from "../membership/gpu-cap.ts";
+import { cappedGpusOf, type FairShare } from "./fair-share.ts";
+
+interface CapDeps extends GpuCapDeps {
+  readonly ports: EnginePorts;
+  readonly fairShare: FairShare;
+}
+
+interface Queued {
+  readonly lists: ReadyQueues["lists"];
+  entryOf(id: TaskId): WaitingTask | undefined;
+}
+
+type Owned = Pick<WaitingTask, "owner" | "needs">;
+
+/** Applies `gpus_per_owner` to waiting tasks. */
+export interface GpuCap {
+  applies(needs: Needs): boolean;
+  /** Whether the owner's running tasks leave too little for this one. */
+  isReached(task: Owned): boolean;
+  /** For a queued task. The owner's earlier tasks count too. */
+  admits(task: WaitingTask): boolean;
+  /** Undefined unless the cap holds the task back. */
+  why(id: TaskId, owner: string, needs: Needs): string | undefined;
+  /** Call this whenever the queues or the running tasks may differ. */
+  update(): void;
+  /** Delays the owner's claims briefly, because other nodes may see other tasks as the first. */
+  pause(task: Owned): void;
+  isPaused(task: Owned): boolean;
+  /** When to pick again, if a task was held back since the last call. */
+  takeRetryMs(): number | undefined;
+}
+
+const pauseMs = 250;
+/** The end of a task on another node causes no pick here. */
+const pollMs = 1_000;
+const stuckAfterMs = 3_000;
+
+export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap {
+  const { clock } = deps.ports;
+  const admitted = new Map<string, readonly WaitingTask[]>();
+  const admittedAt = new WeakMap<WaitingTask, number>();
+  const pausedUntil = new Map<string, number>();
+  let retryMs: number | undefined;
+  const applies = (needs: Needs): boolean =>
+    cappedGpusOf(deps, needs) > 0 && gpuCapOf(deps) !== undefined;
+  function isStuck(task: WaitingTask): boolean {
+    const since = admittedAt.get(task) ?? clock.monotonic();
+    admittedAt.set(task, since);
+    return clock.monotonic() - since >= stuckAfterMs;
+  }
+  const cap: GpuCap = {
+    applies,
+    isReached: (task) => applies(task.needs) && isOver(deps, task),
+    admits(task) {
+      const { owner, needs } = task;
+      if (!applies(needs)) return true;
+      const first =
+        admitted.get(owner) ??
+        withinCap(firstOf(deps, lists(), owner), freeFor(deps, owner), isStuck);
+      admitted.set(owner, first);
+      if (!first.includes(task)) retryMs ??= pollMs;
+      return first.includes(task);
+    },
+    why(id, owner, needs) {
+      const [task, entry] = [{ owner, needs }, entryOf(id)];
+      cap.update();
+      return cap.isReached(task) || (entry && !cap.admits(entry))
+        ? describe(deps, task)
+        : undefined;
+    },
+    update() {
+      if (admitted.size > 0) admitted.clear();
+    },
+    pause({ owner, needs }) {
+      if (applies(needs) && !deps.members.isAlone())
+        pausedUntil.set(owner, clock.monotonic() + pauseMs);
+    },
+    isPaused({ owner, needs }) {
+      const until = pausedUntil.get(owner);
+      if (until === undefined || !applies(needs)) return false;
+      if (clock.monotonic() < until) retryMs = pauseMs;
+      else pausedUntil.delete(owner);
+      return pausedUntil.has(owner);
+    },
+    takeRetryMs() {
+      const taken = retryMs;
+      retryMs = undefined;
+      return taken;
+    },
+  };
+  return cap;
+}
+
+/** These two are in thousandths. */
+function capOf(deps: CapDeps): number {
+  return Math.round((gpuCapOf(deps) ?? Infinity) * wholeGpu);
+}
+
+function freeFor(deps: CapDeps, owner: string): number {
+  return capOf(deps) - deps.fairShare.gpusOf(owner);
+}
+
+function isOver(deps: CapDeps, { owner, needs }: Owned): boolean {
+  return gpuThousandthsOf(needs.resources) > freeFor(deps, owner);
+}
+
+/** The front of each of the owner's queues. A task that can never start holds back no other. */
+function firstOf(
+  deps: CapDeps,
+  lists: ReturnType<ReadyQueues["lists"]>,
+  owner: string,
+): readonly WaitingTask[] {
+  return lists.flatMap((list) => {
+    const [head] = list;
+    if (head?.owner !== owner) return [];
+    const amount = cappedGpusOf(deps, head.needs);
+    if (amount === 0 || deps.members.eligible(head.needs).length === 0) return [];
+    return list.slice(0, Math.floor(capOf(deps) / amount));
+  });
+}
+
+function describe(deps: CapDeps, task: Owned): string {
+  const [needed, held] = [
+    gpuThousandthsOf(task.needs.resources),
+    deps.fairShare.gpusOf(task.owner),
+  ];
+  const cap = `gpus_per_owner is ${capOf(deps) / wholeGpu}`;
+  if (needed > capOf(deps)) return `needs ${gpusText(needed)}, but ${cap}`;
+  const earlier = isOver(deps, task) ? "" : " and has earlier tasks waiting";
+  return `${task.owner} holds ${gpusText(held)}${earlier}, and ${cap}`;
+}
+
+function gpusText(thousandths: number): string {
+  return amountText("gpus", thousandths / wholeGpu);
+}
