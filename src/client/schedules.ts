@@ -18,8 +18,10 @@ type Amount = string | number;
 
 /** The task of each run. Upload its files first, and list them in `uploads`. */
 export type ScheduleTask = Pick<TemplateView, "type"> &
-  Partial<Omit<TemplateView, "timeout" | "resources">> & {
+  Partial<Omit<TemplateView, "timeout" | "resources" | "gpuMemory" | "gpuModel">> & {
     readonly timeout?: Amount;
+    readonly gpuMemory?: Amount;
+    readonly gpuModel?: string | readonly string[];
     readonly resources?: Readonly<Record<string, Amount>>;
   };
 

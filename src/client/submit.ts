@@ -83,7 +83,7 @@ export async function submitTask(
 export function explainOldFields(error: BlanketError): BlanketError {
   // The second wording is that of 0.1.0.
   const unknownField =
-    /^(?:unknown|there is no) field "?(?:after|afterAny|afterFailure|array|outputs|pool|resources|driver|driverOptions|image|sealedEnvironment)\b/;
+    /^(?:unknown|there is no) field "?(?:after|afterAny|afterFailure|array|outputs|pool|resources|driver|driverOptions|image|sealedEnvironment|gpuMemory|gpuModel|preemptible)\b/;
   if (!unknownField.test(error.message)) return error;
   const message = `the node is too old for the field ${String(error.details["field"])}; upgrade every node of the cluster.`;
   return new BlanketError("FEATURE_UNSUPPORTED", message, error.details, error);

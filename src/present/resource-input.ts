@@ -1,6 +1,12 @@
 import { isTable } from "../core/input/is-table.ts";
+import { readGpuKeys, withImpliedGpu } from "../core/resources/gpu-options.ts";
 import { readResources } from "../core/resources/parse-resources.ts";
-import { inOrder, type Resources, type ResourcesView } from "../core/resources/resources.ts";
+import {
+  inOrder,
+  quantityText,
+  type Resources,
+  type ResourcesView,
+} from "../core/resources/resources.ts";
 
 const sizeUnits = [
   ["TB", 1e12],
@@ -13,16 +19,34 @@ const sizeUnits = [
 
 /** Each amount as a user would type it. Nothing is rounded, so it parses to the same amount. */
 export function resourceInputs(resources: ResourcesView): readonly (readonly [string, string])[] {
-  return inOrder(resources).map(([name, amount]) => {
-    const unit = name === "memory" && sizeUnits.find(([, bytes]) => amount % bytes === 0);
-    return [name, unit ? `${amount / unit[1]}${unit[0]}` : String(amount)];
-  });
+  return inOrder(resources).map(([name, amount]) => [
+    name,
+    name === "memory" ? sizeInput(amount) : String(amount),
+  ]);
+}
+
+export function sizeInput(amount: number): string {
+  const unit = amount > 0 && sizeUnits.find(([, bytes]) => amount % bytes === 0);
+  return unit ? `${amount / unit[1]}${unit[0]}` : String(amount);
+}
+
+/** `h100 or l40s, at least 20 GB`, or "" if any GPU will do. */
+export function gpuChoiceText({
+  gpuMemory,
+  gpuModel = [],
+}: {
+  readonly gpuMemory?: number | null | undefined;
+  readonly gpuModel?: readonly string[] | undefined;
+}): string {
+  const size = gpuMemory && `at least ${quantityText("memory", gpuMemory)}`;
+  return [gpuModel.join(" or "), size].filter(Boolean).join(", ");
 }
 
 /** The valid amounts in a type's file, which may be invalid. */
 export function declaredResources(file: object): Resources {
   const table = "resources" in file && isTable(file.resources) ? file.resources : {};
-  return readResources(table, "task", () => undefined);
+  const resources = readResources(table, "task", () => undefined);
+  return withImpliedGpu({ ...readGpuKeys(file), resources }).resources;
 }
 
 /** The pool that a type's file puts its tasks in, or "". */

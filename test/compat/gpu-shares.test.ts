@@ -38,6 +38,8 @@ test("a node that returns to 0.2.0 decodes records and gossip with shares and pa
   const cli = createCli(rabbit.url);
   const refused = await cli.blanket("submit", "echo_task", "--gpus", "0.5");
   expect(refused.err).toContain("the feature gpu-shares, which otter does not support");
+  const chosen = await cli.blanket("submit", "echo_task", "--gpu-memory", "20GB", "--preemptible");
+  expect(chosen.err).toContain("the features gpu-cards, preemptible, which otter does not support");
   const unpacked = await cli.blanket("submit", "echo_task", "--array", "1-2", "--pack", "2");
   expect(unpacked.err).toContain("the feature packs, which otter does not support");
   await cli.blanket("cancel", ...tasks.map(({ id }) => id));

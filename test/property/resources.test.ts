@@ -1,15 +1,17 @@
+import * as fc from "fast-check";
+import { expect, it } from "vitest";
+
+import { readGpuKeys } from "../../src/core/resources/gpu-options.ts";
+import { createLedger, type Reservation } from "../../src/core/resources/ledger.ts";
+import { readResources } from "../../src/core/resources/parse-resources.ts";
+import { toResourcesView } from "../../src/core/resources/resources.ts";
+import { fitOf, toRoomView } from "../../src/core/resources/room.ts";
 /**
  * Goal: any `[resources]` table is either read as whole numbers or refused with its key, and a
  * ledger never hands out more than there is.
  * Method: fast-check. BLANKET_RUNS says how many cases are tried.
  */
-import * as fc from "fast-check";
-import { expect, it } from "vitest";
-
-import { createLedger, type Reservation } from "../../src/core/resources/ledger.ts";
-import { readResources } from "../../src/core/resources/parse-resources.ts";
-import { toResourcesView } from "../../src/core/resources/resources.ts";
-import { fitOf, toRoomView } from "../../src/core/resources/room.ts";
+import { sizeInput } from "../../src/present/resource-input.ts";
 
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };
 const names = fc.constantFrom("cpus", "memory", "gpus", "pids", "tpus", "constructor", "__proto__");
@@ -84,6 +86,25 @@ it("never reserves more than the capacity, or one GPU twice", () => {
         expect(new Set(gpus).size).toBe(ledger.room().used["gpus"] ?? 0);
         expect(taken.reduce((sum, each) => sum + (each.amounts["cpus"] ?? 0), 0)).toBeLessThan(9);
       }
+    }),
+    runs,
+  );
+});
+
+it("reads or refuses each GPU key, and reads what a form shows of it back", () => {
+  const models = fc.oneof(fc.string(), fc.array(fc.string()), fc.anything({ maxDepth: 1 }));
+  fc.assert(
+    fc.property(amounts, models, (size, model) => {
+      const refused: string[] = [];
+      const file = { gpu_memory: size ?? "", gpu_model: model ?? "" };
+      const read = readGpuKeys(file, (key) => refused.push(key));
+      expect(Object.keys(read).length + refused.length).toBe(2);
+      const { gpuMemory, gpuModel } = read;
+      const shown = {
+        gpu_memory: gpuMemory && sizeInput(gpuMemory),
+        gpu_model: gpuModel?.join(", "),
+      };
+      expect(readGpuKeys(shown)).toEqual(read);
     }),
     runs,
   );

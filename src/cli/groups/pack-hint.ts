@@ -21,7 +21,7 @@ export async function packHint(
       Date.parse(member.finishedAt ?? "") - Date.parse(member.startedAt ?? "") < shortMs &&
       member.files.length === array.files.length &&
       (member.driver ?? keeperDriverName) === keeperDriverName &&
-      !(member.group || member.pool || member.tty),
+      !(member.group || member.pool || member.tty || member.preemptible),
   );
   if (short.length <= sampleSize / 2) return undefined;
   return `hint: its members took under ${shortMs} ms each; --pack auto runs such items faster.`;

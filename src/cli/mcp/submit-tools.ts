@@ -70,11 +70,14 @@ function submitTool(
     tags: texts("Tags that the node must have."),
     timeout: text("Such as 90s or 2h."),
     after: texts("The ids of tasks that must succeed first."),
+    preemptible: { type: "boolean", description: "It may be stopped and started again." },
     ...(!allowed && {
       resources: {
         type: "object",
         description: 'Such as {"cpus": 2, "memory": "4GB", "gpus": 1}.',
       },
+      gpuMemory: text("The least memory of its GPU, such as 20GB."),
+      gpuModel: texts("The GPU models that it accepts, such as h100."),
     }),
   };
   const others = ` Task types without a tool of their own: ${withoutTool}; call types to see all.`;

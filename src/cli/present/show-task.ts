@@ -8,6 +8,7 @@ import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
 import { commandLines } from "../../present/commands.ts";
 import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
+import { gpuChoiceText } from "../../present/resource-input.ts";
 import { age, ranFor } from "../../present/times.ts";
 import { usageText } from "../../present/usage.ts";
 import { colourOf, paint } from "./colour.ts";
@@ -120,9 +121,14 @@ function dependencyRows({ after }: TaskView): readonly Row[] {
   ]);
 }
 
-function resourceRows({ resources = {} }: Partial<TaskView>): readonly Row[] {
+function resourceRows({ resources = {}, preemptible, ...task }: Partial<TaskView>): readonly Row[] {
   const text = resourcesText(fromResourcesView(resources));
-  return text === "" ? [] : [["resources", harmless(text)]];
+  const rows: readonly Row[] = [
+    ["resources", harmless(text)],
+    ["GPU choice", harmless(gpuChoiceText(task))],
+    ["preemptible", preemptible ? "yes" : ""],
+  ];
+  return rows.filter(([, value]) => value !== "");
 }
 
 /** A 0.1.0 node sends none of these. */

@@ -4,6 +4,7 @@ import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../../core/schedule/view.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
+import { gpuChoiceText } from "../../present/resource-input.ts";
 import { age, shortDuration } from "../../present/times.ts";
 import { colourOf, paint } from "../present/colour.ts";
 import { describeNotification, describeNotify } from "../present/notifications.ts";
@@ -51,7 +52,17 @@ export function renderSchedule(schedule: ScheduleView, screen: ListScreen): stri
 
 function taskRows(task: TemplateView): readonly Row[] {
   const { type, environment, tags, labels = {}, uploads = [], timeout, ...rest } = task;
-  const { name, cwd, onLost, notify, resources, driverOptions = {}, ...others } = rest;
+  const {
+    name,
+    cwd,
+    onLost,
+    notify,
+    resources,
+    gpuMemory,
+    gpuModel,
+    driverOptions = {},
+    ...others
+  } = rest;
   const { DEFAULT_COMMAND: command, ...variables } = environment;
   const isCommand = type === "bash_task" && command !== undefined;
   const files = uploads.map(({ path, unpack }) => (unpack === true ? `${path}/` : path));
@@ -61,6 +72,7 @@ function taskRows(task: TemplateView): readonly Row[] {
     ...[...new Set(files)].map((file): Row => ["file", file]),
     ["needs", tags.join(", ")],
     ["resources", resources && resourcesText(fromResourcesView(resources))],
+    ["GPU choice", gpuChoiceText({ gpuMemory, gpuModel })],
     ["task name", name],
     ["labels", pairs(labels).join(", ")],
     ["runs in", cwd],

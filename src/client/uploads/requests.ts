@@ -100,7 +100,9 @@ export function uploadRequests(run: LongCall): UploadRequests {
 
   return {
     submit(given, files = [], options) {
-      const { key, type, tags, resources } = given;
+      const { key, type, tags, gpuMemory, gpuModel } = given;
+      const resources =
+        gpuMemory || gpuModel?.length ? { gpus: 1, ...given.resources } : given.resources;
       let task = given;
       return upload(
         { ...options, files, key, task: { type, tags, resources } },

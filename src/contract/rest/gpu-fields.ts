@@ -15,7 +15,7 @@ export const gpuFields = {
     field: "gpuMemory",
     body: Type.Union([Type.Number(), Type.String()], { examples: ["20GB"] }),
     description:
-      'Run only on GPUs with at least this much memory: bytes, or a size such as "20GB". Implies one GPU. Overrides the type\'s.',
+      'Run only on GPUs with at least this much memory: bytes, or a size such as "20GB". Implies one GPU. Overrides the type\'s; 0 accepts any size.',
     onNull: "accepts any size",
     view: Type.Union([Type.Number(), Type.Null()], {
       description: "The least memory of each of its GPUs, in bytes.",
@@ -43,7 +43,6 @@ export const gpuFields = {
     body: Type.Boolean(),
     description:
       "The task may be stopped for an ordinary task, and is safe to start again. It does not count toward `gpus_per_owner`. Overrides the type's.",
-    onNull: "is the same as false",
     view: Type.Boolean({ description: "It may be stopped for an ordinary task, and start again." }),
     parse: (given: boolean) => given,
   },

@@ -42,6 +42,8 @@ const misfits: ReadonlyMap<string, string> = new Map([
   ],
   ["steps", "must be a table: start each step with [steps.NAME]."],
   ["resources", "must be a table: start it with [resources]."],
+  ["gpu_memory", 'must be a size, such as "20GB".'],
+  ["gpu_model", 'must be names in quotes, such as ["h100", "4090"], or [] for any model.'],
   ["container", 'must be a table: start it with [container], and add image = "…".'],
   ["slurm", "must be a table: start it with [slurm]."],
   ["pbs", "must be a table: start it with [pbs]."],

@@ -8,6 +8,7 @@ import { checkSubmission } from "../../core/task-type/environment.ts";
 import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
 import { checkScheduleName, parseSchedule } from "../rest/schedule.ts";
 import { fromNotifyTable, notifyTable } from "../schema/notify.ts";
+import { gpuKeys } from "./gpu-keys.ts";
 
 const text = (description: string) => Type.Optional(Type.String({ description }));
 const integer = (description: string) => Type.Optional(Type.Integer({ description }));
@@ -43,6 +44,7 @@ const taskKeys = {
   on_lost: choice(["hold", "rerun", "skip"], "Overrides the type's on_lost."),
   notify: Type.Optional(notifyTable),
   resources: pairs("Each key replaces the type's."),
+  ...gpuKeys,
   driver: text("Overrides the type's driver."),
   image: text("Overrides the type's image."),
   driver_options: pairs("Each key replaces the one in the type's table for the driver."),
@@ -102,7 +104,7 @@ export function readSchedules(type: TaskType, tables: Tables, note: Note): reado
   });
 }
 
-const restNames = /\b(?:catchUpWindow|startAt|endAt|keepRuns)\b/g;
+const restNames = /\b(?:catchUpWindow|startAt|endAt|keepRuns|gpuMemory|gpuModel)\b/g;
 
 function readSchedule(type: TaskType, name: string, table: Tables[number]): TypeSchedule {
   const { definition, task } = parseSchedule({

@@ -7,6 +7,7 @@ import { resourcesSchema } from "../schema/resources.ts";
 import { retentionSchema } from "../schema/retention.ts";
 import { concurrencySchema } from "./concurrency.ts";
 import { driverKeys } from "./drivers/keys.ts";
+import { gpuKeys } from "./gpu-keys.ts";
 import { hookTables } from "./hooks.ts";
 import { scheduleTables } from "./schedules.ts";
 
@@ -260,6 +261,7 @@ export const taskTypeSchema = Type.Object(
           "What a task needs of its node: cpus, memory, gpus, pids and named counts. Default: only a slot.",
       }),
     ),
+    ...gpuKeys,
     ...driverKeys,
     concurrency: Type.Optional(concurrencySchema),
     retry: Type.Optional(retry),

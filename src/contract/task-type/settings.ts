@@ -1,6 +1,7 @@
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import { outputPatternProblem } from "../../core/output/patterns.ts";
+import { readGpuKeys } from "../../core/resources/gpu-options.ts";
 import { readResources } from "../../core/resources/parse-resources.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { portsProblem } from "../../core/stream/ports.ts";
@@ -48,9 +49,18 @@ export function readSettings(name: string, document: TaskTypeDocument, note: Not
     retention: readRetention(document.retention ?? {}, note),
     ...(document.notify && { notify: readNotify(fromNotifyTable(document.notify), note) }),
     ...readOutputs(document, note),
-    ...mergeResources(undefined, readResources(document.resources ?? {}, "task", note)),
-    ...(document.oom_policy && { oomPolicy: document.oom_policy }),
+    ...readResourceKeys(document, note),
     ...readDriver(document),
+  };
+}
+
+function readResourceKeys(document: TaskTypeDocument, note: Note): Partial<Settings> {
+  const { resources = {}, oom_policy: oomPolicy, preemptible } = document;
+  return {
+    ...mergeResources(undefined, readResources(resources, "task", note)),
+    ...readGpuKeys(document, note),
+    ...(oomPolicy && { oomPolicy }),
+    ...(preemptible !== undefined && { preemptible }),
   };
 }
 

@@ -10,6 +10,7 @@ import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import { relax } from "../schema/relax.ts";
 import { schemaProblems, type KeyWords } from "../schema/schema-problems.ts";
 import { driverKeys } from "./drivers/keys.ts";
+import { gpuKeys } from "./gpu-keys.ts";
 import { quoted, taskTypeWords } from "./messages.ts";
 import { duration, taskTypeSchema } from "./schema.ts";
 
@@ -116,6 +117,7 @@ export const stepSchema = Type.Object(
     secrets: typeKeys.secrets,
     on_lost: typeKeys.on_lost,
     resources: typeKeys.resources,
+    ...gpuKeys,
     ...driverKeys,
     concurrency: typeKeys.concurrency,
     retry: typeKeys.retry,

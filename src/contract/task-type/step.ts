@@ -6,6 +6,7 @@ import { mayRunAfterFailure } from "../../core/group/dependency.ts";
 import { usedPaths } from "../../core/group/uses.ts";
 import { limits } from "../../core/limits.ts";
 import { packConflict } from "../../core/pack/refusals.ts";
+import { pickGpuOptions } from "../../core/resources/gpu-options.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import type {
   Step,
@@ -18,6 +19,7 @@ import type {
 import { readActions } from "../../core/task-type/template-actions.ts";
 import type { Template } from "../../core/task-type/template.ts";
 import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
+import { changeUserFields, notForSensors } from "../../core/task/user-fields.ts";
 import { readCleanup } from "./cleanup.ts";
 import { readCommand } from "./command.ts";
 import { checkPer } from "./concurrency.ts";
@@ -91,7 +93,12 @@ export function readStep(
   const work = readWork(settings, source, outputs);
   if (work === undefined) {
     const { concurrency: _shared, ...sensor } = sensorType(settings, source);
-    const type = { ...sensor, ...ownPool(workflow.name, source), onLost: table.on_lost ?? "rerun" };
+    const type = {
+      ...sensor,
+      ...gpuSettings(own),
+      ...ownPool(workflow.name, source),
+      onLost: table.on_lost ?? "rerun",
+    };
     return [{ ...step, work: inline(type, outputs, own) }];
   }
   checkGangFits(work, source);
@@ -146,7 +153,9 @@ function readStart({ table, own, note }: StepSource): Omit<Step, "name" | "work"
 function checkGangFits(work: StepWork, { table, own, note }: StepSource): void {
   if (table.gang !== undefined && own.retry.memoryPercent !== undefined)
     note("retry.memory_growth", "the memory of a gang cannot grow: remove memory_growth.");
-  const { concurrency: rule } = work.kind === "inline" ? work.type : work.overrides;
+  const { concurrency: rule, preemptible } = work.kind === "inline" ? work.type : work.overrides;
+  if (table.gang !== undefined && preemptible)
+    note("gang", "a gang cannot be preemptible: set preemptible = false in the step.");
   const problem = rule && table.gang !== undefined && ruleShortfall(table.gang, rule);
   if (problem) note("gang", `${problem}: lower gang, or raise the limit or rate.`);
 }
@@ -225,6 +234,7 @@ function withDefaults(workflow: Settings, source: StepSource): Settings {
   const { isStrict: _isStrict, notify: _notify, forbidsRetries: _once, ...defaults } = workflow;
   return {
     ...defaults,
+    ...(own.forbidsRetries && defaults.preemptible && { preemptible: false }),
     ...givenSettings(table, own),
     ...ownPool(workflow.name, source),
     ...(table.executor !== undefined && { executor: own.executor }),
@@ -266,7 +276,12 @@ function givenSettings(
       forbidsRetries: own.forbidsRetries ?? false,
     }),
     ...(own.resources && { resources: own.resources }),
+    ...gpuSettings(own),
   };
+}
+
+function gpuSettings({ preemptible, ...own }: Settings) {
+  return { ...pickGpuOptions(own), ...(preemptible !== undefined && { preemptible }) };
 }
 
 function mergeVariables(
@@ -351,7 +366,7 @@ function sensorType(settings: Settings, source: StepSource): TaskType {
   const pollMs = readDuration("poll", source.table.poll, pollMsDefault, source.note);
   if (pollMs < pollMsMin) source.note("poll", "poll is too short: use at least 1s.");
   return {
-    ...settings,
+    ...changeUserFields(settings, notForSensors),
     command: commandOf(settings, source, "wait_for"),
     onLost: "rerun",
     retry: {

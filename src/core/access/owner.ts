@@ -74,6 +74,22 @@ export function assertPriority({ maxPriority = Infinity }: Actor, priority: numb
   throw new BlanketError("SCOPE_EXCEEDED", message, { field: "priority", maxPriority });
 }
 
+/**
+ * Only the owner knows that work is safe to start again. Removing a false counts too, because the
+ * type's value then applies. @throws SCOPE_EXCEEDED
+ */
+export function assertMaySetPreemptible(
+  actor: Actor,
+  owner: string,
+  before: boolean | undefined,
+  after: boolean | undefined,
+): void {
+  const isTurnedOn = after === undefined ? before === false : after && !before;
+  if (!isTurnedOn || namesOf(actor).includes(owner)) return;
+  const message = `only its owner can make a task preemptible, because it may then start again; ask ${owner}.`;
+  throw new BlanketError("SCOPE_EXCEEDED", message, { field: "preemptible", owner });
+}
+
 /** One owner's share of the cluster. Members count, and their groups do not. */
 export interface OwnerView {
   readonly name: string;

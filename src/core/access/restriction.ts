@@ -7,6 +7,7 @@ import { BlanketError } from "../errors.ts";
 import { isGroupFile } from "../group/plan.ts";
 import { defaultEvents, type NotifyRule } from "../notify/rule.ts";
 import { resultFileName } from "../output/result.ts";
+import { type GpuOptions, readGpuKeys, withImpliedGpu } from "../resources/gpu-options.ts";
 import { readResources } from "../resources/parse-resources.ts";
 import { amountOf, gpuShareKey, type Resources } from "../resources/resources.ts";
 import { undeclaredVariables } from "../task-type/environment.ts";
@@ -15,7 +16,7 @@ import type { UserFieldChanges, UserFieldName } from "../task/user-fields.ts";
 import { overlapsIncluded, type StepRules, stepRulesOf } from "./step-rules.ts";
 
 /** What a task type accepts from a restricted token. */
-export interface InputRules extends StepRules {
+export interface InputRules extends StepRules, GpuOptions {
   readonly name: string;
   readonly variables: readonly { readonly name: string }[];
   /** Those that only a step declares, in a workflow whose other steps run types. */
@@ -71,7 +72,10 @@ export function inputRulesOf(name: string, document: object): InputRules {
     tags,
     notify: (document as RuleKeys).notify,
     outputs: (document as RuleKeys).outputs ?? [],
-    resources: readResources((document as RuleKeys).resources ?? {}, "task", () => undefined),
+    ...withImpliedGpu({
+      ...readGpuKeys(document),
+      resources: readResources((document as RuleKeys).resources ?? {}, "task", () => undefined),
+    }),
     driver: declaredDriver(document),
   };
 }
@@ -192,7 +196,6 @@ function never(because: string, instead: string): FieldCheck {
 }
 
 const ofStreams = never("it opens a way into the task", "");
-const ofGpus = never("it decides which GPUs the task holds", ", or set it in the type's file");
 const ofDriver = never("it decides what the command runs", ", or set it in the type's file");
 
 /** What a restricted token may do with each option. A free one cannot change what runs. */
@@ -207,8 +210,8 @@ export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free
   retries: "free",
   oomPolicy: "free",
   preemptible: "free",
-  gpuMemory: ofGpus,
-  gpuModel: ofGpus,
+  gpuMemory: assertGpusKept,
+  gpuModel: assertGpusKept,
   cwd: never("the directory can decide what the command runs", ", and leave out --here"),
   pool: never("other task types share its permits", ", or set [concurrency] in the type's file"),
   tty: ofStreams,
@@ -289,6 +292,23 @@ function assertResourcesKept(rules: InputRules, given: TaskInput["resources"]): 
   throw exceeded(
     `this token cannot choose other resources than those of ${name}; leave resources unset, or change [resources] in the type's file.`,
     { field: "resources" },
+  );
+}
+
+/** Like an amount, these could take GPUs that the type does not ask for. */
+function assertGpusKept(
+  rules: InputRules,
+  { gpuMemory, gpuModel }: TaskInput,
+  field: string,
+): void {
+  const isKept =
+    field === "gpuMemory"
+      ? (gpuMemory ?? 0) === (rules.gpuMemory ?? 0)
+      : isSameSet(gpuModel ?? [], rules.gpuModel ?? []);
+  if (isKept && !rules.isWorkflow) return;
+  throw exceeded(
+    `this token cannot choose other GPUs than those of ${rules.name}; leave ${field} unset, or change it in the type's file.`,
+    { field },
   );
 }
 

@@ -28,7 +28,9 @@ function conflictOf({ pack, items, spec, uses }: PlanStep, plan: Plan): string |
 }
 
 /** The fields of a spec, or of a step in a type file, that may rule out packs. */
-type Settings = Partial<Pick<TaskSpec, "driver" | "retry" | "ports" | "oomPolicy">> & {
+type Settings = Partial<
+  Pick<TaskSpec, "driver" | "retry" | "ports" | "oomPolicy" | "preemptible">
+> & {
   readonly [
     key in "workflow" | "array" | "pool" | "concurrency" | "cleanup" | "tty" | "creates"
   ]?: unknown;
@@ -52,6 +54,7 @@ export function packConflict(
     wait_for: retry && isSensor(retry),
     "retry.memory_growth": retry?.memoryPercent,
     "the OOM policy continue": spec.oomPolicy === "continue",
+    preemptible: spec.preemptible,
     "one member on every node": kind === "nodes",
     "a placeholder in uses": uses?.files.some((path) => path.includes("{{")),
     "items that are files": kind === "uploads" || kind === "parts" || kind === "glob",

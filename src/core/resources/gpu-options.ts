@@ -7,7 +7,7 @@ import { limits } from "../limits.ts";
 import type { Resources } from "./resources.ts";
 
 export interface GpuOptions {
-  /** The least total memory of each card, in bytes. A share does not divide it. */
+  /** The least total memory of each card, in bytes, also with a share. Never 0 in a spec. */
   readonly gpuMemory?: number;
   /** Parts of names, of which a card must match one. Never empty in a spec. */
   readonly gpuModel?: readonly string[];
@@ -20,7 +20,7 @@ export function pickGpuOptions({ gpuMemory, gpuModel }: GpuOptions): GpuOptions 
 
 /** The name of the first option that is set. */
 export function gpuOptionIn({ gpuMemory, gpuModel }: GpuOptions): keyof GpuOptions | undefined {
-  if (gpuMemory !== undefined) return "gpuMemory";
+  if (gpuMemory) return "gpuMemory";
   return gpuModel?.length ? "gpuModel" : undefined;
 }
 
@@ -30,7 +30,32 @@ export function withImpliedGpu<T extends GpuOptions & { readonly resources?: Res
   return gpuOptionIn(task) ? { ...task, resources: { gpus: 1, ...task.resources } } : task;
 }
 
-/** Returns bytes. `refuse` gets advice, to follow the option and its value. */
+/** Reads the keys of a type file or of a step, and calls `note` for each invalid one. */
+export function readGpuKeys(
+  document: object,
+  note?: (key: string, sentence: string) => void,
+): GpuOptions {
+  function read<T>(
+    key: string,
+    parse: (text: string, refuse: (advice: string) => undefined) => T | undefined,
+  ) {
+    const given = (document as Readonly<Record<string, unknown>>)[key];
+    if (given === undefined) return undefined;
+    const text = [given]
+      .flat()
+      .filter((each) => typeof each === "string" || typeof each === "number")
+      .join();
+    const shown = JSON.stringify(text.slice(0, limits.valueCharactersMax));
+    return parse(text, (advice) => {
+      note?.(key, `${key} is ${shown}; ${advice}.`);
+    });
+  }
+  const gpuMemory = read<number>("gpu_memory", readGpuMemory);
+  const gpuModel = read<readonly string[]>("gpu_model", readGpuModels);
+  return { ...(gpuMemory !== undefined && { gpuMemory }), ...(gpuModel && { gpuModel }) };
+}
+
+/** Returns bytes, or 0 for any size. `refuse` gets advice, to follow the option and its value. */
 export function readGpuMemory<T>(
   given: string | number,
   refuse: (advice: string) => T,
@@ -38,6 +63,7 @@ export function readGpuMemory<T>(
   const text = String(given).trim();
   // `24G` is ambiguous, but this is a minimum, and the smaller reading matches a card sold as that.
   const bytes = parseSize(text.replace(/([mgt])b?$/i, "$1B"));
+  if (bytes === 0) return bytes;
   if (bytes !== undefined && bytes >= limits.memoryBytesMin && bytes <= limits.memoryBytesMax)
     return bytes;
   if (/^[1-9]\d{0,2}(?:\.\d+)?$/.test(text)) return refuse(`add a unit, such as "${text}GB"`);

@@ -90,7 +90,15 @@ export function readAmount(name: string, given: unknown, holder: Holder): Readin
   if (amount !== undefined && amount >= min && amount <= max) return { kind: "amount", amount };
   if (amount === 0 && holder === "node") return { kind: "amount", amount };
   if (name === "gpus" && holder === "task") return readGpuShare(text);
-  return { kind: "problem", problem: adviseOnAmount(name, text) };
+  const misplaced = holder === "task" ? adviseOnOption(name) : undefined;
+  return { kind: "problem", problem: misplaced ?? adviseOnAmount(name, text) };
+}
+
+/** Advice for an option that is written as a resource. A count may still have its name. */
+export function adviseOnOption(name: string): string | undefined {
+  const key = name.replace("-", "_");
+  if (!["gpu_memory", "gpu_model", "preemptible"].includes(key)) return undefined;
+  return `it is a separate option, so use --${key.replace("_", "-")}, or set ${key} above [resources]`;
 }
 
 function readGpuShare(text: string): Reading {

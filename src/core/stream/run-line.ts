@@ -24,7 +24,7 @@ export function runLine(spec: TaskSpec, typeTags: readonly string[] = []): strin
     ["--priority", spec.priority || undefined],
     ["--timeout", timeoutMs / 1_000 || undefined],
     ["--pool", spec.pool],
-    ...Object.entries(toResourcesView(spec.resources)).map(resourceFlag),
+    ...resourceFlags(spec),
     ["--oom-policy", spec.oomPolicy],
     ["--image", image],
     ["--driver", isImplied ? undefined : driver],
@@ -43,6 +43,14 @@ export function runLine(spec: TaskSpec, typeTags: readonly string[] = []): strin
 
 function pairs(flag: string, values: Readonly<Record<string, string>> = {}): readonly Flag[] {
   return Object.entries(values).map((pair) => [flag, pair.join("=")]);
+}
+
+function resourceFlags(spec: TaskSpec): readonly Flag[] {
+  return [
+    ...Object.entries(toResourcesView(spec.resources)).map(resourceFlag),
+    ["--gpu-memory", spec.gpuMemory && exactSize(spec.gpuMemory)],
+    ["--gpu-model", spec.gpuModel?.join()],
+  ];
 }
 
 function resourceFlag([name, amount]: readonly [string, number]): Flag {

@@ -6,6 +6,7 @@ import type { StepControls } from "../group/step-controls.ts";
 import type { Hook } from "../hook/hook.ts";
 import type { NotifyRule } from "../notify/rule.ts";
 import type { PoolRule } from "../pool/rule.ts";
+import type { GpuOptions } from "../resources/gpu-options.ts";
 import type { OomPolicy } from "../resources/oom-policy.ts";
 import type { Resources } from "../resources/resources.ts";
 import type { ScheduleDefinition } from "../schedule/schedule.ts";
@@ -40,7 +41,7 @@ interface TypeCleanup extends CleanupRule {
 }
 
 /** The validated contents of one task type file (docs/task-type-keys.md). */
-export interface TaskType extends TypeDriver {
+export interface TaskType extends TypeDriver, GpuOptions {
   readonly name: string;
   readonly command: Template;
   /** `bash`, or any program that can be run as `X -c command`. */
@@ -50,6 +51,7 @@ export interface TaskType extends TypeDriver {
   /** Its commands run with `set -euo pipefail`. */
   readonly isStrictShell?: boolean;
   readonly oomPolicy?: OomPolicy;
+  readonly preemptible?: boolean;
   readonly tty?: boolean;
   /** `NAME` or `NAME=NUMBER`. */
   readonly ports?: readonly string[];
@@ -95,7 +97,8 @@ export interface TaskType extends TypeDriver {
 }
 
 /** The keys of a step that replace those of the type that it runs. */
-export interface StepOverrides {
+export interface StepOverrides extends GpuOptions {
+  readonly preemptible?: boolean;
   readonly timeoutMs?: number;
   readonly priority?: number;
   readonly onLost?: OnLost;

@@ -22,7 +22,7 @@ import { withImpliedGpu } from "../resources/gpu-options.ts";
 import { withStreamOptions } from "../stream/options.ts";
 import { type FileReference, hasTimes, undated } from "./file-reference.ts";
 import type { Retention } from "./retention.ts";
-import { changeUserFields, type UserFields } from "./user-fields.ts";
+import { changeUserFields, switchedOff, type UserFields } from "./user-fields.ts";
 
 /** Controls automatic retries. Copied from the task type at submission. */
 export type RetryPolicy = {
@@ -184,8 +184,7 @@ export type NamedHeader = {
  */
 export function withOptionsApplied(given: TaskSpec): TaskSpec {
   const spec = changeUserFields(withStreamOptions(withImpliedGpu(given)), {
-    ...(given.gpuModel?.length === 0 && { gpuModel: null }),
-    ...(given.preemptible === false && { preemptible: null }),
+    ...switchedOff(given),
     ...(given.notify?.to.length === 0 && { notify: null }),
     ...(given.outputs?.length === 0 && { outputs: null }),
   });

@@ -90,6 +90,8 @@ interface FieldRule {
   readonly isTime?: true;
   /** The feature that a task with this option requires. Set it if ignoring the option is wrong. */
   readonly feature?: string;
+  /** False, 0 or an empty list only switches off the type's value, and is not stored in a spec. */
+  readonly canBeOff?: true;
   /** An object that an edit replaces as a whole, unlike a map. */
   readonly isWhole?: true;
 }
@@ -113,9 +115,9 @@ const rules: Readonly<Record<UserFieldName, FieldRule>> = {
   outputs: { feature: "outputs" },
   resources: { feature: "resources" },
   oomPolicy: { feature: oomPolicyFeature },
-  gpuMemory: { feature: gpuCardsFeature },
-  gpuModel: { feature: gpuCardsFeature },
-  preemptible: { feature: preemptibleFeature },
+  gpuMemory: { feature: gpuCardsFeature, canBeOff: true },
+  gpuModel: { feature: gpuCardsFeature, canBeOff: true },
+  preemptible: { feature: preemptibleFeature, canBeOff: true },
   pool: { feature: "pool" },
   driver: { feature: "drivers" },
   image: { feature: "drivers" },
@@ -190,6 +192,11 @@ export function changeUserFields<T extends Partial<UserFields>>(
   const after: Record<string, unknown> = { ...before };
   if (changes.resources?.["gpus"] !== undefined)
     after["resources"] = withoutGpuShare(before.resources);
+  // They would imply the GPU that the edit removes.
+  if (changes.resources === null || changes.resources?.["gpus"] === null) {
+    delete after["gpuMemory"];
+    delete after["gpuModel"];
+  }
   for (const name of names) {
     if (changes[name] === undefined) continue;
     const value = patched(rules[name].isWhole ? undefined : after[name], changes[name]);
@@ -208,9 +215,24 @@ function patched(before: unknown, change: unknown): unknown {
   return kept.length === 0 ? undefined : Object.fromEntries(kept);
 }
 
+function isOff(source: Partial<UserFields>, name: UserFieldName): boolean {
+  const value = source[name];
+  return rules[name].canBeOff === true && !(Array.isArray(value) ? value.length : value);
+}
+
+/** An edit that clears the options that are switched off. */
+export function switchedOff(source: Partial<UserFields>): UserFieldChanges {
+  return Object.fromEntries(
+    names.filter((name) => isOff(source, name)).map((name) => [name, null]),
+  );
+}
+
+/** An edit that clears the options that a sensor does not inherit. */
+export const notForSensors = { gpuMemory: null, gpuModel: null, preemptible: null } as const;
+
 /** The features that the options set in `source` require. */
 export function featuresOfFields(source: Partial<UserFields>): readonly string[] {
-  const given = names.filter((name) => source[name] !== undefined);
+  const given = names.filter((name) => source[name] !== undefined && !isOff(source, name));
   return [
     ...given.flatMap((name) => rules[name].feature ?? []),
     ...featuresOfRule(source.notify),
@@ -218,9 +240,18 @@ export function featuresOfFields(source: Partial<UserFields>): readonly string[]
   ];
 }
 
-export function featuresOfResources({
-  resources,
-}: Pick<UserFields, "resources">): readonly string[] {
+/** The features of a share, the GPU options and `preemptible`, even if they are switched off. */
+export function featuresOfGpus(
+  source: Pick<UserFields, "resources" | keyof GpuOptions | "preemptible">,
+): readonly string[] {
+  return [
+    ...featuresOfResources(source),
+    ...((source.gpuMemory ?? source.gpuModel) === undefined ? [] : [gpuCardsFeature]),
+    ...(source.preemptible === undefined ? [] : [preemptibleFeature]),
+  ];
+}
+
+function featuresOfResources({ resources }: Pick<UserFields, "resources">): readonly string[] {
   return sharesGpu(resources) ? [gpuSharesFeature] : [];
 }
 

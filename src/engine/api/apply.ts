@@ -32,7 +32,7 @@ import { environmentError, undeclaredVariables } from "../../core/task-type/envi
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import { diffTypes } from "../../core/task-type/type-diff.ts";
 import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
-import { featuresOfResources } from "../../core/task/user-fields.ts";
+import { featuresOfGpus } from "../../core/task/user-fields.ts";
 import type { ApplyControl, TypeUpdate } from "../../ports/control/task-types.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
@@ -144,7 +144,7 @@ function featuresOfKeys(type: TaskType): readonly string[] {
       : []),
     ...([type, ...steps].some((each) => each.oomPolicy) ? [oomPolicyFeature] : []),
     ...rulesOf(type).flatMap(featuresOfRule),
-    ...[type, ...steps, ...overrides, ...scheduled].flatMap(featuresOfResources),
+    ...[type, ...steps, ...overrides, ...scheduled].flatMap(featuresOfGpus),
   ];
 }
 

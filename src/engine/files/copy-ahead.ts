@@ -4,6 +4,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { type Blob, bytesOfAll, largeBlobs, noRoom } from "../../core/output/large-files.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
+import { pickGpuOptions, withImpliedGpu } from "../../core/resources/gpu-options.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { CopyProgress, PlannedUploads, SubmitControl } from "../../ports/control/submit.ts";
@@ -58,7 +59,11 @@ function needsFor({ ports }: HoldersDeps, { task }: PlannedUploads): Needs | und
   if (task === undefined) return undefined;
   const type = ports.types.lookup(task.type)?.type;
   const tags = [...(type?.tags ?? []), ...task.tags];
-  return needsOf({ type: task.type, tags, ...mergeResources(type?.resources, task.resources) });
+  const wanted = {
+    ...pickGpuOptions(type ?? {}),
+    ...mergeResources(type?.resources, task.resources),
+  };
+  return needsOf({ type: task.type, tags, ...withImpliedGpu(wanted) });
 }
 
 /** In a cluster of two, a task has one voter, and its files move only if it runs elsewhere. */

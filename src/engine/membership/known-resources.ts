@@ -1,5 +1,6 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { adviseOnOption } from "../../core/resources/parse-resources.ts";
 import { builtInResources, gpuShareKey } from "../../core/resources/resources.ts";
 import { isPortResource } from "../../core/stream/ports.ts";
 import type { EngineOptions } from "../base/ports.ts";
@@ -37,10 +38,9 @@ export function assertResourcesKnown(
   );
   if (name === undefined) return;
   const meant = didYouMean(name, known);
+  const declare = `add ${name} = 1 to [resources] in the config of a node that has it`;
   const advice =
-    meant === undefined
-      ? `add ${name} = 1 to [resources] in the config of a node that has it.`
-      : `did you mean ${meant}?`;
+    meant === undefined ? `${adviseOnOption(name) ?? declare}.` : `did you mean ${meant}?`;
   throw new BlanketError("FIELD_INVALID", `no node has the resource ${name}; ${advice}`, {
     field: `resources.${name}`,
   });

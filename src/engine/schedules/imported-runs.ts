@@ -1,5 +1,6 @@
 import { crontabDriverName } from "../../core/driver/names.ts";
 import { hasTags } from "../../core/placement/eligible.ts";
+import { gpuOptionIn } from "../../core/resources/gpu-options.ts";
 import { originLabel, parseHours } from "../../core/schedule/imported.ts";
 import {
   isAlways,
@@ -16,7 +17,10 @@ import type { Members } from "../membership/members.ts";
 export function taskToSubmit(members: Members, definition: ScheduleDefinition): TaskTemplate {
   const { task } = definition;
   if (isAlways(definition)) return { timeoutMs: 0, ...task };
-  const isPlain = (task.driver ?? task.image ?? task.resources ?? task.gang) === undefined;
+  const isPlain =
+    (task.driver ?? task.image ?? task.resources ?? task.gang) === undefined &&
+    !gpuOptionIn(task) &&
+    !task.preemptible;
   if (task.labels?.[originLabel] === undefined || task.type !== "bash_task" || !isPlain)
     return task;
   const isOffered = members.all().some(({ member, status }) => {

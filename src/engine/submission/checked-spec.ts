@@ -4,12 +4,18 @@ import { isPlanFile } from "../../core/group/plan.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { type TaskSpec, withOptionsApplied } from "../../core/task/spec.ts";
 import type { CheckContext, PlainSubmission } from "../../core/task/submission.ts";
-import { featuresOfResources, pickUserFields } from "../../core/task/user-fields.ts";
+import {
+  changeUserFields,
+  featuresOfGpus,
+  pickUserFields,
+  switchedOff,
+} from "../../core/task/user-fields.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { callNode, nodeAway } from "../membership/call-node.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { assertDriverRunsGangs, assertDriverSpelled } from "../membership/known-drivers.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
+import { assertGpuOptionsFit } from "./check-gpus.ts";
 import { checkingOnce } from "./check-once.ts";
 import { nodeWithType, type PinPlanDeps } from "./pin-plan.ts";
 import type { CheckStep } from "./plan-step.ts";
@@ -18,12 +24,20 @@ import { specOf } from "./submission-spec.ts";
 
 export type CheckedSpecDeps = PinPlanDeps;
 
+/** Like `specOfType`, and also checks the GPU options against the cluster. */
+export async function checkedSpec(...request: Parameters<typeof specOfType>): Promise<TaskSpec> {
+  const [deps] = request;
+  const spec = await specOfType(...request);
+  assertGpuOptionsFit(deps, spec);
+  return spec;
+}
+
 /**
  * Builds a submission's spec and validates it against its task type. If the type is not installed
  * here, a node that has it does the work.
  * @throws NODE_AWAY, and the errors of `specOf`
  */
-export async function checkedSpec(
+export async function specOfType(
   deps: CheckedSpecDeps,
   submission: PlainSubmission,
   submittedBy: string,
@@ -32,8 +46,10 @@ export async function checkedSpec(
 ): Promise<TaskSpec> {
   const validator = nodeWithType(deps, submission.type);
   if (validator === undefined) return localSpec(deps, submission, submittedBy, context, checkStep);
-  // An older node would report a share as an unknown resource.
-  assertClusterSupports(deps, { requires: featuresOfResources(submission) });
+  // An older node would report a share as an unknown resource, and ignore the GPU options.
+  assertClusterSupports(deps, {
+    requires: featuresOfGpus(changeUserFields(submission, switchedOff(submission))),
+  });
   const request = { kind: "check", submission, submittedBy, ...(context && { context }) } as const;
   const { spec } = await callNode(deps, validator, request, "spec");
   const { unreachable } = await fetchFiles(deps, spec.files.filter(isPlanFile), [validator]);
@@ -47,7 +63,7 @@ export async function checkedSpec(
   });
 }
 
-/** Like `checkedSpec`, with this node's version of the type. A workflow's plan is stored here. */
+/** Like `specOfType`, with this node's version of the type. A workflow's plan is stored here. */
 export async function localSpec(
   deps: CheckedSpecDeps,
   submission: PlainSubmission,

@@ -21,6 +21,7 @@ import type { CheckContext, PlainSubmission } from "../../core/task/submission.t
 import {
   changeUserFields,
   featuresOfFields,
+  notForSensors,
   pickUserFields,
   type UserFields,
   withoutTimes,
@@ -170,17 +171,29 @@ export function optionsForSteps(submission: Partial<UserFields>): Partial<UserFi
   return changeUserFields(options, { name: null, labels: null, notify: null });
 }
 
+/** A step that forbids retries takes no option that could start it again. */
+function optionsTaken(
+  { retry, forbidsRetries }: Partial<Pick<TaskType, "retry" | "forbidsRetries">>,
+  ofRun: Partial<UserFields>,
+): Partial<UserFields> {
+  const options = retry && isSensor(retry) ? changeUserFields(ofRun, notForSensors) : ofRun;
+  if (!forbidsRetries) return options;
+  const { retries: _retries, onLost, preemptible, ...once } = options;
+  return {
+    ...once,
+    ...(onLost !== undefined && onLost !== "rerun" && { onLost }),
+    ...(preemptible === false && { preemptible }),
+  };
+}
+
 function submissionOf(
   { type, submission }: Run,
   { step, follows }: StepInRun,
   environment: Environment,
-  { forbidsRetries = false }: Pick<TaskType, "forbidsRetries">,
+  own: Partial<Pick<TaskType, "retry" | "forbidsRetries">>,
 ): PlainSubmission {
-  const { retries: _retries, onLost, ...once } = optionsForSteps(submission);
   return {
-    ...(forbidsRetries
-      ? { ...once, ...(onLost !== undefined && onLost !== "rerun" && { onLost }) }
-      : optionsForSteps(submission)),
+    ...optionsTaken(own, optionsForSteps(submission)),
     type: type.name,
     environment: { ...environment, ...firstVariables(follows.at(-1) ?? step) },
     tags: [],

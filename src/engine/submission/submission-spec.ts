@@ -6,6 +6,7 @@ import { pipelinesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { ruleOf, withPool } from "../../core/pool/membership.ts";
+import { pickGpuOptions } from "../../core/resources/gpu-options.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
@@ -51,6 +52,7 @@ export function specOf(
     ...retention,
   });
   if (type.steps === undefined) assertDriverFits(type, applied);
+  if (applied.preemptible) assertMayStartAgain(type);
   const features = [
     ...requiredBy(submission),
     ...featuresOfFields(applied),
@@ -62,6 +64,12 @@ export function specOf(
   const spec = withPool(withRequirements(applied, features), ruleOf(type), ports.types.all);
   assertSpecSize(spec);
   return spec;
+}
+
+function assertMayStartAgain({ name, steps, forbidsRetries, preemptible }: TaskType): void {
+  if (steps !== undefined || !forbidsRetries || preemptible) return;
+  const message = `${name} has retry.attempts = 1, so its tasks cannot be preemptible; if they are safe to start again, set preemptible = true in its file.`;
+  throw new BlanketError("FIELD_INVALID", message, { field: "preemptible" });
 }
 
 export function requiredBy(submission: Submission): readonly string[] {
@@ -144,6 +152,7 @@ function specFrom(
     ...(given === undefined ? {} : { givenHash: given }),
     priority: type.priority,
     onLost: type.onLost,
+    ...(type.preemptible && { preemptible: true }),
     ...(type.notify && { notify: type.notify }),
     ...(type.outputs && { outputs: type.outputs }),
     ...commandOptionsOf(type),
@@ -168,9 +177,15 @@ function specFrom(
 }
 
 /** Those of a workflow are defaults for its steps. */
-function commandOptionsOf({ steps, tty, ports, oomPolicy }: TaskType): Partial<UserFields> {
+function commandOptionsOf(type: TaskType): Partial<UserFields> {
+  const { steps, tty, ports, oomPolicy } = type;
   if (steps !== undefined) return {};
-  return { ...(tty && { tty }), ...(ports && { ports }), ...(oomPolicy && { oomPolicy }) };
+  return {
+    ...(tty && { tty }),
+    ...(ports && { ports }),
+    ...(oomPolicy && { oomPolicy }),
+    ...pickGpuOptions(type),
+  };
 }
 
 /**

@@ -4,10 +4,21 @@ import type { TaskEdit } from "../../core/task/edit.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { changeUserFields } from "../../core/task/user-fields.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
-import { checkedSpec, type CheckedSpecDeps } from "../submission/checked-spec.ts";
+import { assertGpuOptionsFit } from "../submission/check-gpus.ts";
+import { type CheckedSpecDeps, specOfType } from "../submission/checked-spec.ts";
 import { itemVariables } from "../submission/plan-step.ts";
 
 export type CheckEditDeps = CheckedSpecDeps;
+
+/** Other edits stay possible for a task that was accepted before the cap was lowered. */
+const gpuFields = [
+  "resources",
+  "gpuMemory",
+  "gpuModel",
+  "preemptible",
+  "interactive",
+  "here",
+] as const;
 
 /** Validates the edited `spec` against its type and the cluster. @throws as `checkedSpec` does */
 export async function checkEdited(
@@ -19,6 +30,9 @@ export async function checkEdited(
   const resources = Object.entries((changesDriver(edit) ? spec : edit).resources ?? {});
   const names = resources.flatMap(([name, amount]) => (amount === null ? [] : name));
   assertResourcesKnown(deps, names, spec.driver);
+  if (changesDriver(edit) || gpuFields.some((name) => edit[name] !== undefined))
+    assertGpuOptionsFit(deps, spec);
+  if (edit.preemptible) await resubmitted(deps, spec, [""], { preemptible: true });
 }
 
 /** Adds the driver that a submission with the edited options would get. */
@@ -44,6 +58,7 @@ function resubmitted(
   deps: CheckEditDeps,
   spec: TaskSpec,
   unchecked: readonly string[] = [],
+  options: Pick<TaskSpec, "preemptible"> = {},
 ): Promise<TaskSpec> {
   const { type, environment, tags, files, submittedBy, step, member, after = [] } = spec;
   const deferred = [
@@ -52,8 +67,8 @@ function resubmitted(
     ...after.map(({ name }) => variablePrefix(name)),
     ...(member ? itemVariables : []),
   ];
-  const submission = { type, environment, tags, files, ...pickTaskDriver(spec) };
-  return checkedSpec(deps, submission, submittedBy, {
+  const submission = { type, environment, tags, files, ...pickTaskDriver(spec), ...options };
+  return specOfType(deps, submission, submittedBy, {
     deferred,
     ...(step !== undefined && { step }),
   });

@@ -1,5 +1,6 @@
 import { declaredDriver } from "../../core/driver/choice.ts";
 import { parseDuration } from "../../core/duration.ts";
+import { readGpuKeys } from "../../core/resources/gpu-options.ts";
 import { toResourcesView } from "../../core/resources/resources.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { declaredPool, declaredResources } from "../../present/resource-input.ts";
@@ -55,7 +56,11 @@ export function formType(view: TaskTypeView): FormType {
       pool: declaredPool(view),
       driver: textOf(declaredDriver(file)) ?? "",
       image: textOf(tableOf(file["container"])["image"]) ?? "",
-      ...textsOf({ resources: toResourcesView(declaredResources(file)) }),
+      ...textsOf({
+        resources: toResourcesView(declaredResources(file)),
+        ...readGpuKeys(file),
+        preemptible: file["preemptible"] === true,
+      }),
     },
   };
 }

@@ -11,6 +11,8 @@ export interface Option {
   readonly kind:
     | "text"
     | "duration"
+    | "size"
+    | "yesOrNo"
     | "integer"
     | "list"
     | "words"
@@ -107,6 +109,18 @@ const table = {
     kind: "text",
     inside: "resources",
     hint: "Such as 2, or 0.25 to share one.",
+  },
+  gpuMemory: {
+    label: "GPU memory",
+    flag: "gpu-memory",
+    kind: "size",
+    hint: "The least that a card must have, such as 20GB.",
+  },
+  gpuModel: {
+    label: "GPU models",
+    flag: "gpu-model",
+    kind: "list",
+    hint: "Any one of them, such as h100, l40s.",
   },
   pids: {
     label: "Processes",
@@ -243,6 +257,14 @@ const table = {
     isAlwaysSet: true,
     choices: ["hold", "rerun", "skip"],
   },
+  preemptible: {
+    label: "Preemptible",
+    flag: "preemptible",
+    kind: "yesOrNo",
+    isAlwaysSet: true,
+    choices: ["no", "yes"],
+    hint: "It gives way to ordinary tasks, and starts again later.",
+  },
   oomPolicy: {
     label: "OOM policy",
     flag: "oom-policy",
@@ -296,7 +318,16 @@ export type Texts = Readonly<Partial<Record<OptionName, string>>>;
 /** Messages by field: an option's name, `$NAME` for a variable, `type` or `files`. */
 export type Problems = Readonly<Record<string, string>>;
 
-const resourceNames = ["cpus", "memory", "gpus", "pids", "named", "pool"] as const;
+const resourceNames = [
+  "cpus",
+  "memory",
+  "gpus",
+  "gpuMemory",
+  "gpuModel",
+  "pids",
+  "named",
+  "pool",
+] as const;
 const driverNames = ["image", "driver", "driverOptions"] as const;
 
 /** A token that is restricted to some types cannot set these. */
@@ -321,6 +352,7 @@ export const sections = [
       "timeout",
       "retries",
       "onLost",
+      "preemptible",
       "notBefore",
       "expires",
       "labels",

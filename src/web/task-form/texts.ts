@@ -4,7 +4,7 @@ import { formatDuration, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { builtInResources, type ResourcesView } from "../../core/resources/resources.ts";
-import { resourceInputs } from "../../present/resource-input.ts";
+import { resourceInputs, sizeInput } from "../../present/resource-input.ts";
 import { toInputTime } from "../ui/input-time.ts";
 import {
   type Option,
@@ -29,23 +29,26 @@ function readInteger({ word }: Option, text: string): Reading {
     : { problem: "Enter a whole number." };
 }
 
+function readTime(text: string): Reading {
+  const time = new Date(text).toJSON() as string | null;
+  return time === null ? { problem: "Enter a date and a time." } : { value: time, words: [time] };
+}
+
 /** `text` is not empty. The node checks everything that can be sent to it. */
 export function readOption(option: Option, text: string): Reading {
   const { kind } = option;
   switch (kind) {
     case "text":
     case "duration":
+    case "size":
       return { value: text, words: [text] };
     case "switch":
-      return { value: true, words: [] };
+    case "yesOrNo":
+      return { value: text !== "no", words: [] };
     case "integer":
       return readInteger(option, text);
-    case "time": {
-      const time = new Date(text).toJSON() as string | null;
-      return time === null
-        ? { problem: "Enter a date and a time." }
-        : { value: time, words: [time] };
-    }
+    case "time":
+      return readTime(text);
     case "list":
     case "words": {
       const items = split(text, kind === "list" ? "," : /[\s,]/);
@@ -108,12 +111,15 @@ export function textsOf(source: object, names = optionNames): Texts {
   const texts = names.map((name) => {
     const { inside } = options[name];
     const value = (inside ? (fields[inside] as Fields | null | undefined) : fields)?.[name] ?? null;
-    return [name, value === null || value === false ? "" : textOf(options[name], value)] as const;
+    return [name, value === null ? "" : textOf(options[name], value)] as const;
   });
   return Object.fromEntries(texts.filter(([, text]) => text !== ""));
 }
 
 function textOf({ kind }: Option, value: unknown): string {
+  if (kind === "yesOrNo") return value ? "yes" : "no";
+  if (value === false) return "";
+  if (kind === "size") return sizeInput(Number(value));
   if (Array.isArray(value)) return value.join(kind === "lines" ? "\n" : ", ");
   if (kind === "duration") return durationText(Math.round(Number(value) * 1_000));
   if (kind === "time") return toInputTime(value as string, "seconds");

@@ -75,6 +75,12 @@ describe("every field that REST takes has a flag", () => {
       { resources: { cpus: 0.5, memory: 2 ** 30, pids: 50 } },
     ],
     oomPolicy: [["--oom-policy", "Continue"], { oomPolicy: "continue" }],
+    gpuMemory: [["--gpu-memory", "20G"], { gpuMemory: 20e9 }],
+    gpuModel: [
+      ["--gpu-model", "H100, L40S", "--gpu-model", "a40"],
+      { gpuModel: ["H100", "L40S", "a40"] },
+    ],
+    preemptible: [["--preemptible"], { preemptible: true }],
     pool: [["--pool", "db"], { pool: "db" }],
     driver: [["--driver", "podman"], { driver: "podman" }],
     image: [["--image", "python:3.12"], { image: "python:3.12" }],
@@ -86,10 +92,12 @@ describe("every field that REST takes has a flag", () => {
         requires: [
           "cwd",
           "drivers",
+          "gpu-cards",
           "notify",
           "oom-policy",
           "outputs",
           "pool",
+          "preemptible",
           "resources",
           "stdin",
         ],
@@ -135,6 +143,7 @@ describe("every field that REST takes has a flag", () => {
 
     const clear = ["--name", "", "--cwd", "", "--unlabel", "old", "--rm-file", "blanket.stdin"];
     clear.push("--cpus", "", "--memory", "", "--pids", "", "--oom-policy", "");
+    clear.push("--gpus", "", "--gpu-memory", "", "--gpu-model", "", "--no-preemptible");
     clear.push("--pool", "", "--driver", "", "--image", "", "--driver-option", "pull=");
     const cleared = await taskOf("edit", id, "--json", ...clear, "--notify", "", "--output", "");
     expect(cleared).toMatchObject({ name: null, cwd: null, stdin: null, requires: [], files: [] });

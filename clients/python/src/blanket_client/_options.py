@@ -35,6 +35,9 @@ class CallOptions(TypedDict, total=False):
     cpus: float | str | None
     memory: float | str | None
     gpus: float | str | None
+    gpu_memory: float | str | None
+    gpu_model: str | Sequence[str] | set[str] | None
+    preemptible: bool | None
     pids: int | None
     resources: Mapping[str, float | str] | None
     oom_policy: Literal["kill", "continue"] | None

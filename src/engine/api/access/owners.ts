@@ -2,6 +2,7 @@ import { actionsOf, type UserAction, withAction } from "../../../core/access/act
 import {
   type Actor,
   assertMayChange,
+  assertMaySetPreemptible,
   assertPriority,
   type Changer,
   namesOf,
@@ -131,6 +132,7 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
     const record = await deps.lookup.record(await own(reference));
     const owner = deps.replica.rows.ownerOf(record);
     if (owner !== actor.owner) assertOthersMayEdit(record.decided.spec, owner, edit);
+    if (edit.preemptible) assertMaySetPreemptible(actor, owner, undefined, true);
     return record;
   }
   function recorded<Rest extends unknown[]>(
@@ -215,6 +217,9 @@ function changingSchedules(deps: OwnerApiDeps, actor: Actor, api: ActorControl):
     const { definition } = settings;
     // A token can pause a schedule whose priority it could not have set.
     if (sameData(definition.task, taskOf(name))) return { ...settings, rights: renewed(name) };
+    const before = deps.named.get("schedule", name);
+    const owner = before ? scheduleOwner(before) : actor.owner;
+    assertMaySetPreemptible(actor, owner, taskOf(name)?.preemptible, definition.task.preemptible);
     const task = await capped(deps, actor, definition.task);
     return {
       ...settings,

@@ -43,8 +43,8 @@ export function blanketCommand(submission: Submission, { url }: Target): string 
       : [flag("--url", url.slice(0, -1))]),
     ...variables.map((pair) => flag("-e", pair.join("="))),
     ...[...paths].map((path) => flag("-f", fileWord(path))),
-    ...given.flatMap(({ name, words }) => {
-      const long = `--${options[name].flag}`;
+    ...given.flatMap(({ name, value, words }) => {
+      const long = `--${value === false ? "no-" : ""}${options[name].flag}`;
       return words.length === 0 || name === "stdin" ? long : words.map((word) => flag(long, word));
     }),
     ...(valueOf("gang") === undefined ? [] : ["--gang"]),

@@ -3,6 +3,7 @@ import { bytesText } from "../../../core/bytes.ts";
 import { formatDuration } from "../../../core/duration.ts";
 import { fromResourcesView, resourcesText } from "../../../core/resources/resources.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { gpuChoiceText } from "../../../present/resource-input.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { isRestricted } from "../../app/caller.ts";
 import { Badge } from "../../ui/badge.tsx";
@@ -300,6 +301,8 @@ function Options({ task }: Props) {
           ["Timeout", task.timeout === 0 ? "none" : formatDuration(task.timeout * 1_000)],
           ["Retries", task.retries],
           ["If lost", task.onLost],
+          ["GPU choice", gpuChoiceText(task)],
+          ["Preemptible", task.preemptible && "yes"],
           ["OOM policy", task.oomPolicy],
           ["Not before", timeOf(task.notBefore)],
           ["Expires", timeOf(task.expires)],

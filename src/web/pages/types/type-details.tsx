@@ -1,10 +1,11 @@
 import { useLocation } from "preact-iso";
 
 import { declaredDriver } from "../../../core/driver/choice.ts";
+import { readGpuKeys } from "../../../core/resources/gpu-options.ts";
 import { resourcesText } from "../../../core/resources/resources.ts";
 import { placedProblem } from "../../../core/task-type/task-type.ts";
 import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
-import { declaredPool, declaredResources } from "../../../present/resource-input.ts";
+import { declaredPool, declaredResources, gpuChoiceText } from "../../../present/resource-input.ts";
 import { typeDifference } from "../../../present/type-difference.ts";
 import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
@@ -253,6 +254,8 @@ function About({ type }: TypeProps) {
           ["Timeout", typeof timeout === "number" && timeout > 0 ? `${timeout}s` : textOf(timeout)],
           ["Driver", type.valid && declaredDriver(type)],
           ["Resources", resourcesText(declaredResources(type))],
+          ["GPU choice", gpuChoiceText(readGpuKeys(type))],
+          ["Preemptible", "preemptible" in type && type.preemptible === true && "yes"],
           ["Pool", type.valid && links("pools", [declaredPool(type)].filter(Boolean))],
           ["Tags", textOf(tags)],
           ["Secrets", textOf(secrets)],

@@ -78,6 +78,9 @@ const fields: Record<keyof UserFields, unknown> = {
   outputs: ["*"],
   resources: { cpus: 2_000 },
   oomPolicy: "continue",
+  gpuMemory: 20e9,
+  gpuModel: ["h100"],
+  preemptible: true,
   pool: "db",
   driver: "podman",
   image: "mine",
@@ -93,6 +96,7 @@ const free = [
   "onLost",
   "retries",
   "oomPolicy",
+  "preemptible",
 ];
 
 it("has a sample of every user field", () => {
