@@ -79,6 +79,7 @@ const adapters = {
   "driver-container": ["execa"],
   "driver-plugin": [],
   "files-disk": [],
+  "gpus-nvidia": [],
   "http-fastify": ["fastify", "@fastify/.+", "koffi", "typebox", "ws"],
   "identity-libp2p": ["@libp2p/.+"],
   "log-pino": ["pino"],

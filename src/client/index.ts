@@ -1,6 +1,7 @@
 /** The package's entry point. Everything that it loads must also run on Node 20. */
 export { BlanketError, type ErrorCode, type ErrorDetails } from "../core/errors.ts";
 export type { EventView } from "../core/events/event.ts";
+export type { GpusView, GpuView } from "../core/gpu/view.ts";
 export type { GroupView, MembersView, StepRetryView, StepView } from "../core/group/view.ts";
 export type { Finding, HealthReport } from "../core/health/finding.ts";
 export type { UsageHistoryView, UsageView } from "../core/resources/usage-view.ts";

@@ -1,5 +1,6 @@
 import type { StatusView, VersionView } from "../contract/routes/operations.ts";
 import type { CallerView } from "../core/access/caller.ts";
+import type { GpusView } from "../core/gpu/view.ts";
 import type { HealthReport } from "../core/health/finding.ts";
 import { limits } from "../core/limits.ts";
 import type { NodeView, Rotation } from "../core/membership/node-view.ts";
@@ -53,6 +54,8 @@ export interface NodeRequests {
   stats(query?: StatsQuery): Promise<StatsView>;
   /** Counts the running, HELD and waiting tasks, and those that no live node can run. */
   currentStats(): Promise<CurrentStatsView>;
+  /** The GPUs of all nodes, with their current load, memory and users. */
+  gpus(): Promise<GpusView>;
   /** The CPU and memory that running tasks use now. It takes full ids, and ignores other tasks. */
   usage(ids: readonly string[]): Promise<UsageView>;
   /** The CPU, memory and GPU use of each of a task's attempts over time. */
@@ -91,6 +94,7 @@ export function nodeRequests(http: Http): NodeRequests {
     version: () => api("GET /version"),
     config: () => api("GET /config/"),
     stats: ({ range = "hour", type } = {}) => api("GET /stats", { range, type }),
+    gpus: () => api("GET /gpus"),
     currentStats: () => api("GET /stats/current"),
     usage: (ids) => fetchUsage(api, ids),
     usageHistory: (id) => api("GET /task/:id/usage", { id }),

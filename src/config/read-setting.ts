@@ -86,6 +86,17 @@ export function readSize(text: string, named: string): number {
   );
 }
 
+export function readGpuMemory(text: string, named: string): number {
+  const bytes = readSize(text, named);
+  if (bytes >= limits.memoryBytesMin) return bytes;
+  throw invalid(named, `${bytes} bytes; use at least 1MB, with a unit, such as "1GB"`);
+}
+
+export function readGpuCount(text: string, named: string): number {
+  if (/^[1-9]\d{0,8}$/.test(text.trim())) return Number(text);
+  throw invalid(named, `${shown(text)}; use a whole number of GPUs, at least 1`);
+}
+
 export function readLogBytes(text: string, named: string): number {
   const bytes = readSize(text, named);
   if (bytes >= limits.logBytesMaxMin) return bytes;

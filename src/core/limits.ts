@@ -1,5 +1,6 @@
 import { clusterLimits } from "./limits/cluster.ts";
 import { fileLimits } from "./limits/files.ts";
+import { gpuLimits } from "./limits/gpus.ts";
 import { keeperLimits } from "./limits/keeper.ts";
 import { workLimits } from "./limits/work.ts";
 
@@ -10,6 +11,7 @@ import { workLimits } from "./limits/work.ts";
 export const limits = {
   ...clusterLimits,
   ...fileLimits,
+  ...gpuLimits,
   ...keeperLimits,
   ...workLimits,
   /** A task spec in canonical bytes. Larger content belongs in an uploaded file. */

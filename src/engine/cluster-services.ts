@@ -12,6 +12,7 @@ import { createAntiEntropy } from "./replication/anti-entropy.ts";
 import { createBroadcast } from "./replication/broadcast.ts";
 import { createDraftResolver } from "./replication/drafts.ts";
 import { deleteFilesFirst } from "./retention/free-space.ts";
+import { createGpuWatch } from "./stats/gpu-watch.ts";
 import { createSampler } from "./stats/sampler.ts";
 import { createUsageMeter } from "./stats/usage-meter.ts";
 import { createOpenCommands } from "./streams/open-commands.ts";
@@ -60,12 +61,12 @@ export function createClusterServices(tasks: TaskServices) {
 
   const keySpaceRepair = createKeySpaceRepair({ ...tasks, antiEntropy });
   const usageMeter = createUsageMeter(tasks);
-  const gpuWatch = { isWatching: () => false, sample: () => undefined, useOf: () => [] };
-  tasks.lifecycle.add(createSampler({ ...tasks, gpuWatch }));
   const openCommands = createOpenCommands(tasks);
+  const gpuWatch = createGpuWatch({ ...tasks, openCommands });
+  tasks.lifecycle.add(createSampler({ ...tasks, gpuWatch }));
   const shells = tasks.lifecycle.add(createShells(tasks));
   const serveStream = createStreamServer({ ...tasks, openCommands, shells });
-  const own = { localStatus, antiEntropy, broadcast, openCommands, serveStream };
+  const own = { localStatus, antiEntropy, broadcast, openCommands, gpuWatch, serveStream };
   const base = { ...tasks, ...own, plans: createPlans(tasks) };
   const services = { ...base, keySpaceRepair, usageMeter, taskTakeover: createTaskTakeover(base) };
   const failover = createFailover({ ...services, draftResolver: createDraftResolver(tasks) });

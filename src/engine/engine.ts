@@ -1,3 +1,4 @@
+import { limits } from "../core/limits.ts";
 import type { AdmissionFault } from "../core/membership/admission.ts";
 import type { DisownedReason } from "../core/membership/state.ts";
 import type { Control } from "../ports/control/control.ts";
@@ -65,6 +66,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
     over: over.promise,
     temporary,
     async start() {
+      if (ports.gpus) await services.gpuWatch.refresh(limits.gpuStartWaitMs);
       guard.start();
       listenToDrivers(services);
       await loadSession(services, ports.store);
@@ -75,6 +77,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
       declareClusterGauges(services);
       declarePeerGauges(services);
       const recovered = await load();
+      services.gpuWatch.adopted();
       lifecycle.start();
       checkFormerIdentity(services);
       await cluster.start();

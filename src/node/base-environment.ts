@@ -19,7 +19,7 @@ const passed = [
 /** The same relative path works from `src` and `dist`. */
 const launcherDirectory = fileURLToPath(new URL("../../bin", import.meta.url));
 /** Used if the node has no PATH. */
-const pathDefault = "/usr/local/bin:/usr/bin:/bin";
+export const pathDefault = "/usr/local/bin:/usr/bin:/bin";
 
 /**
  * Filters the environment by an allowlist, so that the node's secrets never reach a task by

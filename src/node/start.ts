@@ -39,8 +39,10 @@ import { startApplying } from "./apply-directory.ts";
 import { baseEnvironment } from "./base-environment.ts";
 import { detectTags } from "./capabilities.ts";
 import { detectCapacity } from "./capacity/capacity.ts";
+import { openGpus } from "./capacity/gpus.ts";
 import { type ClusterHome, createKeyringFile } from "./cluster-file.ts";
 import { claimCluster, joinToken } from "./cluster.ts";
+import { engineSettings } from "./config/engine-settings.ts";
 import { nodeEnvironment } from "./config/node-environment.ts";
 import { resolveConfig } from "./config/resolve-config.ts";
 import { shownConfig } from "./config/shown-config.ts";
@@ -55,7 +57,7 @@ import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
 import { admitTaskUser } from "./local/task-user.ts";
 import { createLoadProbe } from "./machine-load.ts";
 import { ownBuild, readInstallation } from "./own-build.ts";
-import { announcedHostName, withUsableFamilies } from "./peer-port.ts";
+import { withUsableFamilies } from "./peer-port.ts";
 import { createPlugins } from "./plugins.ts";
 import { createQueues, type Queues } from "./plugins/queues.ts";
 import { keeperEntry, packRunner } from "./programs.ts";
@@ -122,13 +124,12 @@ async function build(
   const { network } = ports;
   const { environment } = options;
   const detectedTags = detectTags(name, environment);
-  const capacity = await detectCapacity(config.resources, {
-    environment,
-    detectedTags,
-    log: ports.log,
-  });
+  const capacity = detectCapacity(config.resources, environment);
+  const gpus = openGpus(ports.clock, config.resources["gpus"], environment);
+  stops.push(async () => gpus?.stop());
+  const enginePorts = { ...ports, gpus };
   const tags = [...new Set([...detectedTags, ...config.tags])];
-  const engine = createEngine(ports, {
+  const engine = createEngine(enginePorts, {
     nodeId,
     formerId: await readFormerId(ports.store),
     name,
@@ -377,22 +378,5 @@ function once(act: () => Promise<void>): () => Promise<void> {
   return () => {
     running ??= act();
     return running;
-  };
-}
-
-/** The settings that the engine takes as they are. */
-function engineSettings(config: NodeConfig) {
-  return {
-    hostName: announcedHostName(config),
-    fencing: config.fencing,
-    allowExec: config.allowExec,
-    fairShare: config.fairShare,
-    confinesTasks:
-      config.taskUser !== undefined && config.localAccess !== "all" && !config.insecure,
-    uploadBytesMax: config.uploadBytesMax,
-    logBytesMax: config.logBytesMax,
-    strictEnvironment: config.strictEnvironment,
-    acceptClusterTypes: config.acceptClusterTypes,
-    retention: config.retention,
   };
 }

@@ -129,6 +129,27 @@ export const configFileSchema = Type.Object(
         unset: "those that `CUDA_VISIBLE_DEVICES` or AMD's variables leave",
       }),
     ),
+    gpu_busy_memory: whole(
+      {
+        holds: "size",
+        description:
+          "No task gets a GPU on which programs without a reservation use this much memory, such as `1GB`. A desktop does not count.",
+        unset: "none; such a GPU is chosen last",
+      },
+      { minimum: 0 },
+    ),
+    hide_gpus: truth({
+      description: "A task that declares no GPU sees none, even if it sets `CUDA_VISIBLE_DEVICES`.",
+      unset: "`false`",
+    }),
+    gpus_per_owner: whole(
+      {
+        description:
+          "The most GPUs that one owner's tasks may hold in the cluster, apart from preemptible tasks. Set it on every node.",
+        unset: "no limit",
+      },
+      { minimum: 1 },
+    ),
     proxy: text({
       description:
         "The forward proxy for webhook channels, heartbeats and the container runtime's client, as `http://[USER:PASSWORD@]HOST:PORT`. An empty string means none.",

@@ -53,6 +53,11 @@ export interface NodeConfig extends BatchConfigs {
   readonly passEnvironment: readonly string[];
   /** The only GPUs that the node and its tasks may use. Undefined for all. */
   readonly visibleGpus: readonly string[] | undefined;
+  /** No task gets a card with this much use outside reservations. */
+  readonly gpuBusyMemoryBytes: number | undefined;
+  /** A task that declares no GPU sees none. */
+  readonly hideGpus: boolean;
+  readonly gpusPerOwner: number | undefined;
   /** The URL of a forward proxy, which may contain a password. Empty for none. */
   readonly proxy: string;
   readonly noProxy: readonly string[];

@@ -3,6 +3,7 @@ import { Type } from "typebox";
 import { limits } from "../../core/limits.ts";
 import { type StatsRange, statsRanges } from "../../core/stats/view.ts";
 import type { Route } from "../rest/route.ts";
+import { gpuNodeSchema, gpuSchema } from "../schema/gpus.ts";
 import { CommaList, exampleId, IdParams } from "./shared.ts";
 import { usageProperties } from "./task.ts";
 
@@ -114,6 +115,26 @@ export const listOwners = {
         },
         { title: "Owner" },
       ),
+    ),
+  },
+} as const satisfies Route;
+
+export const listGpus = {
+  method: "GET",
+  path: "/gpus",
+  scope: "read",
+  summary: "List the GPUs of all nodes, with their current load, memory and users.",
+  answers: {
+    200: Type.Object(
+      {
+        gpus: Type.Array(gpuSchema),
+        nodes: Type.Array(gpuNodeSchema, { description: "The nodes that have reported." }),
+        missingNodes: Type.Array(Type.String(), {
+          description: "The nodes with GPUs that are unreachable, or too old to report them.",
+          examples: [[]],
+        }),
+      },
+      { title: "Gpus" },
     ),
   },
 } as const satisfies Route;

@@ -17,6 +17,7 @@ import {
 import { ballot, spec, taskRecord } from "../records/task-schemas.ts";
 import { retryPolicy } from "../records/task-spec-schema.ts";
 import { accessToken } from "../records/token-schema.ts";
+import { gpuNodeSchema, gpuSchema } from "../schema/gpus.ts";
 import { listOf } from "../schema/list-of.ts";
 import { registerReply, registerRequest } from "./register-schemas.ts";
 
@@ -125,6 +126,7 @@ export const question = Type.Union([
     context: Type.Optional(checkContext),
   }),
   Type.Object({ kind: Type.Literal("usage"), ids: listOf(taskId) }),
+  Type.Object({ kind: Type.Literal("gpus") }),
   Type.Object({ kind: Type.Literal("commands"), id: Type.Optional(taskId) }),
   Type.Object({ kind: Type.Literal("type"), name: text }),
   Type.Object({ kind: Type.Literal("workers"), skip: Type.Optional(count) }),
@@ -287,6 +289,10 @@ export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("holding"), heldBytes: count, spareBytes: count }),
   Type.Object({ kind: Type.Literal("tail"), tail: Type.Optional(tail) }),
   Type.Object({ kind: Type.Literal("usage"), runs: listOf(runUsage) }),
+  Type.Object({
+    kind: Type.Literal("gpus"),
+    report: Type.Object({ node: gpuNodeSchema, gpus: listOf(gpuSchema) }),
+  }),
   Type.Object({ kind: Type.Literal("commands"), commands: listOf(openCommand) }),
   Type.Object({ kind: Type.Literal("spec"), spec }),
   Type.Object({ kind: Type.Literal("channel-test"), id: text, channel: text, node: text }),

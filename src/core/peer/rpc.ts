@@ -1,6 +1,7 @@
 import type { AccessToken } from "../access/access-token.ts";
 import type { Keyring } from "../access/keyring.ts";
 import type { ErrorCode, ErrorDetails } from "../errors.ts";
+import type { GpuReport } from "../gpu/view.ts";
 import type { Delivery } from "../hook/hook.ts";
 import type { TaskId } from "../ids.ts";
 import type { LogHole } from "../log/hole.ts";
@@ -121,6 +122,8 @@ export type NodeRequest =
     }
   /** Measures the running tasks among these. Needs the feature `usage`. Responds with `usage`. */
   | { readonly kind: "usage"; readonly ids: readonly TaskId[] }
+  /** Reads the node's cards. Needs the feature `gpu-cards`. */
+  | { readonly kind: "gpus" }
   /** Lists the open commands, in one task or in all. Needs the feature `commands`. */
   | { readonly kind: "commands"; readonly id?: TaskId }
   /** Responds with `type`. */
@@ -198,6 +201,7 @@ export type RpcResponse =
   | { readonly kind: "holding"; readonly heldBytes: number; readonly spareBytes: number }
   | { readonly kind: "tail"; readonly tail?: LogTail }
   | { readonly kind: "usage"; readonly runs: readonly RunUsage[] }
+  | { readonly kind: "gpus"; readonly report: GpuReport }
   | { readonly kind: "commands"; readonly commands: readonly OpenCommand[] }
   | { readonly kind: "spec"; readonly spec: TaskSpec }
   | { readonly kind: "type"; readonly entry?: Omit<TypeEntry, "type"> }

@@ -80,3 +80,17 @@ function amdVariables(chosen: string): Variables {
     ...(chosen === "" && { ROCR_VISIBLE_DEVICES: "" }),
   };
 }
+
+export function idsIn(mask: string | undefined): readonly string[] | undefined {
+  const ids = mask?.split(",").map((id) => id.trim());
+  return ids && [...new Set(whileValid(ids, isGpuId))];
+}
+
+/** The runtimes ignore the first invalid entry and all that follow, so `-1` hides every GPU. */
+export function whileValid(
+  ids: readonly string[],
+  isValid: (id: string) => boolean,
+): readonly string[] {
+  const end = ids.findIndex((id) => !isValid(id));
+  return end < 0 ? ids : ids.slice(0, end);
+}

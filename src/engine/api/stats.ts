@@ -1,12 +1,13 @@
 import type { StatsControl } from "../../ports/control/stats.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { CurrentStats } from "../stats/current.ts";
+import { gatherGpus, type GpusDeps } from "../stats/gpus.ts";
 import type { StatsHistory } from "../stats/history.ts";
 import { sumOwners } from "../stats/owners.ts";
 import { gatherUsage, type UsageDeps } from "../stats/usage.ts";
 
-interface StatsApiDeps extends UsageDeps {
-  readonly ports: Pick<EnginePorts, "clock">;
+interface StatsApiDeps extends GpusDeps, UsageDeps {
+  readonly ports: EnginePorts;
   readonly statsHistory: StatsHistory;
   readonly currentStats: CurrentStats;
 }
@@ -16,6 +17,7 @@ export function createStatsApi(deps: StatsApiDeps): StatsControl {
   return {
     stats: statsHistory.read,
     currentStats,
+    gpus: () => gatherGpus(deps),
     owners: () => sumOwners(deps.replica.rows, deps.ports.clock.now()),
     usage: (ids) => gatherUsage(deps, ids),
   };

@@ -16,6 +16,7 @@ import type { HostStatus, VersionInfo } from "../../ports/control/status.ts";
 import type { Courier } from "../../ports/courier.ts";
 import type { Driver } from "../../ports/driver.ts";
 import type { Files } from "../../ports/files.ts";
+import type { Gpus } from "../../ports/gpus.ts";
 import type { KeyringStore } from "../../ports/keyring.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
@@ -39,6 +40,8 @@ export interface EnginePorts {
   readonly store: Store;
   readonly runner: Runner;
   readonly sockets?: Sockets;
+  /** Absent on a node that has no cards to watch. */
+  readonly gpus?: Gpus | undefined;
   /** The drivers besides the keeper and external workers. */
   readonly drivers?: readonly Driver[];
   /** Stores the join token where the jobs of allocations read it. */
@@ -68,6 +71,10 @@ export interface EngineOptions {
   readonly slots: number;
   /** Without it, the node runs no task that reserves resources. */
   readonly capacity?: Capacity;
+  /** No task gets a card with this much use outside reservations. */
+  readonly gpuBusyMemoryBytes?: number | undefined;
+  /** A task that declares no GPU sees none. */
+  readonly hideGpus?: boolean;
   /** If set, the slots follow the machine's load between this number and `slots`. */
   readonly slotsMin?: number;
   /** If false, the node keeps taking task types that fail only on it. */

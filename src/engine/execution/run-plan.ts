@@ -99,7 +99,7 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
     ...blanketVariables(deps, served, run, directory),
   };
   const { variables: forShells, ...apart } = planShells(options, run, merged);
-  const { own, gpuNames } = planGpus(options, run, { ...forShells, ...merged, ...fixed });
+  const { own, gpuNames } = planGpus(deps, run, { ...forShells, ...merged, ...fixed });
   const inherited = () =>
     Object.keys(options.baseEnvironment).filter((name) => !Object.hasOwn(own, name));
   return {
@@ -127,14 +127,16 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
 }
 
 function planGpus(
-  { capacity }: EngineOptions,
+  { options, session }: RunPlanDeps,
   { traits, reserved }: PlannedRun,
   given: Environment,
 ) {
-  // The node's mask means nothing on another machine.
-  const mask = traits.isLocal ? capacity?.gpuMask : undefined;
-  if (mask === undefined && reserved?.gpus === undefined) return { own: given, gpuNames: [] };
-  return { own: withGpus(given, reserved?.gpus, mask), gpuNames: gpuVariableNames };
+  // The node's mask and `hide_gpus` mean nothing on another machine.
+  const mask = traits.isLocal ? options.capacity?.gpuMask : undefined;
+  const unreserved = traits.isLocal && options.hideGpus ? [] : undefined;
+  const gpus = reserved?.gpus?.map((id) => session.renumberedGpus?.get(id) ?? id) ?? unreserved;
+  if (mask === undefined && gpus === undefined) return { own: given, gpuNames: [] };
+  return { own: withGpus(given, gpus, mask), gpuNames: gpuVariableNames };
 }
 
 function planShells(

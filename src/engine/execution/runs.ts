@@ -84,7 +84,7 @@ export interface Runs {
   /** `listener` is called when a command has started, or a running one was adopted. */
   onStart(listener: () => void): void;
   /** `listener` is called before the attempt's worker and resources are freed. */
-  onFinish(listener: (id: TaskId, attempt: number) => void): void;
+  onFinish(listener: (id: TaskId, attempt: number, run: Run | undefined) => void): void;
   has(id: TaskId, attempt: number): boolean;
   /** Returns more than one attempt only while a superseded one is being stopped. */
   ofTask(id: TaskId): readonly Run[];
@@ -154,7 +154,7 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
       deps.leases.end(id, attempt);
       // The counts of a pack's group must not fall back until its end is published.
       if (!isClaimedPack(deps.replica.live(id)?.published)) progress.forget(id);
-      for (const listener of finishListeners) listener(id, attempt);
+      for (const listener of finishListeners) listener(id, attempt, run);
       if (run?.worker !== undefined) deps.workers.release(run.worker, id);
       else deps.workers.ledger.giveBack(run?.journal.reserved);
     },

@@ -17,6 +17,7 @@ import type { Members } from "../membership/members.ts";
 import { type SendDeps, sendTest } from "../notifications/send.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
+import { type GpusDeps, reportGpus } from "../stats/gpus.ts";
 import type { UsageMeter } from "../stats/usage-meter.ts";
 import type { OpenCommands } from "../streams/open-commands.ts";
 import { localSpec } from "../submission/checked-spec.ts";
@@ -24,7 +25,7 @@ import { assertRetimable, type RetimeDeps } from "../tasks/amend.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { LocalStatus } from "./local-status.ts";
 
-interface NodeRequestsDeps extends ProgressDeps, SendDeps, RetimeDeps {
+interface NodeRequestsDeps extends GpusDeps, ProgressDeps, SendDeps, RetimeDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -126,7 +127,7 @@ function typeResponse({ ports }: NodeRequestsDeps, name: string): RpcResponse {
 }
 
 /** These ask for what only this node's memory has. */
-const liveStateKinds = ["usage", "commands", "deliveries"] as const;
+const liveStateKinds = ["usage", "gpus", "commands", "deliveries"] as const;
 type LiveStateRequest = Extract<NodeRequest, { kind: (typeof liveStateKinds)[number] }>;
 
 function isAboutLiveState(request: NodeRequest): request is LiveStateRequest {
@@ -140,6 +141,8 @@ async function dispatchLiveState(
   switch (request.kind) {
     case "usage":
       return { kind: "usage", runs: await deps.usageMeter(request.ids) };
+    case "gpus":
+      return { kind: "gpus", report: await reportGpus(deps) };
     case "commands":
       return { kind: "commands", commands: deps.openCommands.list(request.id) };
     case "deliveries":

@@ -83,6 +83,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   check: true,
   type: true,
   usage: true,
+  gpus: true,
   commands: true,
   workers: true,
   "add-workers": true,

@@ -8,45 +8,31 @@ import {
   type ResourcesView,
 } from "../../core/resources/resources.ts";
 import type { Capacity } from "../../core/resources/room.ts";
-import type { Log } from "../../ports/log.ts";
 import { cgroupLimits } from "./cgroup-limits.ts";
 import { findGpuMask } from "./gpu-mask.ts";
-import { configuredGpus, detectGpus } from "./gpus.ts";
+import { configuredGpus } from "./gpus.ts";
 
-interface Surroundings {
-  readonly environment: Readonly<Record<string, string | undefined>>;
-  /** The tags that the node detected, which include `nvidia-smi` if it is on PATH. */
-  readonly detectedTags: readonly string[];
-  readonly log: Log;
-}
-
-/** What this machine has, with the config's `[resources]` on top. @throws CONFIG_INVALID */
-export async function detectCapacity(
+/**
+ * What this machine has, with the config's `[resources]` on top. The engine finds the GPUs, unless
+ * the config gives their number. @throws CONFIG_INVALID
+ */
+export function detectCapacity(
   configured: ResourcesView,
-  surroundings: Surroundings,
-): Promise<Capacity> {
+  environment: Readonly<Record<string, string | undefined>>,
+): Capacity {
   const { milliCpus, memoryBytes } = cgroupLimits(readOrEmpty);
-  const gpus = await gpusOf(configured["gpus"], surroundings);
-  const gpuMask = findGpuMask(surroundings.environment);
+  const gpus = configuredGpus(configured["gpus"] ?? 0, environment);
+  const gpuMask = findGpuMask(environment);
   const isMasked = gpuMask.isAmd || Object.keys(gpuMask.variables).length > 0;
   return {
     amounts: {
       cpus: Math.min(allowedCpus() * millicoresPerCpu, milliCpus),
       memory: Math.min(totalmem(), memoryBytes),
-      ...(gpus.length > 0 && { gpus: gpus.length }),
       ...fromResourcesView(configured),
     },
     gpus,
     ...(isMasked && { gpuMask }),
   };
-}
-
-async function gpusOf(
-  count: number | undefined,
-  { environment, detectedTags, log }: Surroundings,
-): Promise<readonly string[]> {
-  if (count !== undefined) return configuredGpus(count, environment);
-  return detectedTags.includes("nvidia-smi") ? detectGpus(environment, log) : [];
 }
 
 /** Reads the affinity mask, because `availableParallelism` rounds a quota of 1.5 CPUs down. */

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 
 import { BlanketError } from "../../core/errors.ts";
-import { type GpuMask, isGpuId, isGpuVariable, withGpus } from "../../core/resources/gpu-mask.ts";
+import { type GpuMask, idsIn, isGpuVariable, withGpus } from "../../core/resources/gpu-mask.ts";
 import { findProgram } from "../capabilities.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -51,18 +51,4 @@ function innerAmdMask(variables: Environment): readonly string[] | undefined {
   const forHip = idsIn(hip || (cuda ?? hip));
   const forOpenCl = idsIn(variables["GPU_DEVICE_ORDINAL"]);
   return forHip?.filter((id) => forOpenCl?.includes(id) ?? true) ?? forOpenCl;
-}
-
-export function idsIn(mask: string | undefined): readonly string[] | undefined {
-  const ids = mask?.split(",").map((id) => id.trim());
-  return ids && [...new Set(whileValid(ids, isGpuId))];
-}
-
-/** The runtimes ignore the first invalid entry and all that follow, so `-1` hides every GPU. */
-export function whileValid(
-  ids: readonly string[],
-  isValid: (id: string) => boolean,
-): readonly string[] {
-  const end = ids.findIndex((id) => !isValid(id));
-  return end < 0 ? ids : ids.slice(0, end);
 }

@@ -1,43 +1,26 @@
-import { execFile } from "node:child_process";
-import { isAbsolute } from "node:path";
-
+import { createNvidiaGpus } from "../../adapters/gpus-nvidia/gpus-nvidia.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { limits } from "../../core/limits.ts";
-import type { Log } from "../../ports/log.ts";
-import { findGpuMask, idsIn, whileValid } from "./gpu-mask.ts";
+import { idsIn } from "../../core/resources/gpu-mask.ts";
+import type { Clock } from "../../ports/clock.ts";
+import { pathDefault } from "../base-environment.ts";
+import { findProgram } from "../capabilities.ts";
+import { createUserCache } from "../local/user-cache.ts";
+import { findGpuMask } from "./gpu-mask.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A driver that is not loaded yet takes seconds. A broken one hangs. */
-const queryTimeoutMs = 10_000;
+/** WSL2 keeps `nvidia-smi` in a directory that is not on the PATH of an ssh login. */
+export function withWslPath(environment: Environment, directory = "/usr/lib/wsl/lib"): Environment {
+  const { PATH } = environment;
+  if (!findProgram("nvidia-smi", directory) || findProgram("nvidia-smi", PATH)) return environment;
+  return { ...environment, PATH: `${PATH || pathDefault}:${directory}` };
+}
 
-/**
- * The GPUs that this node may use, as values for `CUDA_VISIBLE_DEVICES`. Call this only if
- * `nvidia-smi` is on PATH.
- */
-export async function detectGpus(
-  environment: Environment,
-  log: Pick<Log, "warn">,
-  timeoutMs = queryTimeoutMs,
-): Promise<readonly string[]> {
-  const visible = idsIn(environment["CUDA_VISIBLE_DEVICES"]);
-  if (visible?.length === 0) return [];
-  const listed = await queryGpus(environment, timeoutMs).catch((error: unknown) => {
-    log.warn(
-      "nvidia-smi failed, so this node offers no GPUs; set gpus in [resources] to override",
-      {
-        reason: error instanceof Error ? error.message.trim().slice(0, 200) : String(error),
-      },
-    );
-    return "";
-  });
-  const found = [...listed.matchAll(/^(\d+), *(\S+)/gm)].slice(0, limits.gpusMax);
-  if (visible === undefined) return found.map(([, index = ""]) => index);
-  const exists = (id: string): boolean =>
-    found.some(([, index, uuid = ""]) =>
-      /^\d/.test(id) ? index === id : id.startsWith("MIG-") || uuid.startsWith(id),
-    );
-  return whileValid(visible, exists);
+/** Undefined if the node has no `nvidia-smi`, or may use no GPU. `count` is from the config. */
+export function openGpus(clock: Clock, count: number | undefined, environment: Environment) {
+  if (count === 0 || idsIn(environment["CUDA_VISIBLE_DEVICES"])?.length === 0) return undefined;
+  if (findProgram("nvidia-smi", environment["PATH"]) === undefined) return undefined;
+  return createNvidiaGpus({ findUser: createUserCache(clock) }, { environment });
 }
 
 /** The GPUs of a node whose config gives their number. @throws CONFIG_INVALID */
@@ -57,28 +40,4 @@ export function configuredGpus(count: number, environment: Environment): readonl
 
 function indexes(count: number): readonly string[] {
   return Array.from({ length: count }, (_, index) => String(index));
-}
-
-function queryGpus(environment: Environment, timeoutMs: number): Promise<string> {
-  const PATH = (environment["PATH"] ?? "").split(":").filter(isAbsolute).join(":");
-  return new Promise((resolve, reject) => {
-    const child = execFile(
-      "nvidia-smi",
-      ["--query-gpu=index,uuid", "--format=csv,noheader"],
-      { env: { PATH, LD_LIBRARY_PATH: environment["LD_LIBRARY_PATH"] } },
-      (error, stdout) => {
-        clearTimeout(timer);
-        if (error === null) resolve(stdout);
-        else reject(new Error(stdout.trim() || error.message));
-      },
-    );
-    // Not execFile's timeout, which waits for the exit: a process that hangs in the driver survives
-    // SIGKILL.
-    const timer = setTimeout(() => {
-      child.kill("SIGKILL");
-      child.unref();
-      for (const stream of child.stdio) stream?.destroy();
-      reject(new Error(`no answer within ${timeoutMs} ms`));
-    }, timeoutMs);
-  });
 }

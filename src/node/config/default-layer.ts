@@ -5,7 +5,8 @@ import { defaultDataDirectory, type Places } from "../../config/places.ts";
 import { readNames } from "../../config/read-setting.ts";
 import type { NodeOptions } from "../../contract/config/config.ts";
 import { limits } from "../../core/limits.ts";
-import { findGpuMask, idsIn } from "../capacity/gpu-mask.ts";
+import { idsIn } from "../../core/resources/gpu-mask.ts";
+import { findGpuMask } from "../capacity/gpu-mask.ts";
 import type { Layers } from "./layer.ts";
 
 /** What the defaults depend on. */
@@ -37,6 +38,9 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     storeModule: "level",
     hostNames: [],
     passEnvironment: [],
+    gpuBusyMemoryBytes: undefined,
+    hideGpus: false,
+    gpusPerOwner: undefined,
     ...fromOtherVariables(environment),
     uploadBytesMax: limits.uploadBytesMax,
     logBytesMax: limits.logBytesMax,

@@ -5,6 +5,7 @@ import {
   readAccountName,
   readAddress,
   readEnforcement,
+  readGpuMemory,
   readGpus,
   readLocalAccess,
   readName,
@@ -61,15 +62,13 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     ),
     hostNames: file.host_names,
     passEnvironment: file.pass_environment,
-    visibleGpus: given(file.visible_gpus, (ids) => readGpus(ids.join(","), named("visible_gpus"))),
+    ...gpuSettings(file, named),
     proxy: given(file.proxy, (url) => readProxy(url, named("proxy"))),
     noProxy: file.no_proxy,
     uploadBytesMax: file.upload_bytes_max,
     logBytesMax: file.log_bytes_max,
     retention: given(file.retention, (table) => readRetentionTable(table, path, places)),
-    resources: given(file.resources, (table) =>
-      toResourcesView(readResources(table, "node", refusalIn(path, places))),
-    ),
+    resources: given(file.resources, (table) => readCapacity(table, refusalIn(path, places))),
     channels: given(file.channels, (tables) => readChannels(tables, { path, directory }, places)),
     container: given(file.container, ({ mounts = [], ...rest }) => ({
       ...rest,
@@ -97,6 +96,29 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     tlsKey: pathAt("tls_key"),
     stopTasks: file.stop_tasks,
   });
+}
+
+function gpuSettings(file: ConfigFile, named: (key: keyof ConfigFile) => string) {
+  return {
+    visibleGpus: given(file.visible_gpus, (ids) => readGpus(ids.join(","), named("visible_gpus"))),
+    gpuBusyMemoryBytes: given(file.gpu_busy_memory, (bytes) =>
+      readGpuMemory(String(bytes), named("gpu_busy_memory")),
+    ),
+    hideGpus: file.hide_gpus,
+    gpusPerOwner: file.gpus_per_owner,
+  };
+}
+
+function readCapacity(
+  table: NonNullable<ConfigFile["resources"]>,
+  refuse: ReturnType<typeof refusalIn>,
+): Settings["resources"] {
+  // In this table, any name would be read as a count.
+  for (const key of ["gpu_busy_memory", "hide_gpus", "gpus_per_owner"]) {
+    if (key in table)
+      refuse(`resources.${key}`, `${key} is not a resource; move it above the file's first table.`);
+  }
+  return toResourcesView(readResources(table, "node", refuse));
 }
 
 function readRetentionTable(

@@ -41,6 +41,10 @@ export function mergeLayers(layers: Layers): Settings & Pick<NodeConfig, "source
     return defaults[key];
   }
 
+  return { ...pickSettings(pick, layers), sources };
+}
+
+function pickSettings(pick: <K extends keyof Given>(key: K) => Given[K], layers: Layers): Settings {
   return {
     name: pick("name"),
     dataDirectory: pick("dataDirectory"),
@@ -61,6 +65,9 @@ export function mergeLayers(layers: Layers): Settings & Pick<NodeConfig, "source
     hostNames: pick("hostNames"),
     passEnvironment: pick("passEnvironment"),
     visibleGpus: pick("visibleGpus"),
+    gpuBusyMemoryBytes: pick("gpuBusyMemoryBytes"),
+    hideGpus: pick("hideGpus"),
+    gpusPerOwner: pick("gpusPerOwner"),
     proxy: pick("proxy"),
     noProxy: pick("noProxy"),
     uploadBytesMax: pick("uploadBytesMax"),
@@ -88,7 +95,6 @@ export function mergeLayers(layers: Layers): Settings & Pick<NodeConfig, "source
     tlsCertificate: pick("tlsCertificate"),
     tlsKey: pick("tlsKey"),
     stopTasks: pick("stopTasks"),
-    sources,
   };
 }
 

@@ -1,5 +1,6 @@
 import type { NodeConfig, NodeOptions } from "../../contract/config/config.ts";
 import { findGpuMask } from "../capacity/gpu-mask.ts";
+import { withWslPath } from "../capacity/gpus.ts";
 
 type Environment = NodeOptions["environment"];
 
@@ -7,7 +8,8 @@ type Environment = NodeOptions["environment"];
  * Turns the keys that stand for other programs' variables into those variables. The programs that
  * the node starts, such as podman, then follow the keys too. @throws CONFIG_INVALID
  */
-export function nodeEnvironment(config: NodeConfig, environment: Environment): Environment {
+export function nodeEnvironment(config: NodeConfig, given: Environment): Environment {
+  const environment = withWslPath(given);
   const { proxy, noProxy, visibleGpus, sources } = config;
   // A default only repeats what the variables say.
   const isSet = (key: keyof NodeConfig): boolean => sources[key] !== "default";

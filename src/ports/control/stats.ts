@@ -1,4 +1,5 @@
 import type { OwnerView } from "../../core/access/owner.ts";
+import type { GpusView } from "../../core/gpu/view.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { CurrentStatsView, StatsQuery, StatsView } from "../../core/stats/view.ts";
@@ -8,6 +9,8 @@ export interface StatsControl {
   /** @throws QUERY_INVALID */
   stats(query: StatsQuery): StatsView;
   currentStats(): CurrentStatsView;
+  /** Asks the nodes that have GPUs. */
+  gpus(): Promise<GpusView>;
   /** Sorted by name. */
   owners(): readonly OwnerView[];
   /** Asks the nodes that run these tasks. Other ids are ignored. */

@@ -367,6 +367,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     boundary: ["/stats", 200],
   },
   ...justAsked("/stats/current"),
+  ...justAsked("/gpus"),
   ...justAsked("/owner/"),
   "GET /usage": {
     right: ["/usage?ids=0e4f61d2-0000-8000-8000-000000000000", 200],

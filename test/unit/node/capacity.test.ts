@@ -1,14 +1,12 @@
-/**
- * Goal: a node finds its cgroup's limits and its GPUs, and starts even if `nvidia-smi` is broken.
- * Method: the text of the kernel's files, and a script in place of `nvidia-smi`.
- */
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-
 import { expect, it } from "vitest";
 
 import { cgroupLimits } from "../../../src/node/capacity/cgroup-limits.ts";
-import { configuredGpus, detectGpus } from "../../../src/node/capacity/gpus.ts";
+import { configuredGpus, withWslPath } from "../../../src/node/capacity/gpus.ts";
+/**
+ * Goal: a node finds its cgroup's limits and its GPUs.
+ * Method: the text of the kernel's files, and a script in place of `nvidia-smi`.
+ */
+import { writeNvidiaSmi } from "../../support/nvidia-smi.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
 const limitsIn = (files: Record<string, string>) => cgroupLimits((path) => files[path] ?? "");
@@ -47,30 +45,14 @@ it("finds no limit without cgroups", () => {
   expect(limitsIn({})).toEqual({ milliCpus: Infinity, memoryBytes: Infinity });
 });
 
-async function gpusWith(script: string, visible?: string, timeoutMs?: number) {
+it("adds WSL2's directory to PATH if only it has nvidia-smi", async () => {
+  const wsl = await tempDirectory();
   const PATH = await tempDirectory();
-  writeFileSync(join(PATH, "nvidia-smi"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-  let warnings = 0;
-  const log = { warn: () => void (warnings += 1) };
-  const gpus = await detectGpus({ PATH, CUDA_VISIBLE_DEVICES: visible }, log, timeoutMs);
-  return { gpus, warnings };
-}
-
-it.each([
-  [undefined, ["0", "1", "2"]],
-  ["2,0", ["2", "0"]],
-  ["GPU-b", ["GPU-b"]],
-  ["1,7,2", ["1"]],
-  ["-1", []],
-  ["", []],
-])("offers the GPUs that CUDA_VISIBLE_DEVICES=%s leaves", async (visible, gpus) => {
-  const script = "printf '0, GPU-aa\\n1, GPU-bb\\n2, GPU-cc\\n'";
-  expect(await gpusWith(script, visible)).toEqual({ gpus, warnings: 0 });
-});
-
-it("warns and offers none if nvidia-smi fails or hangs", async () => {
-  expect(await gpusWith("exit 9")).toEqual({ gpus: [], warnings: 1 });
-  expect(await gpusWith("exec /bin/sleep 60", undefined, 50)).toEqual({ gpus: [], warnings: 1 });
+  expect(withWslPath({ PATH }, wsl)).toEqual({ PATH });
+  writeNvidiaSmi(wsl, {});
+  expect(withWslPath({ PATH }, wsl)).toEqual({ PATH: `${PATH}:${wsl}` });
+  writeNvidiaSmi(PATH, {});
+  expect(withWslPath({ PATH }, wsl)).toEqual({ PATH });
 });
 
 it("numbers configured GPUs within the node's own", () => {

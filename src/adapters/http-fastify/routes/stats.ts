@@ -6,6 +6,7 @@ import {
   showStats,
   showUsage,
   showUsageHistory,
+  listGpus,
   listOwners,
 } from "../../../contract/routes/stats.ts";
 import type { LogControl } from "../../../ports/control/logs.ts";
@@ -19,6 +20,7 @@ export function serveStats(
 ): void {
   serve(app, showStats, ({ query }) => control.stats(query));
   serve(app, showCurrentStats, () => control.currentStats());
+  serve(app, listGpus, () => control.gpus());
   serve(app, listOwners, () => control.owners());
   serve(app, showUsageHistory, ({ params }) => control.usageHistory(params.id));
   serve(app, showUsage, (request) =>

@@ -79,6 +79,7 @@ describe("defaults", () => {
       slots: 4,
       fencing: true,
       allowExec: true,
+      hideGpus: false,
       fairShare: true,
       tags: [],
       storeModule: "level",

@@ -1,0 +1,54 @@
+import { type TSchema, Type } from "typebox";
+
+import { gpuStates } from "../../core/gpu/view.ts";
+
+const orNull = <T extends TSchema>(schema: T, description: string) =>
+  Type.Union([schema, Type.Null()], { description });
+const bytes = Type.Integer({ examples: [8_000_000_000] });
+
+const task = Type.Object({
+  id: Type.String(),
+  name: Type.String({ description: "The task's name, or else its type.", examples: ["train"] }),
+  share: Type.Number({
+    description: "The part of the card that it has reserved, or 0 if it only uses the card.",
+    examples: [1],
+  }),
+  memoryBytes: orNull(bytes, "Its memory on this card."),
+});
+
+const other = Type.Object({
+  pid: orNull(Type.Integer(), "Null for memory that `nvidia-smi` lists for no process."),
+  user: orNull(Type.String({ examples: ["ada"] }), "Null if the node cannot see the process."),
+  program: orNull(Type.String({ examples: ["python"] }), "Without directory and arguments."),
+  memoryBytes: orNull(bytes, "Null on WSL2."),
+});
+
+export const gpuSchema = Type.Object(
+  {
+    node: Type.String({ examples: ["rabbit"] }),
+    id: Type.String({ description: "Its index or UUID on that node.", examples: ["0"] }),
+    state: Type.Enum(gpuStates, {
+      description:
+        "`outside`: in use without a reservation, and chosen last. `busy`: that use has reached `gpu_busy_memory`. No task gets a `busy` or `broken` card.",
+    }),
+    model: orNull(
+      Type.String({ examples: ["NVIDIA L40S"] }),
+      "Null for a MIG instance or another make.",
+    ),
+    load: orNull(Type.Integer({ examples: [97] }), "In percent."),
+    memoryBytes: orNull(bytes, "The memory in use."),
+    memoryBytesTotal: orNull(bytes, "The size of its memory."),
+    idleMs: orNull(Type.Integer(), "Null unless it is reserved and has long been idle."),
+    tasks: Type.Immutable(Type.Array(task)),
+    others: Type.Immutable(
+      Type.Array(other, { description: "The largest programs outside Blanket, except a desktop." }),
+    ),
+  },
+  { title: "Gpu" },
+);
+
+export const gpuNodeSchema = Type.Object({
+  name: Type.String({ examples: ["rabbit"] }),
+  problem: orNull(Type.String(), "Why the node cannot watch or use some of its cards."),
+  busyMemoryBytes: orNull(bytes, "Its `gpu_busy_memory`."),
+});

@@ -1,0 +1,67 @@
+// Matches the ids that tasks reserve with the cards of `nvidia-smi`. An id keeps the card that it
+// first meant, because the indexes shift when a card is lost.
+
+import { idsIn, whileValid } from "../resources/gpu-mask.ts";
+import type { Capacity } from "../resources/room.ts";
+import type { SmiCard } from "./smi.ts";
+
+/** Each id of the node, with its card as last seen working. A MIG instance has none. */
+export type KnownCards = ReadonlyMap<string, SmiCard | undefined>;
+
+/** `capacity.gpus` is empty unless the config sets their number. */
+export function identifyCards(
+  before: KnownCards,
+  listed: readonly SmiCard[],
+  { gpus: configured, gpuMask }: Capacity,
+): KnownCards {
+  const known = new Map([...before].map(([id, card]) => [id, workingCard(card, listed) ?? card]));
+  const uuids = new Set([...before.values()].map((card) => card?.uuid));
+  const unseen = listed.filter(({ uuid }) => !uuids.has(uuid));
+  const { CUDA_VISIBLE_DEVICES: mask, CUDA_DEVICE_ORDER: order } = gpuMask?.variables ?? {};
+  const allowed = configured.length > 0 ? configured : existing(idsIn(mask), listed);
+  if (allowed === undefined) {
+    for (const card of unseen) known.set(known.has(card.index) ? card.uuid : card.index, card);
+    return known;
+  }
+  // CUDA's other order puts the fastest card first, and we cannot tell which one that is.
+  const isMixed = new Set(listed.map(({ model }) => model)).size > 1;
+  const isOrderUnknown = mask !== undefined && order === "FASTEST_FIRST" && isMixed;
+  for (const id of allowed) {
+    const card = isOrderUnknown && isIndex(id) ? undefined : cardNamed(id, unseen);
+    known.set(id, known.get(id) ?? card);
+  }
+  return known;
+}
+
+export function workingCard(
+  card: SmiCard | undefined,
+  listed: readonly SmiCard[],
+): SmiCard | undefined {
+  return listed.find(({ uuid, isFaulty }) => uuid === card?.uuid && !isFaulty);
+}
+
+/** The UUIDs for the ids that CUDA may now take for another card. */
+export function renumberedCards(
+  known: KnownCards,
+  listed: readonly SmiCard[],
+): ReadonlyMap<string, string> {
+  const working = listed.filter(({ isFaulty }) => !isFaulty);
+  const uuids = new Map<string, string>();
+  for (const [id, card] of known) {
+    if (card && isIndex(id) && working[Number(id)]?.uuid !== card.uuid) uuids.set(id, card.uuid);
+  }
+  return uuids;
+}
+
+function existing(ids: readonly string[] | undefined, listed: readonly SmiCard[]) {
+  const exists = (id: string) => id.startsWith("MIG-") || cardNamed(id, listed) !== undefined;
+  return ids && whileValid(ids, exists);
+}
+
+function cardNamed(id: string, listed: readonly SmiCard[]): SmiCard | undefined {
+  return listed.find(({ index, uuid }) => index === id || uuid.startsWith(id));
+}
+
+function isIndex(id: string): boolean {
+  return /^\d/.test(id);
+}

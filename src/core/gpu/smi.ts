@@ -1,0 +1,84 @@
+// Reads the answers of `nvidia-smi --format=csv,noheader,nounits`. It quotes nothing, writes a
+// missing value in brackets, such as [N/A], and mixes its error messages with the rows.
+
+import { limits } from "../limits.ts";
+
+export const basicCardFields =
+  "index,uuid,name,memory.total,memory.used,utilization.gpu,display_active";
+/** Drivers from before MIG refuse the last field. */
+export const cardFields = `${basicCardFields},mig.mode.current`;
+/** The name is last, because it may contain commas. */
+export const processFields = "gpu_uuid,pid,used_gpu_memory,process_name";
+
+export interface SmiCard {
+  readonly index: string;
+  readonly uuid: string;
+  readonly model: string | undefined;
+  readonly memoryBytesTotal: number | undefined;
+  readonly memoryBytes: number | undefined;
+  /** In percent. */
+  readonly load: number | undefined;
+  readonly hasDisplay: boolean;
+  readonly isMig: boolean;
+  readonly isFaulty: boolean;
+}
+
+export interface SmiProcess {
+  /** Of its card. */
+  readonly uuid: string;
+  readonly pid: number;
+  readonly memoryBytes: number | undefined;
+  /** A path, or a title with arguments. */
+  readonly command: string | undefined;
+}
+
+export function parseCards(text: string): readonly SmiCard[] {
+  const cards = rowsOf(text).flatMap((row) => {
+    const [index = "", uuid = "", model, total, used, load, display, mig] = row;
+    if (!/^\d{1,4}$/.test(index) || !/^GPU-[\w-]{1,64}$/.test(uuid)) return [];
+    return {
+      index,
+      uuid,
+      model: textOf(model)?.slice(0, limits.gpuNameCharactersMax),
+      memoryBytesTotal: bytesOf(total),
+      memoryBytes: bytesOf(used),
+      load: numberOf(load),
+      hasDisplay: display === "Enabled",
+      isMig: mig === "Enabled",
+      isFaulty: row.some((value) => /GPU (?:is lost|requires reset)/.test(value)),
+    };
+  });
+  return cards.slice(0, limits.gpusMax);
+}
+
+export function parseProcesses(text: string): readonly SmiProcess[] {
+  const processes = rowsOf(text).flatMap(([uuid = "", pidText, used, ...name]) => {
+    const pid = numberOf(pidText);
+    if (pid === undefined || !uuid.startsWith("GPU-")) return [];
+    return { uuid, pid, memoryBytes: bytesOf(used), command: textOf(name.join(",")) };
+  });
+  return processes.slice(0, limits.gpuProcessesMax);
+}
+
+/** Without the directory and the arguments, which may be private. */
+export function programName(command: string): string {
+  const [path = ""] = command.split(" ");
+  return path.slice(path.lastIndexOf("/") + 1).slice(0, limits.gpuNameCharactersMax);
+}
+
+function rowsOf(text: string): readonly (readonly string[])[] {
+  return text.split("\n").map((line) => line.split(",").map((value) => value.trim()));
+}
+
+function textOf(value = ""): string | undefined {
+  return /^(?:\[.*\]|N\/A|)$/.test(value) ? undefined : value.replaceAll(/\p{C}/gu, "?");
+}
+
+function numberOf(value = ""): number | undefined {
+  return /^\d{1,9}$/.test(value) ? Number(value) : undefined;
+}
+
+function bytesOf(mebibytes: string | undefined): number | undefined {
+  const count = numberOf(mebibytes);
+  return count === undefined ? undefined : count * 2 ** 20;
+}

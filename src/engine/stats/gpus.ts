@@ -1,0 +1,99 @@
+import { gpuCardsFeature } from "../../core/features.ts";
+import type { GpuReport, GpusView, GpuTaskView, GpuView } from "../../core/gpu/view.ts";
+import type { TaskId } from "../../core/ids.ts";
+import { attemptKey } from "../../core/journal.ts";
+import { limits } from "../../core/limits.ts";
+import type { Member } from "../../core/membership/member.ts";
+import { amountOf, gpuShareOf, wholeGpu } from "../../core/resources/resources.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import type { Runs } from "../execution/runs.ts";
+import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { GpuWatch, WatchedCard } from "./gpu-watch.ts";
+
+export interface GpusDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly runs: Runs;
+  readonly gpuWatch: GpuWatch;
+}
+
+/** If `nvidia-smi` takes longer, a viewer gets the previous reading. */
+const refreshMs = 1_000;
+const timeoutMs = refreshMs + 1_500;
+
+/** Live figures are not gossiped, so this sends one request to each node with GPUs. */
+export async function gatherGpus(deps: GpusDeps): Promise<GpusView> {
+  const asked = deps.members
+    .all()
+    .filter(({ status }) => status !== "left" && status !== "retired")
+    .map(({ member }) => member)
+    .filter(({ capacity, gpus }) => amountOf(capacity, "gpus") > 0 || gpus?.problem !== undefined)
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const reports = await Promise.all(asked.map((member) => ask(deps, member)));
+  return {
+    gpus: reports.flatMap((report) => report?.gpus ?? []),
+    nodes: reports.flatMap((report) => report?.node ?? []),
+    missingNodes: asked.flatMap(({ name }, index) => (reports[index] ? [] : name)),
+  };
+}
+
+async function ask(deps: GpusDeps, { id, features = [] }: Member): Promise<GpuReport | undefined> {
+  const { options, members } = deps;
+  if (id === options.nodeId) return reportGpus(deps);
+  if (!members.isAlive(id) || !features.includes(gpuCardsFeature)) return undefined;
+  const response = await members.rpc.call(id, { kind: "gpus" }, timeoutMs);
+  return response?.kind === "gpus" ? response.report : undefined;
+}
+
+export async function reportGpus(deps: GpusDeps): Promise<GpuReport> {
+  const { options, gpuWatch } = deps;
+  await gpuWatch.refresh(refreshMs);
+  const problem = gpuWatch.problem() ?? null;
+  const busyMemoryBytes = options.gpuBusyMemoryBytes ?? null;
+  return { node: { name: options.name, problem, busyMemoryBytes }, gpus: localGpus(deps) };
+}
+
+export function localGpus(deps: GpusDeps): readonly GpuView[] {
+  return deps.gpuWatch.cards().map((card) => viewOf(deps, card));
+}
+
+function viewOf(deps: GpusDeps, watched: WatchedCard): GpuView {
+  const now = deps.ports.clock.monotonic();
+  const { id, use, state, idleSince = now } = watched;
+  const tasks = tasksOn(deps, watched);
+  const isReserved = tasks.some(({ share }) => share > 0);
+  const idleMs = Math.round(now - idleSince);
+  return {
+    node: deps.options.name,
+    id,
+    state: isReserved && state !== "broken" ? "reserved" : (state ?? "free"),
+    ...figuresOf(watched),
+    idleMs: isReserved && idleMs >= limits.gpuIdleMs ? idleMs : null,
+    tasks,
+    others: use?.others ?? [],
+  };
+}
+
+function figuresOf({ card, use }: WatchedCard) {
+  const { model = null, memoryBytesTotal = null } = card ?? {};
+  const { load = null, memoryBytes = null } = (use && card) ?? {};
+  return { model, load, memoryBytes, memoryBytesTotal };
+}
+
+function tasksOn({ runs, replica }: GpusDeps, card: WatchedCard): readonly GpuTaskView[] {
+  const memory = card.use?.attempts;
+  return runs.all().flatMap(({ id, attempt, journal: { reserved } }) => {
+    const key = attemptKey(id, attempt);
+    const share = reserved?.gpus?.includes(card.id) ? gpuShareOf(reserved.amounts) / wholeGpu : 0;
+    if (share === 0 && !memory?.has(key)) return [];
+    return { id, name: nameOf(replica, id), share, memoryBytes: memory?.get(key) ?? null };
+  });
+}
+
+function nameOf(replica: Replica, id: TaskId): string {
+  const spec = replica.live(id)?.working.decided.spec;
+  return (spec?.name ?? spec?.type ?? "").slice(0, limits.gpuNameCharactersMax);
+}
