@@ -3,7 +3,12 @@ import type { AdmissionFault } from "../core/membership/admission.ts";
 import type { DisownedReason } from "../core/membership/state.ts";
 import type { Control } from "../ports/control/control.ts";
 import type { TemporaryLife } from "./allocations/temporary-life.ts";
-import { declareClusterGauges, declarePeerGauges, declareGauges } from "./api/gauges.ts";
+import {
+  declareClusterGauges,
+  declareGpuGauges,
+  declarePeerGauges,
+  declareGauges,
+} from "./api/gauges.ts";
 import type { EngineOptions, EnginePorts, ServedAt } from "./base/ports.ts";
 import { createClusterServices } from "./cluster-services.ts";
 import { createControl } from "./control.ts";
@@ -76,6 +81,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
       declareGauges(services);
       declareClusterGauges(services);
       declarePeerGauges(services);
+      declareGpuGauges(services);
       const recovered = await load();
       services.gpuWatch.adopted();
       lifecycle.start();

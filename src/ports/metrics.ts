@@ -7,10 +7,12 @@ export interface Metrics {
   gauge(name: GaugeName, read: () => number): void;
   /** A gauge with one value per peer, keyed by node name. Register each name only once. */
   peerGauge(name: PeerGaugeName, read: () => ReadonlyMap<string, number>): void;
-  /** Like `peerGauge`, with one value per schedule, pool or plug-in. */
+  /** Like `peerGauge`, with one value per schedule, pool, plug-in or GPU. */
   namedGauge(name: NamedGaugeName, read: () => ReadonlyMap<string, number>): void;
   /** Like `peerGauge`, with one value per resource. */
   resourceGauge(name: ResourceGaugeName, read: () => Readonly<Record<string, number>>): void;
+  /** The labels of each series of the gauge `gpu_info`. */
+  gpuInfo(read: () => readonly Readonly<Record<"gpu" | "model" | "state", string>>[]): void;
   /** Adds one work queue to the gauge `work_queue_depth`. */
   queueGauge(queue: string, read: () => number): void;
   /** Prometheus text format 0.0.4. */
@@ -134,6 +136,12 @@ export const namedGauges = {
   pool_limit: "The pool's limit; with per, the limit for each value. Absent if it has only a rate.",
   pool_holders: "Tasks that hold a permit of the pool.",
   pool_waiting: "Tasks that lack only a permit of the pool.",
+  gpu_memory_bytes: "The size of the GPU's memory.",
+  gpu_memory_used_bytes: "The GPU's memory in use.",
+  gpu_memory_outside_bytes: "The GPU's memory that programs outside Blanket use, except a desktop.",
+  gpu_load_ratio: "The GPU's load, from 0 to 1.",
+  gpu_reserved_ratio: "The part of the GPU that tasks have reserved.",
+  gpu_idle: "1 if the GPU is reserved and has long been idle, otherwise 0.",
   plugin_up: "1 if the plug-in is ready, otherwise 0.",
   plugin_restarts: "How often the plug-in has been restarted since the node started.",
 };
@@ -146,6 +154,7 @@ export type PeerGaugeName = keyof typeof peerGauges;
 export type NamedGaugeName = keyof typeof namedGauges;
 export type MetricName = CounterName | GaugeName | PeerGaugeName | ResourceGaugeName;
 
+export const gpuInfoHelp = "Always 1. The labels give the GPU's model and state.";
 export const queueDepthHelp = "Items of a background loop that are due or in progress.";
 
 /** Names from version 0.1.0, still exported with the same values because dashboards use them. */

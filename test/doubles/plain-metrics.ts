@@ -45,6 +45,7 @@ export function createPlainMetrics(): PlainMetrics {
     namedGauge: (name, read) => void peerGauges.set(name, read),
     namedValues: (name) => peerGauges.get(name)?.() ?? new Map(),
     resourceGauge() {},
+    gpuInfo() {},
     queueGauge: (queue, read) => void queues.set(queue, read),
     queueDepth: (queue) => queues.get(queue)?.(),
     text() {

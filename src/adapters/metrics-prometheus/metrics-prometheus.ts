@@ -5,6 +5,7 @@ import {
   deprecatedAliases,
   type GaugeName,
   gauges,
+  gpuInfoHelp,
   histograms,
   type MetricName,
   type Metrics,
@@ -59,6 +60,7 @@ export function createPrometheusMetrics(): Metrics {
       const label = name.slice(0, name.indexOf("_"));
       labelled.set(name, () => labelledText(name, namedGauges[name], label, read()));
     },
+    gpuInfo: gpuInfoGauge(registers),
     queueGauge: queueDepthGauge(labelled),
     async text() {
       const texts = [...labelled.values()].map((text) => text());
@@ -95,6 +97,21 @@ function labelledGauge<Name extends MetricName>(
   };
 }
 
+function gpuInfoGauge(registers: Registry[]): Metrics["gpuInfo"] {
+  return (read) => {
+    const made: Gauge<string> = new Gauge({
+      name: prefixed("gpu_info"),
+      help: gpuInfoHelp,
+      labelNames: ["gpu", "model", "state"],
+      registers,
+      collect() {
+        made.reset();
+        for (const labels of read()) made.set(labels, 1);
+      },
+    });
+  };
+}
+
 function queueDepthGauge(texts: Map<string, () => string>): Metrics["queueGauge"] {
   const reads = new Map<string, () => number>();
   texts.set("work_queue_depth", () => {
@@ -113,7 +130,7 @@ function labelledText(
 ): string {
   const name = prefixed(gauge);
   let text = `# HELP ${name} ${help}\n# TYPE ${name} gauge\n`;
-  // The name of a schedule, pool, plug-in or queue has no character that needs escaping.
+  // The name of a schedule, pool, plug-in, GPU or queue has no character that needs escaping.
   for (const [key, value] of values) text += `${name}{${label}="${key}"} ${value}\n`;
   return text;
 }

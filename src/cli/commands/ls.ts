@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import type { TaskList } from "../../client/follow/task-pages.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
+import { gpuStates } from "../../core/gpu/view.ts";
 import { describeUnanswered } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
 import { nodeStates } from "../../core/membership/node-view.ts";
@@ -26,6 +27,7 @@ import { readOutputForm, screenFor, type OutputForm } from "../flags/output-form
 import { readStatesAmong, refuseFlags, usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { allocationsOn, renderAllocations } from "../present/allocations.ts";
+import { gpuNotes, renderGpus } from "../present/gpus.ts";
 import { renderHooks } from "../present/hooks.ts";
 import {
   nodeNotes,
@@ -62,6 +64,7 @@ const kinds = [
   "pools",
   "workers",
   "nodes",
+  "gpus",
   "allocations",
   "owners",
 ] as const;
@@ -71,8 +74,8 @@ export class Ls extends Command {
   static override summary = "List tasks, types, schedules, pools, nodes and more.";
   static override description = [
     "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls hooks` shows the webhooks, their recent deliveries and why any started no task. `ls pools` shows each cluster-wide limit, its holders and how many tasks wait. `ls workers` shows the workers on all nodes and their current tasks. `ls owners` shows what each person has running and waiting, and the CPU and GPU hours of their tasks.",
-    "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its free disk space. `-o wide` and piped output add the state of replication. See docs/clusters.md#node-status for all columns.",
-    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --limit applies to every list, --requiredTags and --maxTags to all but hooks, pools and owners, --mine and --owner also to schedules, and the other filters only to tasks.",
+    "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its free disk space. `-o wide` and piped output add the state of replication. See docs/clusters.md#node-status for all columns. `ls gpus` shows each card's memory and load, and the tasks and other programs that use it.",
+    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping), gpus (free, reserved, outside, busy, broken) and nodes (alive, suspect, dead, left). --limit applies to every list, --requiredTags and --maxTags to all but hooks, pools, gpus and owners, --mine and --owner also to schedules, and the other filters only to tasks.",
   ].join("\n\n");
   static override examples = [
     "blanket ls tasks -s WAITING",
@@ -83,7 +86,7 @@ export class Ls extends Command {
     kind: wordArgument({
       required: true,
       description:
-        "tasks, types (or tasktypes), schedules, hooks, pools, workers, nodes, allocations or owners.",
+        "tasks, types (or tasktypes), schedules, hooks, pools, workers, nodes, gpus, allocations or owners.",
     }),
   };
   static override flags = oclifFlags(lsFlags);
@@ -106,22 +109,27 @@ export class Ls extends Command {
       return;
     }
     const list = await (flags.archived ? listArchived : lists[kind])(client, filter);
-    if (form === "json") await print(asJson(list.rows));
-    else if (form === "name") await print(list.names.map((name) => `${name}\n`).join(""));
-    else if (list.names.length === 0) await print(`no ${kind}\n`);
-    else {
-      const screen = { ...readScreen(process.env), now: Date.now() };
-      await printColoured(list.render(screenFor(screen, form)));
-      for (const note of list.notes ?? []) say(note);
-      const { length } = list.rows;
-      if (list.isCut)
-        say(kind === "tasks" ? cutOff(length) : `showing only ${length} (omit -l for all)`);
-    }
+    await printList(kind, list, form);
   }
 }
 
+async function printList(kind: Kind, list: List, form: OutputForm | undefined): Promise<void> {
+  if (form === "json") await print(asJson(list.rows));
+  else if (form === "name") await print(list.names.map((name) => `${name}\n`).join(""));
+  else if (list.names.length === 0) await print(`no ${kind}\n`);
+  else {
+    const screen = { ...readScreen(process.env), now: Date.now() };
+    await printColoured(list.render(screenFor(screen, form)));
+    for (const note of list.notes ?? []) say(note);
+    const { length } = list.rows;
+    if (list.isCut)
+      say(kind === "tasks" ? cutOff(length) : `showing only ${length} (omit -l for all)`);
+  }
+  for (const warning of list.warnings ?? []) say(warning);
+}
+
 interface ListFilter extends Filter {
-  /** Schedule, worker or node states. */
+  /** Schedule, worker, node or GPU states. */
   readonly ownStates?: readonly string[];
 }
 
@@ -129,12 +137,15 @@ const statesOf: Readonly<Partial<Record<Kind, readonly string[]>>> = {
   schedules: scheduleStates,
   workers: workerStates,
   nodes: nodeStates,
+  gpus: gpuStates,
 };
 
 function readListFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilter {
   if (kind === "tasks") return readFilter(flags);
   const known = statesOf[kind];
-  const tags = ["hooks", "pools", "owners"].includes(kind) ? [] : ["requiredTags", "maxTags"];
+  const tags = ["hooks", "pools", "gpus", "owners"].includes(kind)
+    ? []
+    : ["requiredTags", "maxTags"];
   const owners = kind === "schedules" ? ["mine", "owner"] : [];
   const allowed = [...tags, ...owners, "limit", ...(known === undefined ? [] : ["states"])];
   const refused = [...filterNames.filter((name) => !allowed.includes(name)), "archived"];
@@ -159,6 +170,8 @@ interface List {
   readonly isCut: boolean;
   /** Lines for stderr, so that stdout holds only the table. */
   readonly notes?: readonly string[];
+  /** Like `notes`, but also for an empty list and for JSON: they say why rows are missing. */
+  readonly warnings?: readonly string[];
   render(screen: ListScreen): string;
 }
 
@@ -183,6 +196,7 @@ const lists: Readonly<Record<Kind, (client: Client, filter: ListFilter) => Promi
   pools: listPools,
   workers: listWorkers,
   nodes: listNodes,
+  gpus: listGpus,
   allocations: listAllocations,
   owners: listOwners,
 };
@@ -258,6 +272,13 @@ async function listNodes(client: Client, filter: ListFilter): Promise<List> {
   return { ...listOf(nodes, filter, ({ name }) => name, renderNodes), notes: nodeNotes(nodes) };
 }
 
+async function listGpus(client: Client, filter: ListFilter): Promise<List> {
+  const view = await client.gpus().catch(explainOldNode(client, "gpus"));
+  const gpus = view.gpus.filter(({ state }) => fits({ state, tags: [] }, filter));
+  const list = listOf(gpus, filter, ({ node, id }) => `${node}:${id}`, renderGpus);
+  return { ...list, warnings: gpuNotes(view) };
+}
+
 async function listAllocations(client: Client, filter: Filter): Promise<List> {
   const all = allocationsOn(await client.nodes()).filter(({ tags }) => tagsMatch(tags, filter));
   return listOf(all, filter, ({ name }) => name, renderAllocations);
@@ -282,7 +303,7 @@ function readKind(text: string): Kind {
   const close = didYouMean(wanted, kinds);
   const advice =
     close === undefined
-      ? "use tasks, types, schedules, hooks, pools, workers, nodes, allocations or owners."
+      ? "use tasks, types, schedules, hooks, pools, workers, nodes, gpus, allocations or owners."
       : `did you mean ${close}?`;
   throw usage(`\`blanket ls\` cannot list ${text}; ${advice}`);
 }

@@ -43,6 +43,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
     "workers",
     "nodes",
     "allocations",
+    "gpus",
     "owners",
   ],
   ACTION: ["rotate", "create", "ls", "rm"],

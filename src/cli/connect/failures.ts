@@ -10,6 +10,7 @@ const purposes = {
   whoami: "say who calls it",
   pool: "have pools",
   hooks: "have hooks",
+  gpus: "list GPUs",
   pause: "pause task types",
   evacuate: "evacuate nodes",
   restore: "back up or restore a cluster",

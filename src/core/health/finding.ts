@@ -11,6 +11,7 @@ export const checks = [
   "keeper",
   "drivers",
   "limits",
+  "gpus",
   "disk",
   "files",
   "ports",

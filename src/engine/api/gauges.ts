@@ -1,8 +1,9 @@
+import type { GpuView } from "../../core/gpu/view.ts";
 import { withheldSlots } from "../../core/health/status.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import { toRoomView } from "../../core/resources/room.ts";
-import type { PeerGaugeName } from "../../ports/metrics.ts";
+import type { NamedGaugeName, PeerGaugeName } from "../../ports/metrics.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Votes } from "../consensus/votes.ts";
@@ -14,6 +15,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import type { Broadcast } from "../replication/broadcast.ts";
 import type { CurrentStats } from "../stats/current.ts";
+import { type GpusDeps, localGpus } from "../stats/gpus.ts";
 import type { StatsHistory } from "../stats/history.ts";
 
 interface GaugesDeps {
@@ -102,4 +104,32 @@ export function declarePeerGauges({ ports, members, antiEntropy, broadcast }: Ga
     "peer_missed_frames",
     () => new Map(members.others().map((id) => [members.nameOf(id), broadcast.gaps(id)])),
   );
+}
+
+/** Declares the gauges that have one value for each of this node's GPUs. */
+export function declareGpuGauges(deps: GpusDeps): void {
+  const { metrics } = deps.ports;
+
+  function declare(name: NamedGaugeName, valueOf: (gpu: GpuView) => number | null): void {
+    metrics.namedGauge(name, () => {
+      const values = new Map<string, number>();
+      for (const gpu of localGpus(deps)) {
+        const value = valueOf(gpu);
+        if (value !== null) values.set(gpu.id, value);
+      }
+      return values;
+    });
+  }
+
+  metrics.gpuInfo(() =>
+    localGpus(deps).map(({ id, model, state }) => ({ gpu: id, model: model ?? "", state })),
+  );
+  declare("gpu_memory_bytes", ({ memoryBytesTotal }) => memoryBytesTotal);
+  declare("gpu_memory_used_bytes", ({ memoryBytes }) => memoryBytes);
+  declare("gpu_memory_outside_bytes", ({ memoryBytes, others }) =>
+    memoryBytes === null ? null : others.reduce((sum, other) => sum + (other.memoryBytes ?? 0), 0),
+  );
+  declare("gpu_load_ratio", ({ load }) => (load === null ? null : load / 100));
+  declare("gpu_reserved_ratio", ({ tasks }) => tasks.reduce((sum, { share }) => sum + share, 0));
+  declare("gpu_idle", ({ idleMs }) => Number(idleMs !== null));
 }

@@ -169,7 +169,8 @@ function takeListing(state: State, listing: Listing): void {
     const processes = listing.processes.filter(({ uuid }) => uuid === card.uuid);
     const use = attributeCard({ id, card, processes, attempts, before });
     const isKept = attempts.some(
-      ({ key, reserved }) => reserved.includes(id) && before?.attempts.has(key),
+      ({ key, reserved, hasEnded }) =>
+        !hasEnded && reserved.includes(id) && before?.attempts.has(key),
     );
     const idle = isKept && !use.isActive && { idleSince };
     return { id, card, use, state: stateOf(use, options), ...idle };

@@ -1,5 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
+import type { GpusView } from "../../core/gpu/view.ts";
 import { checks, type Finding } from "../../core/health/finding.ts";
 import type { HookView } from "../../core/hook/hook.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
@@ -25,6 +26,7 @@ import {
 } from "./cluster.ts";
 import { driverFindings, mayHoldTasks } from "./drivers.ts";
 import { findingOn } from "./finding.ts";
+import { gpuFindings } from "./gpus.ts";
 import { nodeFindings, peerFinding } from "./nodes.ts";
 import { type OwnFacts, ownFindings } from "./own-node.ts";
 
@@ -36,6 +38,7 @@ export interface Facts extends OwnFacts {
   readonly schedules?: readonly ScheduleView[] | undefined;
   readonly channels?: readonly ChannelView[] | undefined;
   readonly pools?: readonly PoolView[] | undefined;
+  readonly gpus?: GpusView | undefined;
   readonly hooks?: readonly HookView[] | undefined;
   /** The oldest unfinished workflow runs. */
   readonly runs?: readonly TaskView[] | undefined;
@@ -63,6 +66,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ),
     ...others.flatMap((node) => nodeFindings(node, status.node, now)),
     ...buildFindings(nodes),
+    ...gpuFindings(facts.gpus),
     ...live.map((node) => peerFinding(node, now)),
     ...typeFindings(facts.types, status.node, own?.tags ?? []),
     ...(facts.hooks ?? []).flatMap((hook) => hookFindings(hook, now)),
@@ -123,6 +127,7 @@ interface Source {
   readonly schedules: Read<"schedules">;
   readonly channels: Read<"channels">;
   readonly pools: Read<"pools">;
+  readonly gpus: Read<"gpus">;
   readonly hooks: Read<"hooks">;
   readonly tasks: (filter: {
     types?: readonly string[];
@@ -132,7 +137,7 @@ interface Source {
 }
 
 export async function readFacts(source: Source): Promise<Facts> {
-  const [version, status, config, nodes, types, quorums, schedules, channels, pools, hooks] =
+  const [version, status, config, nodes, types, quorums, schedules, channels, pools, hooks, gpus] =
     await Promise.all([
       source.version(),
       source.status(),
@@ -144,6 +149,7 @@ export async function readFacts(source: Source): Promise<Facts> {
       ifAvailable(source.channels),
       ifAvailable(source.pools),
       ifAvailable(source.hooks),
+      ifAvailable(source.gpus),
     ]);
   const workflows = types.flatMap((type) => (stepNamesOf(type).length > 0 ? type.name : []));
   const filter = { types: workflows, states: unfinishedStates };
@@ -151,7 +157,7 @@ export async function readFacts(source: Source): Promise<Facts> {
   const held = { states: ["WAITING", "CLAIMED"], members: true } as const;
   const unstarted = nodes.some(mayHoldTasks) ? await ifAvailable(() => source.tasks(held)) : [];
   const facts = { version, status, config, nodes, types, quorums, schedules, channels, pools };
-  return { url: source.url, ...facts, hooks, runs, unstarted };
+  return { url: source.url, ...facts, hooks, gpus, runs, unstarted };
 }
 
 /** The node may be too old for a request, or still loading its store, which its status says. */

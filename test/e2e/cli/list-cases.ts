@@ -4,6 +4,11 @@ export const listCases = {
     wrong: ["blanket ls machines", 2],
     boundary: ["blanket ls nodes -s WAITING", 2],
   },
+  "ls gpus": {
+    right: ["blanket ls gpus", 0],
+    wrong: ["blanket ls gpus --mine", 2],
+    boundary: ["blanket ls gpus -s broken --json", 0],
+  },
   "ls owners": {
     right: ["blanket ls owners", 0],
     wrong: ["blanket ls owners --mine", 2],

@@ -142,3 +142,12 @@ it.each([
   expect(text).toContain("proxy");
   expect(text).not.toContain("hush");
 });
+
+it.each([
+  "gpu_busy_memory = 1000",
+  "gpus_per_owner = 0",
+  "[resources]\ngpus_per_owner = 2",
+  "[resources]\nhide_gpus = 1",
+])("refuses %j", async (text) => {
+  await expect(configure(text, {})).rejects.toMatchObject({ code: "CONFIG_INVALID" });
+});

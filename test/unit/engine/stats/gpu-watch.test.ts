@@ -1,0 +1,230 @@
+/**
+ * Goal: a node knows its cards and their users, and keeps tasks off busy and broken ones.
+ * Method: whole engines on doubles, with a machine that the test changes.
+ */
+import { expect, it, onTestFinished } from "vitest";
+
+import { gpuCardsFeature, supportedFeatures } from "../../../../src/core/features.ts";
+import type { ProcessOrigin } from "../../../../src/core/gpu/attribute.ts";
+import { parseCards, parseProcesses } from "../../../../src/core/gpu/smi.ts";
+import { limits } from "../../../../src/core/limits.ts";
+import type { EngineOptions } from "../../../../src/engine/base/ports.ts";
+import type { GpuReading } from "../../../../src/ports/gpus.ts";
+import { gpuFindings } from "../../../../src/present/health/gpus.ts";
+import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
+import { type FakeGpuMachine, smiAnswers } from "../../../support/nvidia-smi.ts";
+import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
+
+type Machine = FakeGpuMachine & { origins?: Record<number, Partial<ProcessOrigin>> };
+
+let world: EngineWorld;
+let machine: Machine;
+
+const mib = 2 ** 20;
+const ada = { user: "ada", lineage: [], taskIds: [], isInClosedContainer: false };
+const used = { processes: [{ pid: 7, mib: 5_000, name: "/bin/python --key=a/b" }] };
+const configured = { amounts: { gpus: 1 }, gpus: ["0"] };
+
+async function read(): Promise<GpuReading> {
+  const { cards = [], error, hangs, origins = {} } = machine;
+  if (hangs) await Promise.withResolvers().promise;
+  if (error) return { kind: "failed", problem: error };
+  const answers = smiAnswers(cards);
+  const processes = parseProcesses(answers.processes).map((each) =>
+    Object.assign(each, { origin: origins[each.pid] && { ...ada, ...origins[each.pid] } }),
+  );
+  return { kind: "listed", cards: parseCards(answers.cards), processes };
+}
+
+async function start(first: Machine, options: Partial<EngineOptions> = {}): Promise<void> {
+  machine = first;
+  const node = { slots: 4, capacity: { amounts: {}, gpus: [] }, gpuBusyMemoryBytes: 1e9 };
+  world = await createEngineWorld({ ...node, ...options }, (ports) => ({
+    ...ports,
+    gpus: { read },
+  }));
+  onTestFinished(world.dispose);
+}
+
+async function change(next: Machine, forMs = 5_000): Promise<void> {
+  machine = next;
+  for (let ms = 0; ms < forMs; ms += 5_000) await world.clock.run(5_000);
+}
+
+const submit = () => world.submit({ resources: { gpus: 1 } });
+const gpus = async () => (await world.engine.control.gpus()).gpus;
+const states = async () => (await gpus()).map(({ state }) => state).join();
+const findings = async () => gpuFindings(await world.engine.control.gpus());
+const placed = () =>
+  world.runner.launched.map(({ environment }) => environment["CUDA_VISIBLE_DEVICES"]);
+
+async function end(id: string): Promise<void> {
+  world.runner.end(id);
+  await world.reaches(id, "SUCCESS");
+}
+
+it.each([
+  [undefined, ["0", "1", "2"]],
+  ["2,0", ["2", "0"]],
+  ["GPU-1", ["GPU-1"]],
+  ["MIG-a,MIG-b", ["MIG-a", "MIG-b"]],
+  ["1,7,2", ["1"]],
+  ["-1", []],
+  ["", []],
+])("offers the GPUs that CUDA_VISIBLE_DEVICES=%s leaves", async (mask, ids) => {
+  const gpuMask = { variables: { CUDA_VISIBLE_DEVICES: mask }, isAmd: false };
+  await start({ cards: [{}, {}, {}] }, { capacity: { amounts: {}, gpus: [], gpuMask } });
+  expect((await gpus()).map(({ id }) => id)).toEqual(ids);
+});
+
+it.each([
+  ["load alone", "free", { load: 100 }],
+  [
+    "a compositor",
+    "free",
+    { usedMib: 2_000, processes: [{ pid: 7, mib: 300, name: "/bin/kwin_x11" }] },
+  ],
+  ["a small window", "free", { hasDisplay: true, processes: [{ pid: 7, mib: 20 }] }],
+  ["Windows", "free", { usedMib: 1_500, processes: [{ pid: 7, name: String.raw`C:\a b.exe` }] }],
+  ["a small program", "outside", { processes: [{ pid: 7, mib: 300 }] }],
+  ["a program of unknown size", "outside", { processes: [{ pid: 7 }] }],
+  ["a large program", "busy", used],
+  ["memory of no process", "busy", { usedMib: 2_000 }],
+  ["more than a desktop's memory", "busy", { hasDisplay: true, usedMib: 6_000 }],
+])("a card with %s is %s", async (_what, state, card) => {
+  await start({ cards: [card] });
+  expect(await states()).toBe(state);
+});
+
+it("chooses a used card last, and does not take its user for the task", async () => {
+  await start({ cards: [used, {}] }, { gpuBusyMemoryBytes: undefined });
+  await submit();
+  await submit();
+  await change(machine);
+  expect(placed()).toEqual(["1", "0"]);
+  expect((await gpus())[0]).toMatchObject({
+    tasks: [{ memoryBytes: 0 }],
+    others: [{ program: "python" }],
+  });
+  expect(await findings()).toMatchObject([{ text: expect.stringContaining("gpu_busy_memory") }]);
+});
+
+it("attributes processes by ancestor and by variable, also without a reservation", async () => {
+  await start({ cards: [{}, {}] });
+  const holder = await submit();
+  const stray = await world.submit({});
+  await change({
+    cards: [
+      {
+        processes: [
+          { pid: 5, mib: 500 },
+          { pid: 6, mib: 600 },
+        ],
+      },
+      used,
+    ],
+    origins: { 5: { lineage: [holder.pid] }, 6: {}, 7: { taskIds: [stray.id] } },
+  });
+  expect(await gpus()).toMatchObject([
+    { tasks: [{ id: holder.id, share: 1, memoryBytes: 500 * mib }], others: [{ user: "ada" }] },
+    { state: "busy", tasks: [{ id: stray.id, share: 0 }], others: [] },
+  ]);
+});
+
+it.each([used, { usedMib: 5_000 }])("gives a card's task what nobody owns: %j", async (card) => {
+  await start({ cards: [{}] });
+  const { id } = await submit();
+  await change({ cards: [card] });
+  const own = [{ tasks: [{ id, memoryBytes: 5_000 * mib }], others: [] }];
+  expect(await gpus()).toMatchObject(own);
+  world = await world.restart();
+  expect(await gpus()).toMatchObject(own);
+
+  await end(id);
+  await change(machine);
+  const next = await submit();
+  expect(next.state).toBe("RUNNING");
+  await end(next.id);
+  await change(machine, limits.gpuLingerMs + 5_000);
+  expect(await states()).toBe("busy");
+});
+
+it("marks a reserved card that has long been idle", async () => {
+  await start({ cards: [{}] });
+  await submit();
+  await change({ cards: [{ load: 100 }] }, limits.gpuIdleMs + 20_000);
+  expect((await gpus())[0].idleMs).toBeGreaterThan(limits.gpuIdleMs);
+  await change({ cards: [{ ...used, load: 50 }] });
+  expect((await gpus())[0].idleMs).toBeNull();
+});
+
+it("tolerates one failure, holds only GPU tasks after the second, and recovers", async () => {
+  await start({ cards: [{}] });
+  await change({ error: "mismatch" });
+  expect(await states()).toBe("free");
+  await change(machine);
+  const { id } = await submit();
+  await world.submit({});
+  expect(placed()).toEqual([undefined]);
+  expect(await findings()).toMatchObject([
+    { severity: "bad", text: expect.stringContaining("mismatch") },
+  ]);
+  await change({ cards: [{}] });
+  await world.reaches(id, "RUNNING");
+  expect(await findings()).toEqual([]);
+});
+
+it("finds its cards after a failure at its start", async () => {
+  await start({ error: "mismatch" });
+  const { id, reason } = await submit();
+  expect(reason).toContain("mismatch");
+  await change({ cards: [{}] });
+  await world.reaches(id, "RUNNING");
+});
+
+it("starts tasks and stops while a call hangs", async () => {
+  await start({ cards: [{}] });
+  await change({ hangs: true });
+  expect((await submit()).state).toBe("RUNNING");
+});
+
+it("watches a configured count, which a failure never blocks", async () => {
+  await start({ cards: [used, {}] }, { capacity: configured });
+  const { id } = await submit();
+  expect(await states()).toBe("busy");
+  await change({ error: "mismatch" }, 10_000);
+  await world.reaches(id, "RUNNING");
+  expect(await findings()).toMatchObject([{ severity: "warning" }]);
+});
+
+it("names the cards after a lost one by their UUIDs", async () => {
+  await start({ cards: [{}, {}, {}] });
+  await change({ cards: [{}, { isLost: true }, {}] });
+  expect(await states()).toBe("free,broken,free");
+  for (let count = 0; count < 3; count += 1) await submit();
+  await change({ cards: [{}, {}, {}] });
+  expect(placed()).toEqual(["0", "GPU-2-fake", "1"]);
+});
+
+it("hides the GPUs from a task that declares none", async () => {
+  await start({ cards: [{}] }, { hideGpus: true });
+  await world.submit({ environment: { CUDA_VISIBLE_DEVICES: "0" } });
+  await submit();
+  expect(placed()).toEqual(["", "0"]);
+});
+
+it("asks the nodes with GPUs, and names one that is down or too old", async () => {
+  const cluster = await startVirtualCluster({
+    rabbit: { capacity: { amounts: {}, gpus: [] } },
+    otter: { capacity: configured },
+  });
+  const view = () => cluster.ask("rabbit", (control) => control.gpus());
+  expect(await view()).toMatchObject({ gpus: [{ node: "otter", model: null }], missingNodes: [] });
+  const missing = { gpus: [], nodes: [], missingNodes: ["otter"] };
+  cluster.machines.otter.killDaemon();
+  expect(await view()).toEqual(missing);
+  cluster.machines.otter.install(supportedFeatures.filter((each) => each !== gpuCardsFeature));
+  await cluster.start("otter");
+  await cluster.pass(10_000);
+  expect(await view()).toEqual(missing);
+});
