@@ -20,6 +20,8 @@ interface Behaviour {
   readonly runMs?: number;
   /** The exit code of each attempt. The last one repeats. */
   readonly exits?: readonly number[];
+  /** It ignores SIGTERM. */
+  readonly isDeaf?: boolean;
   /** The files that it writes. */
   readonly files?: Readonly<Record<string, string>>;
   /** More files, which depend on its variables and on the files that it finds. */
@@ -159,7 +161,10 @@ function intercept(machine: Machine, script: Record<string, Behaviour>, runs: Ru
     const computed = rest.compute?.(environment, machine.files().contents(id));
     const files = { ...rest.files, ...computed, ...(result && { "blanket.output": result }) };
     const before = keeper.running();
-    start({ ...request, environment: { ...environment, ...environmentOf(runMs, exits, false) } });
+    start({
+      ...request,
+      environment: { ...environment, ...environmentOf(runMs, exits, rest.isDeaf) },
+    });
     if (keeper.running() === before) return;
     for (const [path, content] of Object.entries(files)) machine.files().write(id, path, content);
     const startedAt = machine.clock.now();
