@@ -127,7 +127,7 @@ function createDispatchServices(
     claimAhead,
     fairShare,
     gpuCap: createGpuCap(
-      { ...node, fairShare },
+      { ...node, runs, fairShare },
       { lists: () => picker.lists(), entryOf: (id) => picker.entryOf(id) },
     ),
     explainPreemption: createExplainPreemption(node),

@@ -4,11 +4,15 @@ import { withinCap } from "../../core/placement/gpu-cap.ts";
 import type { ReadyQueues, WaitingTask } from "../../core/placement/ready-queue.ts";
 import { amountText, gpuThousandthsOf, wholeGpu } from "../../core/resources/resources.ts";
 import type { EnginePorts } from "../base/ports.ts";
+import type { Runs } from "../execution/runs.ts";
 import { type GpuCapDeps, gpuCapOf } from "../membership/gpu-cap.ts";
+import type { Replica } from "../replica/replica.ts";
 import { cappedGpusOf, type FairShare } from "./fair-share.ts";
 
 interface CapDeps extends GpuCapDeps {
   readonly ports: EnginePorts;
+  readonly replica: Replica;
+  readonly runs: Runs;
   readonly fairShare: FairShare;
 }
 
@@ -33,6 +37,8 @@ export interface GpuCap {
   /** Delays the owner's claims briefly, because other nodes may see other tasks as the first. */
   pause(task: Owned): void;
   isPaused(task: Owned): boolean;
+  /** A capped task has just left a place here. The count may yet fall, as other ends arrive. */
+  isSettling(): boolean;
   /** When to pick again, if a task was held back since the last call. */
   takeRetryMs(): number | undefined;
 }
@@ -40,6 +46,7 @@ export interface GpuCap {
 const pauseMs = 250;
 /** The end of a task on another node causes no pick here. */
 const pollMs = 1_000;
+const settleMs = 2_000;
 const stuckAfterMs = 3_000;
 
 export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap {
@@ -47,6 +54,7 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
   const admitted = new Map<string, readonly WaitingTask[]>();
   const admittedAt = new WeakMap<WaitingTask, number>();
   const pausedUntil = new Map<string, number>();
+  let leftAt = -Infinity;
   let retryMs: number | undefined;
   const applies = (needs: Needs): boolean =>
     cappedGpusOf(deps, needs) > 0 && gpuCapOf(deps) !== undefined;
@@ -55,6 +63,10 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
     admittedAt.set(task, since);
     return clock.monotonic() - since >= stuckAfterMs;
   }
+  deps.runs.onFinish((id) => {
+    const spec = deps.replica.live(id)?.working.decided.spec;
+    if (spec && applies(spec)) leftAt = clock.monotonic();
+  });
   const cap: GpuCap = {
     applies,
     isReached: (task) => applies(task.needs) && isOver(deps, task),
@@ -89,6 +101,7 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
       else pausedUntil.delete(owner);
       return pausedUntil.has(owner);
     },
+    isSettling: () => clock.monotonic() - leftAt < settleMs,
     takeRetryMs() {
       const taken = retryMs;
       retryMs = undefined;

@@ -122,18 +122,20 @@ function isExcluded(state: State, group: SlotGroup, needs: Needs, task?: Waiting
 
 /** Whether an ordinary task waits only for a stop here, or for this node's turn to claim it. */
 function wouldBePreempted(
-  { deps, waiting, expected }: State,
+  { deps, waiting, expected, favoured }: State,
   group: SlotGroup,
   priority: number,
 ): boolean {
   const outranks = (task: WaitingTask): boolean =>
     !task.needs.preemptible && task.priority >= priority;
   if (expected.some((task) => outranks(task) && waiting.has(task))) return true;
+  // What is kept for a preemptible task is free for an ordinary one.
+  const fits = favoured?.needs.preemptible ? ["now", "held"] : ["now"];
   const fitsNow = (needs: Needs, task: WaitingTask): boolean =>
     outranks(task) &&
-    fitOf(needs, deps.workers.roomOf(group)) === "now" &&
+    fits.includes(fitOf(needs, deps.workers.roomOf(group))) &&
     waiting.matches(group, needs) &&
-    deps.gpuCap.admits(task);
+    (deps.gpuCap.admits(task) || deps.gpuCap.isSettling());
   return waiting.queues.first(fitsNow) !== undefined;
 }
 
