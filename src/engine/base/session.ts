@@ -41,6 +41,8 @@ export interface Session {
   /** Why this temporary node is stopping its tasks, such as `it was asked to stop`. */
   interruption?: string;
   allocations?: readonly AllocationStatus[];
+  /** The node has started before the first answer of `nvidia-smi`. */
+  isAwaitingGpus?: boolean;
   /** The UUIDs of the GPUs whose ids are no longer their indexes. */
   renumberedGpus?: ReadonlyMap<string, string>;
 }

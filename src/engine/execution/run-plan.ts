@@ -6,7 +6,7 @@ import { gpuVariableNames, withGpus } from "../../core/resources/gpu-mask.ts";
 import { type Reservation, runLimits } from "../../core/resources/ledger.ts";
 import { oomPolicyOf } from "../../core/resources/oom-policy.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
-import { portVariables } from "../../core/stream/ports.ts";
+import { isPortResource, portVariables } from "../../core/stream/ports.ts";
 import { defaultSize } from "../../core/stream/request.ts";
 import {
   type ShellPlaces,
@@ -133,7 +133,10 @@ function planGpus(
 ) {
   // The node's mask and `hide_gpus` mean nothing on another machine.
   const mask = traits.isLocal ? options.capacity?.gpuMask : undefined;
-  const unreserved = traits.isLocal && options.hideGpus ? [] : undefined;
+  // A task that reserves other resources sees no GPU, also before the ledger knows the cards.
+  const isEarly =
+    session.isAwaitingGpus && !Object.keys(reserved?.amounts ?? {}).every(isPortResource);
+  const unreserved = traits.isLocal && (options.hideGpus || isEarly) ? [] : undefined;
   const gpus = reserved?.gpus?.map((id) => session.renumberedGpus?.get(id) ?? id) ?? unreserved;
   if (mask === undefined && gpus === undefined) return { own: given, gpuNames: [] };
   return { own: withGpus(given, gpus, mask), gpuNames: gpuVariableNames };

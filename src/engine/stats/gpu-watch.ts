@@ -47,7 +47,7 @@ export interface GpuWatch {
   sample(): void;
   /** Samples, and waits at most this long for the result. */
   refresh(waitMs: number): Promise<void>;
-  /** Attributes the last reading to the attempts that a starting node has adopted since. */
+  /** Call it once a starting node has adopted its attempts, to which the cards' use may belong. */
   adopted(): void;
   /** The cards that the attempt has reserved. */
   useOf(id: TaskId, attempt: number): readonly GpuUse[];
@@ -94,8 +94,8 @@ export function createGpuWatch(deps: GpuWatchDeps): GpuWatch {
       await Promise.race([state.underWay, timeout.promise]).finally(cancel);
     },
     adopted() {
-      if (ports.gpus && state.published === undefined)
-        publish(state, "nvidia-smi has not answered yet");
+      deps.session.isAwaitingGpus = ports.gpus !== undefined && state.published === undefined;
+      if (deps.session.isAwaitingGpus) publish(state, "nvidia-smi has not answered yet");
       if (state.listing === undefined) return;
       state.cards = state.cards.map(({ id, card }) => ({ id, card }));
       takeListing(state, state.listing);
@@ -122,6 +122,7 @@ function sample(state: State): void {
   state.ended = state.ended.filter(({ at }) => now - at < limits.gpuLingerMs);
   state.underWay = ports.gpus.read().then((reading) => {
     state.underWay = undefined;
+    session.isAwaitingGpus = false;
     state.nextAt = ports.clock.monotonic() + freshMs;
     if (session.phase === "stopping") return;
     if (reading.kind === "listed") takeListing(state, reading);

@@ -160,16 +160,17 @@ it("marks a reserved card that has long been idle", async () => {
 
 it("tolerates one failure, holds only GPU tasks after the second, and recovers", async () => {
   await start({ cards: [{}] });
-  await change({ error: "mismatch" });
-  expect(await states()).toBe("free");
   await change(machine);
+  machine = { error: "mismatch" };
+  expect(await states()).toBe("free");
+  await change(machine, 10_000);
   const { id } = await submit();
   await world.submit({});
   expect(placed()).toEqual([undefined]);
   expect(await findings()).toMatchObject([
     { severity: "bad", text: expect.stringContaining("mismatch") },
   ]);
-  await change({ cards: [{}] });
+  await change({ cards: [{}] }, 10_000);
   await world.reaches(id, "RUNNING");
   expect(await findings()).toEqual([]);
 });
@@ -186,6 +187,17 @@ it("starts tasks and stops while a call hangs", async () => {
   await start({ cards: [{}] });
   await change({ hangs: true });
   expect((await submit()).state).toBe("RUNNING");
+});
+
+it("starts without a first answer, and holds only GPU tasks", async () => {
+  await start({ cards: [{}] });
+  machine = { hangs: true };
+  const starting = world.restart({ capacity: { amounts: { cpus: 1_000 }, gpus: [] } });
+  await world.clock.run(limits.gpuStartWaitMs);
+  world = await starting;
+  expect((await submit()).reason).toContain("nvidia-smi");
+  await world.submit({ resources: { cpus: 1_000 } });
+  expect(placed()).toEqual([""]);
 });
 
 it("watches a configured count, which a failure never blocks", async () => {
