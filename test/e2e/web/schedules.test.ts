@@ -62,7 +62,7 @@ test(
     await page.getByLabel("Timeout").fill("5m");
     await page.getByLabel("Driver options").fill("token=***\nnetwork=none");
     await page.locator("summary", { hasText: "Resources" }).click();
-    await page.getByLabel("Memory").fill("2G");
+    await page.getByLabel("Memory", { exact: true }).fill("2G");
     await page.getByRole("button", { name: "Save changes" }).click();
     await page.locator("[aria-invalid=true]:focus").fill("2GB");
     await expectAccessible(page);

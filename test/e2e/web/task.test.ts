@@ -130,7 +130,7 @@ test(
     const page = await open(`tasks/${id}`, { viewport: { width: 390, height: 800 } });
     await click(page, "Edit");
     const dialog = page.getByRole("dialog");
-    await dialog.getByLabel("Memory").fill("1GB");
+    await dialog.getByLabel("Memory", { exact: true }).fill("1GB");
     await dialog.locator("summary", { hasText: "Advanced" }).click();
     await dialog.getByLabel("Outputs").fill("*.png");
     await dialog.getByLabel("Working directory").fill("relative");
