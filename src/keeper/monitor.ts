@@ -31,6 +31,9 @@ const sampleMs = 1_000;
 const turnMsMax = 20;
 /** Samples pause for this multiple of the time that they took: at most 2 % of a CPU. */
 const samplePauseFactor = 50;
+/** Older runs get at most 0.4 % of a CPU, because they can go on for weeks. */
+const newForMs = 10_000;
+const olderPauseFactor = 250;
 /** A request for live usage may get a sample of this age. */
 const freshMs = 250;
 /**
@@ -42,6 +45,7 @@ const removeAgainMsMax = 60_000;
 export function createMonitor({ all, members, breached }: MonitorDeps): Monitor {
   let isAwake = false;
   let samplesPausedUntilMs = 0;
+  let olderPausedUntilMs = 0;
 
   function wake(): void {
     if (!isAwake) setLongTimeout(checkMs, turn);
@@ -67,8 +71,12 @@ export function createMonitor({ all, members, breached }: MonitorDeps): Monitor 
     const now = performance.now();
     if (now < samplesPausedUntilMs) return;
     const due = runs.filter((run) => !run.isGone && now - sampledAtMs(run) >= sampleMs);
-    oldestFirst(due, sampledAtMs, (run) => addSample(run.meter, members(run)));
-    samplesPausedUntilMs = now + samplePauseFactor * (performance.now() - now);
+    const isForAll = now >= olderPausedUntilMs;
+    const chosen = isForAll ? due : due.filter((run) => Date.now() - run.startedAt < newForMs);
+    oldestFirst(chosen, sampledAtMs, (run) => addSample(run.meter, members(run)));
+    const tookMs = performance.now() - now;
+    samplesPausedUntilMs = now + samplePauseFactor * tookMs;
+    if (isForAll) olderPausedUntilMs = now + olderPauseFactor * tookMs;
   }
 
   return {

@@ -1,4 +1,4 @@
-import { openSync, readdirSync, readFileSync, readSync } from "node:fs";
+import { closeSync, openSync, readdirSync, readSync } from "node:fs";
 
 import { isLive, parseProcessStat, type ProcessStat } from "../../contract/proc/stat.ts";
 import { codeOf } from "../error-code.ts";
@@ -144,12 +144,24 @@ function numbersIn(bytes: Buffer, size: number): number[] {
   return found;
 }
 
+/** For a file of unknown size, `readFileSync` allocates a large buffer with each read. */
+const procBuffer = Buffer.allocUnsafe(4 * pageBytes);
+
 /** A process may end between being listed and being read, and others' environments are private. */
 export function readProc(path: string): string | undefined {
+  let file: number | undefined;
   try {
-    return readFileSync(path, "latin1");
+    file = openSync(path, "r");
+    let text = "";
+    for (;;) {
+      const size = readSync(file, procBuffer, 0, procBuffer.length, null);
+      if (size === 0) return text;
+      text += procBuffer.toString("latin1", 0, size);
+    }
   } catch {
     return undefined;
+  } finally {
+    if (file !== undefined) closeSync(file);
   }
 }
 
