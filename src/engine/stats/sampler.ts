@@ -23,7 +23,7 @@ const sampleEveryMs = 5_000;
 const newEveryMs = 1_000;
 const newForMs = 10_000;
 /** If measuring all attempts is slow, it pauses for this multiple of the time that it took. */
-const pauseFactor = 50;
+const pauseFactor = 20;
 const pauseMsMax = 30_000;
 
 /** The node's one sampling loop. It has no timer while there are no cards and no attempts. */
