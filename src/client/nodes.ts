@@ -111,8 +111,10 @@ async function fetchUsage(api: Api, ids: readonly string[]): Promise<UsageView> 
   for (let first = 0; first < ids.length; first += limits.usageTasksMax) {
     pages.push(await api("GET /usage", { ids: ids.slice(first, first + limits.usageTasksMax) }));
   }
+  const gpus = pages.flatMap((page) => page.gpus ?? []);
   return {
     tasks: pages.flatMap(({ tasks }) => tasks),
+    ...(gpus.length > 0 && { gpus }),
     missingNodes: [...new Set(pages.flatMap(({ missingNodes }) => missingNodes))],
   };
 }

@@ -1,7 +1,9 @@
 import { bytesText } from "../core/bytes.ts";
 import { quantityText } from "../core/resources/resources.ts";
-import type { TaskUsageView } from "../core/resources/usage-view.ts";
+import type { TaskGpuView, TaskUsageView, UsageView } from "../core/resources/usage-view.ts";
 import type { Usage } from "../core/resources/usage.ts";
+import { isFinal } from "../core/task/state.ts";
+import type { TaskView } from "../core/task/task-view.ts";
 import { shortDuration } from "./times.ts";
 
 /** As in top(1), 100% is one core. */
@@ -49,4 +51,35 @@ export function liveUsageOf(
 ): TaskUsageView | undefined {
   if (task.state !== "RUNNING") return undefined;
   return readings?.find(({ id, attempt }) => id === task.id && attempt === task.attempt);
+}
+
+/** The cards of the task's last attempt, with their figures while it runs. */
+export function cardsOf(task: TaskView, usage: UsageView | undefined): readonly TaskGpuView[] {
+  const { attempt, state, gpus = [] } = task;
+  const live = (usage?.gpus ?? []).filter((gpu) => gpu.task === task.id && gpu.attempt === attempt);
+  if (state === "RUNNING" && live.length > 0) return live;
+  // A task that waits for another attempt holds no card.
+  return state === "RUNNING" || isFinal(state)
+    ? gpus.map((id) => ({ task: task.id, attempt, id }))
+    : [];
+}
+
+/** `4.2 GB of 25 GB`, or as much of that as is known. */
+export function gpuMemoryText(bytes: number | undefined, total: number | undefined): string {
+  if (bytes === undefined) return total === undefined ? "" : `${bytesText(total)} in total`;
+  return bytesText(bytes) + (total === undefined ? "" : ` of ${bytesText(total)}`);
+}
+
+export function idleText(idleMs: number): string {
+  return `idle for ${shortDuration(idleMs)}`;
+}
+
+/** `0 (NVIDIA L40S), 87% load, 4.2 GB of 48 GB`. */
+export function cardText({ id, model, load, memoryBytes, memoryBytesTotal }: TaskGpuView): string {
+  const parts = [
+    model ? `${id} (${model})` : id,
+    load === undefined ? "" : `${load}% load`,
+    gpuMemoryText(memoryBytes, memoryBytesTotal),
+  ];
+  return parts.filter(Boolean).join(", ");
 }

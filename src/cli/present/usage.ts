@@ -2,8 +2,17 @@ import type { Client } from "../../client/client.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { harmless } from "../../present/harmless.ts";
 import { shortDuration } from "../../present/times.ts";
-import { cpuText, isPeakMeasured, liveUsageOf, memoryText } from "../../present/usage.ts";
+import {
+  cardsOf,
+  cardText,
+  cpuText,
+  idleText,
+  isPeakMeasured,
+  liveUsageOf,
+  memoryText,
+} from "../../present/usage.ts";
 
 export const noUsage: UsageView = { tasks: [], missingNodes: [] };
 
@@ -22,11 +31,18 @@ export function limitsOf({ resources = {} }: Partial<TaskView>): TaskView["resou
   return resources;
 }
 
+type Row = readonly [label: string, value: string];
+
 /** The rows of `show`. */
-export function usageRows(
-  task: TaskView,
-  { tasks, missingNodes }: UsageView = noUsage,
-): readonly (readonly [label: string, value: string])[] {
+export function usageRows(task: TaskView, usage: UsageView = noUsage): readonly Row[] {
+  const cards = cardsOf(task, usage).map((card): Row => {
+    const idle = card.idleMs === undefined ? "" : `, ${idleText(card.idleMs)}`;
+    return ["gpu", harmless(cardText(card)) + idle];
+  });
+  return [...processRows(task, usage), ...cards];
+}
+
+function processRows(task: TaskView, { tasks, missingNodes }: UsageView): readonly Row[] {
   const { usage } = task;
   const { cpus, memory } = limitsOf(task);
   const live = liveUsageOf(task, tasks);

@@ -2,12 +2,18 @@ import { bytesText } from "../../core/bytes.ts";
 import type { StepView } from "../../core/group/view.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { quantityText } from "../../core/resources/resources.ts";
-import type { UsageView } from "../../core/resources/usage-view.ts";
+import { totalGpuUse, type UsageView } from "../../core/resources/usage-view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { age, ranFor, shortDuration } from "../../present/times.ts";
-import { cpuPercent, isNearLimit, isPeakMeasured, liveUsageOf } from "../../present/usage.ts";
+import {
+  cardsOf,
+  cpuPercent,
+  isNearLimit,
+  isPeakMeasured,
+  liveUsageOf,
+} from "../../present/usage.ts";
 import { stepDetail } from "../groups/steps.ts";
 import { colourOf } from "../present/colour.ts";
 import { nodeState } from "../present/lists.ts";
@@ -15,6 +21,7 @@ import { reservedText } from "../present/node-resources.ts";
 import { shortId } from "../present/short-id.ts";
 import { taskDetail } from "../present/task-detail.ts";
 import { limitsOf } from "../present/usage.ts";
+import { fit } from "../present/width.ts";
 import { rowName } from "../ps/ps-table.ts";
 import { scheduleCells } from "../schedule/render-list.ts";
 import type { Place, Row } from "./state.ts";
@@ -80,6 +87,24 @@ const stepColumns: readonly Column[] = [
 
 /** Only in a list with several owners. */
 export const ownerColumn: Column = { title: "OWNER", max: 12, from: 80 };
+
+/** Only in a list in which a running task has a card. */
+export const gpuColumn: Column = { title: "GPU", min: 13, max: 28, from: 72 };
+
+/** `0,1 87% 4.2 GB`: the cards, their average load and the task's memory on them. */
+export function gpuCell(row: Row, usage: UsageView | undefined): Line | undefined {
+  const cards = row.kind === "task" && row.task.state === "RUNNING" ? cardsOf(row.task, usage) : [];
+  if (cards.length === 0) return undefined;
+  const { gpuLoad, gpuMemoryBytes } = totalGpuUse(cards);
+  const cell = [span(fit(cards.map(({ id }) => id).join(), gpuIdsColumnsMax), styles.dim)];
+  if (gpuLoad !== null) cell.push(span(` ${Math.round(gpuLoad)}%`));
+  if (gpuMemoryBytes !== null) cell.push(span(` ${bytesText(gpuMemoryBytes)}`));
+  if (cards.some(({ idleMs }) => idleMs !== undefined)) cell.push(span(" idle", styles.yellow));
+  return cell;
+}
+
+/** An id can be a UUID. */
+const gpuIdsColumnsMax = 9;
 
 export function columnsOf({ kind }: Place): readonly Column[] {
   if (kind === "nodes") return nodeColumns;

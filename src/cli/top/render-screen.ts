@@ -1,6 +1,6 @@
 import { isFinal } from "../../core/task/state.ts";
 import { countText } from "../../present/count.ts";
-import { cellsOf, columnsOf, ownerColumn, type Column } from "./columns.ts";
+import { cellsOf, columnsOf, gpuCell, gpuColumn, ownerColumn, type Column } from "./columns.ts";
 import { bodyHeight, frameOf } from "./frame.ts";
 import { helpLines } from "./help.ts";
 import { textLines } from "./scroll.ts";
@@ -81,12 +81,20 @@ function tableBody(state: State, size: Size, now: number): readonly Line[] {
   const isShared = new Set(rowsOf(state).flatMap((row) => ownerOf(row) ?? [])).size > 1;
   const withOwner = <T>(items: readonly T[], owner: T) =>
     isShared ? items.toSpliced(ownerIndex, 0, owner) : items;
-  const all = withOwner(columnsOf(place), ownerColumn);
+  const hasGpus = rowsOf(state).some((row) => gpuCell(row, state.usage));
+  const withGpu = <T>(items: readonly T[], gpu: T) =>
+    hasGpus ? items.toSpliced(-1, 0, gpu) : items;
+  const columns = withGpu(columnsOf(place), gpuColumn);
+  const all = withOwner(hasGpus ? columns.map(besideGpu) : columns, ownerColumn);
   const shown = <T>(items: readonly T[]) =>
     items.filter((_, index) => (all[index]?.from ?? 0) <= size.columns);
-  const cells = rows.map((row) =>
-    shown(withOwner(cellsOf(row, now, state.usage), [span(ownerOf(row) ?? "")])),
-  );
+  const cells = rows.map((row) => {
+    const own = withGpu(
+      cellsOf(row, now, state.usage),
+      gpuCell(row, state.usage) ?? [span("-", styles.dim)],
+    );
+    return shown(withOwner(own, [span(ownerOf(row) ?? "")]));
+  });
   const widths = widthsOf(shown(all), cells, size.columns - 1);
   const join = (line: readonly Line[]): Line =>
     line.flatMap((cell, index) =>
@@ -99,6 +107,16 @@ function tableBody(state: State, size: Size, now: number): readonly Line[] {
     return pad([span(`›${textOf(line)}`, styles.selected)], size.columns, styles.selected);
   });
   return [[span(" "), ...headings], ...lines];
+}
+
+const gpuRoom = 24;
+
+/** On a narrow terminal, the GPU column takes the place of the usage and the detail. */
+function besideGpu(column: Column): Column {
+  const { from = 0 } = column;
+  return column === gpuColumn || from < (gpuColumn.from ?? 0)
+    ? column
+    : { ...column, from: from + gpuRoom };
 }
 
 function moreLine({ count, word }: Extract<Row, { kind: "more" }>): Line {

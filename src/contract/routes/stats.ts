@@ -3,7 +3,7 @@ import { Type } from "typebox";
 import { limits } from "../../core/limits.ts";
 import { type StatsRange, statsRanges } from "../../core/stats/view.ts";
 import type { Route } from "../rest/route.ts";
-import { gpuNodeSchema, gpuSchema } from "../schema/gpus.ts";
+import { gpuNodeSchema, gpuSchema, taskGpuSchema } from "../schema/gpus.ts";
 import { CommaList, exampleId, IdParams } from "./shared.ts";
 import { usageProperties } from "./task.ts";
 
@@ -183,7 +183,7 @@ export const showUsage = {
   path: "/usage",
   scope: "read",
   isForRestricted: true,
-  summary: "Measure the CPU and memory that running tasks use now.",
+  summary: "Measure the CPU, memory and GPUs that running tasks use now.",
   query: Type.Object(
     {
       ids: {
@@ -200,6 +200,11 @@ export const showUsage = {
         tasks: Type.Array(TaskUsage, {
           description: "Only the tasks that are running and could be measured.",
         }),
+        gpus: Type.Optional(
+          Type.Array(taskGpuSchema, {
+            description: "The cards of the tasks, if they have any. Unknown figures are absent.",
+          }),
+        ),
         missingNodes: Type.Array(Type.String(), {
           description:
             "The nodes that run some of the tasks, and are unreachable or too old to report usage.",

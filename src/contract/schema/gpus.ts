@@ -52,3 +52,21 @@ export const gpuNodeSchema = Type.Object({
   problem: orNull(Type.String(), "Why the node cannot watch or use some of its cards."),
   busyMemoryBytes: orNull(bytes, "Its `gpu_busy_memory`."),
 });
+
+export const taskGpuSchema = Type.Object(
+  {
+    task: Type.String({ description: "The id of the task that has reserved the card." }),
+    attempt: Type.Integer({ examples: [1] }),
+    id: gpuSchema.properties.id,
+    model: Type.Optional(Type.String({ examples: ["NVIDIA L40S"] })),
+    load: Type.Optional(
+      Type.Number({ description: "Of the whole card, in percent.", examples: [97] }),
+    ),
+    memoryBytes: Type.Optional(
+      Type.Integer({ description: "The task's memory on this card.", examples: [2_000_000_000] }),
+    ),
+    memoryBytesTotal: Type.Optional(bytes),
+    idleMs: Type.Optional(Type.Integer({ description: "Set if the card has long been idle." })),
+  },
+  { title: "TaskGpu" },
+);

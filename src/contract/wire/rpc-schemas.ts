@@ -17,7 +17,7 @@ import {
 import { ballot, spec, taskRecord } from "../records/task-schemas.ts";
 import { retryPolicy } from "../records/task-spec-schema.ts";
 import { accessToken } from "../records/token-schema.ts";
-import { gpuNodeSchema, gpuSchema } from "../schema/gpus.ts";
+import { gpuNodeSchema, gpuSchema, taskGpuSchema } from "../schema/gpus.ts";
 import { listOf } from "../schema/list-of.ts";
 import { registerReply, registerRequest } from "./register-schemas.ts";
 
@@ -288,7 +288,11 @@ export const answer = Type.Union([
   }),
   Type.Object({ kind: Type.Literal("holding"), heldBytes: count, spareBytes: count }),
   Type.Object({ kind: Type.Literal("tail"), tail: Type.Optional(tail) }),
-  Type.Object({ kind: Type.Literal("usage"), runs: listOf(runUsage) }),
+  Type.Object({
+    kind: Type.Literal("usage"),
+    runs: listOf(runUsage),
+    gpus: Type.Optional(listOf(taskGpuSchema)),
+  }),
   Type.Object({
     kind: Type.Literal("gpus"),
     report: Type.Object({ node: gpuNodeSchema, gpus: listOf(gpuSchema) }),

@@ -10,7 +10,7 @@ import type { EvacuationProgress } from "../membership/removal.ts";
 import type { ChannelTest } from "../notify/view.ts";
 import type { Reply, Request } from "../register/messages.ts";
 import type { Ballot } from "../register/value.ts";
-import type { RunUsage } from "../resources/usage-view.ts";
+import type { RunUsage, TaskGpuView } from "../resources/usage-view.ts";
 import type { OpenCommand } from "../stream/commands.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
 import type { FileReference } from "../task/file-reference.ts";
@@ -200,7 +200,11 @@ export type RpcResponse =
   | { readonly kind: "results"; readonly found?: RemoteResult; readonly tarBytes?: number }
   | { readonly kind: "holding"; readonly heldBytes: number; readonly spareBytes: number }
   | { readonly kind: "tail"; readonly tail?: LogTail }
-  | { readonly kind: "usage"; readonly runs: readonly RunUsage[] }
+  | {
+      readonly kind: "usage";
+      readonly runs: readonly RunUsage[];
+      readonly gpus?: readonly TaskGpuView[];
+    }
   | { readonly kind: "gpus"; readonly report: GpuReport }
   | { readonly kind: "commands"; readonly commands: readonly OpenCommand[] }
   | { readonly kind: "spec"; readonly spec: TaskSpec }

@@ -1,3 +1,4 @@
+import type { GpuUse } from "../gpu/view.ts";
 import type { TaskId } from "../ids.ts";
 import type { UsagePoint } from "./history.ts";
 import type { LiveUsage } from "./usage.ts";
@@ -18,9 +19,19 @@ export interface TaskUsageView extends LiveUsage {
   readonly cpus: number;
 }
 
+/** A card that a running attempt has reserved. */
+export interface TaskGpuView extends GpuUse {
+  readonly task: string;
+  readonly attempt: number;
+  /** Set if the card has long been idle. */
+  readonly idleMs?: number;
+}
+
 export interface UsageView {
   /** Only the tasks that are running and could be measured. */
   readonly tasks: readonly TaskUsageView[];
+  /** Apart from `tasks`, because a container has cards but no live usage. Absent if empty. */
+  readonly gpus?: readonly TaskGpuView[];
   /** The nodes that run some of the tasks, and are unreachable or too old to report usage. */
   readonly missingNodes: readonly string[];
 }
@@ -45,7 +56,7 @@ export interface UsageHistoryView {
 
 /** The average load and the total memory of an attempt's cards. */
 export function totalGpuUse(
-  gpus: readonly { readonly load?: number | null; readonly memoryBytes?: number | null }[],
+  gpus: readonly GpuUse[],
 ): Pick<UsagePoint, "gpuLoad" | "gpuMemoryBytes"> {
   const loads = gpus.flatMap(({ load }) => load ?? []);
   const sizes = gpus.flatMap(({ memoryBytes }) => memoryBytes ?? []);

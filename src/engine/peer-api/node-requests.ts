@@ -19,6 +19,7 @@ import type { TypeVersions } from "../replica/type-versions.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import { type GpusDeps, reportGpus } from "../stats/gpus.ts";
 import type { UsageMeter } from "../stats/usage-meter.ts";
+import { localUsage } from "../stats/usage.ts";
 import type { OpenCommands } from "../streams/open-commands.ts";
 import { localSpec } from "../submission/checked-spec.ts";
 import { assertRetimable, type RetimeDeps } from "../tasks/amend.ts";
@@ -140,7 +141,7 @@ async function dispatchLiveState(
 ): Promise<RpcResponse> {
   switch (request.kind) {
     case "usage":
-      return { kind: "usage", runs: await deps.usageMeter(request.ids) };
+      return localUsage(deps, request.ids);
     case "gpus":
       return { kind: "gpus", report: await reportGpus(deps) };
     case "commands":

@@ -12,6 +12,7 @@ import { Card, Facts, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { TaskTable } from "../../ui/task-table.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
+import { Gpus } from "./gpus.tsx";
 import { clockText, Gauges, HealthBadge, isPresent, Problems, syncText, Tags } from "./health.tsx";
 import { DrainProgress, NodeActions } from "./maintenance.tsx";
 import { Reserved } from "./reserved.tsx";
@@ -49,6 +50,7 @@ export function NodePage({ name, nodes, workers }: NodePageProps) {
               <DrainProgress node={node} workers={workers.data} />
               <div class="nodes-layout">
                 <div class="stack">
+                  <Gpus only={node.name} />
                   <Workers query={workers} nodes={all} only={node.name} />
                   <RecentTasks node={node.name} />
                 </div>

@@ -8,6 +8,7 @@ import { onNodes, onTasks, useQuery } from "../../api/use-query.ts";
 import { Page } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { AddNode } from "./add-node.tsx";
+import { Gpus } from "./gpus.tsx";
 import { Gauges, HealthBadge, isPresent, Problems, syncText, Tags, clockText } from "./health.tsx";
 import { DrainProgress, NodeActions } from "./maintenance.tsx";
 import { NodePage } from "./node-page.tsx";
@@ -35,6 +36,7 @@ export function NodesPage() {
                   <NodeCard key={node.id} node={node} all={all} workers={workers.data} />
                 ))}
             </div>
+            <Gpus />
             <Workers query={workers} nodes={all} />
           </>
         )}

@@ -1,16 +1,20 @@
 import type { ComponentChildren } from "preact";
 
+import type { TaskGpuView } from "../../../core/resources/usage-view.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { shortDuration } from "../../../present/times.ts";
 import {
+  cardsOf,
+  cardText,
   cpuText,
+  idleText,
   isNearLimit,
   isPeakMeasured,
   liveUsageOf,
   memoryText,
 } from "../../../present/usage.ts";
 import { useUsage } from "../../api/use-usage.ts";
-import { Meter, type Tone } from "../../ui/badge.tsx";
+import { Badge, Meter, type Tone } from "../../ui/badge.tsx";
 
 /** What a running task uses now, or what its last attempt used. */
 export function Usage({ task }: { readonly task: TaskView }) {
@@ -27,6 +31,7 @@ export function Usage({ task }: { readonly task: TaskView }) {
       >
         <Share used={peak} limit={limit} tone={isNearLimit(peak, limit) ? "warning" : "neutral"} />
       </Item>
+      <Cards cards={cardsOf(task, undefined)} />
     </dl>
   );
 }
@@ -53,8 +58,21 @@ function Live({ task }: { readonly task: TaskView }) {
       </Item>
       <Item name="CPU time" text={live && shortDuration(live.cpuMs)} />
       <Item name="Peak memory" text={live && memoryText(live.memoryBytesPeak)} />
+      <Cards cards={cardsOf(task, readings)} />
     </dl>
   );
+}
+
+function Cards({ cards }: { readonly cards: readonly TaskGpuView[] }) {
+  return cards.map((card) => (
+    <div key={card.id} class="task-gpu">
+      <dt>GPU</dt>
+      <dd>
+        {cardText(card)}
+        {card.idleMs !== undefined && <Badge tone="warning">{idleText(card.idleMs)}</Badge>}
+      </dd>
+    </div>
+  ));
 }
 
 function Item(props: {

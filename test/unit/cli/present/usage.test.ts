@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { taskDetail } from "../../../../src/cli/present/task-detail.ts";
 import { fetchLiveUsage, noUsage, usageRows } from "../../../../src/cli/present/usage.ts";
 import { renderWhy } from "../../../../src/cli/present/why.ts";
-import { cellsOf } from "../../../../src/cli/top/columns.ts";
+import { cellsOf, gpuCell } from "../../../../src/cli/top/columns.ts";
 import { taskRow } from "../../../../src/cli/top/load-tasks.ts";
 import { textOf } from "../../../../src/cli/top/styled.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";
@@ -35,6 +35,30 @@ test.each([
 ] as const)("show and top display $cells", ({ task, rows, cells }) => {
   expect(usageRows(task, live).map(([, text]) => text)).toEqual(rows);
   expect(cellsOf(taskRow(task), 0, live).map(textOf).slice(-3, -1)).toEqual(cells);
+});
+
+test("show and top display a task's cards, also without its other usage", () => {
+  const task = { ...running, gpus: ["0", "2"] };
+  const card = {
+    task: task.id,
+    attempt: 1,
+    model: "L40S",
+    memoryBytes: 2e9,
+    memoryBytesTotal: 48e9,
+  };
+  const gpus = [
+    { ...card, id: "0", load: 90 },
+    { ...card, id: "2", load: 0, idleMs: 1_200_000 },
+  ];
+  expect(usageRows(task, { ...noUsage, gpus })).toEqual([
+    ["gpu", "0 (L40S), 90% load, 2.0 GB of 48 GB"],
+    ["gpu", "2 (L40S), 0% load, 2.0 GB of 48 GB, idle for 20m"],
+  ]);
+  const cell = (changes = {}) =>
+    textOf(gpuCell(taskRow({ ...task, ...changes }), { ...noUsage, gpus }) ?? []);
+  expect(cell()).toBe("0,2 45% 4.0 GB idle");
+  expect(cell({ attempt: 2 })).toBe("0,2");
+  expect(cell({ state: "WAITING" })).toBe("");
 });
 
 test("show names a node that did not report", () => {

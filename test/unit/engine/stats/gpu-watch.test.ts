@@ -7,6 +7,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { gpuCardsFeature, supportedFeatures } from "../../../../src/core/features.ts";
 import type { ProcessOrigin } from "../../../../src/core/gpu/attribute.ts";
 import { parseCards, parseProcesses } from "../../../../src/core/gpu/smi.ts";
+import type { TaskId } from "../../../../src/core/ids.ts";
 import { limits } from "../../../../src/core/limits.ts";
 import type { EngineOptions } from "../../../../src/engine/base/ports.ts";
 import type { GpuReading } from "../../../../src/ports/gpus.ts";
@@ -151,11 +152,15 @@ it.each([used, { usedMib: 5_000 }])("gives a card's task what nobody owns: %j", 
 
 it("marks a reserved card that has long been idle", async () => {
   await start({ cards: [{}] });
-  await submit();
+  const { id } = await submit();
+  const cardsOfTask = async () => (await world.engine.control.usage([id as TaskId])).gpus;
   await change({ cards: [{ load: 100 }] }, limits.gpuIdleMs + 20_000);
   expect((await gpus())[0].idleMs).toBeGreaterThan(limits.gpuIdleMs);
+  expect(await cardsOfTask()).toMatchObject([{ task: id, id: "0", idleMs: expect.any(Number) }]);
   await change({ cards: [{ ...used, load: 50 }] });
   expect((await gpus())[0].idleMs).toBeNull();
+  const [card] = (await cardsOfTask())!;
+  expect([card.load, card.memoryBytes, card.idleMs]).toEqual([50, 5_000 * mib, undefined]);
 });
 
 it("tolerates one failure, holds only GPU tasks after the second, and recovers", async () => {

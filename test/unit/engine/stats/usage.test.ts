@@ -12,7 +12,7 @@ import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 async function start() {
   const cluster = await startVirtualCluster({
     rabbit: { tags: ["rabbit"] },
-    otter: { tags: ["otter"], slots: 2 },
+    otter: { tags: ["otter"], slots: 2, capacity: { amounts: { gpus: 1 }, gpus: ["3"] } },
     badger: {},
   });
   async function run(node: string): Promise<TaskId> {
@@ -50,6 +50,13 @@ test("a node measures its own tasks and asks for those of others", async () => {
   const seenBy = (type: string) => ask("rabbit", (api) => api.restrictedTo([type]).usage(ids));
   expect(await seenBy("plain")).toMatchObject(expected);
   expect(await seenBy("other")).toEqual({ tasks: [], missingNodes: [] });
+});
+
+test("another node reports the cards of its tasks", async () => {
+  const { submit, reaches, usage } = await start();
+  const { id } = await submit("rabbit", 600_000, { tags: ["otter"], resources: { gpus: 1 } });
+  await reaches("rabbit", id, "RUNNING");
+  expect((await usage(id as TaskId)).gpus).toEqual([{ task: id, attempt: 1, id: "3" }]);
 });
 
 test("an owner that is down or too old is named, and the other tasks are measured", async () => {

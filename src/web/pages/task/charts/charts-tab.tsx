@@ -23,7 +23,7 @@ function Charts({ attempts }: UsageHistoryView) {
   return (
     <div class="stack task-charts">
       {attempts.length > 1 && (
-        <div class="task-toolbar">
+        <div class="row">
           <select
             class="task-attempt"
             aria-label="Attempt"
