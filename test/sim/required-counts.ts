@@ -22,7 +22,12 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
     "delivery held",
   ],
 
-  liveness: ["came to rest", "task of another owner starts"],
+  liveness: [
+    "came to rest",
+    "task of another owner starts",
+    "preempted",
+    "start after a preemption",
+  ],
 
   schedules: ["schedule: backfill", "@always run starts"],
 

@@ -1,6 +1,7 @@
 import { batchesFeature, repeatedHoldFeature, transfersFeature } from "../../src/core/features.ts";
 import type { NodeId } from "../../src/core/ids.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
+import { permitRule } from "../../src/core/pool/membership.ts";
 import { isAlwaysRun } from "../../src/core/schedule/always.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
 import { createCrontabDriver } from "../../src/engine/drivers/crontab-driver.ts";
@@ -14,6 +15,7 @@ import { createTransfers, type TransferWatch } from "./host/sim-transfers.ts";
 import { throughBytes } from "./host/through-bytes.ts";
 import { Finding } from "./judge/finding.ts";
 import { createJudge, type Judge } from "./judge/judge.ts";
+import { wasPreempted } from "./judge/preemption-rules.ts";
 import { featureOf, messageFault, transferFault } from "./judge/transfer-rules.ts";
 import { createSimNetwork, type SimNetwork } from "./network/sim-network.ts";
 import { createVoices, plainVoices } from "./network/voice.ts";
@@ -41,6 +43,8 @@ export interface World extends Cluster {
   readonly hasCronJobs: boolean;
   /** Whether tasks belong to three owners. */
   readonly hasOwners: boolean;
+  /** Whether three owners compete for GPUs, and many tasks are preemptible. */
+  readonly hasPreemption: boolean;
   /** Whether users pack arrays. */
   readonly hasPacks: boolean;
   /** Whether workflows wait for approvals, and users retry groups with changes. */
@@ -123,6 +127,7 @@ export function createWorld(
         clockRate: 0.98 + chance.float() * 0.04,
         seeds: (self) => (isFounder(self) ? [] : seedsOf(self).map(network.addressOf)),
         asStored,
+        gpusPerOwner: additions.gpusPerOwner,
         drivers: (_clock, runner) => [createCrontabDriver(runner, "user")],
         transfers: additions.hasLargeUploads
           ? createTransfers(chance, transferWatchOf(judge, trace, name))
@@ -149,6 +154,7 @@ export function createWorld(
     hasHook: additions.types.includes("hooked"),
     hasCronJobs: seed % 5 === 4,
     hasOwners: seed % 5 < 3,
+    hasPreemption: additions.hasPreemption,
     hasPacks: seed % 7 < 5,
     hasApprovals: seed % 11 < 7,
     hasAlways: seed % 7 < 5,
@@ -162,7 +168,10 @@ const peerFeatures = [batchesFeature, transfersFeature, repeatedHoldFeature];
 /** Only the random modes have these, because some scenes rely on the world of their seed. */
 export function additionsOf(seed: number | undefined) {
   const isRandom = seed !== undefined;
+  const hasPreemption = isRandom && seed % 17 < 3;
   return {
+    hasPreemption,
+    gpusPerOwner: hasPreemption ? [2, 3, undefined][seed % 17] : undefined,
     hasLargeUploads: isRandom && seed % 5 < 2,
     types: isRandom && seed % 5 === 3 ? ["hooked" as const] : [],
     optionalFeatures: isRandom && seed % 7 < 2 ? peerFeatures : [],
@@ -240,10 +249,27 @@ function kindsOf(record: TaskRecord | undefined): readonly string[] {
   ];
 }
 
+/** The counts to which the preemption of this task adds. */
+function preemptionCounts(record: TaskRecord | undefined): readonly string[] {
+  if (record === undefined) return [];
+  const { spec, value } = record.decided;
+  return [
+    "preempted",
+    ...(spec.member ? ["preempted in a group"] : []),
+    ...(permitRule(spec) ? ["preempted in a pool"] : []),
+    ...(spec.retry.attempts > 1 ? ["preempted with retries"] : []),
+    ...(value.stop ? ["preempted and cancelled"] : []),
+  ];
+}
+
 /** Tells the judge, and the trace, what happens to a machine that is there by then. */
 function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWatch {
   function count(what: string, more: () => string): void {
     trace.count(machine().name, what, more);
+  }
+
+  function isLastPreempted(id: string): boolean {
+    return judge.tasks.of(id).runs.slice(-1).some(wasPreempted);
   }
 
   return {
@@ -254,6 +280,7 @@ function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWat
         count(`${kind} starts`, () => request.id);
       if ("OUTPUT" in request.environment)
         machine().files().write(request.id, output.path, output.content);
+      if (isLastPreempted(request.id)) count("start after a preemption", () => request.id);
       judge.started(machine(), request);
       if (judge.tasks.of(request.id).runs.at(-1).isAfterQuorum)
         count("start after a lost quorum", () => request.id);
@@ -264,6 +291,9 @@ function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWat
         return `${request.id}/${request.attempt} ${how}`;
       });
       judge.ended(machine(), request, end);
+      if (!isLastPreempted(request.id)) return;
+      for (const what of preemptionCounts(machine().disk().get("task", request.id)))
+        count(what, () => request.id);
     },
     synced(operations) {
       count("batch synced", () =>

@@ -27,7 +27,7 @@ export function calm(world: World): void {
     disk.slowness = 1;
     const keeper = machine.keeper();
     keeper.isRefusing = false;
-    keeper.hurry((id) => isStopping(machines, id));
+    keeper.hurry((id) => isStopping(machines, id) || isMarked(machine, id));
   }
   // Who was told an address that has changed since is told the one of now, by its operator; and so
   // are all where no disk is left that knows more.
@@ -42,6 +42,13 @@ export function calm(world: World): void {
     timeline.after(supervisedMs, supervise);
   }
   supervise();
+}
+
+/** Whether the machine has chosen to preempt the attempt, which it must then end itself (I45). */
+function isMarked({ disk }: Machine, id: TaskId): boolean {
+  const record = disk().get("task", id);
+  if (record === undefined || disk().isDamaged("task", id)) return false;
+  return record.preemption?.attempt === record.decided.value.n;
 }
 
 /** Whether a cancel is decided: ending that command is up to its daemon. */

@@ -21,6 +21,7 @@ import { Finding } from "./finding.ts";
 import { createGroupJudge, type GroupJudge } from "./group-judge.ts";
 import { createHookRule } from "./hook-rule.ts";
 import { createPoolJudge } from "./pool-rules.ts";
+import { createPreemptionRule } from "./preemption-rules.ts";
 import { createScheduleBook } from "./schedule-rules.ts";
 import { createShareRule } from "./share-rule.ts";
 import { repeatFault, runsNow, startFault } from "./start-rules.ts";
@@ -91,6 +92,7 @@ export function createJudge(cluster: Cluster): Judge {
   const pools = createPoolJudge(cluster, tasks, votes);
   const cleanups = createCleanupJudge(tasks, votes);
   const amendments = createAmendJudge(votes);
+  const preemptionFault = createPreemptionRule(tasks, votes);
   const hookFault = createHookRule(votes.isForgotten);
   /** Ids of started tasks by submission, and how many there may be. */
   const startedFor = new Map<string, Set<string>>();
@@ -189,6 +191,10 @@ export function createJudge(cluster: Cluster): Judge {
           )
           .find((fault) => fault !== undefined);
       });
+      const records = operations.flatMap((each) =>
+        each.table === "task" && each.kind !== "delete" ? each.value : [],
+      );
+      hold(`${machine.name} writes`, () => preemptionFault(machine, records));
     },
     voterLost(node) {
       votes.voterLost(node);

@@ -6,6 +6,7 @@ import type { Machine } from "../host/machine.ts";
 import { runKey } from "../host/sim-keeper.ts";
 import { typeOf } from "../types.ts";
 import { capacityFault } from "./capacity-rule.ts";
+import { wasPreempted } from "./preemption-rules.ts";
 import type { SeenRun, TaskFacts } from "./task-facts.ts";
 
 /** A command that starts just now, and all that was seen of its task before. */
@@ -56,7 +57,8 @@ const lastingRules: readonly Rule[] = [
   },
 
   /** One that is not to be run again is, where its end is known and its policy grants it. */
-  function runsAgainByRight({ facts: { runs }, request: { id, environment }, machine }) {
+  function runsAgainByRight({ facts, request: { id, environment }, machine }) {
+    const runs = facts.runs.filter((run) => !wasPreempted(run));
     if (runs.length === 0) return undefined;
     // The members of a workflow share their environment, but not their type.
     const type = environment["TYPE"] ?? machine.disk().get("task", id)?.decided.spec.type;

@@ -14,6 +14,8 @@ export interface SeenRun {
   readonly isAfterQuorum: boolean;
   /** Of the last edit that its content has; absent where it was not edited. */
   readonly mark: string | undefined;
+  /** Set once its machine has stored that it stops the attempt for this task. */
+  preemptedBy?: TaskId;
   /** Absent while it runs; `cut` where the power went. */
   end: RunEnd | "cut" | undefined;
 }

@@ -7,6 +7,7 @@ import { leaseBugs } from "./lease-bugs.ts";
 import { loadBugs } from "./load-bugs.ts";
 import { plant } from "./plant.ts";
 import { poolBugs } from "./pool-bugs.ts";
+import { preemptionBugs } from "./preemption-bugs.ts";
 import { recordBugs } from "./record-bugs.ts";
 import { registerBugs } from "./register-bugs.ts";
 import { resourceBugs } from "./resource-bugs.ts";
@@ -33,6 +34,7 @@ export const bugs: Bugs = {
   ...cleanupBugs,
   ...gangBugs,
   ...shareBugs,
+  ...preemptionBugs,
   ...loadBugs,
   ...transferBugs,
 };

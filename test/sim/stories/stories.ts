@@ -13,6 +13,7 @@ import { memberStories } from "./member-stories.ts";
 import { moveStories } from "./move-stories.ts";
 import { ownerStories } from "./owner-stories.ts";
 import { poolStories } from "./pool-stories.ts";
+import { preemptionStories } from "./preemption-stories.ts";
 import { resourceStories } from "./resource-stories.ts";
 import { rotationStories } from "./rotation-stories.ts";
 import { scheduleStories } from "./schedule-stories.ts";
@@ -39,6 +40,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...backlogStories,
   ...amendStories,
   ...shareStories,
+  ...preemptionStories,
   ...loadStories,
   ...backupStories,
 };

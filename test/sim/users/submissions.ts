@@ -19,6 +19,7 @@ export type Variation = (world: World, plain: Submission, known: readonly string
 
 /** Of these, clients that are not sure of their answer submit some again. */
 const keyedMax = 20;
+const gpuSizes = [{ gpus: 1 }, gpuShare(400), gpuShare(700), { gpus: 2 }];
 
 export function createSubmissions(
   world: World,
@@ -48,7 +49,8 @@ export function createSubmissions(
             known.map(({ id }) => id),
           )
         : plain;
-      const submission = { ...varied, ...driverOf(world, varied) };
+      const shared = world.hasPreemption ? competing(chance, varied) : varied;
+      const submission = { ...shared, ...driverOf(world, shared) };
       if (submission.key !== undefined) keyed.push([scope, submission]);
       if (keyed.length > keyedMax) keyed.shift();
       return submission;
@@ -91,15 +93,35 @@ function sizeOf({ hasSizes, chance }: World): Pick<Submission, "resources"> {
     resources: {
       cpus: chance.pick([250, 500, 1_000, 2_000]),
       ...(chance.holds(0.3) && { memory: chance.pick([1e9, 3e9]) }),
-      ...(chance.holds(0.3) &&
-        chance.pick([{ gpus: 1 }, gpuShare(400), gpuShare(700), { gpus: 2 }])),
+      ...(chance.holds(0.3) && chance.pick(gpuSizes)),
     },
   };
 }
 
-/** The driver `crontab` reserves no resources, and runs no gangs. */
-function driverOf({ hasCronJobs, chance }: World, { resources, gang }: Submission) {
-  const isJob = hasCronJobs && (resources ?? gang) === undefined && chance.holds(0.3);
+/** Most tasks need GPUs. The preemptible ones run long enough to be in the way. */
+function competing(chance: Chance, given: Submission): Submission {
+  const { gang, array, environment } = given;
+  // A whole gang must fit the lowest cap.
+  const gpus = gang === undefined ? chance.pick([...gpuSizes, { gpus: 2 }]) : gpuShare(400);
+  const resources = chance.holds(0.85) ? gpus : { cpus: 250 };
+  const { resources: _replaced, ...unsized } = given;
+  const task = {
+    ...unsized,
+    owner: chance.pick(["ann", "ann", "bob", "cy"]),
+    ...(chance.holds(0.85) && { resources }),
+  };
+  if (gang !== undefined || array?.pack !== undefined || chance.holds(0.5)) return task;
+  const program = {
+    RUNS_MS: String(chance.pick([1_500, 5_000, 20_000, 3_600_000])),
+    DEAF: chance.holds(0.2) ? "yes" : "no",
+  };
+  return { ...task, preemptible: true, environment: { ...environment, ...program } };
+}
+
+/** The driver `crontab` reserves no resources, and runs no gangs or preemptible tasks. */
+function driverOf({ hasCronJobs, chance }: World, { resources, gang, preemptible }: Submission) {
+  const isJob =
+    hasCronJobs && (resources ?? gang ?? preemptible) === undefined && chance.holds(0.3);
   return isJob ? { driver: crontabDriverName } : {};
 }
 

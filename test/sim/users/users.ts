@@ -72,6 +72,7 @@ export function createUsers(world: World, vary?: Variation, types = simTypes): U
     client,
     operator,
     act() {
+      if (world.hasPreemption && world.chance.holds(0.2)) cancelPreemption(state);
       if (world.hasHook && world.chance.holds(0.2)) return sendEvent();
       if (world.hasAmendments && world.chance.holds(0.3)) amendRunning(world, client);
       let left = world.chance.below(weights);
@@ -143,6 +144,15 @@ function cancel(state: State): void {
     state.world.judge.tasks.of(id).isStopAsked = true;
     return control.cancel(id);
   });
+}
+
+/** Cancels either side of a preemption that is under way. */
+function cancelPreemption(state: State): void {
+  const { tasks } = state.world.judge;
+  const ids = [...tasks.all()].flatMap(({ id, runs }) =>
+    runs.flatMap(({ preemptedBy, end }) => (preemptedBy && !end ? [id, preemptedBy] : [])),
+  );
+  cancel({ ...state, known: state.known.filter(({ id }) => ids.includes(id)) });
 }
 
 function pause(state: State): void {
@@ -249,6 +259,8 @@ function list({ world, client }: State): void {
     (control) => control.list({}, page),
     (tasks, question) => {
       for (const task of tasks) world.judge.told(question, task);
+      if (tasks.some(({ cause }) => cause === "gpu-cap"))
+        world.trace.count(machine.name, "held by the GPU cap");
     },
   );
 }
