@@ -122,6 +122,9 @@ function plan(state: State, line: readonly WaitingTask[]): readonly Placement[] 
 function nodesFor(deps: PreempterDeps, { id, needs }: WaitingTask): readonly NodeId[] {
   const record = deps.replica.live(id)?.working;
   if (!record || deps.startGate.blocker(record) || isRemoteDriver(deps, needs.driver)) return [];
+  // The next victim would need a cleanup too, and so on without end.
+  const { cleanupOf } = record.decided.spec;
+  if (cleanupOf && deps.replica.live(cleanupOf.id)?.working.decided.spec.preemptible) return [];
   return deps.members
     .preferred(needs)
     .filter((node) => !whyAvoided(deps, record, node) && !whyOutlastsNode(deps, record, node));

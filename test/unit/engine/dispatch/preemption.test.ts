@@ -157,6 +157,16 @@ describe("preemption", () => {
     expect([(await ended(sweep)).group.succeeded, await preemptions()]).toEqual([4, 2]);
   });
 
+  it("stops no further task for the cleanup of a victim", async () => {
+    const { job, fill, apply, pass, script, preemptions, runsOf } = await start();
+    await apply("tidy", 'command = "sweep"\n[cleanup]\ncommand = "a"');
+    script.sweep = { runMs: 600_000, isDeaf: true };
+    await fill({ type: "tidy", resources: {}, environment: {}, ...range(6) });
+    await job("b");
+    await pass(40_000);
+    expect([await preemptions(), runsOf("a").length]).toEqual([1, 1]);
+  });
+
   /** The victim ignores SIGTERM, and is in its grace period. */
   async function stopping() {
     const cluster = await start(trio);
