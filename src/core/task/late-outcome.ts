@@ -1,5 +1,6 @@
 import type { Outcome, Value } from "../register/value.ts";
 import { newestAttempts } from "./attempts.ts";
+import { withPreemption } from "./preemption.ts";
 import type { TaskRecord } from "./record.ts";
 
 /**
@@ -11,7 +12,7 @@ export function withLateOutcome(record: TaskRecord, n: number, outcome: Outcome)
   const { value } = record.decided;
   if (awaitsLateOutcome(record, n)) {
     if (outcome.kind === "lost" || record.late[n] !== undefined) return record;
-    return { ...record, late: { ...record.late, [n]: outcome } };
+    return { ...record, late: { ...record.late, [n]: withPreemption(record, outcome) } };
   }
   const isFollowed = value.n > n || value.phase === "OPEN";
   return isFollowed ? withAttemptEnd(record, n, outcome) : record;

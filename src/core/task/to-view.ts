@@ -114,12 +114,17 @@ function reasonFields(
   const reason = stated ? shown.text(stated) : impliedReason(state, endFields(outcome));
   if (reason === null) return { reason, cause: null };
   // The outcome may be that of the attempt before a cancel, or of one that was not run again.
-  if (state === "STOPPED" || state === "EXPIRED") return { reason, cause: causeOf({ state }) };
+  if (state === "STOPPED" || state === "EXPIRED")
+    return { reason, cause: stopCause(record, state) };
   const isOwn = outcome && (state !== "SKIPPED" || outcome.kind === "lost");
   const facts = { job: record.job ?? null, group: context.group };
   const start = record.decided.value.n === 0 && { startedAt: null };
   const ended = isOwn ? outcomeState(outcome.kind) : state;
   return { reason, cause: causeOf({ ...outcome, ...facts, ...start, state: ended }) };
+}
+
+function stopCause({ late, decided }: TaskRecord, state: TaskState): TaskView["cause"] {
+  return late[decided.value.n]?.cause === "preempted" ? "preempted" : causeOf({ state });
 }
 
 function copiesOf(record: TaskRecord, context: ViewFacts): readonly CopyView[] | null {

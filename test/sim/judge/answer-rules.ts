@@ -5,6 +5,7 @@ import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { hasCome, holderOf, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import type { GroupJudge } from "./group-judge.ts";
+import { wasPreempted } from "./preemption-rules.ts";
 import { isGivenUp, runsNow } from "./start-rules.ts";
 import type { TaskFacts } from "./task-facts.ts";
 
@@ -93,6 +94,7 @@ const reasons: Partial<Record<TaskState, (answer: Answer) => boolean>> = {
   STOPPED: (answer) =>
     answer.facts.isStopAsked ||
     answer.cluster.history.stoppedTasksOn.size > 0 ||
+    isPreemptedLate(answer) ||
     isStoppedStray(answer),
   LOST: (answer) => answer.facts.isForceAsked || mayBeGivenUp(answer),
   SKIPPED: mayBeGivenUp,
@@ -113,6 +115,15 @@ const ownerAwayMs = 25_000;
 
 function mayBeGivenUp({ cluster: { history } }: Answer): boolean {
   return history.hasLostRuns || history.disturbances.longestMs() >= ownerAwayMs;
+}
+
+/** A task that was given up cannot return to the queue, so its late outcome is the stop. */
+function isPreemptedLate({ facts, task, decided }: Answer): boolean {
+  return (
+    task.cause === "preempted" &&
+    decided.some(({ why }) => why === "lost" || why === "skipped") &&
+    facts.runs.some((run) => run.attempt === task.attempt && wasPreempted(run))
+  );
 }
 
 /** A machine with a new identity stops the attempts of its old one, and reports that end. */

@@ -168,11 +168,11 @@ describe("preemption", () => {
   });
 
   /** The victim ignores SIGTERM, and is in its grace period. */
-  async function stopping() {
+  async function stopping(fields = {}) {
     const cluster = await start(trio);
     const { job, fill, find, until, script } = cluster;
     script.sweep = { runMs: 600_000, isDeaf: true };
-    const victim = await fill({ ...gpus(2), tags: ["otter"] });
+    const victim = await fill({ ...gpus(2), tags: ["otter"], ...fields });
     const task = await job("a", { ...gpus(1, "bob"), tags: ["otter"] });
     await until("the stop begins", async () => (await find(victim)).cause === "preempting");
     return { ...cluster, victim, task };
@@ -192,6 +192,14 @@ describe("preemption", () => {
     const { victim, at, ended } = await stopping();
     await at((control) => control.cancel(victim.id));
     expect(await ended(victim)).toMatchObject({ state: "STOPPED", cause: "cancelled", attempt: 1 });
+  });
+
+  it("is named as the cause if the task was given up meanwhile", async () => {
+    const { victim, machines, start: boot, reaches } = await stopping({ onLost: "skip" });
+    machines.otter.killDaemon();
+    await reaches("rabbit", victim.id, "SKIPPED");
+    await boot("otter");
+    expect((await reaches("rabbit", victim.id, "STOPPED")).cause).toBe("preempted");
   });
 
   it("leaves an attempt whose end is not confirmed to on_lost", async () => {
