@@ -30,6 +30,7 @@ import { psStart } from "./ps-start.ts";
  */
 import { liveUsage } from "./resources/live-usage.ts";
 import { owners } from "./resources/owners.ts";
+import { sampling } from "./resources/sampling.ts";
 import { sizedPicks } from "./resources/sized-picks.ts";
 import { runBench } from "./run-bench.ts";
 import { schedules } from "./schedules.ts";
@@ -63,6 +64,7 @@ await runBench([
   checkpoints,
   gangStart,
   liveUsage,
+  sampling,
   containerOverhead,
   slurmPolling,
   pluginRate,

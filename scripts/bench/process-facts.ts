@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
 /** Clock ticks a second: Linux says 100 to every program, whatever the kernel's own rate. */
 const ticksPerSecond = 100;
@@ -9,6 +9,14 @@ export function cpuMs(pid: number): number {
   // The second field is the program's name in parentheses and may hold anything.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return ((Number(fields[11]) + Number(fields[12])) * 1000) / ticksPerSecond;
+}
+
+/** Like `cpuMs`, but not in steps of 10 ms. It omits threads that have ended. */
+export function exactCpuMs(pid: number): number {
+  let ns = 0;
+  for (const thread of readdirSync(`/proc/${pid}/task`))
+    ns += Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8"), 10);
+  return ns / 1e6;
 }
 
 /** The memory of a process, in MB of 2^20 bytes. */

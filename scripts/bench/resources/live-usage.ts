@@ -26,8 +26,16 @@ async function measure({ quick }: BenchContext): Promise<readonly Row[]> {
   ];
 }
 
-async function startSleepers(node: LiveNode, count: number): Promise<readonly string[]> {
-  const body = JSON.stringify({ type: "bash_task", environment: { DEFAULT_COMMAND: "sleep 120" } });
+export async function startSleepers(
+  node: LiveNode,
+  count: number,
+  resources = {},
+): Promise<readonly string[]> {
+  const body = JSON.stringify({
+    type: "bash_task",
+    environment: { DEFAULT_COMMAND: "sleep 120" },
+    resources,
+  });
   const ids: string[] = [];
   while (ids.length < count) {
     const response = await fetch(`${node.url}/task/`, { method: "POST", body });
