@@ -18,7 +18,7 @@ import { decodeText } from "../logs/lines.ts";
 /** Reads each attempt's history from a node that has its logs. */
 export async function gatherHistory(
   deps: ResultFilesDeps,
-  { id, started, decided: { value } }: TaskRecord,
+  { id, started, imported, decided: { value } }: TaskRecord,
 ): Promise<UsageHistoryView> {
   const files = createResultFiles(deps);
   const starts = Object.entries(started);
@@ -38,7 +38,7 @@ export async function gatherHistory(
 
   const attempts = await mapConcurrent(starts, limits.historyReadsMax, async ([n, { node }]) => ({
     attempt: Number(n),
-    node: deps.members.nameOf(node),
+    node: imported?.names[node] ?? deps.members.nameOf(node),
     ...(await seriesOf(Number(n))),
   }));
   return { attempts };

@@ -2,6 +2,8 @@
  * Goal: every node returns the usage history of each attempt, or says why it is missing.
  * Method: whole engines in virtual time, whose commands use one core and 1 MB.
  */
+import { Readable } from "node:stream";
+
 import { expect, test } from "vitest";
 
 import { formatPoint, historyName } from "../../../../src/core/resources/history.ts";
@@ -70,4 +72,15 @@ test("a history goes on after a full disk and after a restart", async () => {
   const after = await points();
   expect(after.slice(0, before.length)).toEqual(before);
   expect(after.slice(length, length + 2)).toMatchObject([{ cpus: null }, used]);
+});
+
+test("a task from another cluster keeps the name of its node", async () => {
+  const source = await startVirtualCluster({ otter: {} });
+  const { id } = await source.submit("otter", 10);
+  await source.reaches("otter", id, "SUCCESS");
+  const [task] = await source.ask("otter", (control) => Array.fromAsync(control.export({})));
+  const { ask } = await startVirtualCluster({ heron: {} });
+  await ask("heron", (control) => control.import(task, Readable.from([])));
+  const { attempts } = await ask("heron", (control) => control.usageHistory(id));
+  expect(attempts).toMatchObject([{ node: "otter" }]);
 });
