@@ -1,3 +1,4 @@
+import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { Needs } from "../../core/placement/eligible.ts";
 import {
@@ -10,7 +11,7 @@ import {
 import type { CompareShares } from "../../core/placement/ready-queue.ts";
 import { gpuThousandthsOf } from "../../core/resources/resources.ts";
 import { addCount } from "../../core/stats/histogram.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Workers } from "../execution/workers.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
@@ -100,25 +101,33 @@ function tallyOf({ within }: Tallies, bottleneck: string): Tally {
   return tally;
 }
 
+/** Such a claim of another node may never end, and would use up its owner's cap for good. */
+function isStranded({ members }: FairShareDeps, record: TaskRecord, node?: NodeId): boolean {
+  if (node === undefined) return false;
+  return !members.isAlive(node) || members.whyUndecided(votersOf(record)) !== undefined;
+}
+
 /** This node's workers know of its claims and ends before the records do. */
 function countRunning(deps: FairShareDeps, all: Tallies): Tallies {
   const { options, replica, workers } = deps;
   const { rows } = replica;
-  function count(owner: string, record: TaskRecord | undefined): void {
+  function count(owner: string, record: TaskRecord | undefined, node?: NodeId): void {
     addCount(all.running, owner, 1);
-    const spec = record?.decided.spec;
-    const bottleneck = spec && bottleneckOf(spec);
-    if (spec === undefined || bottleneck === undefined) return;
+    if (record === undefined) return;
+    const { spec } = record.decided;
+    const bottleneck = bottleneckOf(spec);
+    if (bottleneck === undefined) return;
     const gpus = gpuBottleneckOf(spec);
     if (bottleneck !== gpus) addCount(tallyOf(all, bottleneck).running, owner, 1);
     addCount(tallyOf(all, gpus).running, owner, gpuThousandthsOf(spec.resources));
-    addCount(all.gpus, owner, cappedGpusOf(deps, spec));
+    const capped = cappedGpusOf(deps, spec);
+    if (capped > 0 && !isStranded(deps, record, node)) addCount(all.gpus, owner, capped);
   }
   for (const { running } of [all, ...all.within.values()]) running.clear();
   all.gpus.clear();
   for (const row of rows.bucket("claimed")) {
     const isElsewhere = row.node !== undefined && row.node !== options.nodeId;
-    if (isElsewhere && !row.record?.forced) count(rows.ownerOf(row), row.record);
+    if (isElsewhere && !row.record?.forced) count(rows.ownerOf(row), row.record, row.node);
   }
   for (const { members } of workers.groups()) {
     for (const { task } of members) {

@@ -89,6 +89,15 @@ describe("gpus_per_owner", () => {
     expect(runsOf("long")).toHaveLength(1);
   });
 
+  it("does not count a task on a dead node", async () => {
+    const { job, ended, started, machines, pass } = await start(trio, capped);
+    await job("long", { ...gpus(1), tags: ["otter"], onLost: "hold" });
+    await started("long");
+    await pass(1_000);
+    machines.otter.cutPower();
+    expect((await ended(await job("a", gpus(2)))).state).toBe("SUCCESS");
+  });
+
   it("lets two gangs of one owner run in turn", async () => {
     const { job, ended } = await start([...trio, "stoat"], capped);
     const gang = { ...gpus(1), gang: 2 };
