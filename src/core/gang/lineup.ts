@@ -9,6 +9,8 @@ export interface Contender extends Omit<WaitingTask, "owner"> {
   readonly size: number;
   /** Gangs of one pool compete for its permits, even on different nodes. */
   readonly pool: string | undefined;
+  /** Set if `gpus_per_owner` applies. Gangs of one owner compete for it in the same way. */
+  readonly cappedOwner?: string | undefined;
   /** The live nodes that could run a member. */
   readonly eligible: readonly NodeId[];
   /** By rank, the nodes that have claimed its members. */
@@ -25,13 +27,14 @@ export type Standing =
 export function lineUp(gangs: readonly Contender[]): ReadonlyMap<TaskId, Standing> {
   const standings = new Map<TaskId, Standing>();
   const wantedBy = new Map<NodeId, TaskId>();
-  const firstInPool = new Map<string | undefined, TaskId>();
+  const firstByLimit = new Map<string, TaskId>();
   for (const gang of gangs.toSorted(comparePick)) {
-    const standing = standingOf(gang, wantedBy, firstInPool.get(gang.pool));
+    const [rival] = limitsOf(gang).flatMap((limit) => firstByLimit.get(limit) ?? []);
+    const standing = standingOf(gang, wantedBy, rival);
     standings.set(gang.id, standing);
     const wanted = wantedNodes(gang, standing);
-    if (gang.pool !== undefined && wanted.length > 0 && !firstInPool.has(gang.pool)) {
-      firstInPool.set(gang.pool, gang.id);
+    for (const limit of limitsOf(gang)) {
+      if (wanted.length > 0 && !firstByLimit.has(limit)) firstByLimit.set(limit, gang.id);
     }
     for (const node of wanted) {
       if (!wantedBy.has(node)) wantedBy.set(node, gang.id);
@@ -40,13 +43,20 @@ export function lineUp(gangs: readonly Contender[]): ReadonlyMap<TaskId, Standin
   return standings;
 }
 
+function limitsOf({ pool, cappedOwner }: Contender): readonly string[] {
+  return [
+    ...(pool === undefined ? [] : [`pool ${pool}`]),
+    ...(cappedOwner === undefined ? [] : [`owner ${cappedOwner}`]),
+  ];
+}
+
 function standingOf(
   { size, eligible, holders }: Contender,
   wantedBy: ReadonlyMap<NodeId, TaskId>,
-  firstInPool: TaskId | undefined,
+  rival: TaskId | undefined,
 ): Standing {
   if (eligible.length < size) return { kind: "too-few", eligible: eligible.length };
-  if (firstInPool !== undefined) return { kind: "behind", gang: firstInPool };
+  if (rival !== undefined) return { kind: "behind", gang: rival };
   const nodes = eligible.filter((node) => !wantedBy.has(node)).toSorted();
   const [gang] = eligible.flatMap((node) => wantedBy.get(node) ?? []);
   if (gang !== undefined && nodes.length < size) return { kind: "behind", gang };

@@ -7,8 +7,10 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { StartFacts } from "../../core/placement/start-blocker.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
+import { amountOf } from "../../core/resources/resources.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
+import { gpuCapOf } from "../membership/gpu-cap.ts";
 import type { Members } from "../membership/members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -87,10 +89,16 @@ function contenderOf(deps: GangsDeps, record: TaskRecord): Contender | undefined
     needs,
     priority: decided.spec.priority,
     pool: decided.spec.concurrency?.pool,
+    cappedOwner: cappedOwnerOf(deps, record),
     size: seats.length,
     eligible: members.preferred(needs),
     holders: holdersOf(seats, gang.refused),
   };
+}
+
+function cappedOwnerOf(deps: GangsDeps, record: TaskRecord): string | undefined {
+  const hasGpus = amountOf(record.decided.spec.resources, "gpus") > 0;
+  return hasGpus && gpuCapOf(deps) !== undefined ? deps.replica.rows.ownerOf(record) : undefined;
 }
 
 function seatIn({ members }: GangsDeps, member: TaskRecord | undefined): Seat {

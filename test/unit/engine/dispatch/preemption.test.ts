@@ -2,7 +2,9 @@
 import { describe, expect, it } from "vitest";
 
 import { readResources } from "../../../../src/core/resources/parse-resources.ts";
+import { environmentOf } from "../../../sim/host/program.ts";
 import { mostAtOnce, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
+import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const gpus = (count, owner = "ada") => ({
   owner,
@@ -96,6 +98,26 @@ describe("gpus_per_owner", () => {
     await pass(1_000);
     machines.otter.cutPower();
     expect((await ended(await job("a", gpus(2)))).state).toBe("SUCCESS");
+  });
+
+  it("does not let two gangs on different nodes each reserve half of it", async () => {
+    const node = (...tags) => ({ ...capped, ...cards(1), slots: 1, tags });
+    const { ask, pass, reaches } = await startVirtualCluster({
+      rabbit: node("east"),
+      otter: node("east", "busy"),
+      badger: node("west"),
+      stoat: node("west", "busy"),
+    });
+    async function submit(tag, fields) {
+      const environment = environmentOf(10_000, [0], false);
+      const submission = { type: "plain", environment, tags: [tag], files: [], ...fields };
+      await pass(1_000);
+      return (await ask("rabbit", (control) => control.submit(submission, "test"))).task;
+    }
+    await submit("busy", range(2));
+    await submit("east", { ...gpus(1), gang: 2 });
+    const { id } = await submit("west", { ...gpus(1), gang: 2 });
+    expect((await reaches("rabbit", id, "SUCCESS")).group.succeeded).toBe(2);
   });
 
   it("lets two gangs of one owner run in turn", async () => {
