@@ -1,7 +1,8 @@
+import { sameData } from "../compare.ts";
 import type { WorkerKind } from "../driver/offer.ts";
 import { describeMissingSecrets } from "../named/secret.ts";
 import { amountOf, gpuCountOf } from "../resources/resources.ts";
-import { fitOf, namesWith, type Room, totalOf } from "../resources/room.ts";
+import { fitOf, holdFor, namesWith, type Room, totalOf } from "../resources/room.ts";
 import { whyUnavailable } from "../resources/why-no-gpu.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
 import type { TaskCause } from "../task/causes.ts";
@@ -112,8 +113,15 @@ function whyNoGpus(needs: Needs, groups: readonly WorkerGroup[]): string | undef
 /** Why none of these groups starts the task, although each has a free worker; empty if one can. */
 export function whyNotStarted(needs: Needs, idle: readonly WorkerGroup[]): string {
   const rooms = idle.map(({ room }) => room);
-  const canStart = rooms.some((room) => fitOf(needs, room) === "now" && !room?.isSlotHeld);
+  const canStart = rooms.some((room) => isFreeFor(needs, room));
   return canStart ? "" : whyNoRoom(needs, rooms);
+}
+
+/** What a node keeps for a task with the same needs may be kept for this very task. */
+function isFreeFor(needs: Needs, room: Room | undefined): boolean {
+  const fit = fitOf(needs, room);
+  if (fit !== "held") return fit === "now" && !room?.isSlotHeld;
+  return sameData(holdFor(needs), { held: room?.held, heldGpus: room?.heldGpus });
 }
 
 /**

@@ -237,8 +237,14 @@ function whyUnfinished(
   if (blocker?.kind === "restrained" && !isOrHasHeldAttempt(deps, record))
     return whyRestrained(deps, spec, blocker.why);
   if (group && kind !== "no-permit") return groupReason(deps, record, state, group);
-  if (state !== "WAITING") return null;
-  const lacksPermit = kind === "no-permit" && (group || isRunnable(deps, needsOf(spec)));
+  return state === "WAITING" ? whyQueued(deps, record, kind === "no-permit") : null;
+}
+
+function whyQueued(deps: PresenterDeps, record: TaskRecord, awaitsPermit: boolean): Reason | null {
+  const { spec } = record.decided;
+  // During its claim, its own reservation would seem to be in its way.
+  if (spec.resources && deps.workers.list().some(({ task }) => task === record.id)) return null;
+  const lacksPermit = awaitsPermit && (isGroup(spec) || isRunnable(deps, needsOf(spec)));
   const reason = lacksPermit ? whyNoPermit(deps, spec) : whyUnclaimed(deps, record);
   return withCap(deps, record, withSubmitters(deps, record, reason));
 }

@@ -2,7 +2,7 @@ import { crontabDriverName } from "../../core/driver/names.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isGang } from "../../core/gang/gang.ts";
 import { gpuOptionIn } from "../../core/resources/gpu-options.ts";
-import { amountOf, amountText, gpuShareOf, wholeGpu } from "../../core/resources/resources.ts";
+import { amountText, gpuThousandthsOf, wholeGpu } from "../../core/resources/resources.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { gpuCapOf } from "../membership/gpu-cap.ts";
@@ -47,7 +47,7 @@ function neverPreempted(spec: TaskSpec): string | undefined {
 function assertWithinCap(deps: CheckGpusDeps, spec: TaskSpec): void {
   const { resources, array } = spec;
   const size = array?.isGang ? array.total : 1;
-  const gpus = (size * amountOf(resources, "gpus") * gpuShareOf(resources)) / wholeGpu;
+  const gpus = (size * gpuThousandthsOf(resources)) / wholeGpu;
   const gpusPerOwner = gpus === 0 ? undefined : gpuCapOf(deps);
   if (gpusPerOwner === undefined || gpus <= gpusPerOwner) return;
   const obstacle = neverPreempted(spec);

@@ -63,6 +63,15 @@ describe("gpus_per_owner", () => {
     expect(mostAtOnce(runsOf("a"))).toBe(2);
   });
 
+  it.each([[["rabbit"]], [trio]])("names no obstacle while %j claims a task", async (names) => {
+    const { job, find, pass } = await start(names, capped);
+    let task = await job("a", { ...gpus(2), tags: ["rabbit"] });
+    for (; task.state !== "RUNNING"; task = await find(task)) {
+      expect(task.reason).toBeNull();
+      await pass(1);
+    }
+  });
+
   it("does not let an owner's small tasks starve their large one", async () => {
     const { job, pass, labels, ended } = await start(["rabbit"], { ...capped, ...cards(4) });
     await job("a", gpus(1));
