@@ -18,6 +18,7 @@ import { startTestNode } from "../../support/node.ts";
 import { writeNvidiaSmi } from "../../support/nvidia-smi.ts";
 import { openTerminal, pageText } from "../../support/printed-commands.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
+import { installWebOn } from "../../support/web-cluster.ts";
 
 const guide = "docs/gpus.md";
 const PATH = `${join(checkout, "bin")}:${process.env["PATH"]}`;
@@ -36,7 +37,7 @@ async function startNode(name, cards, args = []) {
 }
 
 async function terminalOf(user, { url }) {
-  const { out: token } = await createCli(url).run(
+  const { out: token } = await createCli(url).blanket(
     "token",
     "create",
     "--scope",
@@ -65,6 +66,7 @@ test(
       },
       { totalMib: 40_000, processes: [{ pid: process.pid, mib: 9_000, name: "render" }] },
     ]);
+    await installWebOn(rabbit);
     const token = (await createCli(rabbit.url).output("token")).trim();
     await startNode("otter", [{ totalMib: 80_000 }, { totalMib: 46_000 }], ["--join", token]);
     const [ada, ben] = [await terminalOf("ada", rabbit), await terminalOf("ben", rabbit)];
@@ -79,7 +81,7 @@ test(
         .toSorted((a, b) => a.localeCompare(b));
     await expect.poll(places, { timeout: 30_000 }).toEqual(["otter 0", "otter 1", "rabbit 0"]);
     const victim = (await members()).find(({ node, gpus }) => node === "otter" && gpus[0] === "1");
-    const page = await open(`${rabbit.url}/ui/tasks/${victim.id}`);
+    const page = await open(`${rabbit.url}/ui/tasks/${victim.id}/charts`);
     await page.getByRole("img", { name: /^GPU load/ }).waitFor();
 
     await follow(ben, steps.slice(-1));
@@ -92,7 +94,7 @@ test(
       (await ada.run(`blanket logs ${victim.id}`)).includes(`at epoch ${resumed.checkpoint}\n`),
     );
     for (const { id } of [tune, victim]) {
-      await page.goto(`${rabbit.url}/ui/tasks/${id}`);
+      await page.goto(`${rabbit.url}/ui/tasks/${id}/charts`);
       for (const name of [/^CPU/, /^Memory/, /^GPU load/])
         await page.getByRole("img", { name }).waitFor();
     }
