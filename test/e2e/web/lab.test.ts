@@ -66,7 +66,7 @@ test(
       },
       { totalMib: 40_000, processes: [{ pid: process.pid, mib: 9_000, name: "render" }] },
     ]);
-    await installWebOn(rabbit);
+    installWebOn(rabbit);
     const token = (await createCli(rabbit.url).output("token")).trim();
     await startNode("otter", [{ totalMib: 80_000 }, { totalMib: 46_000 }], ["--join", token]);
     const [ada, ben] = [await terminalOf("ada", rabbit), await terminalOf("ben", rabbit)];
