@@ -50,8 +50,8 @@ const flaws = [
   "older-node-batched",
 ];
 
-/** Fair share is judged on clusters of one machine. This seed and several after it draw one. */
-const firstSeeds: Readonly<Record<string, string>> = { "busiest-first": "87" };
+/** Fair share is judged on clusters of one machine. This seed draws one. */
+const firstSeeds: Readonly<Record<string, string>> = { "busiest-first": "97" };
 
 it.concurrent.for(flaws)("finds the planted flaw %s", async (flaw, context) => {
   const seeds = ["--seed", firstSeeds[flaw] ?? "1", "--seeds", "500"];
