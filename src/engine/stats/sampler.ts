@@ -24,6 +24,8 @@ const newEveryMs = 1_000;
 const newForMs = 10_000;
 /** If measuring all attempts is slow, it pauses for this multiple of the time that it took. */
 const pauseFactor = 20;
+/** So 64 attempts are measured in every third round. */
+const pauseMsPerAttempt = 200;
 const pauseMsMax = 30_000;
 
 /** The node's one sampling loop. It has no timer while there are no cards and no attempts. */
@@ -145,8 +147,11 @@ function createRecorder(deps: SamplerDeps) {
         log.debug("failed to record a task's usage", { task: run.id, error }),
       );
     }
-    if (isForAll)
-      pausedUntil = from + Math.min(pauseFactor * (clock.monotonic() - from), pauseMsMax);
+    const pauseMs = Math.max(
+      pauseFactor * (clock.monotonic() - from),
+      pauseMsPerAttempt * running.length,
+    );
+    if (isForAll) pausedUntil = from + Math.min(pauseMs, pauseMsMax);
     isBusy = false;
   };
 }
