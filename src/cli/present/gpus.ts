@@ -44,14 +44,16 @@ function memoryText({ memoryBytes: used, memoryBytesTotal: total }: GpuView): st
   return `${used === null ? "-" : (used / 1e9).toFixed(1)}/${Math.floor(total / 1e8) / 10} GB`;
 }
 
-function stateCell({ state, idleMs }: GpuView): Cell {
-  if (idleMs === null) return { text: state, colour: colours[state] };
-  return { text: `${state}, idle ${shortDuration(idleMs)}`, colour: "yellow" };
+function stateCell({ state, idleMs, tasks }: GpuView): Cell {
+  const canYield = state === "reserved" && tasks.every(({ preemptible }) => preemptible);
+  const text = canYield ? "preemptible" : state;
+  if (idleMs === null) return { text, colour: colours[state] };
+  return { text: `${text}, idle ${shortDuration(idleMs)}`, colour: "yellow" };
 }
 
-function taskText({ id, name, share, memoryBytes }: GpuTaskView): string {
+function taskText({ id, name, owner, share, memoryBytes }: GpuTaskView): string {
   const part = share === 0 ? "not reserved" : `${share} GPU`;
-  return withDetails(`${shortId(id)} ${name}`, memoryBytes, share === 1 ? [] : [part]);
+  return withDetails(`${owner}: ${shortId(id)} ${name}`, memoryBytes, share === 1 ? [] : [part]);
 }
 
 function otherText({ pid, user, program, memoryBytes }: GpuOtherView): string {

@@ -8,7 +8,12 @@ const bytes = Type.Integer({ examples: [8_000_000_000] });
 
 const task = Type.Object({
   id: Type.String(),
-  name: Type.String({ description: "The task's name, or else its type.", examples: ["train"] }),
+  name: Type.String({
+    description: "The task's or its group's name, or else its type.",
+    examples: ["train"],
+  }),
+  owner: Type.String({ examples: ["ada"] }),
+  preemptible: Type.Boolean(),
   share: Type.Number({
     description: "The part of the card that it has reserved, or 0 if it only uses the card.",
     examples: [1],

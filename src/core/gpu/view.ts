@@ -14,6 +14,8 @@ export interface GpuUse {
 export interface GpuTaskView {
   readonly id: string;
   readonly name: string;
+  readonly owner: string;
+  readonly preemptible: boolean;
   /** The part of the card that it has reserved: 0 if it uses the card without a reservation. */
   readonly share: number;
   readonly memoryBytes: number | null;

@@ -89,11 +89,18 @@ function tasksOn({ runs, replica }: GpusDeps, card: WatchedCard): readonly GpuTa
     const key = attemptKey(id, attempt);
     const share = reserved?.gpus?.includes(card.id) ? gpuShareOf(reserved.amounts) / wholeGpu : 0;
     if (share === 0 && !memory?.has(key)) return [];
-    return { id, name: nameOf(replica, id), share, memoryBytes: memory?.get(key) ?? null };
+    return { id, ...labelsOf(replica, id), share, memoryBytes: memory?.get(key) ?? null };
   });
 }
 
-function nameOf(replica: Replica, id: TaskId): string {
-  const spec = replica.live(id)?.working.decided.spec;
-  return (spec?.name ?? spec?.type ?? "").slice(0, limits.gpuNameCharactersMax);
+function labelsOf(replica: Replica, id: TaskId) {
+  const record = replica.live(id)?.working;
+  if (record === undefined) return { name: "", owner: "", preemptible: false };
+  const { name, member, type, preemptible = false } = record.decided.spec;
+  const group = member && replica.live(member.group)?.working.decided.spec;
+  return {
+    name: (name ?? group?.name ?? type).slice(0, limits.gpuNameCharactersMax),
+    owner: replica.rows.ownerOf(record),
+    preemptible,
+  };
 }

@@ -42,7 +42,7 @@ it("shows who uses each card", async () => {
     return text.includes("90%") && text;
   });
   expect(table).toMatch(new RegExp(`outside +${userInfo().username}: render`));
-  expect(table).toMatch(/reserved +\w{8} train \(83\d MB\)/);
+  expect(table).toMatch(/reserved +\S+: \w{8} train \(83\d MB\)/);
   expect((await cli.blanket("doctor")).out).toContain("gpu_busy_memory");
   const metrics = await (await node.request("GET", "/metrics")).text();
   expect(metrics).toContain('blanket_gpu_load_ratio{gpu="1"} 0.9');

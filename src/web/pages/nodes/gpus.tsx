@@ -78,6 +78,11 @@ function GpuRow({ gpu }: { readonly gpu: GpuView }) {
           <div key={task.id}>
             <a href={link("tasks", task.id, "charts")}>{task.name}</a>{" "}
             <code class="muted">{task.id.slice(0, shortIdDigits)}</code>
+            <span class="muted">
+              {" "}
+              {task.owner}
+              {task.preemptible && ", preemptible"}
+            </span>
             {task.share === 0 && <span class="muted"> without a reservation</span>}
           </div>
         ))}
