@@ -31,6 +31,21 @@ function warnOfSubmitters(client: Client, { id, cause, reason }: TaskView): void
   say(harmless(`blanket: warning: ${shortId(id)} is waiting: ${reason}`));
 }
 
+/** Otherwise a preempted task would look like one that hangs. */
+function createPreemptionNotifier(progress?: Progress): (task: TaskView) => void {
+  let told: number | undefined;
+  return ({ id, attempts }) => {
+    const last = attempts.at(-1);
+    if (last === undefined || last.attempt === told) return;
+    const isPreempted = last.cause === "preempted";
+    if (!isPreempted && told === undefined) return;
+    told = isPreempted ? last.attempt : undefined;
+    progress?.end();
+    const news = isPreempted ? `was ${last.reason}` : `has started again on ${last.node}`;
+    say(harmless(`${shortId(id)} ${news}`));
+  };
+}
+
 /** Like `pollTask`, and shows progress and the steps that wait for approval. */
 export async function waitForTask(
   client: Client,
@@ -39,12 +54,14 @@ export async function waitForTask(
   { progress, ...waiting }: Waiting & { readonly progress?: Progress | undefined } = {},
 ): Promise<TaskView> {
   const tellApprovals = createApprovalNotifier(client, () => progress?.end());
+  const tellPreemption = createPreemptionNotifier(progress);
   const tellProgress = progress && createTaskProgress(client, progress);
   let seen = waiting.seenAt === undefined ? undefined : id;
   async function until(task: TaskView): Promise<boolean> {
     seen = task.id;
     if (isThere?.(task)) return true;
     warnOfSubmitters(client, task);
+    tellPreemption(task);
     await tellApprovals(task);
     await tellProgress?.(task);
     return false;
@@ -81,7 +98,8 @@ export async function followTask(
       await printGroupLogs(client, task, { ...options, following: signal });
       return await client.task(id);
     }
-    if (isInTask()) void watchReasons(client, id, AbortSignal.any([signal, ended.signal]));
+    if (isInTask() || (typeof task !== "string" && task.preemptible))
+      void watchReasons(client, id, AbortSignal.any([signal, ended.signal]), progress);
     void watchTaskProgress(client, id, progress, AbortSignal.any([signal, ended.signal]));
     const onAway = () => say(`blanket: waiting for ${shortId(id)}, whose node is unreachable.`);
     for await (const item of client.readOutput(id, { ...options, onAway, follow: true, signal })) {
@@ -139,12 +157,19 @@ export async function whileWaiting<T>(
 }
 
 /** Never rejects, because the caller also follows the task and reports any error. */
-async function watchReasons(client: Client, id: string, signal: AbortSignal): Promise<void> {
+async function watchReasons(
+  client: Client,
+  id: string,
+  signal: AbortSignal,
+  progress?: Progress,
+): Promise<void> {
+  const tellPreemption = createPreemptionNotifier(progress);
   const tellApprovals = createApprovalNotifier(client);
   while (!signal.aborted) {
     const task = await client.task(id).catch(() => undefined);
     if (task !== undefined) {
       warnOfSubmitters(client, task);
+      tellPreemption(task);
       await tellApprovals(task);
     }
     await sleep(lastPauseMs, undefined, { signal }).catch(() => undefined);

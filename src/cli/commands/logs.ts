@@ -82,21 +82,21 @@ export class Logs extends Command {
       throw new BlanketError("COMMAND_INVALID", "ID is missing; pass a task, or --grep TEXT.");
     const id = await resolveRun(client, args.id);
     const options = { stream, attempt, tail, onTailOnly: tailOnlyNotice(id) };
-    const group = await findGroup(client, id);
-    if (group !== undefined) {
+    const task = await viewOrId(client, id);
+    if (typeof task !== "string" && task.group) {
       refuseFlags(flags, ["attempt"], "applies to one task, not to a group; pass a member's id");
       const chosen = { stream, tail, step: flags.step, failed: flags.failed };
-      if (flags.follow && !flags.json) return void (await followTask(client, group, chosen));
+      if (flags.follow && !flags.json) return void (await followTask(client, task, chosen));
       const { printGroupLogs } = await import("../groups/logs.ts");
       const following = flags.follow ? new AbortController().signal : undefined;
-      return printGroupLogs(client, group, { ...chosen, following, json: flags.json });
+      return printGroupLogs(client, task, { ...chosen, following, json: flags.json });
     }
     refuseFlags(flags, ["step", "failed"], "applies to a group, not to one task");
     if (flags.json)
       await printJsonLines(
         flags.follow ? client.followLog(id, options) : client.logLines(id, options),
       );
-    else if (flags.follow) await followTask(client, id, options);
+    else if (flags.follow) await followTask(client, task, options);
     else if (tail === undefined) await printLog(client, id, options);
     else {
       const items = client.readOutput(id, { ...options, follow: false });
@@ -105,11 +105,9 @@ export class Logs extends Command {
   }
 }
 
-/** Returns undefined if the task is not a group. */
-async function findGroup(client: Client, id: string): Promise<TaskView | undefined> {
-  // A node with a full disk cannot show an ended task, but may still have its log.
-  const task = await client.task(id).catch(undefinedIf("STORE_UNAVAILABLE"));
-  return task?.group ? task : undefined;
+/** A node with a full disk cannot show an ended task, but may still have its log. */
+async function viewOrId(client: Client, id: string): Promise<TaskView | string> {
+  return (await client.task(id).catch(undefinedIf("STORE_UNAVAILABLE"))) ?? id;
 }
 
 /** Prints raw bytes, so binary output is preserved. */

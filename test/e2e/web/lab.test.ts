@@ -84,6 +84,9 @@ test(
     const page = await open(`${rabbit.url}/ui/tasks/${victim.id}/charts`);
     await page.getByRole("img", { name: /^GPU load/ }).waitFor();
 
+    expect(await ben.run("blanket ls gpus")).toMatch(/preemptible +ada: \w{8} sweep/);
+    const following = ada.start(`exec blanket logs -f ${victim.id}`);
+    await eventually("it follows", () => following.out() !== "");
     await follow(ben, steps.slice(-1));
     const tune = JSON.parse(await ben.run("blanket show tune --json"));
     const resumed = await rabbit.reaches(victim.id, "RUNNING");
@@ -99,5 +102,7 @@ test(
         await page.getByRole("img", { name }).waitFor();
     }
     await page.close();
+    await ada.run("blanket cancel sweep");
+    expect((await following.ended).err).toContain(`preempted by task ${tune.id.slice(0, 8)}`);
   },
 );
