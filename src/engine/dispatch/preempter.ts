@@ -125,9 +125,19 @@ function nodesFor(deps: PreempterDeps, { id, needs }: WaitingTask): readonly Nod
   // The next victim would need a cleanup too, and so on without end.
   const { cleanupOf } = record.decided.spec;
   if (cleanupOf && deps.replica.live(cleanupOf.id)?.working.decided.spec.preemptible) return [];
+  const taken = nodesOfGang(deps, record);
   return deps.members
     .preferred(needs)
+    .filter((node) => !taken.includes(node))
     .filter((node) => !whyAvoided(deps, record, node) && !whyOutlastsNode(deps, record, node));
+}
+
+/** A node takes only one member of a gang. */
+function nodesOfGang({ replica }: PreempterDeps, { decided }: TaskRecord): readonly NodeId[] {
+  const { member, requires } = decided.spec;
+  if (member === undefined || !requires?.includes("gangs")) return [];
+  const claimed = replica.rows.membersOf(member.group).filter(({ bucket }) => bucket === "claimed");
+  return claimed.flatMap(({ node }) => node ?? []);
 }
 
 /** Returns whether the task will have its place. */
