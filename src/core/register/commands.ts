@@ -178,7 +178,7 @@ function applyAtRevision(
     case "edit":
       return edit(value, command);
     case "expire":
-      return close(value, "expired", stopped(command.at, "no worker took it before it expired"));
+      return close(value, "expired", stopped(command.at, whenExpired(value)));
     case "settle":
       return {
         ...close(value, command.why, command.outcome),
@@ -308,6 +308,12 @@ export const neverStarted = "cancelled before it started";
 
 function whenCancelled({ ended }: Value): string {
   return ended === undefined ? neverStarted : "cancelled before its next attempt";
+}
+
+function whenExpired({ preempted }: Value): string {
+  return preempted
+    ? "it was preempted, and expired before its next attempt"
+    : "no worker took it before it expired";
 }
 
 function stopped(at: number | undefined, reason: string): Outcome | undefined {

@@ -15,7 +15,9 @@ export function preemptedBy({ preemption, decided }: TaskRecord): TaskId | undef
 export function withPreemption(record: TaskRecord, outcome: Outcome): Outcome {
   const by = preemptedBy(record);
   if (by === undefined || outcome.kind !== "stopped") return outcome;
-  return { ...outcome, cause: "preempted", reason: `preempted by task ${by.slice(0, 8)}` };
+  const isSaved = record.checkpoint?.attempt === record.decided.value.n;
+  const reason = `preempted by task ${by.slice(0, 8)}${isSaved ? "" : " (saved no checkpoint)"}`;
+  return { ...outcome, cause: "preempted", reason };
 }
 
 /** The attempts that count against the retry policy. */

@@ -146,8 +146,8 @@ function describe(deps: CapDeps, task: Owned): string {
   ];
   const cap = `gpus_per_owner is ${capOf(deps) / wholeGpu}`;
   if (needed > capOf(deps)) return `needs ${gpusText(needed)}, but ${cap}`;
-  const earlier = isOver(deps, task) ? "" : " and has earlier tasks waiting";
-  return `${task.owner} holds ${gpusText(held)}${earlier}, and ${cap}`;
+  if (!isOver(deps, task)) return `${task.owner}'s earlier tasks come first, because ${cap}`;
+  return `${task.owner} holds ${gpusText(held)}, and ${cap}`;
 }
 
 function gpusText(thousandths: number): string {

@@ -31,7 +31,7 @@ export function assertGpuOptionsFit(deps: CheckGpusDeps, spec: TaskSpec): void {
   }
   const obstacle = isLocal ? neverPreempted(spec) : `a task of the driver ${driver}`;
   if (spec.preemptible && obstacle !== undefined) {
-    const message = `${obstacle} cannot be preemptible; use --no-preemptible.`;
+    const message = `${obstacle} cannot be preemptible; use ${spec.here ? "--detach or " : ""}--no-preemptible.`;
     throw new BlanketError("FIELD_INVALID", message, { field: "preemptible" });
   }
   if (isLocal && !spec.preemptible) assertWithinCap(deps, spec);

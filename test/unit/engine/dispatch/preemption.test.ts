@@ -177,6 +177,28 @@ describe("preemption", () => {
     expect(labels()).toEqual(["long", "sweep"]);
   });
 
+  it("does not plan a gang's second member on the node of its first", async () => {
+    const { job, fill, pass, runsOf } = await start(["rabbit", "otter"]);
+    await fill({ ...gpus(2), tags: ["otter"] });
+    await job("a", { ...gpus(1), gang: 2 });
+    await pass(5_000);
+    expect(runsOf("a")).toHaveLength(2);
+  });
+
+  it("says so if the task saved nothing, or expires before it resumes", async () => {
+    const { job, fill, ended, machines } = await start();
+    const victim = await fill({
+      ...gpus(2),
+      expires: Math.round(machines.rabbit.clock.now()) + 1_000,
+    });
+    await ended(await job("a", gpus(1)));
+    expect(await ended(victim)).toMatchObject({
+      state: "EXPIRED",
+      reason: expect.stringContaining("preempted"),
+      attempts: [{ reason: expect.stringContaining("no checkpoint") }],
+    });
+  });
+
   it("frees a slot too, and uses none of the task's retries", async () => {
     const { job, fill, ended, pass, script } = await start(["rabbit"], { slots: 1 });
     script.sweep = { runMs: 20_000, exits: [1] };
