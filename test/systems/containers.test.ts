@@ -99,6 +99,17 @@ describe("podman", () => {
       await expectNothingOf(id);
     });
 
+    it("starts again after a preemption, although it exits with 0", async () => {
+      const [{ resources }] = await (await own.node.request("GET", "/node/")).json();
+      const whole = { resources: { memory: resources.total.memory } };
+      const command = `[ $BLANKET_ATTEMPT = 2 ] && exit; trap "exit 0" TERM; ${untilReleased}`;
+      const id = await own.start(command, { ...whole, preemptible: true });
+      await own.run("true", whole);
+      const attempts = [{ cause: "preempted" }, { exitCode: 0 }];
+      expect(await own.ended(id)).toMatchObject({ state: "SUCCESS", attempts });
+      await expectNothingOf(id);
+    });
+
     it("leaves nothing if it is cancelled while the container starts", async () => {
       for (let delayMs = 0; delayMs < 300; delayMs += 10) {
         const id = await own.submit("trap '' TERM; sleep 600", { type: "hasty" });
