@@ -16,6 +16,7 @@ import { checkout } from "../../support/fault-tree.ts";
 import { hookTable } from "../../support/hooks.ts";
 import { needs } from "../../support/needs.ts";
 import { startTestNode } from "../../support/node.ts";
+import { writeNvidiaSmi } from "../../support/nvidia-smi.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 import { testTool } from "../../support/test-tools.ts";
 
@@ -74,7 +75,10 @@ test(
       config,
       `[channels.ops]\nkind = "task"\ntype = "echo_task"\n[plugins.demo]\nkind = "driver"\ncommand = ${plugin}\n`,
     );
-    const node = await startTestNode({ args: ["--config", config] });
+    const bin = await tempDirectory();
+    writeNvidiaSmi(bin, { cards: [{}] });
+    const environment = { PATH: `${bin}:${process.env["PATH"]}` };
+    const node = await startTestNode({ args: ["--config", config], environment });
     onTestFinished(() => node.dispose());
     const scrape = async () => (await node.request("GET", "/metrics")).text();
 
