@@ -1,3 +1,8 @@
+/**
+ * Benchmarks one real node over REST and compares the results with their budgets.
+ *
+ *     npm run bench -- [--quick] [--only throughput,latency] [--markdown] [--from FILE]
+ */
 import { accepted } from "./accepted.ts";
 import { checkpoints } from "./checkpoints.ts";
 import { allocation } from "./drivers/allocation.ts";
@@ -23,11 +28,6 @@ import { overload } from "./load/overload.ts";
 import { memory } from "./memory.ts";
 import { output } from "./output.ts";
 import { psStart } from "./ps-start.ts";
-/**
- * Benchmarks one real node over REST and compares the results with their budgets.
- *
- *     npm run bench -- [--quick] [--only throughput,latency] [--markdown] [--from FILE]
- */
 import { liveUsage } from "./resources/live-usage.ts";
 import { owners } from "./resources/owners.ts";
 import { sampling } from "./resources/sampling.ts";

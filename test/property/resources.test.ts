@@ -1,3 +1,8 @@
+/**
+ * Goal: any `[resources]` table is either read as whole numbers or refused with its key, and a
+ * ledger never hands out more than there is.
+ * Method: fast-check. BLANKET_RUNS says how many cases are tried.
+ */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
@@ -6,11 +11,6 @@ import { createLedger, type Reservation } from "../../src/core/resources/ledger.
 import { readResources } from "../../src/core/resources/parse-resources.ts";
 import { toResourcesView } from "../../src/core/resources/resources.ts";
 import { fitOf, toRoomView } from "../../src/core/resources/room.ts";
-/**
- * Goal: any `[resources]` table is either read as whole numbers or refused with its key, and a
- * ledger never hands out more than there is.
- * Method: fast-check. BLANKET_RUNS says how many cases are tried.
- */
 import { sizeInput } from "../../src/present/resource-input.ts";
 
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };

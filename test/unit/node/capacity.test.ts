@@ -1,11 +1,11 @@
-import { expect, it } from "vitest";
-
-import { cgroupLimits } from "../../../src/node/capacity/cgroup-limits.ts";
-import { configuredGpus, withWslPath } from "../../../src/node/capacity/gpus.ts";
 /**
  * Goal: a node finds its cgroup's limits and its GPUs.
  * Method: the text of the kernel's files, and a script in place of `nvidia-smi`.
  */
+import { expect, it } from "vitest";
+
+import { cgroupLimits } from "../../../src/node/capacity/cgroup-limits.ts";
+import { configuredGpus, withWslPath } from "../../../src/node/capacity/gpus.ts";
 import { writeNvidiaSmi } from "../../support/nvidia-smi.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
