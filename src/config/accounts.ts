@@ -1,7 +1,9 @@
 import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { promisify } from "node:util";
 
 import type { UnixUser } from "../core/access/local-access.ts";
+import { orUndefined } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
 
 /** An entry of the system's user database. */
@@ -43,4 +45,10 @@ export async function findAccount(user: string): Promise<Account | undefined> {
 export async function findGroupId(group: string): Promise<number | undefined> {
   const entry = await entryOf("group", group);
   return entry === undefined ? undefined : Number(entry[2]);
+}
+
+/** The lowest id that this machine gives to a person. */
+export function readUserIdMin(): number {
+  const text = orUndefined(() => readFileSync("/etc/login.defs", "utf8")) ?? "";
+  return Number(/^\s*UID_MIN\s+([1-9]\d*)\s*$/m.exec(text)?.[1] ?? 1_000);
 }

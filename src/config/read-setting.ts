@@ -165,6 +165,12 @@ export function readAccountName(text: string, named: string): string {
   throw invalid(named, `${shown(text)}, which is not the name of a Unix user or group`);
 }
 
+/** Users, and groups with an `@` before their name. */
+export function readAccounts(entries: readonly string[], named: string): readonly string[] {
+  for (const entry of entries) readAccountName(entry.replace(/^@/, ""), `an entry of ${named}`);
+  return entries;
+}
+
 function shown(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text);
 }

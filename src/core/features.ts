@@ -2,6 +2,9 @@
 // but would run the task without them. So a spec lists the features that it requires, and nodes
 // announce the features that they support.
 
+/** Tasks, schedules and access tokens that belong to a Unix account. */
+export const accountsFeature = "accounts";
+
 /** The register command `amend`, which edits a running task. */
 export const amendFeature = "amend";
 
@@ -138,6 +141,7 @@ export const supportedFeatures: readonly string[] = [
   itemsFeature,
   gpuCardsFeature,
   preemptibleFeature,
+  accountsFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -49,6 +49,7 @@ export const settingOfKey: Readonly<
   local_access: "localAccess",
   local_group: "localGroup",
   task_user: "taskUser",
+  accounts: "accounts",
   enforcement: "enforcement",
   cgroup_delegated: "cgroupDelegated",
   strict_environment: "strictEnvironment",

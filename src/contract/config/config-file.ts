@@ -220,7 +220,7 @@ export const configFileSchema = Type.Object(
     local_access: text({
       description:
         "The [local callers](security.md#local-callers) that need no access token: `all`, `owner` (the node's user, root and `local_group`) or `token` (none).",
-      unset: "`all`",
+      unset: "`all`, or `owner` with `accounts`",
     }),
     local_group: text({
       description: 'A Unix group whose members need no token with `local_access = "owner"`.',
@@ -230,6 +230,11 @@ export const configFileSchema = Type.Object(
       description:
         "The Unix user that [runs tasks](security.md#run-tasks-as-another-user). The node must run as root.",
       unset: "the node's user",
+    }),
+    accounts: texts({
+      description:
+        "The Unix users and `@groups` whose tasks [run as themselves](security.md#accounts). It needs `task_user`.",
+      unset: "none",
     }),
     enforcement: text({
       description:

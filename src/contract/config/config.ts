@@ -82,6 +82,8 @@ export interface NodeConfig extends BatchConfigs {
   readonly localGroup: string | undefined;
   /** The Unix user that runs tasks, if it is not the node's own. */
   readonly taskUser: string | undefined;
+  /** The users and `@groups` whose tasks run as themselves. Empty if there are none. */
+  readonly accounts: readonly string[];
   /** How the limits of tasks are enforced. */
   readonly enforcement: EnforcementMode;
   /** The node may create groups in its v2 cgroup. */

@@ -76,6 +76,8 @@ const schedule = Type.Object({
   ...changed,
   owner: Type.Optional(text),
   rights: taskSpec.properties.rights,
+  account: taskSpec.properties.account,
+  asTaskUser: taskSpec.properties.asTaskUser,
   changedBy: Type.Optional(texts),
   cursor: Type.Object({ wall: milliseconds, isRepeat: flag }),
   queue: listOf(milliseconds),

@@ -64,6 +64,8 @@ export const taskSpec = Type.Object({
   owner: Type.Optional(text),
   submittedFrom: Type.Optional(taskId),
   rights: Type.Optional(rights),
+  account: Type.Optional(text),
+  asTaskUser: Type.Optional(Type.Literal(true)),
   changedBy: Type.Optional(texts),
   editors: Type.Optional(texts),
   schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),

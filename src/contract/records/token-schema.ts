@@ -10,6 +10,7 @@ export const accessToken = Type.Object({
   scope: Type.Union([Type.Literal("read"), Type.Literal("submit"), Type.Literal("admin")]),
   types: Type.Optional(listOf(text)),
   user: Type.Optional(text),
+  account: Type.Optional(text),
   own: Type.Optional(Type.Literal(true)),
   maxPriority: Type.Optional(Type.Integer()),
   hash: text,

@@ -12,6 +12,12 @@ const ScopeChoice = Type.Enum([...scopes] as Scope[], {
 const ownDescription = "The token can change and enter only its owner's tasks and schedules.";
 
 const ownerFields = {
+  account: Type.Optional(
+    Type.String({
+      description:
+        "The Unix account that the token acts as. Unless the scope is `admin`, it implies `own`, and a `maxPriority` of 0 by default.",
+    }),
+  ),
   user: Type.Optional(
     Type.String({ description: "The owner of the token's tasks. Default: its name." }),
   ),
@@ -169,6 +175,9 @@ const Caller = Type.Object(
       description: "The task types that the token is restricted to, or null.",
     }),
     owner: Type.String({ description: "The owner that the caller's tasks get.", examples: ["ci"] }),
+    account: Type.Optional(
+      Type.String({ description: "The Unix account that the caller's tasks run as." }),
+    ),
     own: Type.Boolean({ description: ownDescription }),
     maxPriority: Type.Union([Type.Integer(), Type.Null()]),
     task: Type.Optional(

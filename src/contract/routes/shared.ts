@@ -138,3 +138,18 @@ export const Unconfined = Type.Optional(
       "The nodes on which a task can get around the `own` and `maxPriority` of its token. Absent if there are none, or if no token has such limits.",
   }),
 );
+
+/** The fields of a task or a schedule in a cluster with `accounts`. */
+export const personFields = {
+  account: Type.Optional(Type.String({ description: "The Unix account that it belongs to." })),
+  asTaskUser: Type.Optional(
+    Type.Literal(true, {
+      description: "It runs as `task_user` instead of `account`, because its type has secrets.",
+    }),
+  ),
+  private: Type.Optional(
+    Type.Literal(true, {
+      description: "It is not the caller's, so its command, variables and results are left out.",
+    }),
+  ),
+};

@@ -6,7 +6,7 @@ import { type TaskCause, taskCauses } from "../../core/task/causes.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { viewProperties } from "../rest/user-fields.ts";
 import { groupProperties } from "./group.ts";
-import { exampleId, exampleKey, Rfc3339, UnixSeconds } from "./shared.ts";
+import { exampleId, exampleKey, Rfc3339, UnixSeconds, personFields } from "./shared.ts";
 
 export const State = Type.Enum([...taskStates] as TaskState[], {
   title: "State",
@@ -219,6 +219,7 @@ export const Task = Type.Object(
       }),
       { description: "Who last took each action on the task, oldest first.", examples: [[]] },
     ),
+    ...personFields,
     editors: Type.Optional(
       Type.Array(Type.String(), {
         description:

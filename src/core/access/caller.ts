@@ -74,6 +74,8 @@ export interface CallerView {
   readonly name: string;
   /** The owner that their tasks get. */
   readonly owner: string;
+  /** The Unix account that their tasks run as, if they have proven one. */
+  readonly account?: string;
   readonly own: boolean;
   readonly maxPriority: number | null;
   /** `read` on a read-only node, whatever the token allows. */

@@ -24,3 +24,21 @@ export function isOwner(owners: Owners, { userId, groupIds }: UnixUser): boolean
   if (userId === 0 || userId === owners.nodeUserId) return true;
   return owners.groupId !== undefined && groupIds.includes(owners.groupId);
 }
+
+/** The setting `accounts`, resolved on one machine. */
+export interface AccountList {
+  readonly names: readonly string[];
+  readonly groupIds: readonly number[];
+  /** `UID_MIN` of login.defs(5). Lower ids are system accounts. */
+  readonly userIdMin: number;
+  readonly taskUserId: number;
+}
+
+/** systemd's dynamic service users, and `nobody`. Directory services use the ids above them. */
+const reservedIds = { from: 61_184, to: 65_535 };
+
+export function isListed(list: AccountList, { name, userId, groupIds }: UnixUser): boolean {
+  if (userId === 0 || userId < list.userIdMin || userId === list.taskUserId) return false;
+  if (userId >= reservedIds.from && userId <= reservedIds.to) return false;
+  return list.names.includes(name) || groupIds.some((id) => list.groupIds.includes(id));
+}

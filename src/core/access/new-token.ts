@@ -5,6 +5,8 @@ import type { Scope } from "./scope.ts";
 export interface NewToken extends OwnerLimits {
   /** The owner of its tasks. Defaults to `name`. */
   readonly user?: string;
+  /** The Unix account that it acts as. */
+  readonly account?: string;
   readonly scope: Scope;
   /** Restricts the token to these task types. Sorted and not empty. */
   readonly types?: readonly string[];

@@ -29,8 +29,16 @@ export type Rights = {
   readonly maxPriority?: number;
 };
 
+/** Whose work a task or a schedule is, in a cluster with `accounts`. `person.ts` has the rules. */
+export type Person = {
+  /** The Unix user that the submitter has proven to be. It never follows from an owner's name. */
+  readonly account?: string;
+  /** The type has secrets, and the input has passed the rules for restricted tokens. */
+  readonly asTaskUser?: true;
+};
+
 /** The person on whose behalf a request is made. */
-export interface Actor extends OwnerLimits {
+export interface Actor extends OwnerLimits, Pick<Person, "account"> {
   readonly owner: string;
   /** The task types that their token is restricted to. */
   readonly types?: readonly string[];

@@ -7,6 +7,7 @@ import { requiring, type TaskSpec } from "../task/spec.ts";
 import type { AccessToken } from "./access-token.ts";
 import { reservedNames } from "./caller.ts";
 import { isLimited, type OwnerLimits, ownerLimitsOf, type Rights } from "./owner.ts";
+import { withPerson } from "./person.ts";
 import { covers, type Scope } from "./scope.ts";
 
 /** The part of `Rights` that a caller who enters a task is compared by. */
@@ -69,7 +70,9 @@ export function withRights(spec: TaskSpec, rights: Rights, isSupported: boolean)
  * For a member or a cleanup. Every node must compute the same first record, and only the feature
  * keeps older nodes from computing one.
  */
-export function withRightsOf({ rights, requires }: TaskSpec, child: TaskSpec): TaskSpec {
+export function withRightsOf(parent: TaskSpec, spec: TaskSpec): TaskSpec {
+  const { rights, requires } = parent;
+  const child = withPerson(spec, parent);
   return rights && requires?.includes(rightsFeature) ? withRights(child, rights, true) : child;
 }
 

@@ -7,6 +7,8 @@ export interface TokenView extends OwnerLimits {
   readonly name: string;
   /** The owner of its tasks. Defaults to `name`. */
   readonly user?: string;
+  /** The Unix account that it acts as. */
+  readonly account?: string;
   readonly scope: Scope;
   /** The task types that it is restricted to. Absent if it is unrestricted. */
   readonly types?: readonly string[];

@@ -1,7 +1,8 @@
 // The changes that users make to a schedule.
 
 import { withChanger } from "../access/caller.ts";
-import type { Rights } from "../access/owner.ts";
+import type { Rights, Person } from "../access/owner.ts";
+import { personOf } from "../access/person.ts";
 import { narrowed } from "../access/rights.ts";
 import { canonicalBytes } from "../canonical.ts";
 import { sameData } from "../compare.ts";
@@ -38,6 +39,8 @@ export interface ScheduleSettings {
   readonly owner?: string | undefined;
   /** The caller's, which narrow those of the schedule. */
   readonly rights?: Rights | undefined;
+  /** Whom the task was checked for. Absent if the task does not change. */
+  readonly person?: Person;
   /** Skips the queued ticks even if the schedule was already paused, which ends a backfill. */
   readonly dropsQueue?: true;
 }
@@ -83,7 +86,11 @@ function changedSchedule(
     ...rightsAfter(before, settings),
   };
   if (before === undefined) return { ...newSchedule(settings, facts), ...changed };
-  const { isRestored: _mark, ...kept } = dropsQueue ? withoutQueue(before) : before;
+  const {
+    isRestored: _mark,
+    asTaskUser: _checked,
+    ...kept
+  } = dropsQueue ? withoutQueue(before) : before;
   const after = {
     ...kept,
     ...changed,
@@ -96,9 +103,9 @@ function changedSchedule(
 function rightsAfter(
   before: Schedule | undefined,
   settings: ScheduleSettings,
-): Pick<Schedule, "rights"> {
+): Pick<Schedule, "rights" | keyof Person> {
   const rights = narrowed(before?.rights, settings.rights);
-  return rights ? { rights } : {};
+  return { ...(rights && { rights }), ...personOf(settings.person ?? before ?? {}) };
 }
 
 function newSchedule({ definition, owner }: ScheduleSettings, facts: ChangeFacts) {

@@ -1,4 +1,4 @@
-import type { Rights } from "../access/owner.ts";
+import type { Rights, Person } from "../access/owner.ts";
 import type { NodeId, TaskId } from "../ids.ts";
 import type { NotifyRule } from "../notify/rule.ts";
 import type { TaskSpec } from "../task/spec.ts";
@@ -129,7 +129,7 @@ export interface Instance {
 }
 
 /** A schedule's whole state. It is one register, so an edit and a tick cannot interleave. */
-export interface Schedule {
+export interface Schedule extends Person {
   readonly definition: ScheduleDefinition;
   readonly paused: boolean;
   /** A restore paused it, so `blanket restore --resume` resumes it. */

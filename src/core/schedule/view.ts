@@ -1,3 +1,5 @@
+import type { Person } from "../access/owner.ts";
+import { personOf } from "../access/person.ts";
 import { type NotifyView, toNotifyView } from "../notify/rule.ts";
 import { type ResourcesView, toResourcesView } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
@@ -72,7 +74,7 @@ export interface ScheduleStatus {
 }
 
 /** A schedule as the REST API returns it. */
-export interface ScheduleView extends DefinitionView, ScheduleStatus {
+export interface ScheduleView extends DefinitionView, ScheduleStatus, Person {
   readonly name: string;
   readonly paused: boolean;
   /** The median duration of the recent successful runs, in seconds. */
@@ -84,6 +86,8 @@ export interface ScheduleView extends DefinitionView, ScheduleStatus {
   readonly createdAt: string;
   readonly updatedAt: string;
   readonly owner: string;
+  /** It is another person's, so `task` has only its type and resources. */
+  readonly private?: true;
   readonly updatedBy: string;
 }
 
@@ -117,6 +121,7 @@ export function toScheduleView(
     createdAt: rfc3339(schedule.createdAt),
     updatedAt: rfc3339(schedule.updatedAt),
     owner: scheduleOwner(schedule),
+    ...personOf(schedule),
     updatedBy: schedule.updatedBy,
   };
 }

@@ -1,4 +1,4 @@
-import type { Rights } from "../access/owner.ts";
+import type { Rights, Person } from "../access/owner.ts";
 import { type Canonical, canonicalBytes, canonicalText } from "../canonical.ts";
 import type { CleanupRule, CleanupOf } from "../cleanup/rule.ts";
 import { BlanketError } from "../errors.ts";
@@ -79,7 +79,7 @@ export function pathBelow(directory: string, path: string): string | undefined {
 }
 
 /** The definition of a task. Set at submission, and editable only before the task is claimed. */
-export interface TaskSpec extends UserFields, Requirements {
+export interface TaskSpec extends UserFields, Requirements, Person {
   readonly type: string;
   /** The task's own variables. The type's defaults are merged in at execution. */
   readonly environment: Readonly<Record<string, string>>;

@@ -1,4 +1,4 @@
-import type { Rights } from "../access/owner.ts";
+import type { Rights, Person } from "../access/owner.ts";
 import type { Requirements } from "../features.ts";
 import type { ArrayRequest } from "../group/array.ts";
 import type { DependencyRequest } from "../group/dependency.ts";
@@ -31,6 +31,7 @@ export type QueuedSubmission = Submission & {
   readonly owner?: string;
   readonly submittedFrom?: TaskId | undefined;
   readonly rights?: Rights | undefined;
+  readonly person?: Person;
   /** Takes the place of `sealedEnvironment`. */
   readonly sealed?: FileReference;
 };

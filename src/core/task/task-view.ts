@@ -1,4 +1,5 @@
 import type { ActionView } from "../access/actions.ts";
+import type { Person } from "../access/owner.ts";
 import type { JobStatus } from "../driver/job.ts";
 import type { GroupFieldsView } from "../group/view.ts";
 import type { NotificationView } from "../notify/view.ts";
@@ -41,7 +42,7 @@ export interface CopyView {
  * A task as the REST API returns it. Fields from the original Blanket keep its empty values (0 and
  * ""); newer fields are null when unset. `…Ts` fields are unix seconds and `…At` are RFC 3339.
  */
-export interface TaskView extends UserFieldsView, GroupFieldsView {
+export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly id: string;
   readonly type: string;
   readonly state: TaskState;
@@ -90,6 +91,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView {
   readonly voters: readonly string[];
   readonly submittedBy: string;
   readonly owner: string;
+  /** It is another person's, so all fields but those that explain the queue are empty. */
+  readonly private?: true;
   readonly actions: readonly ActionView[];
   /** The other owners who have edited or retried it. A final `*` stands for more. */
   readonly editors?: readonly string[];

@@ -1,4 +1,5 @@
 import { actionsOf } from "../access/actions.ts";
+import { personOf } from "../access/person.ts";
 import { jobStatusOf } from "../driver/job.ts";
 import { userTags } from "../features.ts";
 import { uploadsOf } from "../group/plan.ts";
@@ -88,6 +89,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
     submittedBy: spec.submittedBy,
     owner: context.owner,
+    ...personOf(spec),
     actions: actionsOf(record),
     ...(spec.editors && { editors: spec.editors }),
     ...scheduleFields(record),

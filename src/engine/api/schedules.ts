@@ -1,5 +1,6 @@
 import { withChanger } from "../../core/access/caller.ts";
 import type { Rights } from "../../core/access/owner.ts";
+import { withPerson } from "../../core/access/person.ts";
 import { narrowed } from "../../core/access/rights.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
@@ -227,7 +228,7 @@ async function save(
     if (sameData(current?.definition.task, next.definition.task)) return next;
     if (deps.options.strictEnvironment === true) await assertDeclared(deps, next.definition.task);
     const asked = await checkedSpec(deps, next.definition.task, by);
-    const spec = underRights(deps, asked, next.rights);
+    const spec = withPerson(underRights(deps, asked, next.rights), next);
     assertClusterSupports(deps, spec);
     assertPoolKnown(spec, (pool) => deps.named.get("pool", pool));
     assertGangFitsPool(spec, (pool) => deps.named.get("pool", pool));
@@ -273,7 +274,7 @@ async function runNow(
     throw new BlanketError("TRANSITION_ILLEGAL", message, { name });
   }
   const asked = await checkedSpec(deps, taskToSubmit(deps.members, schedule.definition), by);
-  const spec = underRights(deps, asked, narrowed(schedule.rights, rights));
+  const spec = withPerson(underRights(deps, asked, narrowed(schedule.rights, rights)), schedule);
   const scheduledAt = scheduleClock.now();
   const nodes = runPlanner.nodesFor(schedule, spec, scheduledAt);
   if (nodes?.length === 0) {

@@ -83,6 +83,8 @@ export interface EngineOptions {
   readonly allowExec?: boolean;
   /** Tasks run as `task_user`, and the node admits that user only with a token. */
   readonly confinesTasks?: boolean;
+  /** The node has the setting `accounts`. */
+  readonly hasAccounts?: boolean;
   /** If false, owners do not affect the order of tasks. */
   readonly fairShare?: boolean;
   /** The most GPUs that one owner may hold in the cluster. */

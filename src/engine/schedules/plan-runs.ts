@@ -1,3 +1,4 @@
+import { withPerson } from "../../core/access/person.ts";
 import { BlanketError, errorKinds } from "../../core/errors.ts";
 import { alwaysFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
@@ -89,7 +90,7 @@ async function plan(
 ): Promise<Outbox | undefined> {
   const { options, session } = deps;
   const checked = await check(deps, schedule);
-  const spec = { ...checked.spec, owner: scheduleOwner(schedule) };
+  const spec = withPerson({ ...checked.spec, owner: scheduleOwner(schedule) }, schedule);
   const pinned = only ?? nodesFor(deps, schedule, spec, ticks[0] ?? now);
   const failure = checked.failure ?? pinningFailure(deps, spec, pinned?.length);
   const nodes =

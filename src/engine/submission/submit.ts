@@ -1,3 +1,4 @@
+import { withPerson } from "../../core/access/person.ts";
 import { orderIn } from "../../core/cleanup/order.ts";
 import { chooseDriver, tableOf } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -128,7 +129,7 @@ async function submit(
 
 async function checkAll(
   deps: SubmitterDeps,
-  { publishTo, owner, rights, sealed, submittedFrom, ...submission }: QueuedSubmission,
+  { publishTo, owner, rights, person = {}, sealed, submittedFrom, ...submission }: QueuedSubmission,
   submittedBy: string,
 ): Promise<Checked & { readonly submission: Submission }> {
   assertQueueNotFull(deps);
@@ -141,7 +142,7 @@ async function checkAll(
     publishTo === undefined
       ? linked
       : withRequirements({ ...linked, publishTo }, [...(linked.requires ?? []), "notify"]);
-  const spec = underRights(deps, asked, rights);
+  const spec = withPerson(underRights(deps, asked, rights), person);
   assertClusterSupports(deps, spec);
   assertPoolKnown(spec, (name) => deps.named.get("pool", name));
   assertGangFitsPool(spec, (name) => deps.named.get("pool", name));

@@ -57,6 +57,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     localAccess: "all",
     localGroup: undefined,
     taskUser: undefined,
+    accounts: [],
     enforcement: "auto",
     cgroupDelegated: false,
     strictEnvironment: false,

@@ -9,7 +9,8 @@ export function engineSettings(config: NodeConfig) {
     allowExec: config.allowExec,
     fairShare: config.fairShare,
     gpuBusyMemoryBytes: config.gpuBusyMemoryBytes,
-    hideGpus: config.hideGpus,
+    hideGpus: config.hideGpus || config.accounts.length > 0,
+    hasAccounts: config.accounts.length > 0,
     ...(config.gpusPerOwner !== undefined && { gpusPerOwner: config.gpusPerOwner }),
     confinesTasks:
       config.taskUser !== undefined && config.localAccess !== "all" && !config.insecure,

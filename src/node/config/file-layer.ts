@@ -14,6 +14,7 @@ import {
   readSlots,
   readStoreModule,
   readTags,
+  readAccounts,
 } from "../../config/read-setting.ts";
 import { parseAllocations } from "../../contract/config/allocations.ts";
 import { readBatchConfig } from "../../contract/config/batch.ts";
@@ -85,6 +86,7 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     localAccess: given(file.local_access, (mode) => readLocalAccess(mode, named("local_access"))),
     localGroup: given(file.local_group, (name) => readAccountName(name, named("local_group"))),
     taskUser: given(file.task_user, (name) => readAccountName(name, named("task_user"))),
+    accounts: given(file.accounts, (entries) => readAccounts(entries, named("accounts"))),
     enforcement: given(file.enforcement, (mode) => readEnforcement(mode, named("enforcement"))),
     cgroupDelegated: file.cgroup_delegated,
     strictEnvironment: file.strict_environment,

@@ -85,6 +85,7 @@ function pickSettings(pick: <K extends keyof Given>(key: K) => Given[K], layers:
     localAccess: pick("localAccess"),
     localGroup: pick("localGroup"),
     taskUser: pick("taskUser"),
+    accounts: pick("accounts"),
     enforcement: pick("enforcement"),
     cgroupDelegated: pick("cgroupDelegated"),
     strictEnvironment: pick("strictEnvironment"),

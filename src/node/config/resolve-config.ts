@@ -20,6 +20,7 @@ import {
   readStoreModule,
   readSwitch,
   readTags,
+  readAccounts,
 } from "../../config/read-setting.ts";
 import type { NodeConfig, NodeFlags, NodeOptions } from "../../contract/config/config.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -55,7 +56,14 @@ export function resolveConfig(
   if (settings.sources["localAccess"] === "environment" && file?.values["local_access"]) {
     note(`local_access in ${file.path} is ignored, because BLANKET_LOCAL_ACCESS is set`);
   }
-  const config = { ...settings, configFile: file?.path, notes: [...notes, ...(file?.notes ?? [])] };
+  const impliesOwner =
+    settings.accounts.length > 0 && settings.sources["localAccess"] === "default";
+  const config: NodeConfig = {
+    ...settings,
+    ...(impliesOwner && { localAccess: "owner" }),
+    configFile: file?.path,
+    notes: [...notes, ...(file?.notes ?? [])],
+  };
   if ((config.tlsCertificate === undefined) === (config.tlsKey === undefined)) return config;
   throw new BlanketError(
     "CONFIG_INVALID",
@@ -151,6 +159,7 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     localAccess: read("BLANKET_LOCAL_ACCESS", readLocalAccess),
     localGroup: read("BLANKET_LOCAL_GROUP", readAccountName),
     taskUser: read("BLANKET_TASK_USER", readAccountName),
+    accounts: read("BLANKET_ACCOUNTS", (text, named) => readAccounts(readNames(text), named)),
     enforcement: read("BLANKET_ENFORCEMENT", readEnforcement),
     cgroupDelegated: read("BLANKET_CGROUP_DELEGATED", readSwitch),
     strictEnvironment: read("BLANKET_STRICT_ENVIRONMENT", readSwitch),

@@ -58,6 +58,7 @@ describe("docs/config.md", () => {
     store_module: "level",
     host_names: "otter",
     pass_environment: "CUDA_*",
+    accounts: "@lab",
     visible_gpus: "2,3",
     gpu_busy_memory: "1GB",
     hide_gpus: "1",

@@ -8,6 +8,7 @@ import {
   showCaller,
 } from "../../../contract/routes/access.ts";
 import { restrictionOf, type CallerView } from "../../../core/access/caller.ts";
+import { personOf } from "../../../core/access/person.ts";
 import type { AccessControl } from "../../../ports/control/access.ts";
 import type { StatusControl } from "../../../ports/control/status.ts";
 import { submitterOf, type CallerOptions } from "../callers.ts";
@@ -41,6 +42,7 @@ export function serveCaller(
       scope: readOnly ? "read" : granted,
       types: restrictionOf(caller) ?? null,
       owner: actor.owner,
+      ...personOf(actor),
       own: actor.own ?? false,
       maxPriority: actor.maxPriority ?? null,
       ...(caller?.kind === "token" && caller.task && { task: caller.task }),

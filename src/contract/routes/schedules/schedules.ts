@@ -8,7 +8,7 @@ import type { JsonSchema } from "../../openapi/json-schema.ts";
 import type { Route } from "../../rest/route.ts";
 import type { MergePatch } from "../../schema/merge-patch.ts";
 import { notifySchema } from "../../schema/notify.ts";
-import { exampleId, Rfc3339, taskFaults, ownerFilters } from "../shared.ts";
+import { exampleId, Rfc3339, taskFaults, ownerFilters, personFields } from "../shared.ts";
 import { SubmitBody } from "../submit.ts";
 import { Task } from "../task.ts";
 
@@ -202,6 +202,7 @@ export const Schedule = Type.Object(
     createdAt: Rfc3339,
     updatedAt: Rfc3339,
     owner: Type.String({ description: "Its creator, who also owns its runs.", examples: ["root"] }),
+    ...personFields,
     updatedBy: Type.String({ examples: ["local"] }),
   },
   { title: "Schedule" },

@@ -154,6 +154,10 @@ class Snapshot implements Row {
     return this.#shape.specOwner;
   }
 
+  get account(): Row["account"] {
+    return this.#shape.account;
+  }
+
   get blobs(): readonly string[] {
     return this.#shape.blobs;
   }

@@ -36,6 +36,7 @@ export interface Row extends ReservedTime {
   readonly node: NodeId | undefined;
   /** As its spec has it. See `TaskIndex.ownerOf`. */
   readonly specOwner: string;
+  readonly account: string | undefined;
   /** Hashes of the task's uploads and outputs, which are kept as long as the task is. */
   readonly blobs: readonly string[];
   readonly details: RowDetails | undefined;
@@ -65,7 +66,7 @@ interface RowDetails {
 /** The part of a row that many tasks have in common. It lacks a member's `index`. */
 export interface Shape extends Pick<
   Row,
-  "bucket" | "type" | "tags" | "node" | "specOwner" | "blobs" | "details"
+  "bucket" | "type" | "tags" | "node" | "specOwner" | "account" | "blobs" | "details"
 > {
   /** Those of `blobs` that are file lists. */
   readonly lists: readonly string[];
@@ -87,6 +88,7 @@ export function rowFactsOf(record: TaskRecord): RowFacts {
     type: spec.type,
     tags: userTags(spec.tags),
     specOwner: spec.owner ?? spec.submittedBy,
+    account: spec.account,
     node: value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined,
     blobs: files.map(({ sha256 }) => sha256),
     lists: files.filter(({ isList }) => isList).map(({ sha256 }) => sha256),
@@ -106,13 +108,16 @@ const none: readonly string[] = [];
 const shared = (list: readonly string[]) => (list.length === 0 ? none : list);
 
 export function parseShape(text: string): Shape {
-  const { bucket, type, tags, node, specOwner, blobs, lists, details } = JSON.parse(text) as Shape;
+  const { bucket, type, tags, node, specOwner, account, blobs, lists, details } = JSON.parse(
+    text,
+  ) as Shape;
   return {
     bucket,
     type,
     tags: shared(tags),
     node,
     specOwner,
+    account,
     blobs: shared(blobs),
     lists: shared(lists),
     details,

@@ -94,6 +94,7 @@ describe("defaults", () => {
       readOnly: false,
       requestsPerSecondMax: 1_000,
       localAccess: "all",
+      accounts: [],
       stopTasks: false,
       configFile: undefined,
       notes: [],

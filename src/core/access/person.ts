@@ -1,0 +1,19 @@
+// Each person's tasks run as that person. @see docs/security.md#accounts
+
+import { accountsFeature } from "../features.ts";
+import { requiring, type TaskSpec } from "../task/spec.ts";
+import type { Person } from "./owner.ts";
+
+export function personOf({ account, asTaskUser }: Person): Person {
+  return account === undefined ? {} : { account, ...(asTaskUser && { asTaskUser }) };
+}
+
+export function withPerson(spec: TaskSpec, person: Person): TaskSpec {
+  if (person.account === undefined) return spec;
+  return requiring({ ...spec, ...personOf(person) }, accountsFeature);
+}
+
+/** The account that runs the task's commands. Undefined means the node's `task_user`. */
+export function runsAs({ account, asTaskUser }: Person): string | undefined {
+  return asTaskUser ? undefined : account;
+}
