@@ -10,6 +10,7 @@ import { limits } from "../core/limits.ts";
 export interface Account extends UnixUser {
   readonly groupId: number;
   readonly home: string;
+  readonly shell: string;
 }
 
 /** The exit code of getent(1) for a key that does not exist. */
@@ -25,7 +26,7 @@ async function output(program: string, args: readonly string[]): Promise<string>
 /** Uses getent(1), which also knows LDAP and other sources. `key` is a name or a number. */
 async function entryOf(database: string, key: string): Promise<readonly string[] | undefined> {
   try {
-    return (await output("getent", [database, key])).split(":");
+    return (await output("getent", ["--", database, key])).split(":");
   } catch (error) {
     if ((error as { readonly code?: unknown }).code === notFound) return undefined;
     throw error;
@@ -36,9 +37,10 @@ async function entryOf(database: string, key: string): Promise<readonly string[]
 export async function findAccount(user: string): Promise<Account | undefined> {
   const entry = await entryOf("passwd", user);
   if (entry === undefined) return undefined;
-  const [name = "", , userId, groupId, , home = ""] = entry;
+  const [name = "", , userId, groupId, , home = "", shell] = entry;
   const groupIds = (await output("id", ["-G", "--", name])).split(" ").map(Number);
-  return { name, userId: Number(userId), groupId: Number(groupId), groupIds, home };
+  const ids = { userId: Number(userId), groupId: Number(groupId), groupIds };
+  return { name, ...ids, home, shell: shell || "/bin/sh" };
 }
 
 /** @throws if the database cannot be queried */

@@ -52,6 +52,7 @@ import { withFullDisk } from "./full-disk.ts";
 import { createHostProbe, type HostProbe } from "./host.ts";
 import { claimIdentity, readFormerId } from "./identity.ts";
 import { keepAlive } from "./keep-alive.ts";
+import { createListedAccounts } from "./local/listed-accounts.ts";
 import { openLocalPolicy } from "./local/local-policy.ts";
 import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
 import { admitTaskUser } from "./local/task-user.ts";
@@ -127,7 +128,7 @@ async function build(
   const capacity = detectCapacity(config.resources, environment);
   const gpus = openGpus(ports.clock, config.resources["gpus"], environment);
   stops.push(async () => gpus?.stop());
-  const enginePorts = { ...ports, gpus };
+  const enginePorts = { ...ports, gpus, accounts: createListedAccounts(ports, users) };
   const tags = [...new Set([...detectedTags, ...config.tags])];
   const engine = createEngine(enginePorts, {
     nodeId,

@@ -15,6 +15,7 @@ import type { EngineOptions, EnginePorts } from "../../src/engine/base/ports.ts"
 import { createEngine, type Engine } from "../../src/engine/engine.ts";
 import { sha256 } from "../../src/node/sha256.ts";
 import type { Store } from "../../src/ports/store.ts";
+import { createFakeAccounts } from "../doubles/accounts.ts";
 import { createManualClock, type ManualClock } from "../doubles/manual-clock.ts";
 import { createMemoryFiles, type MemoryFiles } from "../doubles/memory-files.ts";
 import { createMemoryKeyring } from "../doubles/memory-keyring.ts";
@@ -111,7 +112,8 @@ async function start(ground: Ground, options: Partial<EngineOptions>): Promise<E
     keyring: createMemoryKeyring(),
   };
   const life = mortalPorts(ground.wrap(ports));
-  const engine = createEngine(life.ports, { ...engineOptions, ...options });
+  const accounts = options.hasAccounts ? createFakeAccounts() : undefined;
+  const engine = createEngine({ accounts, ...life.ports }, { ...engineOptions, ...options });
   ground.last.stop = async () => {
     if (life.isAlive()) await engine.stop({ stopTasks: false });
   };

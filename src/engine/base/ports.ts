@@ -9,6 +9,7 @@ import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import type { QueueOutcome } from "../../core/plugin/queue.ts";
 import type { Capacity } from "../../core/resources/room.ts";
 import type { NodeRetention } from "../../core/task/retention.ts";
+import type { Accounts } from "../../ports/accounts.ts";
 import type { Calendar } from "../../ports/calendar.ts";
 import type { Cipher } from "../../ports/cipher.ts";
 import type { Clock } from "../../ports/clock.ts";
@@ -39,6 +40,8 @@ export interface EnginePorts {
   readonly publish?: (channel: string, outcomes: readonly QueueOutcome[]) => Promise<void>;
   readonly store: Store;
   readonly runner: Runner;
+  /** Absent without the setting `accounts`. */
+  readonly accounts?: Accounts | undefined;
   readonly sockets?: Sockets;
   /** Absent on a node that has no cards to watch. */
   readonly gpus?: Gpus | undefined;

@@ -1,0 +1,18 @@
+/** A person's Unix account on this machine. Its ids may differ on other machines. */
+export interface LocalAccount {
+  readonly name: string;
+  readonly userId: number;
+  readonly groupId: number;
+  readonly groupIds: readonly number[];
+  readonly home: string;
+  readonly shell: string;
+}
+
+/** The people whose tasks this node may run. */
+export interface Accounts {
+  /**
+   * Undefined if the account does not exist, is not listed, or cannot be looked up now. Each answer
+   * is cached for `limits.accountCacheMs`. Never rejects.
+   */
+  find(name: string): Promise<LocalAccount | undefined>;
+}
