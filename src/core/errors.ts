@@ -90,6 +90,8 @@ export const errorKinds = {
   NAME_TAKEN: "usage",
   CLUSTER_FULL: "conflict",
   NODE_REMOVED: "conflict",
+  ACCOUNTS_REQUIRED: "conflict",
+  NOT_ISOLATED: "conflict",
   IDENTITY_OVER: "failed",
   TASK_FAILED: "failed",
   DOWNLOAD_FAILED: "failed",

@@ -21,7 +21,7 @@ import {
 } from "./feature-services.ts";
 import { checkFormerIdentity } from "./membership/former-identity.ts";
 import { checkJoin } from "./membership/join-check.ts";
-import { type NodeCallbacks, createNodeServices, type NodeServices } from "./node-services.ts";
+import { createNodeServices, type NodeServices } from "./node-services.ts";
 import { handOff } from "./recovery/handoff.ts";
 import { loadSession } from "./recovery/load-session.ts";
 import { isUnrecorded, onUnrecordedEnd, recoverUnrecorded } from "./recovery/recover-unrecorded.ts";
@@ -32,7 +32,7 @@ import { type TaskServices, createTaskServices } from "./task-services.ts";
 import { endRuns } from "./tasks/end-runs.ts";
 
 /** Why a node stops itself: the cluster has rejected its identity, or it cannot join. */
-export type EndReason = DisownedReason | AdmissionFault;
+export type EndReason = DisownedReason | AdmissionFault | "accounts-required";
 
 /** One node's services and background loops, and the API that controls them. */
 export interface Engine {
@@ -88,6 +88,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
       checkFormerIdentity(services);
       await cluster.start();
       if (isFounder(services)) await services.keySpace.take();
+      if (services.members.isAlone()) await services.isolationRecord.settle();
       await checkJoin(services, over.resolve);
       return recovered;
     },
@@ -115,10 +116,11 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
 function createServices(
   ports: EnginePorts,
   options: EngineOptions,
-  disowned: NodeCallbacks["disowned"],
+  end: (reason: EndReason) => void,
 ): FeatureServices {
   const node = createNodeServices(ports, options, {
-    disowned,
+    disowned: end,
+    shutOut: () => end("accounts-required"),
     dropExpiredKey: (next) => tasks.expiredKeys.dropPredecessor(next),
   });
   const tasks: TaskServices = createTaskServices(node, {

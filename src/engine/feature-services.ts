@@ -9,6 +9,7 @@ import { createGangBarrier, createGangCleanupHook } from "./groups/gang-barrier.
 import { createGangWatch } from "./groups/gang-watch.ts";
 import { createPackHook } from "./groups/packs/start-hook.ts";
 import { createIncludeFetcher } from "./named/fetch-includes.ts";
+import { createIsolationRecord } from "./named/isolation-record.ts";
 import { createNamedRecords } from "./named/named-records.ts";
 import { createSecretKeys } from "./named/secret-keys.ts";
 import { createNamedTakeover } from "./named/takeover.ts";
@@ -63,7 +64,11 @@ function createNamedServices(cluster: ReturnType<typeof createGroupServices>) {
       picker.pick();
     });
   }
-  return { ...services, secretKeys: lifecycle.add(createSecretKeys(services)) };
+  return {
+    ...services,
+    secretKeys: lifecycle.add(createSecretKeys(services)),
+    isolationRecord: lifecycle.add(createIsolationRecord(services)),
+  };
 }
 
 function createScheduleServices(named: ReturnType<typeof createNamedServices>) {

@@ -2,6 +2,7 @@ import type { DisownedReason } from "../core/membership/state.ts";
 import { recordDigest } from "../core/reconcile/digest.ts";
 import { createDigestTrie, type DigestTrie } from "../core/reconcile/trie.ts";
 import type { TaskRecord } from "../core/task/record.ts";
+import { createPeerGate } from "./access/peer-gate.ts";
 import { createSecrets, withMissingSecrets } from "./access/secrets.ts";
 import { createTokens } from "./access/tokens.ts";
 import { createLifecycle, type Lifecycle } from "./base/lifecycle.ts";
@@ -48,6 +49,8 @@ export type NodeServices = ReturnType<typeof createNodeServices>;
 export interface NodeCallbacks {
   /** The cluster no longer accepts this node's identity. */
   disowned(reason: DisownedReason): void;
+  /** This node lacks accounts, and its cluster requires them. */
+  shutOut(): void;
   /** Deletes a key's expired task before this node votes on the key's next one. */
   dropExpiredKey(next: TaskRecord): Promise<void>;
 }
@@ -61,16 +64,14 @@ export function createNodeServices(
   const lifecycle = createLifecycle();
   const external = createExternalRuns(rawPorts.clock);
   const named = lifecycle.add(createNamedIndex());
-  const typeVersions = createTypeVersions(
-    rawPorts.hash,
-    options.acceptClusterTypes === false ? rawPorts.types : withClusterTypes(rawPorts.types, named),
-    named,
-  );
+  const typeVersions = createAcceptedTypes(rawPorts, options, named);
   const { types } = typeVersions;
   const secrets = createSecrets({ ...rawPorts, types, named });
   const summaries = createSummaries({ ports: rawPorts, options, session });
+  const peerGate = createPeerGate({ ports: rawPorts, options, session }, callbacks.shutOut);
   const ports: EnginePorts = {
     ...rawPorts,
+    network: peerGate.network,
     types: withMissingSecrets(types, secrets),
     store: gateWrites(summaries.store, { session, options }),
   };
@@ -120,7 +121,16 @@ export function createNodeServices(
   const feed: Feed = createFeed({ self: options.nodeId, clock: ports.clock, isSyncing, members });
 
   followRecords({ ...local, votes: consensus.votes, feed });
-  return { ...local, ...cluster, ...consensus, keyringSync, localMember, feed };
+  return { ...local, ...cluster, ...consensus, keyringSync, localMember, feed, peerGate };
+}
+
+function createAcceptedTypes(
+  { hash, types }: EnginePorts,
+  options: EngineOptions,
+  named: NamedIndex,
+) {
+  const accepted = options.acceptClusterTypes === false ? types : withClusterTypes(types, named);
+  return createTypeVersions(hash, accepted, named);
 }
 
 /** Watching a task asks the peers for its changes without delay. */

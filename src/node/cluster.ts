@@ -1,5 +1,6 @@
 import { getRandomValues } from "node:crypto";
 
+import { schemaVersion } from "../adapters/store-level/schema-version.ts";
 import {
   clusterOf,
   keyringIn,
@@ -116,7 +117,7 @@ const isOfCluster: Readonly<Record<TableName, boolean>> = {
 /** Deletions that clear the previous cluster's data from a store without tasks. */
 async function formerCluster(store: Store): Promise<readonly StoreOperation[]> {
   // Deleting `storeId` forces a new identity, because the old one's votes are being erased.
-  const keys = ["synced", "keysSealed", "name", "storeId", "lostCluster"];
+  const keys = ["synced", "keysSealed", "name", "storeId", "lostCluster", "isolation"];
   const deletions: StoreOperation[] = keys.map((key) => {
     return { kind: "delete", table: "meta", key };
   });
@@ -124,7 +125,7 @@ async function formerCluster(store: Store): Promise<readonly StoreOperation[]> {
     if (!isOfCluster[table]) continue;
     for await (const { key } of store.scan(table)) deletions.push({ kind: "delete", table, key });
   }
-  return deletions;
+  return [...deletions, { kind: "put", table: "meta", key: "schema", value: schemaVersion }];
 }
 
 /** `own` has the multiaddrs of this node. */

@@ -31,6 +31,7 @@ import { supportedFeatures } from "../core/features.ts";
 import { networkDataText } from "../core/health/disk.ts";
 import type { NodeId } from "../core/ids.ts";
 import { commit, version } from "../core/version.ts";
+import { checkStoredIsolation } from "../engine/access/isolation.ts";
 import type { EnginePorts } from "../engine/base/ports.ts";
 import { createEngine, type Engine } from "../engine/engine.ts";
 import type { VersionInfo } from "../ports/control/status.ts";
@@ -229,6 +230,7 @@ async function openPorts(
   const store = await openStore({ log, clock, metrics }, config, plugins);
   stops.push(() => store.close());
   await onLocked();
+  await checkStoredIsolation(store, { name: config.name, hasAccounts: config.accounts.length > 0 });
   const user = await admitTaskUser(log, dataDirectory, taskUser);
   const home = { ...config, isTemporary: temporary !== undefined, rejoin: options.rejoin };
   const { cluster, nodeId, privateKey } = await claimMembership({ clock, log, store }, home);

@@ -2,6 +2,7 @@ import type { NodeConfig } from "../contract/config/config.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { NodeId } from "../core/ids.ts";
 import { limits } from "../core/limits.ts";
+import { accountsRequired } from "../core/membership/isolation.ts";
 import type { DisownedReason } from "../core/membership/state.ts";
 import type { EndReason } from "../engine/engine.ts";
 import type { Store } from "../ports/store.ts";
@@ -34,6 +35,8 @@ export async function whyOver(
         `another node in this cluster is already named ${name}; to join under a different name, run \`${renamedNode(config, id)}\`.`,
         { name },
       );
+    case "accounts-required":
+      return accountsRequired(name, config.isTemporary);
     case "cluster-full":
       return new BlanketError(
         "CLUSTER_FULL",

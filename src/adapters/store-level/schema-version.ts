@@ -1,5 +1,6 @@
 import { decodeRecord, encodeRecord } from "../../contract/records/records.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { isolatedSchema } from "../../core/membership/isolation.ts";
 import type { Database } from "../../ports/database.ts";
 import { valueAt } from "./database.ts";
 import { seal, unseal } from "./envelope.ts";
@@ -23,7 +24,7 @@ export async function checkSchemaVersion(
   directory: string,
 ): Promise<SchemaFinding> {
   const found = await readSchemaVersion(database, directory);
-  if (found === schemaVersion) return "known";
+  if (found === schemaVersion || found === isolatedSchema) return "known";
   const first = await firstKey(database);
   if (first !== undefined && !isTableKey(first)) throw foreign(directory);
   // Mark first: once the schema record is back, nothing else shows that records were lost.
@@ -52,7 +53,7 @@ async function readSchemaVersion(
   const decoded = decodeRecord("meta", payload);
   if (decoded.kind === "newer") throw newer(directory, "later than that");
   if (decoded.kind === "malformed") return undefined;
-  if (Number(decoded.value) > schemaVersion) throw newer(directory, decoded.value);
+  if (Number(decoded.value) > isolatedSchema) throw newer(directory, decoded.value);
   return decoded.value;
 }
 
@@ -74,8 +75,8 @@ async function firstKey(database: Database): Promise<string | undefined> {
 function newer(directory: string, found: string | number): BlanketError {
   return new BlanketError(
     "STORE_NEWER",
-    `The database in ${directory} was written by a newer version of Blanket (this version supports schema ${schemaVersion}, and the database's is ${found}); run the newer version, or choose another directory with --data.`,
-    { directory, found, known: schemaVersion },
+    `The database in ${directory} was written by a newer version of Blanket (this version supports schema ${isolatedSchema}, and the database's is ${found}); run the newer version, or choose another directory with --data.`,
+    { directory, found, known: isolatedSchema },
   );
 }
 

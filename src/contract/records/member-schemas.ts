@@ -63,6 +63,7 @@ const member = Type.Object({
   storeless: Type.Optional(Type.Boolean()),
   keeperProblem: Type.Optional(text),
   confinesTasks: Type.Optional(Type.Boolean()),
+  hasAccounts: Type.Optional(Type.Boolean()),
   fences: Type.Optional(
     Type.Immutable(
       Type.Array(Type.Object({ type: text, state: text, failures: count, until: milliseconds })),
@@ -119,6 +120,8 @@ export const vitals = Type.Object({
   root: text,
   // Digest of the access tokens.
   tokens: Type.Optional(text),
+  hasAccounts: Type.Optional(Type.Boolean()),
+  isolation: Type.Optional(count),
   // Event position: the last event that the node had published at this `root`.
   follows: Type.Optional(Type.Boolean()),
   told: Type.Optional(Type.Object({ boot: count, number: count })),

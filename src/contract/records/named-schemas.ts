@@ -129,7 +129,21 @@ const restore = Type.Object({
   phase: Type.Enum(["loading", "paused", "resumed"]),
 });
 
-const values = Type.Object({ secret, schedule, type, pool, pause: Type.Object(changed), restore });
+const accounts = Type.Object({
+  epoch: count,
+  isLifted: flag,
+  exposedGeneration: Type.Optional(count),
+});
+
+const values = Type.Object({
+  secret,
+  schedule,
+  type,
+  pool,
+  pause: Type.Object(changed),
+  restore,
+  accounts,
+});
 
 /**
  * Its static type is `never`, so that the build fails, if these schemas and core's types differ.

@@ -129,6 +129,9 @@ export const Node = Type.Object(
         description: "True if it is running, but rejects this node's cluster secret.",
       }),
     ),
+    hasAccounts: Type.Optional(
+      Type.Literal(true, { description: "Present if it has the setting `accounts`." }),
+    ),
     missedRotation: Type.Optional(
       Type.Boolean({
         description:

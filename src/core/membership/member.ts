@@ -71,6 +71,8 @@ export interface Member {
   readonly keeperProblem?: string;
   /** Its tasks can call it only with a token. */
   readonly confinesTasks?: boolean;
+  /** It has the setting `accounts`, and is not temporary. */
+  readonly hasAccounts?: boolean;
   /** The task types that it avoids, because they keep failing on it. */
   readonly fences?: readonly Fence[];
   /** The `directoryDigest` of directories that waiting tasks need, and that it lacks. */
@@ -111,6 +113,10 @@ export interface Vitals {
   readonly root: string;
   /** Digest of its access tokens; absent if it has none. */
   readonly tokens?: string;
+  /** As in its description, which a peer must not merge before it has checked this. */
+  readonly hasAccounts?: boolean;
+  /** The epoch of `Isolation` that is on its disk. Absent if that is 0. */
+  readonly isolation?: number;
   /** A client waits on the node, so no change may be held back from it for a batch. */
   readonly follows?: boolean;
   /** Position of the last task event that it published. Older nodes omit it. */

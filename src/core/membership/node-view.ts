@@ -26,6 +26,8 @@ export interface NodeView {
   readonly leaving?: true;
   /** Present for a temporary node. `endsAt` is the end of its wall time, in RFC 3339. */
   readonly temporary?: { readonly endsAt: string | null };
+  /** Present if it has the setting `accounts`. */
+  readonly hasAccounts?: true;
   /** Absent if its config has no allocations. */
   readonly allocations?: readonly AllocationView[];
   /** Why it cannot start commands. Absent if it can. */

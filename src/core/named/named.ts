@@ -30,10 +30,13 @@ export function valueOf(named: NamedHeader, kind: string = named.kind): unknown 
   return kind === "schedule" ? fields["always"] : undefined;
 }
 
-/** False for other kinds of records, and for a named record that was deleted. */
+/**
+ * Whether the record holds a user's data. False for other kinds of records, for a deleted one, and
+ * for `accounts`, which describes the nodes of one cluster.
+ */
 export function hasNamedValue({ decided }: TaskRecord): boolean {
   const { named } = decided.spec;
-  return named !== undefined && valueOf(named) !== undefined;
+  return named !== undefined && named.kind !== "accounts" && valueOf(named) !== undefined;
 }
 
 /** The spec of a named record. Its key makes the key space decide who creates the record. */

@@ -1,3 +1,4 @@
+import type { Isolation } from "../membership/isolation.ts";
 import type { Pool } from "../pool/pool.ts";
 import type { Schedule } from "../schedule/schedule.ts";
 import type { FileReference } from "../task/file-reference.ts";
@@ -52,6 +53,7 @@ export type NamedValues = {
   readonly pool: Pool;
   readonly pause: TypePause;
   readonly restore: Restore;
+  readonly accounts: Isolation;
 };
 
 export type NamedKind = keyof NamedValues;

@@ -4,6 +4,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { toFenceView, withheldSlots } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { buildFields } from "../../core/membership/build.ts";
+import { accountsFact } from "../../core/membership/isolation.ts";
 import { type Member, roomOfMember } from "../../core/membership/member.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { EvacuationProgress } from "../../core/membership/removal.ts";
@@ -232,6 +233,7 @@ function localView({ ports, options, session, workers }: NodeApiDeps): NodeView 
     cordoned: session.isCordoned,
     ...leavingField(session.isLeaving, session.isCordoned),
     ...borrowingFields(session),
+    ...accountsFact(options),
     ...keeperField(workers.keeperProblem()),
     ...healthFields(session),
     lag: 0,
@@ -313,6 +315,7 @@ function peerView(deps: NodeApiDeps, seen: SeenMember): NodeView {
     cordoned: member.cordoned,
     ...leavingField(member.leaving, member.cordoned),
     ...borrowingFields(member),
+    ...accountsFact(member),
     ...keeperField(member.keeperProblem),
     ...healthFields(member),
     ...rotationField(ports, seen),

@@ -33,6 +33,10 @@ export interface Session {
   isSyncing: boolean;
   /** Recovery has accounted for every attempt that may have been running. */
   isRecovered: boolean;
+  /** The epoch of `Isolation` that is on disk. */
+  isolationEpoch: number;
+  /** The node must stop, because it lacks accounts and its cluster requires them. */
+  isShutOut?: boolean;
   /** The task types that this node avoids. Unset until there has been one. */
   fences?: readonly Fence[];
   absentDirectories?: readonly string[];
@@ -64,6 +68,7 @@ export function createSession(): Session {
     isLeaving: false,
     isSyncing: false,
     isRecovered: false,
+    isolationEpoch: 0,
   };
 }
 
@@ -78,8 +83,13 @@ export function isCaughtUp({ phase, isRecovered, isSyncing }: Session): boolean 
 }
 
 /** The REST address to give to new attempts, or undefined while no task may start. */
-export function startsFrom({ phase, isRecovered, served }: Session): ServedAt | undefined {
-  return phase === "ready" && isRecovered ? served : undefined;
+export function startsFrom({
+  phase,
+  isRecovered,
+  isShutOut,
+  served,
+}: Session): ServedAt | undefined {
+  return phase === "ready" && isRecovered && !isShutOut ? served : undefined;
 }
 
 /** @throws STORE_UNAVAILABLE, NODE_STOPPING */

@@ -1,6 +1,7 @@
 import { hexOf, type NodeId } from "../../core/ids.ts";
 import type { RpcResponse, RpcRequest } from "../../core/peer/rpc.ts";
 import type { NetworkListener, BulkHandler } from "../../ports/network.ts";
+import type { PeerGate } from "../access/peer-gate.ts";
 import { createLifecycle, createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
@@ -23,6 +24,7 @@ interface ClusterDeps {
   readonly members: Members;
   readonly membership: MembershipLoop;
   readonly announce: Announce;
+  readonly peerGate: PeerGate;
   readonly runs: Runs;
   readonly leases: Leases;
   readonly picker: Picker;
@@ -69,6 +71,15 @@ export function createCluster(deps: ClusterDeps): Cluster {
     wasAlone = members.isAlone();
     picker.reconsiderHeld();
     picker.pick();
+  });
+  deps.peerGate.onChange(() => {
+    membership.step({ kind: "vitals" });
+    picker.reconsiderHeld();
+    picker.pick();
+  });
+  deps.peerGate.onAdmitted((peer) => {
+    deps.antiEntropy.scheduleSync(peer);
+    deps.leases.onConnected(peer);
   });
 
   return {

@@ -1,5 +1,6 @@
 import { limits } from "../../core/limits.ts";
 import { buildFields } from "../../core/membership/build.ts";
+import { accountsFact } from "../../core/membership/isolation.ts";
 import type { Vitals } from "../../core/membership/member.ts";
 import type { MemberFacts } from "../../core/membership/state.ts";
 import { channelKinds } from "../../core/notify/channel.ts";
@@ -35,7 +36,7 @@ export interface LocalMember {
 
 /** `lastEvent` returns the number of the last event that this node emitted. */
 export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number): LocalMember {
-  const { options, ports, session, workers, trie } = deps;
+  const { options, ports, session, workers } = deps;
   const channels = channelKinds(options.channels ?? {});
   return {
     facts() {
@@ -75,6 +76,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         features: options.features,
         ...buildFields(options.build, options.installation?.()),
         ...(options.confinesTasks && { confinesTasks: true }),
+        ...accountsFact(options),
         ...capacityFacts(deps),
         ...(enforcement && { enforcement }),
         ...(workers.offers().length > 0 && { drivers: workers.offers() }),
@@ -82,25 +84,30 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         ...keyringFacts(ports.hash, ports.keyring.read()),
       };
     },
-    vitals() {
-      const { load, disk } = ports.host();
-      const tokens = deps.tokens.digest();
-      const occupancy = toOccupancy(workers.ledger.room());
-      const jobs = workers.jobs();
-      const isTaken = occupancy.held !== undefined || Object.keys(occupancy.used).length > 0;
-      return {
-        free: workers.free(),
-        ...(Object.keys(jobs).length > 0 && { jobs }),
-        ...(isTaken && { occupancy }),
-        clock: ports.clock.now(),
-        load,
-        disk,
-        root: trie.root(),
-        ...(tokens === undefined ? {} : { tokens }),
-        ...(deps.following.isOn() && { follows: true }),
-        told: { boot: session.boot, number: lastEvent() },
-      };
-    },
+    vitals: () => vitalsOf(deps, lastEvent()),
+  };
+}
+
+function vitalsOf(deps: LocalMemberDeps, lastEvent: number): Vitals {
+  const { options, ports, session, workers, trie } = deps;
+  const { load, disk } = ports.host();
+  const tokens = deps.tokens.digest();
+  const occupancy = toOccupancy(workers.ledger.room());
+  const jobs = workers.jobs();
+  const isTaken = occupancy.held !== undefined || Object.keys(occupancy.used).length > 0;
+  return {
+    free: workers.free(),
+    ...(Object.keys(jobs).length > 0 && { jobs }),
+    ...(isTaken && { occupancy }),
+    clock: ports.clock.now(),
+    load,
+    disk,
+    root: trie.root(),
+    ...(tokens === undefined ? {} : { tokens }),
+    ...accountsFact(options),
+    ...(session.isolationEpoch > 0 && { isolation: session.isolationEpoch }),
+    ...(deps.following.isOn() && { follows: true }),
+    told: { boot: session.boot, number: lastEvent },
   };
 }
 

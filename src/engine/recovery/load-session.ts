@@ -1,6 +1,7 @@
 import { hexOf } from "../../core/ids.ts";
 import { temporaryFrom } from "../../core/membership/temporary.ts";
 import type { Store } from "../../ports/store.ts";
+import { checkStoredIsolation } from "../access/isolation.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
@@ -19,6 +20,7 @@ export async function loadSession(
   { ports: { random, clock }, session, workers, options, keySpace }: LoadSessionDeps,
   store: Store,
 ): Promise<void> {
+  session.isolationEpoch = await checkStoredIsolation(store, options);
   session.boot = Number((await store.get("meta", "boot")) ?? 0) + 1;
   const keys = ["tokenKey", "workerNumber", "cordoned", "synced", "keysSealed"];
   const [tokenKey, workerNumber, cordoned, synced, sealed] = await store.getMany("meta", keys);

@@ -44,6 +44,8 @@ function conflictWithAccounts(config: NodeConfig, nodeUserId: number): string | 
     return 'local_access = "all" makes every local user an admin; set it to "owner"';
   if (config.taskUser === undefined)
     return "work that belongs to no person would run as root; set task_user to an unprivileged user";
+  if (Object.keys(config.allocations).length > 0)
+    return "[allocations] starts temporary nodes, whose tasks could read the cluster's secret; remove that table";
   if (nodeUserId === 0) return undefined;
   return "only a node that runs as root can run tasks as other users; start it as root";
 }

@@ -15,6 +15,7 @@ import type { Driver } from "../../../src/ports/driver.ts";
 import type { Log } from "../../../src/ports/log.ts";
 import type { Runner } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
+import { createFakeAccounts } from "../../doubles/accounts.ts";
 import { createMemoryFiles, type MemoryFiles } from "../../doubles/memory-files.ts";
 import { createPlainMetrics, type PlainMetrics } from "../../doubles/plain-metrics.ts";
 import { createSeededRandom } from "../../doubles/seeded-random.ts";
@@ -49,6 +50,8 @@ export interface Machine {
   readonly slots: number;
   /** Applies from the next start of its daemon. */
   hasOtherZoneData: boolean;
+  /** Applies from the next start of its daemon. */
+  hasAccounts: boolean;
   readonly disk: () => SimDisk;
   /** Changes the free space that the machine reports. Writes still succeed. */
   setFreeBytes(freeBytes: number): void;
@@ -131,6 +134,7 @@ export interface MachineOptions {
   /** The identity that the next daemon has replaced after damage. */
   readonly formerId?: (() => NodeId | undefined) | undefined;
   readonly confinesTasks?: boolean;
+  readonly hasAccounts?: boolean;
   readonly capacity?: Capacity | undefined;
   readonly retention?: NodeRetention;
   readonly channels?: Readonly<Record<string, ChannelConfig>>;
@@ -206,6 +210,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       random,
       calendar: createSimCalendar(machine.hasOtherZoneData),
       publish: options.publish,
+      accounts: machine.hasAccounts ? createFakeAccounts() : undefined,
       courier: options.courier ?? { send: () => Promise.resolve() },
       cipher: {
         ...createNodeCipher({ random }, () => knownSecrets(keyring.read())),
@@ -241,6 +246,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       fairShare: options.fairShare,
       gpusPerOwner: options.gpusPerOwner,
       confinesTasks: options.confinesTasks,
+      hasAccounts: machine.hasAccounts,
       ...(options.transfers && { largeBytes }),
       ...options.borrowing,
       formerId: options.formerId?.(),
@@ -278,6 +284,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   const machine: Machine = {
     name,
     hasOtherZoneData: false,
+    hasAccounts: options.hasAccounts ?? false,
     hasBeen: (node) => node.startsWith(`${name}.`),
     clock,
     types: options.types,
