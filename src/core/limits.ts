@@ -216,8 +216,8 @@ export const limits = {
   ownerTurnsMax: 1_000,
   /** Task types that one token can be restricted to, so that it fits in a frame. */
   tokenTypesMax: 100,
-  /** Recent uploads by restricted tokens that a node remembers, about 300 bytes each. */
-  restrictedUploadsMax: 20_000,
+  /** Recent uploads by people and restricted tokens that a node remembers, about 300 bytes each. */
+  ownUploadsMax: 100_000,
   /** Client addresses that the rate limits on requests and invalid tokens track at once. */
   callersCountedMax: 10_000,
   /** How long a local caller's name and groups are cached, and so how late a change applies. */

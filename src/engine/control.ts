@@ -1,6 +1,7 @@
 import type { Control } from "../ports/control/control.ts";
 import { createAccessApi } from "./api/access/access.ts";
 import { createOwnerApi } from "./api/access/owners.ts";
+import { createPeopleApi } from "./api/access/people.ts";
 import { createRestrictedApi } from "./api/access/restricted.ts";
 import { createApplyApi } from "./api/apply.ts";
 import { createBackupApi } from "./api/backup.ts";
@@ -67,6 +68,7 @@ export function createControl(services: FeatureServices, storeGuard: StoreGuard)
   return {
     ...api,
     ...createRestrictedApi(services, api),
+    ...createPeopleApi(services),
     ...createHookApi({ ...services, submitApi: api }),
     ...createOwnerApi({ ...services, typeApi: api }),
   };

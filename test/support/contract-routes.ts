@@ -6,7 +6,9 @@ const folder = new URL("../../src/contract/routes/", import.meta.url);
 
 /** Every route that a module of the contract exports: a new one is among them by itself. */
 export async function contractRoutes(): Promise<readonly Route[]> {
-  const files = readdirSync(folder).filter((file) => file.endsWith(".ts"));
+  const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((file) =>
+    file.endsWith(".ts"),
+  );
   const modules = await Promise.all(
     files.map((file) => import(new URL(file, folder).href) as Promise<object>),
   );

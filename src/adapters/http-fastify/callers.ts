@@ -4,8 +4,8 @@ import { callerName, type Caller } from "../../core/access/caller.ts";
 import { readCredential } from "../../core/access/credential.ts";
 import { isLimited, ownerLimitsOf } from "../../core/access/owner.ts";
 import { createRateLimit, type RateLimit } from "../../core/access/rate-limit.ts";
-import type { CallerLimits } from "../../core/access/rights.ts";
-import { covers } from "../../core/access/scope.ts";
+import { type CallerLimits, loginOf } from "../../core/access/rights.ts";
+import { covers, type Scope } from "../../core/access/scope.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { Clock } from "../../ports/clock.ts";
@@ -19,6 +19,7 @@ import {
   isTrusted,
   localTokenRequired,
   type LocalPolicy,
+  accountOf,
 } from "./local/local-callers.ts";
 
 declare module "fastify" {
@@ -98,7 +99,7 @@ export function isRevoked(
   control: Pick<BearerControl, "bearerOf" | "bearerOfTask">,
   { caller, headers }: FastifyRequest,
 ): boolean {
-  if (caller?.kind !== "token") return false;
+  if (caller?.kind !== "token" || caller.isLogin) return false;
   const word = wordOf(headers.authorization);
   try {
     return !(word === undefined ? control.bearerOfTask(caller.task ?? "") : control.bearerOf(word));
@@ -146,16 +147,10 @@ function wordOf(header: string | undefined): string | undefined {
   return /^bearer +(\S+) *$/i.exec(header ?? "")?.[1];
 }
 
-function withoutToken(
-  { insecure, local, control }: Door,
-  request: FastifyRequest,
-  isLocal: boolean,
-): Caller {
-  if (isLocal && isTrusted(local, request)) {
-    // This limits the tasks that have no credential or do not send it: containers and old clients.
-    const task = request.headers["blanket-task"];
-    return (task ? control.bearerOfTask(String(task)) : undefined) ?? { kind: "local" };
-  }
+function withoutToken(door: Door, request: FastifyRequest, isLocal: boolean): Caller {
+  const caller = isLocal ? localCaller(door, request) : undefined;
+  if (caller !== undefined) return caller;
+  const { insecure, local } = door;
   const { isOpen, isHealthCheck } = request.routeOptions.config.contract ?? {};
   const isPublic = isOpen === true || (isLocal && isHealthCheck === true);
   if (insecure || isPublic) return { kind: "anybody" };
@@ -166,10 +161,20 @@ function withoutToken(
   );
 }
 
+/** Undefined if the caller needs a token. */
+function localCaller({ local, control }: Door, request: FastifyRequest): Caller | undefined {
+  const account = local.mode === "owner" ? accountOf(local, request) : undefined;
+  if (!isTrusted(local, request)) return account === undefined ? undefined : loginOf(account);
+  if (account !== undefined) return { kind: "local", account };
+  // This limits the tasks that have no credential or do not send it: containers and old clients.
+  const task = request.headers["blanket-task"];
+  return (task ? control.bearerOfTask(String(task)) : undefined) ?? { kind: "local" };
+}
+
 /** A task that prints its variables shows its credential to everyone who can read its log. */
 function refuseLeaked({ local }: Door, request: FastifyRequest, caller: Caller): void {
   if (caller.kind !== "token" || caller.task === undefined) return;
-  if (isFromOwnMachine(request.raw) && !isOtherUser(local, request)) return;
+  if (isFromOwnMachine(request.raw) && !isOtherUser(local, request, caller.account)) return;
   throw new BlanketError(
     "TOKEN_INVALID",
     "BLANKET_SUBMITTER_TOKEN works only for the task's Unix user on the task's machine; use an access token.",
@@ -223,14 +228,16 @@ function refuseOutOfScope(caller: Caller, { routeOptions, params, is404 }: Fasti
       );
     case "token":
       if (is404 || covers(caller.scope, scope)) return;
-      throw new BlanketError(
-        "SCOPE_EXCEEDED",
-        caller.task === undefined
-          ? `this request needs scope ${scope}, but the token ${caller.name} has scope ${caller.scope}; create one with \`blanket token create --scope ${scope}\`.`
-          : `this request needs scope ${scope}, but this task has only scope ${caller.scope}; pass a token with --token or BLANKET_TOKEN.`,
-        { scope },
-      );
+      throw new BlanketError("SCOPE_EXCEEDED", describeLackOf(scope, caller), { scope });
   }
+}
+
+function describeLackOf(scope: Scope, caller: Extract<Caller, { kind: "token" }>): string {
+  if (caller.isLogin)
+    return `only an admin can do this, and ${caller.owner} is neither root nor in local_group; ask one, or use sudo.`;
+  return caller.task === undefined
+    ? `this request needs scope ${scope}, but the token ${caller.name} has scope ${caller.scope}; create one with \`blanket token create --scope ${scope}\`.`
+    : `this request needs scope ${scope}, but this task has only scope ${caller.scope}; pass a token with --token or BLANKET_TOKEN.`;
 }
 
 export function isReading({ method, routeOptions }: FastifyRequest): boolean {

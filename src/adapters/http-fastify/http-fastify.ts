@@ -14,7 +14,7 @@ import { createErrorHandler } from "./errors.ts";
 import { createGuard } from "./guard.ts";
 import { createHolds } from "./hold.ts";
 import { closeAnswered, guardRequests, timeAnswers } from "./hooks.ts";
-import { identifyActors } from "./incoming/actor.ts";
+import { identifyActors, keepTasksPrivate } from "./incoming/actor.ts";
 import { deferContinue } from "./incoming/expect-continue.ts";
 import { preferOwnTasks } from "./incoming/own-names.ts";
 import { prefixLinks } from "./incoming/path-prefix.ts";
@@ -170,6 +170,7 @@ async function build(
   guardRequests(app, createGuard(hostNames), stopping);
   admitCallers(app, deps, options);
   preferOwnTasks(app, deps.control);
+  keepTasksPrivate(app, deps.control);
   enforceRestrictions(app, deps.control);
   identifyActors(app, deps.control);
   deferContinue(app, deps.control);

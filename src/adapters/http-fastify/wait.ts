@@ -5,6 +5,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { TaskControl } from "../../ports/control/tasks.ts";
+import { controlFor } from "./incoming/restriction.ts";
 import type { RouteDeps } from "./serve.ts";
 
 /** The longest wait per request. A client that needs more can poll again. */
@@ -36,7 +37,7 @@ export function createWaits({ control, clock, holds }: RouteDeps<Pick<TaskContro
       const cancelTimer = clock.after(waitMs, hold.abort);
       open += 1;
       try {
-        return await control.wait(id as TaskId, hold.signal);
+        return await controlFor(reply.request, control).wait(id as TaskId, hold.signal);
       } finally {
         open -= 1;
         cancelTimer();

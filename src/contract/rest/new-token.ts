@@ -2,6 +2,7 @@ import type { Static } from "typebox";
 
 import { reservedNames } from "../../core/access/caller.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
+import { personLimits } from "../../core/access/person.ts";
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
@@ -35,11 +36,23 @@ export function parseNewToken({
   }
   return {
     scope,
+    ...parseAccount({ scope, ...owner }),
     ...parseOwner({ scope, ...owner }),
     ...(types === undefined ? {} : { types: parseTypes(scope, types) }),
     ...(name === undefined ? {} : { name }),
     ...(lifeMs === undefined ? {} : { lifeMs }),
   };
+}
+
+function parseAccount({
+  scope,
+  account,
+  user = account,
+}: Static<typeof NewTokenBody>): Partial<NewToken> {
+  if (account === undefined) return {};
+  if (user !== account)
+    throw invalid("user", "the account owns the token's tasks; leave out user.");
+  return { account, user, ...(scope !== "admin" && personLimits) };
 }
 
 function parseOwner({

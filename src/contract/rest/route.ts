@@ -38,6 +38,11 @@ export interface Route {
    */
   readonly isForRestricted?: true;
   /**
+   * With `accounts`, the task in the path may be another person's. The handler must read it through
+   * `controlFor`, which leaves out what is private.
+   */
+  readonly isForOthers?: true;
+  /**
    * `--insecure` does not open it to other machines, because it exposes secrets or grants access,
    * and that effect would outlast the flag.
    */

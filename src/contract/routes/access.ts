@@ -14,6 +14,8 @@ const ownDescription = "The token can change and enter only its owner's tasks an
 const ownerFields = {
   account: Type.Optional(
     Type.String({
+      minLength: 1,
+      maxLength: 256,
       description:
         "The Unix account that the token acts as. Unless the scope is `admin`, it implies `own`, and a `maxPriority` of 0 by default.",
     }),

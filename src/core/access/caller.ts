@@ -11,6 +11,8 @@ export type Bearer =
       readonly scope: Scope;
       /** Set if a task calls with the rights of its submitter. */
       readonly task?: TaskId;
+      /** A listed Unix user, who has the rights of a token without presenting one. */
+      readonly isLogin?: true;
     } & Actor)
   /** A running attempt, which may only make requests about its own task. */
   | { readonly kind: "task"; readonly id: TaskId };
@@ -18,8 +20,8 @@ export type Bearer =
 /** The identity behind a request. */
 export type Caller =
   | Bearer
-  /** A client on the node's own machine, without a token. */
-  | { readonly kind: "local" }
+  /** A client on the node's own machine that may do everything without a token. */
+  | { readonly kind: "local"; readonly account?: string }
   /** A remote client without a token. Allowed only with `--insecure`. */
   | { readonly kind: "anybody" };
 

@@ -40,6 +40,8 @@ export type Person = {
 /** The person on whose behalf a request is made. */
 export interface Actor extends OwnerLimits, Pick<Person, "account"> {
   readonly owner: string;
+  /** Absent if they need no token, and may do everything. */
+  readonly scope?: Scope;
   /** The task types that their token is restricted to. */
   readonly types?: readonly string[];
   /** They call from the node's machine, without a token. */
@@ -63,6 +65,20 @@ export function namesOf({ owner, isLocal }: Actor): readonly string[] {
   return isLocal ? [owner, "local"] : [owner];
 }
 
+/** How the caller affects which task a reference means. */
+export interface Viewpoint {
+  /** Tasks of other types are treated as if they did not exist. */
+  readonly types?: readonly string[] | undefined;
+  /** Among tasks of the same name, those of these owners win. */
+  readonly owners?: readonly string[];
+  /** Each account has its own idempotency keys. */
+  readonly account?: string | undefined;
+}
+
+export function viewpointOf(actor: Actor): Viewpoint {
+  return { types: actor.types, owners: namesOf(actor), account: actor.account };
+}
+
 /** Like `namesOf`, for a caller who is known only from what they submit. */
 export function submitterNames(owner: string | undefined, submittedBy: string): readonly string[] {
   return namesOf({ owner: owner ?? submittedBy, isLocal: submittedBy === "local" });
@@ -71,14 +87,14 @@ export function submitterNames(owner: string | undefined, submittedBy: string): 
 /** @throws SCOPE_EXCEEDED */
 export function assertMayChange(actor: Actor, what: string, owner: string): void {
   if (!actor.own || owner === actor.owner) return;
-  const message = `${what} belongs to ${owner}, and this token can change only the work of ${actor.owner}; ask ${owner} or an admin.`;
+  const message = `${what} belongs to ${owner}, and ${actor.account ? "you" : "this token"} can change only the work of ${actor.owner}; ask ${owner} or an admin.`;
   throw new BlanketError("SCOPE_EXCEEDED", message, { owner });
 }
 
 /** @throws SCOPE_EXCEEDED */
-export function assertPriority({ maxPriority = Infinity }: Actor, priority: number): void {
+export function assertPriority({ maxPriority = Infinity, account }: Actor, priority: number): void {
   if (priority <= maxPriority) return;
-  const message = `the task would have the priority ${priority}, which is above this token's limit; give it --priority ${maxPriority} or less.`;
+  const message = `the task would have the priority ${priority}, which is above ${account ? "your" : "this token's"} limit; give it --priority ${maxPriority} or less.`;
   throw new BlanketError("SCOPE_EXCEEDED", message, { field: "priority", maxPriority });
 }
 

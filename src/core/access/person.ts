@@ -17,3 +17,6 @@ export function withPerson(spec: TaskSpec, person: Person): TaskSpec {
 export function runsAs({ account, asTaskUser }: Person): string | undefined {
   return asTaskUser ? undefined : account;
 }
+
+/** The limits of a listed user who is no admin. */
+export const personLimits = { own: true, maxPriority: 0 } as const;

@@ -22,6 +22,8 @@ export interface InputRules extends StepRules, GpuOptions {
   /** Those that only a step declares, in a workflow whose other steps run types. */
   readonly stepOnly: readonly string[];
   readonly isWorkflow: boolean;
+  /** The type or a step with its own command has `secrets`. */
+  readonly hasSecrets: boolean;
   /** It has `strict_environment`. */
   readonly isStrict?: boolean | undefined;
   /** Files and directories that may be uploaded. `.` allows any. */
@@ -40,6 +42,7 @@ export interface InputRules extends StepRules, GpuOptions {
 interface RuleKeys {
   readonly environment?: Readonly<Record<string, InputRules["variables"]>>;
   readonly strict_environment?: boolean;
+  readonly secrets?: readonly string[];
   readonly allow_uploads?: boolean | readonly string[];
   readonly tags?: readonly string[];
   readonly notify?: Pick<NotifyRule, "to"> & {
@@ -47,7 +50,7 @@ interface RuleKeys {
     readonly overdue?: string | number;
     readonly after_failures?: number;
   };
-  readonly steps?: Readonly<Record<string, Pick<RuleKeys, "environment">>>;
+  readonly steps?: Readonly<Record<string, Pick<RuleKeys, "environment" | "secrets">>>;
   readonly outputs?: readonly string[];
   readonly resources?: Readonly<Record<string, unknown>>;
 }
@@ -66,6 +69,9 @@ export function inputRulesOf(name: string, document: object): InputRules {
     variables: [...own, ...ofSteps],
     stepOnly: stepRules.stepTypes.length === 0 ? [] : stepOnly.map((each) => each.name),
     isWorkflow: Object.keys(steps).length > 0,
+    hasSecrets: [document as RuleKeys, ...Object.values(steps)].some(
+      ({ secrets = [] }) => secrets.length > 0,
+    ),
     isStrict: (document as RuleKeys).strict_environment,
     uploadPaths:
       uploads === true ? ["."] : listed.map((path) => path.replace(/^\.\/(?=.)|\/$/g, "")),
@@ -78,6 +84,10 @@ export function inputRulesOf(name: string, document: object): InputRules {
     }),
     driver: declaredDriver(document),
   };
+}
+
+export function usesSecrets(rules: InputRules): boolean {
+  return [rules, ...(rules.inner ?? [])].some(({ hasSecrets }) => hasSecrets);
 }
 
 function declaredIn({ environment = {} }: Pick<RuleKeys, "environment">): InputRules["variables"] {

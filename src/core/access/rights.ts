@@ -5,9 +5,9 @@ import { rightsFeature } from "../features.ts";
 import { hookSubmitter } from "../hook/hook.ts";
 import { requiring, type TaskSpec } from "../task/spec.ts";
 import type { AccessToken } from "./access-token.ts";
-import { reservedNames } from "./caller.ts";
+import { reservedNames, type Bearer } from "./caller.ts";
 import { isLimited, type OwnerLimits, ownerLimitsOf, type Rights } from "./owner.ts";
-import { withPerson } from "./person.ts";
+import { withPerson, personLimits } from "./person.ts";
 import { covers, type Scope } from "./scope.ts";
 
 /** The part of `Rights` that a caller who enters a task is compared by. */
@@ -16,6 +16,11 @@ export type CallerLimits = OwnerLimits & { readonly scope: Scope };
 export function rightsOfToken(token: AccessToken): Rights {
   const { id, name, scope, types } = token;
   return { token: id, name, scope, ...(types && { types }), ...ownerLimitsOf(token) };
+}
+
+export function loginOf(account: string): Bearer {
+  const rights = { name: "local", scope: "submit", ...personLimits } as const;
+  return { kind: "token", ...rights, rights, owner: account, account, isLogin: true };
 }
 
 /**

@@ -3,6 +3,7 @@
 import { withChanger } from "../access/caller.ts";
 import type { Rights, Person } from "../access/owner.ts";
 import { personOf } from "../access/person.ts";
+import { notTheirs } from "../access/privacy.ts";
 import { narrowed } from "../access/rights.ts";
 import { canonicalBytes } from "../canonical.ts";
 import { sameData } from "../compare.ts";
@@ -39,7 +40,7 @@ export interface ScheduleSettings {
   readonly owner?: string | undefined;
   /** The caller's, which narrow those of the schedule. */
   readonly rights?: Rights | undefined;
-  /** Whom the task was checked for. Absent if the task does not change. */
+  /** Whom the task was checked for. Absent on a node without `accounts`. */
   readonly person?: Person;
   /** Skips the queued ticks even if the schedule was already paused, which ends a backfill. */
   readonly dropsQueue?: true;
@@ -58,6 +59,9 @@ export function withSettings(
   settings: ScheduleSettings,
   facts: ChangeFacts,
 ): Schedule {
+  // The caller was checked against a replica, which may not have had the schedule yet.
+  if (before && settings.person && settings.person.account !== before.account)
+    throw notTheirs(`the schedule ${facts.name}`, scheduleOwner(before), before.account);
   const after = changedSchedule(before, settings, facts);
   if (after === before || !isAlways(after.definition)) return after;
   const { isReplacing: _dropped, queue, instances = [], ...rest } = after;

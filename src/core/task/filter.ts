@@ -14,6 +14,8 @@ export interface TaskFilter {
   readonly withRestored?: boolean;
   readonly types?: readonly string[];
   readonly owners?: readonly string[];
+  /** Set by the engine. Undefined in the list stands for tasks without an account. */
+  readonly accounts?: readonly (string | undefined)[];
   /** The task belongs to the caller. `actingAs` turns this into `owners`. */
   readonly mine?: boolean;
   /** The task has all of these tags. */
@@ -97,6 +99,7 @@ export function comparePositions(a: TaskPosition, b: TaskPosition): number {
 
 /** The facts about a task that can be filtered on without its record. */
 export interface TaskSummary {
+  readonly account?: string | undefined;
   readonly type: string;
   readonly tags: readonly string[];
   readonly createdAt: number;
@@ -108,6 +111,7 @@ export interface TaskSummary {
 /** Ignores `ids`, `states`, `nodes`, `owners`, `retried`, `automatic` and `search`. */
 export function summaryMatches(task: TaskSummary, filter: TaskFilter): boolean {
   if (filter.types !== undefined && !filter.types.includes(task.type)) return false;
+  if (filter.accounts?.includes(task.account) === false) return false;
   return detailsMatch(task, filter) && timesMatch(task, filter) && tagsMatch(task.tags, filter);
 }
 

@@ -60,6 +60,8 @@ function variablesWith({ session }: TaskCredentialDeps, token: string) {
 /** What `BLANKET_SUBMITTER_TOKEN` allows on this node. Undefined if the task gets none. */
 export function credentialRights(deps: TaskCredentialDeps, task: TaskRecord): Rights | undefined {
   const { spec } = task.decided;
+  // Every task of `task_user` could read it, and act as the person.
+  if (spec.asTaskUser) return undefined;
   if (deps.options.confinesTasks !== true) return storedLimits(spec);
   if (spec.rights !== undefined) return confinedRights(spec, spec.rights);
   const named = deps.tokens.where(({ name }) => name === spec.submittedBy);

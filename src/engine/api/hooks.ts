@@ -12,7 +12,7 @@ import {
 } from "../../core/hook/hook.ts";
 import { readPayload } from "../../core/hook/payload.ts";
 import { verifyDelivery } from "../../core/hook/verify.ts";
-import { type NodeId, type TaskId, taskIdOf } from "../../core/ids.ts";
+import { type NodeId, type TaskId, idOfKey } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import type { HookControl } from "../../ports/control/hooks.ts";
@@ -26,7 +26,7 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
-import { settable } from "./access/restricted.ts";
+import { settable } from "./access/restricted-input.ts";
 import { fetchAllRules, type InputRulesDeps } from "./input-rules.ts";
 
 interface HookApiDeps extends InputRulesDeps {
@@ -123,7 +123,7 @@ async function findEarlier(
 ): Promise<DeliveryResult | undefined> {
   const { ports, replica, members } = deps;
   if (key === undefined) return undefined;
-  const id = taskIdOf(ports.hash, { kind: "key", namespace: "", key });
+  const id = idOfKey(ports.hash, key);
   // A delivery in progress has a record before enough nodes have stored it.
   const record = await deps.keyedSubmitter.withKeyLock(id, async () => {
     await replica.live(id)?.committed;

@@ -42,14 +42,14 @@ async function* matchingLists(files: Files, filter: TaskFilter, signal?: AbortSi
 }
 
 function matches(task: ExportedTask, filter: TaskFilter): boolean {
-  const { type, tags, state, node, record } = task;
+  const { type, tags, state, node, account, record } = task;
   if (filter.states?.includes(state) === false) return false;
   if (filter.nodes?.includes(node ?? "") === false) return false;
   if (filter.owners?.includes(viewOf(task).owner) === false) return false;
   if (filter.search !== undefined && !containsText(record, filter.search)) return false;
   if (!membershipMatches(record.decided.spec.member, filter)) return false;
   const times = { createdAt: record.createdAt, finishedAt: finishedAt(record) };
-  return summaryMatches({ type, tags, ...times, details: record.decided.spec }, filter);
+  return summaryMatches({ type, tags, account, ...times, details: record.decided.spec }, filter);
 }
 
 /** The group has left the index too, so `parent` can only be its id or a prefix of that. */

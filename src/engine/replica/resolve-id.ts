@@ -1,23 +1,16 @@
+import type { Viewpoint } from "../../core/access/owner.ts";
 import { BlanketError } from "../../core/errors.ts";
 import {
   isTaskId,
   isTaskIdPrefix,
   shortIdDigits,
-  taskIdOf,
+  idOfKey,
   type Hash,
   type TaskId,
 } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { comparePositions } from "../../core/task/filter.ts";
 import type { TaskIndex } from "./task-index.ts";
-
-/** How the caller affects which task a reference means. */
-export interface Viewpoint {
-  /** Tasks of other types are treated as if they did not exist. */
-  readonly types?: readonly string[] | undefined;
-  /** Among tasks of the same name, those of these owners win. */
-  readonly owners?: readonly string[];
-}
 
 /** The possible meanings of a string with which a user refers to a task. */
 export interface TaskReference extends Viewpoint {
@@ -34,18 +27,15 @@ export interface TaskReference extends Viewpoint {
  * `name:TEXT` and `key:TEXT` rule out the other meanings of TEXT. So does a full id: a task's token
  * is bound to one, and must not reach another task that takes it as a name.
  */
-export function parseTaskReference(hash: Hash, text: string): TaskReference {
+export function parseTaskReference(hash: Hash, text: string, account?: string): TaskReference {
   const prefix = text.toLowerCase();
   if (isTaskId(prefix)) return { text, prefix };
   if (text === "") return { text };
   if (text.startsWith("name:")) return { text, name: text.slice("name:".length) };
-  if (text.startsWith("key:")) return { text, keyId: idOfKey(hash, text.slice("key:".length)) };
-  const keyId = idOfKey(hash, text);
+  if (text.startsWith("key:"))
+    return { text, keyId: idOfKey(hash, text.slice("key:".length), account) };
+  const keyId = idOfKey(hash, text, account);
   return { text, name: text, keyId, ...(isTaskIdPrefix(prefix) ? { prefix } : {}) };
-}
-
-function idOfKey(hash: Hash, key: string): TaskId {
-  return taskIdOf(hash, { kind: "key", namespace: "", key });
 }
 
 /** Implements `Replica.resolve`. docs/rest.md describes the order of precedence. */

@@ -1,3 +1,4 @@
+import type { Viewpoint } from "../../core/access/owner.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { findDependency } from "../../core/group/dependency.ts";
 import type { TaskId } from "../../core/ids.ts";
@@ -9,7 +10,7 @@ import type { Following } from "../membership/following.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import type { Replica } from "../replica/replica.ts";
-import { parseTaskReference, type TaskReference, type Viewpoint } from "../replica/resolve-id.ts";
+import { parseTaskReference, type TaskReference } from "../replica/resolve-id.ts";
 import type { Merger } from "./merge-records.ts";
 
 interface LookupDeps {
@@ -87,7 +88,10 @@ async function resolve(
 ): Promise<TaskId> {
   assertLoaded(deps);
   const { replica, session, options, members } = deps;
-  const reference = { ...parseTaskReference(deps.ports.hash, idOrPrefix), ...viewpoint };
+  const reference = {
+    ...parseTaskReference(deps.ports.hash, idOrPrefix, viewpoint.account),
+    ...viewpoint,
+  };
   // While a key's task is being written to replace a pending submission, neither is indexed.
   const task = replica.live(reference.keyId ?? (idOrPrefix as TaskId));
   if (task !== undefined && task.published === undefined) await task.committed;

@@ -7,7 +7,7 @@ import { describeTooFew } from "../../core/gang/lineup.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import type { Dependency } from "../../core/group/dependency.ts";
 import { isGroup } from "../../core/group/plan.ts";
-import { type TaskId, taskIdOf } from "../../core/ids.ts";
+import { type TaskId, idOfKey } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
 import { type Checkpoint, passedOn } from "../../core/output/checkpoint.ts";
@@ -149,8 +149,8 @@ async function checkAll(
   return { submission, spec, warnings: rightsWarnings(deps, asked, rights) };
 }
 
-function keyedId({ ports }: SubmitterDeps, { key }: TaskSpec): TaskId | undefined {
-  return key === undefined ? undefined : taskIdOf(ports.hash, { kind: "key", namespace: "", key });
+function keyedId({ ports }: SubmitterDeps, { key, account }: TaskSpec): TaskId | undefined {
+  return key === undefined ? undefined : idOfKey(ports.hash, key, account);
 }
 
 async function acceptOnce(

@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import { isTaskId, taskIdOf, type TaskId } from "../../core/ids.ts";
+import { isTaskId, idOfKey, type TaskId } from "../../core/ids.ts";
 import { passedOn } from "../../core/output/checkpoint.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
 import { importObstacle } from "../../core/task/exported-task.ts";
@@ -33,7 +33,7 @@ export async function importUnfinished(
 ): Promise<ImportResult> {
   const key = record.decided.spec.key ?? keyPrefix + record.id;
   const spec = { ...record.decided.spec, key };
-  const id = taskIdOf(deps.ports.hash, { kind: "key", namespace: "", key });
+  const id = idOfKey(deps.ports.hash, key, spec.account);
   const known =
     (await knownRecord(deps, record)) ??
     (await knownRecord(deps, { ...record, id })) ??

@@ -14,7 +14,7 @@ import { createUserCache } from "./user-cache.ts";
 export async function openLocalPolicy(
   { clock, log }: { readonly clock: Clock; readonly log: Log },
   { localAccess: mode, dataDirectory, insecure }: NodeConfig,
-  { nodeUserId, groupId, taskUser }: LocalUsers,
+  { nodeUserId, groupId, taskUser, isListed }: LocalUsers,
 ): Promise<LocalPolicy> {
   if (mode !== "owner" && groupId !== undefined) {
     log.warn(`local_group has no effect, because local_access is "${mode}" and not "owner"`);
@@ -22,16 +22,20 @@ export async function openLocalPolicy(
   if (mode !== "all" && insecure) {
     log.warn("insecure is set, so callers that local_access excludes can still run commands");
   }
-  const userOf = createUserCache(clock);
+  const owners = { nodeUserId, groupId, taskUserId: taskUser?.userId };
+  const users = {
+    userOf: createUserCache(clock),
+    ...(isListed && { accounts: { isListed, owners } }),
+  };
   const tokenPath = join(dataDirectory, "local.token");
   try {
-    if (mode === "token") return { mode, userOf, tokenPath, token: await claimToken(tokenPath) };
+    if (mode === "token") return { mode, ...users, tokenPath, token: await claimToken(tokenPath) };
     await rm(tokenPath, { force: true });
   } catch (error) {
     throw diskFault(error, tokenPath);
   }
-  if (mode === "all") return { mode, userOf };
-  return { mode, userOf, owners: { nodeUserId, groupId, taskUserId: taskUser?.userId } };
+  if (mode === "all") return { mode, ...users };
+  return { mode, ...users, owners };
 }
 
 /** Replaces a token that is damaged, or that another user could have read or written. */

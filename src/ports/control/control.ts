@@ -8,6 +8,7 @@ import type { HookControl } from "./hooks.ts";
 import type { LogControl } from "./logs.ts";
 import type { NodeControl } from "./nodes.ts";
 import type { OwnerControl } from "./owners.ts";
+import type { PeopleControl } from "./people.ts";
 import type { PoolControl } from "./pools.ts";
 import type { RestrictionControl } from "./restricted.ts";
 import type { ScheduleControl } from "./schedules.ts";
@@ -47,6 +48,7 @@ export interface Control
     ChannelControl,
     HookControl,
     OwnerControl,
+    PeopleControl,
     RestrictionControl,
     StatsControl,
     StatusControl {}

@@ -58,3 +58,5 @@ export interface SubmitControl {
     isSubmitting?: boolean,
   ): Promise<ReadonlyMap<string, number>>;
 }
+
+export type UploadControl = Omit<SubmitControl, "submit" | "previewSubmission">;

@@ -31,7 +31,7 @@ Object.assign(limits, {
   opsRemembered: 4,
   ownerTurnsMax: 4,
   recentRecordsMax: 20,
-  restrictedUploadsMax: 2,
+  ownUploadsMax: 2,
   skippedEntriesMax: 2,
   summaryBlockTasks: 10,
 });

@@ -5,9 +5,10 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type Actor, assertMayChange } from "../../../core/access/owner.ts";
 import { isTaskId } from "../../../core/ids.ts";
 import type { ActorControl, OwnerControl } from "../../../ports/control/owners.ts";
-import type { TaskControl } from "../../../ports/control/tasks.ts";
+import type { PeopleControl, PersonControl, TaskUse } from "../../../ports/control/people.ts";
 import { isReading, submitterOf } from "../callers.ts";
 import { taskIdOf } from "./preconditions.ts";
+import { overlay } from "./restriction.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
@@ -17,7 +18,7 @@ declare module "fastify" {
   }
 }
 
-type Control = OwnerControl & ActorControl & Pick<TaskControl, "find">;
+type Control = OwnerControl & PeopleControl & PersonControl;
 
 /**
  * Sets `actor`, and keeps an `own` token from changing or entering another owner's task in the
@@ -39,8 +40,9 @@ export function identifyActors(app: FastifyInstance, control: Control): void {
   app.decorateRequest("callerControl", {
     getter() {
       const { actor, restricted } = this;
-      if (restricted === undefined) return control.actingAs(actor, control);
-      return { ...restricted, ...control.actingAs(actor, { ...control, ...restricted }) };
+      const allowed = overlay(control, restricted);
+      const personal = control.checksAccount(actor) ? control.asPerson(actor, allowed) : undefined;
+      return { ...restricted, ...personal, ...control.actingAs(actor, overlay(allowed, personal)) };
     },
   });
   app.addHook("onRequest", (request, _reply, done) => {
@@ -50,12 +52,37 @@ export function identifyActors(app: FastifyInstance, control: Control): void {
   });
 }
 
+/**
+ * Keeps a caller out of another person's task in the path, unless the route has `isForOthers`.
+ * Register it before `enforceRestrictions`, which does not know whose keys to look up.
+ */
+export function keepTasksPrivate(app: FastifyInstance, control: PeopleControl): void {
+  async function admit(request: FastifyRequest, reference: string): Promise<void> {
+    const id = await control.admitToTask(request.actor, reference, useOf(request));
+    Object.assign(request.params as object, { id });
+  }
+
+  app.addHook("onRequest", (request, _reply, done) => {
+    const reference = taskIdOf(request);
+    if (reference === undefined || !control.checksAccount(request.actor)) done();
+    else callbackify(admit)(request, reference, done);
+  });
+}
+
+function useOf({ routeOptions, query }: FastifyRequest): TaskUse {
+  const { isForOthers, isForRestricted } = routeOptions.config.contract ?? {};
+  if (isForOthers && !Object.hasOwn(query ?? {}, "item")) return "public";
+  return isForRestricted ? "restricted" : "any";
+}
+
 /** A task without limits names itself. It has every right anyway, so that needs no proof. */
 function actorOf(control: OwnerControl, request: FastifyRequest): Actor {
   const { caller, unixUser, headers } = request;
   const task = String(headers["blanket-task"]);
   const from = isTaskId(task) && { task };
   if (caller?.kind === "token") return { ...from, ...caller };
+  const account = caller?.kind === "local" ? caller.account : undefined;
+  if (account !== undefined) return { ...from, owner: account, account };
   const inherited = control.ownerOf(task);
   if (inherited !== undefined) return { ...from, owner: inherited };
   return {

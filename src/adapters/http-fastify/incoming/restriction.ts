@@ -50,5 +50,10 @@ export function controlFor<Api extends object>(
   { callerControl }: FastifyRequest,
   control: Api,
 ): Api {
-  return Object.assign(Object.create(control), callerControl);
+  return overlay(control, callerControl);
+}
+
+/** `api` with some of its methods replaced. */
+export function overlay<Api extends object>(api: Api, methods: object | undefined): Api {
+  return methods === undefined ? api : Object.assign(Object.create(api), methods);
 }

@@ -21,6 +21,8 @@ declare module "fastify" {
 export type LocalPolicy = {
   /** Never rejects. */
   readonly userOf: (userId: number) => Promise<UnixUser>;
+  /** Set with `accounts`, which checks the user behind a task's credential in every mode. */
+  readonly accounts?: { readonly isListed: (user: UnixUser) => boolean; readonly owners: Owners };
 } & (
   | { readonly mode: "all" }
   | { readonly mode: "owner"; readonly owners: Owners }
@@ -71,9 +73,10 @@ function connectionOf(socket: Socket): Connection {
  * A lookup may read a table of all TCP sockets, so it is made only to admit or to audit a request,
  * or to find its owner. With `all`, only changes that need the scope `admin` are audited so.
  */
-function needsUser({ mode }: LocalPolicy, request: FastifyRequest): boolean {
+function needsUser({ mode, accounts }: LocalPolicy, request: FastifyRequest): boolean {
   const { method, headers, routeOptions } = request;
   const { scope = "admin", isForTasks, isOpen, isHealthCheck } = routeOptions.config.contract ?? {};
+  if (accounts) return true;
   if (isOpen === true || isHealthCheck === true) return false;
   if (routeOptions.config.contract?.isWebSocket === true) return true;
   const isAudited = method !== "GET" && method !== "HEAD" && isForTasks !== true;
@@ -94,10 +97,30 @@ export function isTrusted(policy: LocalPolicy, { unixUser }: FastifyRequest): bo
   return unixUser !== undefined && isOwner(policy.owners, unixUser);
 }
 
-/** Whether the caller is known to be a Unix user that does not run the node's tasks. */
-export function isOtherUser(policy: LocalPolicy, { unixUser }: FastifyRequest): boolean {
-  if (policy.mode !== "owner" || unixUser === undefined) return false;
-  return unixUser.userId !== policy.owners.taskUserId && !isOwner(policy.owners, unixUser);
+/** The name of a local caller whom `accounts` lists. */
+export function accountOf(
+  { accounts }: LocalPolicy,
+  { unixUser }: FastifyRequest,
+): string | undefined {
+  return unixUser && accounts?.isListed(unixUser) ? unixUser.name : undefined;
+}
+
+/**
+ * Whether the caller is not the Unix user that runs the tasks of `account`. A caller of unknown user
+ * passes only without `accounts`.
+ */
+export function isOtherUser(
+  policy: LocalPolicy,
+  request: FastifyRequest,
+  account: string | undefined,
+): boolean {
+  if (account !== undefined) return accountOf(policy, request) !== account;
+  const { unixUser } = request;
+  if (unixUser === undefined) return policy.accounts !== undefined;
+  const owners = policy.mode === "owner" ? policy.owners : policy.accounts?.owners;
+  return (
+    owners !== undefined && unixUser.userId !== owners.taskUserId && !isOwner(owners, unixUser)
+  );
 }
 
 /** Whether this is the token that the node keeps in its data directory. */
@@ -115,6 +138,12 @@ export function localTokenRequired(policy: LocalPolicy, request: FastifyRequest)
   }
   const { unixUser } = request;
   const who = unixUser === undefined ? "a caller of unknown user" : `user ${unixUser.name}`;
+  if (policy.accounts) {
+    return new BlanketError(
+      "TOKEN_REQUIRED",
+      `${who} is not listed in this node's accounts; ask an admin to add you, or get an access token and ${pass}.`,
+    );
+  }
   return new BlanketError(
     "TOKEN_REQUIRED",
     `this node has local_access = "owner", so ${who} needs an access token; have the node's user or root create one with \`blanket token create\`, and ${pass}.`,

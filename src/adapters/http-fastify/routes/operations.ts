@@ -31,10 +31,11 @@ export function serveOperations(
     if (!status.ready) throw notReady(status);
     return { ready: true };
   });
-  serve(app, showHealthReport, async () => {
+  serve(app, showHealthReport, async (request) => {
+    const visible = { ...control, ...request.callerControl };
     const taskTypes = async () => typeViews(await control.types(), control);
-    const tasks = (filter: TaskFilter) => control.list(filter, parseTaskQuery({}).page);
-    const facts = await readFacts({ ...control, taskTypes, tasks });
+    const tasks = (filter: TaskFilter) => visible.list(filter, parseTaskQuery({}).page);
+    const facts = await readFacts({ ...visible, taskTypes, tasks });
     return { node: facts.status.node, findings: examine(facts, clock.now()) };
   });
   serve(app, showMetrics, (_request, reply) => {

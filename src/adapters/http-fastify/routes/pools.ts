@@ -14,13 +14,14 @@ import { isPoolLimit, limitAdvice } from "../../../core/pool/rule.ts";
 import type { PoolControl } from "../../../ports/control/pools.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 const example = '{"limit": 4}';
 
 export function servePools(app: FastifyInstance, { control }: RouteDeps<PoolControl>): void {
-  serve(app, listPools, () => control.pools());
-  serve(app, getPool, ({ params }) => control.pool(params.name));
+  serve(app, listPools, (request) => controlFor(request, control).pools());
+  serve(app, getPool, (request) => controlFor(request, control).pool(request.params.name));
   serve(app, setPoolLimit, async (request, reply) => {
     const { pool, created } = await control.setPoolLimit(request.params.name, readLimit(request));
     return reply.code(created ? 201 : 200).send(pool);

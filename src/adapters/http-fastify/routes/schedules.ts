@@ -1,4 +1,4 @@
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import {
   checkScheduleName,
@@ -35,19 +35,22 @@ type Deps = RouteDeps<ScheduleControl & Pick<SubmitControl, "findUploads">>;
 const example = '{"when": "30 2 * * *", "task": {"type": "backup"}}';
 
 export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
-  async function settingsOf(body: unknown): Promise<ScheduleSettings> {
+  async function settingsOf(request: FastifyRequest, body: unknown): Promise<ScheduleSettings> {
     const { definition, task, ...paused } = parseSchedule(body);
-    const files = await allUploads(control, (body as { readonly task: unknown }).task);
+    const files = await allUploads(
+      controlFor(request, control),
+      (body as { readonly task: unknown }).task,
+    );
     return { definition: { ...definition, task: { ...task, files } }, ...paused };
   }
 
   serve(app, listSchedules, (request) =>
     controlFor(request, control).schedules(parseOwners(request.query)),
   );
-  serve(app, getSchedule, (request) => control.schedule(request.params.name));
+  serve(app, getSchedule, (request) => controlFor(request, control).schedule(request.params.name));
   serve(app, setSchedule, async (request, reply) => {
     const name = checkScheduleName(request.params.name);
-    const settings = await settingsOf(readJsonBody(request, example));
+    const settings = await settingsOf(request, readJsonBody(request, example));
     const { schedule, ...saved } = await controlFor(request, control).setSchedule(
       name,
       settings,
@@ -60,7 +63,7 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
     const patch = withNotifyInTask(readJsonBody(request, '{"paused": true}'));
     const { schedule, ...saved } = await controlFor(request, control).editSchedule(
       request.params.name,
-      (before) => settingsOf(mergePatch(toDefinitionView(before), patch)),
+      (before) => settingsOf(request, mergePatch(toDefinitionView(before), patch)),
       submitterOf(request),
     );
     return { ...schedule, ...saved };

@@ -21,6 +21,7 @@ import type { CommandControl, StreamControl } from "../../../ports/control/strea
 import { audit } from "../audit.ts";
 import { isAdmin, isRevoked, limitsOf, submitterOf } from "../callers.ts";
 import type { Hold } from "../hold.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { type RouteDeps, serve } from "../serve.ts";
 
 type Deps = RouteDeps<
@@ -70,7 +71,9 @@ export function serveStreams(app: FastifyInstance, deps: Deps): void {
     });
   }
   serve(app, listTaskCommands, ({ params }) => deps.control.commandsInTask(params.id));
-  serve(app, listNodeCommands, ({ params }) => deps.control.commandsOnNode(params.id));
+  serve(app, listNodeCommands, (request) =>
+    controlFor(request, deps.control).commandsOnNode(request.params.id),
+  );
   serve(app, signalTask, async (request, reply) => {
     const hold = deps.holds.hold(reply);
     try {

@@ -4,6 +4,7 @@ import { formatTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
 import { retryTask } from "../../../contract/routes/edit.ts";
 import { listMembers, listSteps } from "../../../contract/routes/group.ts";
+import { saveCheckpoint, tellProgress } from "../../../contract/routes/reports.ts";
 import {
   approveStep,
   cancelTask,
@@ -14,8 +15,6 @@ import {
   rejectStep,
   removeTask,
   resumeTask,
-  saveCheckpoint,
-  tellProgress,
 } from "../../../contract/routes/tasks.ts";
 import { checkCheckpoint } from "../../../contract/schema/text-checks.ts";
 import { restrictionOf } from "../../../core/access/caller.ts";
@@ -110,7 +109,7 @@ function serveFind(
       const item = { index: query.item, types: restrictionOf(caller) };
       return withRevision(reply, await deps.control.findItem(params.id, item));
     }
-    const task = await deps.control.find(params.id);
+    const task = await controlFor(reply.request, deps.control).find(params.id);
     if (waitMs === 0 || isFinal(task.state)) return withRevision(reply, task);
     if (waits.open() >= limits.readWaitsMax) {
       const message = `${waits.open()} requests are already waiting on this node; poll without wait.`;

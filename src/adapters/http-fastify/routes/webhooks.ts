@@ -6,12 +6,13 @@ import { type HookRequest, hookSubmitter } from "../../../core/hook/hook.ts";
 import type { HookControl } from "../../../ports/control/hooks.ts";
 import { originOf } from "../caller-address.ts";
 import { readOnly } from "../callers.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 type Deps = Pick<RouteDeps<HookControl>, "control" | "log">;
 
 export function serveHookList(app: FastifyInstance, { control }: Deps): void {
-  serve(app, listHooks, ({ query }) => control.hooks(query));
+  serve(app, listHooks, (request) => controlFor(request, control).hooks(request.query));
 }
 
 /** The mistakes in a sender's setup that the engine does not see. */

@@ -3,6 +3,7 @@ import { reservedNames } from "../../../core/access/caller.ts";
 import { credentialText } from "../../../core/access/credential.ts";
 import type { NewToken } from "../../../core/access/new-token.ts";
 import { isLimited, ownerLimitsOf } from "../../../core/access/owner.ts";
+import { personOf } from "../../../core/access/person.ts";
 import type { TokenView } from "../../../core/access/token-view.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { ownersFeature } from "../../../core/features.ts";
@@ -10,6 +11,7 @@ import { hexOf } from "../../../core/ids.ts";
 import { limits } from "../../../core/limits.ts";
 import { rfc3339 } from "../../../core/rfc3339.ts";
 import type { AccessControl } from "../../../ports/control/access.ts";
+import { assertIsolated } from "../../access/isolation.ts";
 import { unconfinedNodes } from "../../access/task-rights.ts";
 import { broadcastToken } from "../../access/token-sync.ts";
 import type { Tokens } from "../../access/tokens.ts";
@@ -47,6 +49,7 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
       if ((requested.user ?? requested.own ?? requested.maxPriority) !== undefined) {
         assertClusterSupports(deps, { requires: [ownersFeature] }, "this token");
       }
+      if (requested.account !== undefined) await assertListed(deps, requested.account);
       const { token, secret } = newToken(deps, requested, createdBy);
       await tokens.merge([token]);
       const untold = await broadcastToken(deps, token);
@@ -67,6 +70,13 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
       return { ...toView(token), untold, ...(await tokenWork(deps, token.name, stoppedBy)) };
     },
   };
+}
+
+async function assertListed(deps: AccessApiDeps, account: string): Promise<void> {
+  assertIsolated(deps);
+  if (await deps.ports.accounts?.find(account)) return;
+  const message = `${JSON.stringify(account)} is not a user that accounts lists on ${deps.options.name}; fix the name, or create the token on a node that has that user.`;
+  throw new BlanketError("FIELD_INVALID", message, { field: "account" });
 }
 
 function newToken(
@@ -150,6 +160,7 @@ function toView(token: AccessToken): TokenView {
     scope,
     ...(types && { types }),
     ...(user && { user }),
+    ...personOf(token),
     ...ownerLimitsOf(token),
     createdAt: rfc3339(createdAt),
     createdBy,

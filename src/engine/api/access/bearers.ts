@@ -5,6 +5,7 @@ import type { Bearer } from "../../../core/access/caller.ts";
 import { type Credential, isSameSecret, readCredential } from "../../../core/access/credential.ts";
 import type { NewToken } from "../../../core/access/new-token.ts";
 import { isLimited, ownerLimitsOf, type Rights } from "../../../core/access/owner.ts";
+import { personOf } from "../../../core/access/person.ts";
 import { rightsOfToken, storedLimits } from "../../../core/access/rights.ts";
 import { canonicalText } from "../../../core/canonical.ts";
 import { BlanketError } from "../../../core/errors.ts";
@@ -67,7 +68,14 @@ function holderOf(deps: BearerDeps, { id, secret }: Credential): Bearer | undefi
   }
   if (!hasSecret(deps, token, secret) || !isValid(token, ports.clock.now())) return undefined;
   const { name, scope, types, user: owner = name } = token;
-  const holder = { kind: "token", name, scope, owner, ...(types && { types }) } as const;
+  const holder = {
+    kind: "token",
+    name,
+    scope,
+    owner,
+    ...personOf(token),
+    ...(types && { types }),
+  } as const;
   if (!isLimited(token) && types === undefined) return holder;
   return { ...holder, ...ownerLimitsOf(token), rights: rightsOfToken(token) };
 }
@@ -81,7 +89,8 @@ function attemptOf(
   if (kind === "task") return { kind, id };
   const task = recordOf(deps, id);
   const rights = task && credentialRights(deps, task);
-  return task && rights && !isWithdrawn(deps, rights) ? bearerWith(deps, task, rights) : undefined;
+  if (!task || !rights || isWithdrawn(deps, rights)) return undefined;
+  return { ...bearerWith(deps, task, rights), ...personOf(task.decided.spec) };
 }
 
 function recordOf({ replica }: BearerDeps, id: TaskRecord["id"]): TaskRecord | undefined {
@@ -111,6 +120,9 @@ export function hashOf(
   secret: string,
   token: NewToken,
 ): string {
-  const limited = [...(token.types ?? []), ...Object.entries(ownerLimitsOf(token))];
+  const limited = [
+    ...(token.types ?? []),
+    ...Object.entries({ ...ownerLimitsOf(token), ...personOf(token) }),
+  ];
   return ports.hash(canonicalText(["access token", secret, ...limited]));
 }

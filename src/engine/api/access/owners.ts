@@ -6,6 +6,7 @@ import {
   assertPriority,
   type Changer,
   namesOf,
+  viewpointOf,
 } from "../../../core/access/owner.ts";
 import { sameData } from "../../../core/compare.ts";
 import { isTaskId, type TaskId } from "../../../core/ids.ts";
@@ -59,8 +60,7 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
       const named = name === undefined ? [] : rows.byName(name).flatMap((id) => rows.get(id) ?? []);
       return new Set(named.map(rows.ownerOf)).size > 1;
     },
-    idFor: (actor, reference) =>
-      deps.lookup.id(reference, { types: actor.types, owners: namesOf(actor) }),
+    idFor: (actor, reference) => deps.lookup.id(reference, viewpointOf(actor)),
     ownerOf(id) {
       const row = isTaskId(id) ? rows.get(id) : undefined;
       return row && rows.ownerOf(row);

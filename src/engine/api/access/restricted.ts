@@ -1,40 +1,37 @@
 import { submitterNames } from "../../../core/access/owner.ts";
 import {
   assertAnyUploadAllowed,
-  assertInputAllowed,
-  assertNoneReserved,
   assertOutputsAccepted,
-  assertStepKept,
-  assertTagsKept,
   assertTypeAllowed,
   hiddenOutputs,
   inputRulesOf,
   type InputRules,
-  isPassed,
   withoutOtherTasks,
 } from "../../../core/access/restriction.ts";
-import { driverWithin } from "../../../core/access/rights.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { EventView } from "../../../core/events/event.ts";
 import type { DependencyRequest } from "../../../core/group/dependency.ts";
-import { uploadsOf } from "../../../core/group/plan.ts";
 import type { TaskId } from "../../../core/ids.ts";
-import { limits } from "../../../core/limits.ts";
-import type { TaskEdit } from "../../../core/task/edit.ts";
-import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
 import type { TaskSpec } from "../../../core/task/spec.ts";
-import type { QueuedSubmission, Submission } from "../../../core/task/submission.ts";
+import type { QueuedSubmission } from "../../../core/task/submission.ts";
 import type { EventItem } from "../../../ports/control/events.ts";
 import type { RestrictedControl, RestrictionControl } from "../../../ports/control/restricted.ts";
-import { requireBlob } from "../../groups/availability.ts";
-import type { Plans, PlansDeps } from "../../groups/plans.ts";
+import type { UploadControl } from "../../../ports/control/submit.ts";
+import type { Plans } from "../../groups/plans.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { Lookup } from "../../replication/lookup.ts";
-import { arrayUploads, arrayVariables, storedArrayInput } from "../array-input.ts";
-import { fetchAllRules, type InputRulesDeps } from "../input-rules.ts";
+import { arrayUploads } from "../array-input.ts";
+import { fetchAllRules } from "../input-rules.ts";
+import { assertUploaded, blobsOfTasks, createOwnUploads } from "./own-uploads.ts";
+import {
+  allowedRetry,
+  allowedSubmission,
+  assertMayEdit,
+  type RestrictedInputDeps,
+} from "./restricted-input.ts";
 
-interface RestrictedApiDeps extends InputRulesDeps, PlansDeps {
+interface RestrictedApiDeps extends RestrictedInputDeps {
   readonly plans: Plans;
   readonly replica: Replica;
   readonly lookup: Lookup;
@@ -45,8 +42,8 @@ interface Restriction {
   /** The unrestricted API. */
   readonly api: RestrictedControl;
   readonly types: readonly string[];
-  /** Recent uploads as `TYPES/SHA256`, with the types of the token that sent them. Oldest first. */
-  readonly uploaded: Set<string>;
+  /** Finds only the content that was uploaded for those types. */
+  readonly uploads: UploadControl;
 }
 
 /** Wraps the API for tokens that are restricted to some task types. */
@@ -54,18 +51,19 @@ export function createRestrictedApi(
   deps: RestrictedApiDeps,
   api: RestrictedControl,
 ): RestrictionControl {
-  const uploaded = new Set<string>();
+  const ownUploads = createOwnUploads(deps.ports.hash);
   return {
     restrictedTo(types) {
-      const restriction = { deps, api, types, uploaded };
+      const blobs = () => blobsOfTasks(deps.replica.rows, ({ type }) => types.includes(type));
+      const uploads = ownUploads({ name: types.join(), blobs }, api);
+      const restriction = { deps, api, types, uploads };
       return { ...reading(restriction), ...changing(restriction), ...uploading(restriction) };
     },
   };
 }
 
-type Reading = Exclude<keyof RestrictedControl, Changing | Uploading>;
+type Reading = Exclude<keyof RestrictedControl, Changing | keyof UploadControl>;
 type Changing = "submit" | "previewSubmission" | "edit" | "retry";
-type Uploading = "upload" | "receivedBytes" | "findUploads" | "copyUploads";
 
 function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
   const { deps, api, types } = restriction;
@@ -161,26 +159,20 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
     async edit(idOrPrefix, edit, ...rest) {
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
       const rules = await fetchAllRules(deps, decided.spec.type);
-      await assertEditAllowed(deps, rules, edit);
-      if ((decided.spec.step ?? decided.spec.member?.step) !== undefined) assertStepKept(edit);
+      await assertMayEdit(deps, rules, decided.spec, edit);
       return api.edit(id, edit, ...rest);
     },
     async retry(idOrPrefix, submittedBy, isForced, revisions, asked = {}) {
-      // The copy is this token's submission, even if another caller submitted the original.
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
       const { spec } = decided;
       const rules = await fetchAllRules(deps, spec.type);
-      await assertSpecAllowed(deps, rules, spec);
-      await assertEditAllowed(deps, rules, asked.edit ?? {});
+      const options = await allowedRetry(deps, rules, spec, asked);
       // The data of a dependency that has ended is in the spec already.
       const awaited = (spec.after ?? []).flatMap(({ id: task, on, ended }) =>
         ended ? [] : { task, on },
       );
       await visibleDependencies(restriction, rules, awaited, []);
-      const inherits = (awaited.length > 0 || spec.workflow?.given) && {
-        inherits: settable(rules),
-      };
-      return api.retry(id, submittedBy, isForced, revisions, { ...asked, ...inherits });
+      return api.retry(id, submittedBy, isForced, revisions, options);
     },
   };
 }
@@ -193,78 +185,18 @@ async function allowed(
   const { deps, types } = restriction;
   assertTypeAllowed(types, submission.type);
   const rules = await fetchAllRules(deps, submission.type);
-  assertInputAllowed(rules, { ...submission, files: placedFiles(submission) });
-  await assertTreesAllowed(deps, submission.files);
-  await assertArrayAllowed(restriction, rules, submission);
+  const checked = await allowedSubmission(deps, rules, submission);
+  await assertUploaded(restriction.uploads, await arrayUploads(deps.ports, submission));
   const owners = submitterNames(submission.owner, submittedBy);
   const after =
     submission.after && (await visibleDependencies(restriction, rules, submission.after, owners));
-  return { ...submission, ...(after && { after }), inherits: settable(rules) };
+  return { ...checked, ...(after && { after }) };
 }
 
 function hideOtherTasks(error: unknown): never {
   throw error instanceof BlanketError && error.code === "KEY_REUSED"
     ? withoutOtherTasks(error)
     : error;
-}
-
-async function assertEditAllowed(deps: RestrictedApiDeps, rules: InputRules, edit: TaskEdit) {
-  assertInputAllowed(rules, edit);
-  if (edit.tags !== undefined) assertTagsKept(rules, edit.tags);
-  await assertTreesAllowed(deps, edit.files ?? []);
-}
-
-/** A spec also has the options that came from its type. */
-async function assertSpecAllowed(deps: RestrictedApiDeps, rules: InputRules, spec: TaskSpec) {
-  const files = uploadsOf(spec);
-  const { driver, resources, ...options } = spec;
-  const chosen = spec.workflow?.given ? spec.workflow.given.resources : resources;
-  assertInputAllowed(rules, {
-    ...options,
-    ...(driver !== undefined && driver !== driverWithin(spec.rights, rules.driver) && { driver }),
-    ...(chosen && { resources: chosen }),
-    files,
-  });
-  assertInputAllowed(rules, await storedArrayInput(deps, spec));
-  await assertTreesAllowed(deps, files);
-}
-
-/** A directory that is uploaded as `.` can contain a file that the token may not upload alone. */
-async function assertTreesAllowed(deps: RestrictedApiDeps, files: readonly FileReference[]) {
-  for (const tree of files.filter(({ path, unpack }) => unpack && path === ".")) {
-    await requireBlob(deps, tree, "the uploaded directory");
-    const paths = (await deps.ports.files.listTree(tree.sha256)).map(({ path }) => path);
-    assertNoneReserved(paths);
-  }
-}
-
-/** The token chooses the names of its dependencies and the columns of its tables. */
-export function settable(rules: InputRules): readonly string[] {
-  return rules.variables.flatMap(({ name }) => (isPassed(rules, name) ? [] : name));
-}
-
-/** The node reads the file of an array's items, and no member gets it. */
-function placedFiles({ array, files }: Submission): Submission["files"] {
-  const itemsUpload = array && "path" in array.items ? array.items.path : undefined;
-  return files.filter(({ path }) => path !== itemsUpload);
-}
-
-async function assertArrayAllowed(
-  restriction: Restriction,
-  rules: InputRules,
-  submission: Submission,
-): Promise<void> {
-  const { ports } = restriction.deps;
-  const files = await arrayUploads(ports, submission);
-  assertInputAllowed(rules, { environment: await arrayVariables(ports, submission), files });
-  const hashes = files.map(({ sha256 }) => sha256);
-  const found = await uploading(restriction).findUploads(hashes, true);
-  const missing = files.find(({ sha256 }) => !found.has(sha256));
-  if (missing === undefined) return;
-  throw new BlanketError(
-    "UPLOAD_INVALID",
-    `the content of ${missing.path} has not been uploaded; PUT it to /blob/${missing.sha256}.`,
-  );
 }
 
 /** Replaces each reference with an id, so that the engine cannot find a task of another type. */
@@ -296,47 +228,18 @@ async function hasHiddenOutputs(restriction: Restriction, spec: TaskSpec): Promi
   return false;
 }
 
-/**
- * Knowing a hash must neither confirm nor grant another task's upload. So a token finds only the
- * content that tasks of its types have, or that was recently uploaded for those types.
- */
-function uploading(restriction: Restriction): Pick<RestrictedControl, Uploading> {
-  const { deps, api, types, uploaded } = restriction;
-  const keyOf = (sha256: string) => `${types.join()}/${sha256}`;
-  /** The name of an unfinished upload, which only tokens of the same types can continue. */
-  const nameOf = (sha256: string) => deps.ports.hash(keyOf(sha256));
-  function hiddenAmong(hashes: readonly string[]): ReadonlySet<string> {
-    const hidden = new Set(hashes.filter((sha256) => !uploaded.has(keyOf(sha256))));
-    if (hidden.size > 0) for (const sha256 of blobsOf(deps.replica, types)) hidden.delete(sha256);
-    return hidden;
-  }
+function uploading(restriction: Restriction): UploadControl {
+  const { types, uploads } = restriction;
   return {
+    ...uploads,
     async upload(chunks, expected) {
       await assertMayUpload(restriction);
-      const blob = await api.upload(
-        chunks,
-        expected && { ...expected, name: nameOf(expected.sha256) },
-      );
-      uploaded.delete(keyOf(blob.sha256));
-      uploaded.add(keyOf(blob.sha256));
-      const [oldest] = uploaded.size > limits.restrictedUploadsMax ? uploaded : [];
-      if (oldest !== undefined) uploaded.delete(oldest);
-      return blob;
+      return uploads.upload(chunks, expected);
     },
-    receivedBytes: (sha256) => api.receivedBytes(nameOf(sha256)),
-    async copyUploads({ blobs, task }) {
+    async copyUploads(planned) {
       await assertMayUpload(restriction);
-      if (task !== undefined) assertTypeAllowed(types, task.type);
-      const hidden = hiddenAmong(blobs.map(({ sha256 }) => sha256));
-      const own = blobs.map(({ sha256, sizeBytes }) => {
-        return { sha256: hidden.has(sha256) ? nameOf(sha256) : sha256, sizeBytes };
-      });
-      return api.copyUploads({ blobs: own, task });
-    },
-    async findUploads(hashes, isSubmitting) {
-      const hidden = hiddenAmong(hashes);
-      const visible = hashes.filter((sha256) => !hidden.has(sha256));
-      return api.findUploads(visible, isSubmitting);
+      if (planned.task !== undefined) assertTypeAllowed(types, planned.task.type);
+      return uploads.copyUploads(planned);
     },
   };
 }
@@ -349,12 +252,4 @@ async function assertMayUpload({ deps, api, types }: Restriction): Promise<void>
       .filter(({ name, problems }) => types.includes(name) && problems.length === 0)
       .map(({ name, document }) => inputRulesOf(name, document ?? {})),
   );
-}
-
-function* blobsOf({ rows }: Replica, types: readonly string[]): Generator<string> {
-  for (const bucket of rows.buckets()) {
-    for (const { blobs, type } of rows.bucket(bucket)) {
-      if (blobs.length > 0 && types.includes(type)) yield* blobs;
-    }
-  }
 }

@@ -1,0 +1,103 @@
+// Applies the rules for restricted tokens to a submission, an edit or a retry.
+
+import {
+  assertInputAllowed,
+  assertNoneReserved,
+  assertStepKept,
+  assertTagsKept,
+  type InputRules,
+  isPassed,
+} from "../../../core/access/restriction.ts";
+import { driverWithin } from "../../../core/access/rights.ts";
+import { uploadsOf } from "../../../core/group/plan.ts";
+import type { RetryOptions } from "../../../core/group/view.ts";
+import type { TaskEdit } from "../../../core/task/edit.ts";
+import type { FileReference } from "../../../core/task/file-reference.ts";
+import type { TaskSpec } from "../../../core/task/spec.ts";
+import type { QueuedSubmission, Submission } from "../../../core/task/submission.ts";
+import { requireBlob } from "../../groups/availability.ts";
+import type { PlansDeps } from "../../groups/plans.ts";
+import { arrayUploads, arrayVariables, storedArrayInput } from "../array-input.ts";
+import type { InputRulesDeps } from "../input-rules.ts";
+
+export type RestrictedInputDeps = InputRulesDeps & PlansDeps;
+
+/** The caller checks its dependencies. @throws SCOPE_EXCEEDED */
+export async function allowedSubmission(
+  deps: RestrictedInputDeps,
+  rules: InputRules,
+  submission: QueuedSubmission,
+): Promise<QueuedSubmission> {
+  assertInputAllowed(rules, { ...submission, files: placedFiles(submission) });
+  await assertTreesAllowed(deps, submission.files);
+  assertInputAllowed(rules, {
+    files: await arrayUploads(deps.ports, submission),
+    environment: await arrayVariables(deps.ports, submission),
+  });
+  return { ...submission, inherits: settable(rules) };
+}
+
+/** @throws SCOPE_EXCEEDED */
+export async function assertMayEdit(
+  deps: RestrictedInputDeps,
+  rules: InputRules,
+  spec: TaskSpec,
+  edit: TaskEdit,
+): Promise<void> {
+  await assertEditAllowed(deps, rules, edit);
+  if ((spec.step ?? spec.member?.step) !== undefined) assertStepKept(edit);
+}
+
+/** The copy is the caller's submission, whoever submitted the original. @throws SCOPE_EXCEEDED */
+export async function allowedRetry(
+  deps: RestrictedInputDeps,
+  rules: InputRules,
+  spec: TaskSpec,
+  asked: RetryOptions,
+): Promise<RetryOptions> {
+  await assertSpecAllowed(deps, rules, spec);
+  await assertEditAllowed(deps, rules, asked.edit ?? {});
+  const canInherit = spec.after?.some(({ ended }) => !ended) === true || spec.workflow?.given;
+  return { ...asked, ...(canInherit && { inherits: settable(rules) }) };
+}
+
+async function assertEditAllowed(deps: RestrictedInputDeps, rules: InputRules, edit: TaskEdit) {
+  assertInputAllowed(rules, edit);
+  if (edit.tags !== undefined) assertTagsKept(rules, edit.tags);
+  await assertTreesAllowed(deps, edit.files ?? []);
+}
+
+/** A spec also has the options that came from its type. */
+async function assertSpecAllowed(deps: RestrictedInputDeps, rules: InputRules, spec: TaskSpec) {
+  const files = uploadsOf(spec);
+  const { driver, resources, ...options } = spec;
+  const chosen = spec.workflow?.given ? spec.workflow.given.resources : resources;
+  assertInputAllowed(rules, {
+    ...options,
+    ...(driver !== undefined && driver !== driverWithin(spec.rights, rules.driver) && { driver }),
+    ...(chosen && { resources: chosen }),
+    files,
+  });
+  assertInputAllowed(rules, await storedArrayInput(deps, spec));
+  await assertTreesAllowed(deps, files);
+}
+
+/** A directory that is uploaded as `.` can contain a file that the token may not upload alone. */
+async function assertTreesAllowed(deps: RestrictedInputDeps, files: readonly FileReference[]) {
+  for (const tree of files.filter(({ path, unpack }) => unpack && path === ".")) {
+    await requireBlob(deps, tree, "the uploaded directory");
+    const paths = (await deps.ports.files.listTree(tree.sha256)).map(({ path }) => path);
+    assertNoneReserved(paths);
+  }
+}
+
+/** The token chooses the names of its dependencies and the columns of its tables. */
+export function settable(rules: InputRules): readonly string[] {
+  return rules.variables.flatMap(({ name }) => (isPassed(rules, name) ? [] : name));
+}
+
+/** The node reads the file of an array's items, and no member gets it. */
+function placedFiles({ array, files }: Submission): Submission["files"] {
+  const itemsUpload = array && "path" in array.items ? array.items.path : undefined;
+  return files.filter(({ path }) => path !== itemsUpload);
+}
