@@ -20,6 +20,8 @@ export const limits = {
   editorsMax: 16,
   /** The absent directories that a node gossips. Further ones lack only their line in `why`. */
   absentDirectoriesMax: 16,
+  /** The same for absent accounts. Other nodes take it to have the further ones. */
+  absentAccountsMax: 128,
   /** A secret's value. Encrypted and in base64, it must fit in a spec. */
   secretBytesMax: 32 * 1024,
   /** Secrets that one task type lists. The keeper searches the task's output for each. */

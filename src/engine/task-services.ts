@@ -9,6 +9,7 @@ import { createGpuCap } from "./dispatch/gpu-cap.ts";
 import { createLocalWorkers } from "./dispatch/local-workers.ts";
 import { type Picker, createPicker } from "./dispatch/picker.ts";
 import { createPreempter } from "./dispatch/preempter.ts";
+import { createAbsentAccounts } from "./execution/absent-accounts.ts";
 import { createAbsentDirectories } from "./execution/absent-directories.ts";
 import { createUnsealHook } from "./execution/caller-environment.ts";
 import { createLogLimits } from "./execution/log-limits.ts";
@@ -118,6 +119,7 @@ function createDispatchServices(
   const execution = {
     ...node,
     absentDirectories: lifecycle.add(absentDirectories),
+    absentAccounts: lifecycle.add(createAbsentAccounts(node, () => picker.pick())),
     gangs,
     health,
     unrecorded,

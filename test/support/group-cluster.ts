@@ -62,10 +62,14 @@ export function mostAtOnce(runs: readonly Run[]): number {
 export async function startGroupCluster(
   names: readonly string[] = trio,
   member: VirtualMember = {},
+  byName: Readonly<Record<string, VirtualMember>> = {},
 ) {
   const cluster = await startVirtualCluster(
     Object.fromEntries(
-      names.map((name) => [name, { slots: 2, tags: [name, `node:${name}`], ...member }]),
+      names.map((name) => [
+        name,
+        { slots: 2, tags: [name, `node:${name}`], ...member, ...byName[name] },
+      ]),
     ),
   );
   const script: Record<string, Behaviour> = {};

@@ -25,6 +25,7 @@ import { createTimeline } from "./timeline.ts";
 export interface VirtualMember extends Pick<
   MachineOptions,
   | "capacity"
+  | "accounts"
   | "channels"
   | "courier"
   | "publish"
@@ -35,6 +36,7 @@ export interface VirtualMember extends Pick<
   | "formerId"
   | "transfers"
   | "confinesTasks"
+  | "hasAccounts"
 > {
   /** The test starts it. */
   readonly isLate?: boolean;
@@ -125,6 +127,7 @@ export async function startVirtualCluster<Name extends string>(
           slots,
           retention: members[name].retention ?? {},
           capacity: members[name].capacity,
+          accounts: members[name].accounts,
           channels: members[name].channels,
           courier: members[name].courier,
           publish: members[name].publish,
@@ -134,6 +137,7 @@ export async function startVirtualCluster<Name extends string>(
           gpusPerOwner: members[name].gpusPerOwner,
           formerId: members[name].formerId,
           confinesTasks: members[name].confinesTasks,
+          hasAccounts: members[name].hasAccounts,
           transfers: members[name].transfers,
           seeds,
           aheadMs: 0,

@@ -106,6 +106,7 @@ export const question = Type.Union([
   }),
   Type.Object({ kind: Type.Literal("retimable"), id: taskId }),
   Type.Object({ kind: Type.Literal("holding"), hashes: texts }),
+  Type.Object({ kind: Type.Literal("account"), name: text }),
   // Replicate uploaded files.
   Type.Object({ kind: Type.Literal("hold"), files: listOf(fileReference) }),
   // Keep a copy of an attempt's directory, or the tail of its log.
@@ -287,6 +288,7 @@ export const answer = Type.Union([
     tarBytes: Type.Optional(count),
   }),
   Type.Object({ kind: Type.Literal("holding"), heldBytes: count, spareBytes: count }),
+  Type.Object({ kind: Type.Literal("account"), exists: Type.Boolean() }),
   Type.Object({ kind: Type.Literal("tail"), tail: Type.Optional(tail) }),
   Type.Object({
     kind: Type.Literal("usage"),

@@ -77,6 +77,10 @@ export interface Member {
   readonly fences?: readonly Fence[];
   /** The `directoryDigest` of directories that waiting tasks need, and that it lacks. */
   readonly absentDirectories?: readonly string[];
+  /** The people who have unfinished tasks or schedules, and no listed account on it. */
+  readonly absentAccounts?: readonly string[];
+  /** People's tasks wait, because it has not seen that every node has the setting `accounts`. */
+  readonly awaitsIsolation?: boolean;
   /** Set if its slots follow the machine's load. `groups` then counts the maximum. */
   readonly autoSlots?: AutoSlots;
   /** The features that it supports. Version 0.1.0 announces none. */

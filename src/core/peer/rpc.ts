@@ -90,6 +90,8 @@ export type NodeRequest =
   | { readonly kind: "retimable"; readonly id: TaskId }
   /** How much of these blobs the node has. Needs the feature `transfers`. */
   | { readonly kind: "holding"; readonly hashes: readonly string[] }
+  /** Whether the node has this account, and lists it. Requires the feature `accounts`. */
+  | { readonly kind: "account"; readonly name: string }
   /** Replicates the caller's uploads to the called node's disk. Responds with `done`. */
   | { readonly kind: "hold"; readonly files: readonly FileReference[] }
   /**
@@ -199,6 +201,7 @@ export type RpcResponse =
     }
   | { readonly kind: "results"; readonly found?: RemoteResult; readonly tarBytes?: number }
   | { readonly kind: "holding"; readonly heldBytes: number; readonly spareBytes: number }
+  | { readonly kind: "account"; readonly exists: boolean }
   | { readonly kind: "tail"; readonly tail?: LogTail }
   | {
       readonly kind: "usage";

@@ -1,9 +1,12 @@
+import type { Person } from "../access/owner.ts";
+import { keeperDriverName } from "../driver/names.ts";
 import { type Requirements, userTags } from "../features.ts";
 import { type GpuFilter, gpuFilterOf } from "../resources/gpus.ts";
 import { inOrder, type Resources } from "../resources/resources.ts";
 
 /** The requirements that a worker must meet to run a task. */
 export type Needs = Pick<Requirements, "requires"> &
+  Person &
   GpuFilter & {
     readonly type: string;
     readonly tags: readonly string[];
@@ -16,7 +19,7 @@ export type Needs = Pick<Requirements, "requires"> &
 
 /** Takes them from a spec. */
 export function needsOf(spec: Needs): Needs {
-  const { type, tags, requires, resources, preemptible, driver, step } = spec;
+  const { type, tags, requires, resources, preemptible, driver, step, account, asTaskUser } = spec;
   return {
     type,
     tags: userTags(tags),
@@ -24,7 +27,13 @@ export function needsOf(spec: Needs): Needs {
     ...(resources && { resources, ...gpuFilterOf(spec) }),
     ...(preemptible && { preemptible }),
     ...(driver !== undefined && { driver, ...(step !== undefined && { step }) }),
+    ...(account !== undefined && { account, ...(asTaskUser && { asTaskUser }) }),
   };
+}
+
+/** Undefined if any worker will do. An external worker cannot run a task as its person. */
+export function wantedDriver({ driver, account }: Needs): string | undefined {
+  return driver ?? (account === undefined ? undefined : keeperDriverName);
 }
 
 /** Keeps the order of `needed`. */
@@ -48,5 +57,7 @@ export function needsKey(needs: Needs): string {
     needs.gpuMemory,
     needs.gpuModel,
     needs.preemptible,
+    needs.account,
+    needs.asTaskUser,
   ]);
 }

@@ -24,6 +24,8 @@ export interface WorkerGroup extends WorkerKind {
   readonly lacksKeeper?: boolean;
   /** Why the driver of the task in question takes no tasks here, so that `total` is 0. */
   readonly driverProblem?: string;
+  /** Why the node takes no task of the person in question. */
+  readonly personProblem?: string | undefined;
   /** Undefined if the workers take no task that declares resources. */
   readonly room?: Room | undefined;
 }
@@ -48,6 +50,8 @@ export function whyWaiting(
   if (idle.length > 0) return whyNotStarted(needs, idle);
   if (open.length > 0) return busy(open);
   if (able.length > 0) return cordoned(able);
+  const refusing = groups.filter((group) => group.total > 0 && fits(needs, group));
+  if (refusing.length > 0) return notForPerson(refusing);
   const driver = configuredDriver(needs);
   return driver === undefined ? whyUnable(needs, groups) : whyNoDriver(needs, driver, groups);
 }
@@ -174,7 +178,7 @@ function acceptsTasks({ isCordoned }: WorkerGroup): boolean {
 }
 
 function canRun(needs: Needs, group: WorkerGroup): boolean {
-  return group.total > 0 && fits(needs, group);
+  return group.total > 0 && group.personProblem === undefined && fits(needs, group);
 }
 
 function fits(needs: Needs, group: WorkerGroup): boolean {
@@ -183,6 +187,12 @@ function fits(needs: Needs, group: WorkerGroup): boolean {
 
 function matches(needs: Needs, { tags, lacksType }: WorkerGroup): boolean {
   return lacksType !== true && missingTags(needs.tags, tags).length === 0;
+}
+
+/** The summary is one line in a table, so it names only the first node. */
+function notForPerson(groups: readonly WorkerGroup[]): string {
+  const [first = "", ...more] = new Set(groups.map((each) => `${each.node} ${each.personProblem}`));
+  return more.length === 0 ? first : `${first}, and no other node can run it`;
 }
 
 function cordoned(groups: readonly WorkerGroup[]): string {

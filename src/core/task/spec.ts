@@ -144,7 +144,7 @@ export interface TaskSpec extends UserFields, Requirements, Person {
   /** Those of `outputs` that need not match a file. */
   readonly optionalOutputs?: readonly string[];
   /** Set in a sensor: what the work needs that will follow it on the same node. */
-  readonly checksFor?: Needs;
+  readonly checksFor?: Omit<Needs, keyof Person>;
   /** The last attempt after which the memory limit was raised. */
   readonly grownAfter?: number;
   /** Set if the type has `[cleanup]`. */

@@ -5,6 +5,7 @@ import type { NodeId } from "../../core/ids.ts";
 import type { Member } from "../../core/membership/member.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
+import { whyNotForPerson } from "../../core/placement/accounts.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { placeAmong, type QueuePlace } from "../../core/placement/fair-share.ts";
@@ -141,6 +142,7 @@ function nodeWhy(deps: ExplainDeps, record: TaskRecord, node: NodeView): NodeWhy
     lastSeenAt,
     reason:
       reasonOfOwner(deps, record, node) ??
+      whyNotForPerson(deps.members.find(node.id as NodeId)?.member, record.decided.spec) ??
       whyOutlastsNode(deps, record, node.id as NodeId) ??
       healthReasonOf(deps, record, node) ??
       reasonOf(deps, record, node),

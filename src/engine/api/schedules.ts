@@ -50,6 +50,7 @@ import type { OutboxDelivery } from "../schedules/deliver.ts";
 import { taskToSubmit } from "../schedules/imported-runs.ts";
 import type { RunPlanner } from "../schedules/plan-runs.ts";
 import { scheduleStatus, type ScheduleStatusDeps } from "../schedules/status.ts";
+import { assertDriversRunPerson } from "../submission/check-person.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { assertDeclared } from "./input-rules.ts";
@@ -230,6 +231,7 @@ async function save(
     const asked = await checkedSpec(deps, next.definition.task, by);
     const spec = withPerson(underRights(deps, asked, next.rights), next);
     assertClusterSupports(deps, spec);
+    await assertDriversRunPerson(ports, spec);
     assertPoolKnown(spec, (pool) => deps.named.get("pool", pool));
     assertGangFitsPool(spec, (pool) => deps.named.get("pool", pool));
     warnings = [

@@ -1,7 +1,7 @@
 import type { AllocationStatus } from "../../core/allocation/allocation.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { AutoSlots, Fence } from "../../core/health/status.ts";
-import type { Temporary } from "../../core/membership/member.ts";
+import type { Temporary, Member } from "../../core/membership/member.ts";
 import type { Store } from "../../ports/store.ts";
 import type { ServedAt, EngineOptions } from "./ports.ts";
 
@@ -40,6 +40,7 @@ export interface Session {
   /** The task types that this node avoids. Unset until there has been one. */
   fences?: readonly Fence[];
   absentDirectories?: readonly string[];
+  accountFacts?: Pick<Member, "absentAccounts" | "awaitsIsolation">;
   autoSlots?: AutoSlots;
   temporary?: Temporary;
   /** Why this temporary node is stopping its tasks, such as `it was asked to stop`. */

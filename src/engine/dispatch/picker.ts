@@ -1,6 +1,6 @@
 import { offerFor } from "../../core/driver/offer.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
+import { hasTags, type Needs, needsOf, wantedDriver } from "../../core/placement/eligible.ts";
 import { expiryOf } from "../../core/placement/expiry.ts";
 import { bottleneckOf } from "../../core/placement/fair-share.ts";
 import {
@@ -16,6 +16,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { startsFrom, type Session } from "../base/session.ts";
 import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";
+import type { AbsentAccounts } from "../execution/absent-accounts.ts";
 import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { typeFault } from "../execution/attempt-plan.ts";
 import { declines } from "../execution/wall-time.ts";
@@ -40,6 +41,7 @@ interface PickerDeps {
   readonly workers: Workers;
   readonly health: Health;
   readonly absentDirectories: AbsentDirectories;
+  readonly absentAccounts: AbsentAccounts;
   readonly startGate: StartGate;
   readonly claimAhead: ClaimAhead;
   readonly fairShare: FairShare;
@@ -337,7 +339,8 @@ function hasType(state: State, { type }: Needs): boolean {
 }
 
 function mayRun({ deps }: State, group: SlotGroup, needs: Needs): boolean {
-  const offer = offerFor(group, deps.workers.offers(), needs.driver);
+  if (!deps.absentAccounts.admits(needs)) return false;
+  const offer = offerFor(group, deps.workers.offers(), wantedDriver(needs));
   if (offer === undefined || offer.problem !== undefined) return false;
   if (group.driver === undefined && !deps.health.fences.admits(needs)) return false;
   if (offer.takesSecrets) return true;

@@ -1,3 +1,4 @@
+import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
 import { isPack } from "../../core/group/plan.ts";
 import { createdPath } from "../../core/output/creates.ts";
@@ -79,13 +80,25 @@ interface PlannedRun {
  * that may have been edited since the task was submitted.
  */
 export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): RunPlan {
-  const { ports, options } = deps;
-  const { record, attempt } = run;
-  const { spec } = record.decided;
+  const { spec } = run.record.decided;
   const type = typeToRun(run.type, spec);
   if (type === undefined || type.steps !== undefined) {
     return { kind: "impossible", reason: whyNoCommand(spec) };
   }
+  const refusal = whyDriverRefuses(deps.options, run, type);
+  if (refusal !== undefined) return { kind: "impossible", reason: refusal };
+  return planAllowedRun(deps, served, run, type);
+}
+
+function planAllowedRun(
+  deps: RunPlanDeps,
+  served: ServedAt,
+  run: PlannedRun,
+  type: TaskType,
+): RunPlan {
+  const { ports, options } = deps;
+  const { record, attempt } = run;
+  const { spec } = record.decided;
   const { argv, defaults, merged, problem } = planCommand(options, type, spec);
   // A pack lacks the variables of its items, which are checked one by one.
   if (problem !== undefined && !isPack(spec)) return { kind: "impossible", reason: problem };
@@ -124,6 +137,19 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
       ...ioOf(spec),
     },
   };
+}
+
+/** An imported task, or one from before the node had `accounts`, was not checked at submission. */
+function whyDriverRefuses(
+  { hasAccounts }: EngineOptions,
+  { record, traits }: PlannedRun,
+  type: TaskType,
+): string | undefined {
+  const { spec } = record.decided;
+  const refusal = personRefusal(spec) ?? (hasAccounts ? rootRefusal(type, spec) : undefined);
+  if (refusal !== undefined) return refusal.message;
+  if (spec.account === undefined || traits.isLocal) return undefined;
+  return `an external worker cannot run a task as ${spec.account}.`;
 }
 
 function planGpus(

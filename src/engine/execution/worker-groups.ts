@@ -1,5 +1,6 @@
 import { supports } from "../../core/features.ts";
-import { hasTags, type Needs } from "../../core/placement/eligible.ts";
+import { whyNotForPerson } from "../../core/placement/accounts.ts";
+import { hasTags, type Needs, wantedDriver } from "../../core/placement/eligible.ts";
 import { type DriverNeeds, memberGroups } from "../../core/placement/node-groups.ts";
 import { isUnrunnable, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
 import { countThatFit } from "../../core/resources/room.ts";
@@ -33,10 +34,16 @@ export function workerGroups(
   const driver = driverNeeds(entry, needs);
   const { isCordoned } = session;
   const lacksOwn = typeFault(entry) !== undefined;
+  const ownProblem = whyNotForPerson(members.find(options.nodeId)?.member, needs);
   const own =
     session.isSyncing || !supports(needs, options.features)
       ? []
-      : workers.summaryFor(driver).map((group) => ({ ...group, isCordoned, lacksType: lacksOwn }));
+      : workers.summaryFor(driver).map((group) => ({
+          ...group,
+          isCordoned,
+          lacksType: lacksOwn,
+          personProblem: ownProblem,
+        }));
   const others = members.others().flatMap((id) => {
     const seen = members.find(id);
     if (seen === undefined || seen.member.syncing || !supports(needs, seen.member.features))
@@ -46,6 +53,7 @@ export function workerGroups(
     return memberGroups(seen, driver).map((group) => ({
       ...group,
       lacksType,
+      personProblem: whyNotForPerson(seen.member, needs),
       isCordoned: isOtherCordoned,
     }));
   });
@@ -53,14 +61,15 @@ export function workerGroups(
 }
 
 /** `entry` is this node's version of the task's type. */
-export function driverNeeds(entry: TypeEntry | undefined, { driver, step }: Needs): DriverNeeds {
-  return { driver, hasSecrets: secretsOf(entry?.type, step).length > 0 };
+export function driverNeeds(entry: TypeEntry | undefined, needs: Needs): DriverNeeds {
+  return { driver: wantedDriver(needs), hasSecrets: secretsOf(entry?.type, needs.step).length > 0 };
 }
 
 /** How many tasks with these needs the cluster could run at once if it were idle. */
 export function slotsFor(deps: WorkerGroupsDeps, needs: Needs): number {
+  const groups = workerGroups(deps, needs).filter(({ personProblem }) => !personProblem);
   const byNode = new Map<string, number>();
-  for (const { node, tags, total, room, lacksType, isCordoned } of workerGroups(deps, needs)) {
+  for (const { node, tags, total, room, lacksType, isCordoned } of groups) {
     const most = countThatFit(needs, room);
     if (!hasTags(needs.tags, tags) || lacksType || isCordoned || most === 0) continue;
     byNode.set(node, Math.min((byNode.get(node) ?? 0) + total, most));

@@ -1,3 +1,4 @@
+import { personOf } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { withCode } from "../../core/group/advance.ts";
 import { withApproval } from "../../core/group/approval.ts";
@@ -157,7 +158,8 @@ async function assertWholeStep(deps: InputsDeps, of: StepOf, plan: Plan, variabl
 }
 
 export function needsFor({ group, step }: Pick<StepOf, "group" | "step">): Needs {
-  return needsOf({ ...step.spec, tags: [...step.spec.tags, ...group.decided.spec.tags] });
+  const { spec } = group.decided;
+  return needsOf({ ...step.spec, ...personOf(spec), tags: [...step.spec.tags, ...spec.tags] });
 }
 
 /** The node that ran the step that `sameNodeAs` names, if one did. @throws NODE_SYNCING */

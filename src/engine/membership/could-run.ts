@@ -2,7 +2,8 @@ import { supports } from "../../core/features.ts";
 import { fenceInForce } from "../../core/health/status.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
-import { hasTags, type Needs } from "../../core/placement/eligible.ts";
+import { whyNotForPerson } from "../../core/placement/accounts.ts";
+import { hasTags, type Needs, wantedDriver } from "../../core/placement/eligible.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { fitOf } from "../../core/resources/room.ts";
@@ -12,6 +13,7 @@ export function couldRun(seen: SeenMember, needs: Needs, also?: "syncing"): bool
   const { type } = needs;
   if (!isAlive(seen) || member.cordoned || (member.syncing && !also)) return false;
   if (member.types[type] === undefined || !supports(needs, member.features)) return false;
+  if (whyNotForPerson(member, needs) !== undefined) return false;
   return groupsFor(seen, needs).some(({ room }) => fitOf(needs, room) !== "never");
 }
 
@@ -22,8 +24,8 @@ export function isFenced(seen: SeenMember | undefined, { type, driver }: Needs):
   return !isRemote && fenceInForce(fences, type) !== undefined;
 }
 
-export function groupsFor(seen: SeenMember, { tags, driver }: Needs): readonly WorkerGroup[] {
-  return memberGroups(seen, { driver }).filter(
-    (group) => group.total > 0 && hasTags(tags, group.tags),
+export function groupsFor(seen: SeenMember, needs: Needs): readonly WorkerGroup[] {
+  return memberGroups(seen, { driver: wantedDriver(needs) }).filter(
+    (group) => group.total > 0 && hasTags(needs.tags, group.tags),
   );
 }

@@ -72,6 +72,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         keeperProblem: workers.keeperProblem() ?? "",
         ...(session.fences && { fences: session.fences }),
         ...(session.absentDirectories && { absentDirectories: session.absentDirectories }),
+        ...session.accountFacts,
         ...(session.autoSlots && { autoSlots: session.autoSlots }),
         features: options.features,
         ...buildFields(options.build, options.installation?.()),

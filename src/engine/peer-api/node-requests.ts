@@ -9,6 +9,7 @@ import { assertReady, type Session } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
+import { hasAccount } from "../execution/absent-accounts.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { localHolding } from "../files/holders.ts";
 import type { TaskTakeover } from "../groups/task-takeover.ts";
@@ -127,8 +128,8 @@ function typeResponse({ ports }: NodeRequestsDeps, name: string): RpcResponse {
   return { kind: "type", entry };
 }
 
-/** These ask for what only this node's memory has. */
-const liveStateKinds = ["usage", "gpus", "commands", "deliveries"] as const;
+/** These ask for what only this node knows. */
+const liveStateKinds = ["usage", "gpus", "commands", "deliveries", "account"] as const;
 type LiveStateRequest = Extract<NodeRequest, { kind: (typeof liveStateKinds)[number] }>;
 
 function isAboutLiveState(request: NodeRequest): request is LiveStateRequest {
@@ -146,6 +147,8 @@ async function dispatchLiveState(
       return { kind: "gpus", report: await reportGpus(deps) };
     case "commands":
       return { kind: "commands", commands: deps.openCommands.list(request.id) };
+    case "account":
+      return { kind: "account", exists: await hasAccount(deps.ports, request.name) };
     case "deliveries":
       return { kind: "deliveries", deliveries: deps.deliveryLog.list() };
   }

@@ -79,6 +79,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   "keep-tail": true,
   tail: true,
   holding: true,
+  account: true,
   retimable: true,
   check: true,
   type: true,

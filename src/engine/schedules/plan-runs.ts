@@ -3,6 +3,7 @@ import { BlanketError, errorKinds } from "../../core/errors.ts";
 import { alwaysFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { whyNotForPerson } from "../../core/placement/accounts.ts";
 import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { runId, uncheckedSpec } from "../../core/schedule/runs.ts";
@@ -154,6 +155,7 @@ export function absentNodes(
     const isExcused = status === "retired" || member.cordoned || member.temporary !== undefined;
     if (isExcused || present.has(member.name) || member.types[needs.type] === undefined)
       return false;
+    if (whyNotForPerson(member, needs) !== undefined) return false;
     return member.groups.some(({ slots, tags }) => slots > 0 && hasTags(needs.tags, new Set(tags)));
   });
   return [...new Set(absent.map(({ member }) => member.name))].toSorted();
@@ -170,15 +172,17 @@ function pinningFailure(deps: RunPlannerDeps, spec: TaskSpec, count = 1): string
 
 function nodesFor(
   { ports, members }: RunPlannerDeps,
-  { definition: { nodes } }: Schedule,
+  schedule: Schedule,
   spec: TaskSpec,
   tick: number,
 ): readonly string[] | undefined {
+  const { nodes } = schedule.definition;
   if (nodes === undefined) return undefined;
-  const ready = members.eligible(runNeeds(spec));
+  const needs = runNeeds(withPerson(spec, schedule));
+  const ready = members.eligible(needs);
   // A node that is starting takes its run in a moment.
   const isEnough = nodes !== "all" && ready.length >= nodes;
-  const eligible = isEnough ? ready : members.eligible(runNeeds(spec), "syncing");
+  const eligible = isEnough ? ready : members.eligible(needs, "syncing");
   const ranked = nodes === "all" ? eligible : rendezvousOrder(ports.hash, String(tick), eligible);
   // A machine that returns with a new identity shares its name until the old one is declared dead.
   const names = [...new Set(ranked.map(members.nameOf))];

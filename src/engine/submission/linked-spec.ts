@@ -1,4 +1,5 @@
-import { submitterNames } from "../../core/access/owner.ts";
+import { submitterNames, type Person } from "../../core/access/owner.ts";
+import { runsAs, withPerson } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { packsFeature } from "../../core/features.ts";
 import type { ArrayRequest, ArraySpec } from "../../core/group/array.ts";
@@ -30,6 +31,7 @@ import { specSizeBytes, type TaskSpec, withRequirements } from "../../core/task/
 import type { PlainSubmission, Submission } from "../../core/task/submission.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import { nodesWithAccount } from "../execution/absent-accounts.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { readWhole, storeText } from "../files/blob-text.ts";
@@ -74,6 +76,7 @@ export async function linkedSpec(
   submission: Submission,
   submittedBy: string,
   owner: string | undefined,
+  person: Person,
 ): Promise<TaskSpec> {
   const { after: wanted = [], array, key, environment } = submission;
   if (wanted.length === 0 && array === undefined) {
@@ -91,7 +94,7 @@ export async function linkedSpec(
     environment,
     ...(key !== undefined && { givenHash: givenHash(deps.ports.hash, submission) }),
     ...(after.length > 0 && { after }),
-    ...(array && source && arrayFields(deps, array, source, checked)),
+    ...(array && source && (await arrayFields(deps, array, source, withPerson(checked, person)))),
   };
   if (array?.pack && spec.array) assertPackable(arrayPlan(spec, spec.array));
   assertSpecSize(spec);
@@ -272,19 +275,25 @@ function checkItems({ ports }: LinkedSpecDeps, submission: Submission, items?: I
   }
 }
 
-function arrayFields(
+async function arrayFields(
   deps: LinkedSpecDeps,
   { items: _request, ...bounds }: ArrayRequest,
   { stored, total, file }: Source,
   spec: TaskSpec,
-): Pick<TaskSpec, "array" | "files"> {
+): Promise<Pick<TaskSpec, "array" | "files">> {
   const files = file ? [...spec.files, file] : spec.files;
   if (stored.kind !== "nodes") return { files, array: { ...bounds, items: stored, total } };
   const { members } = deps;
   const needs = needsOf(spec);
-  const names = [...new Set(members.eligible(needs).map(members.nameOf))].toSorted();
+  const eligible = members.eligible(needs);
+  const account = runsAs(spec);
+  const nodes = account === undefined ? eligible : await nodesWithAccount(deps, eligible, account);
+  const names = [...new Set(nodes.map(members.nameOf))].toSorted();
   if (names.length === 0) {
-    const why = whyWaiting(needs, clusterTypeFault(deps, spec.type), workerGroups(deps, needs));
+    const why =
+      eligible.length > 0
+        ? `none has a listed account ${account}`
+        : whyWaiting(needs, clusterTypeFault(deps, spec.type), workerGroups(deps, needs));
     throw invalidArray(
       `no node can run ${spec.type}${why && `: ${why}`}; see \`blanket ls nodes\`.`,
     );

@@ -1,4 +1,5 @@
 import { canonicalText } from "../../core/canonical.ts";
+import { rootRefusal } from "../../core/driver/accounts.ts";
 import { assertDriverFits } from "../../core/driver/check-choice.ts";
 import { chooseDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -51,7 +52,7 @@ export function specOf(
     ...specFrom(ports, submission, type, submittedBy),
     ...retention,
   });
-  if (type.steps === undefined) assertDriverFits(type, applied);
+  if (type.steps === undefined) assertDriverAllowed(options, type, applied);
   if (applied.preemptible) assertMayStartAgain(type);
   const features = [
     ...requiredBy(submission),
@@ -64,6 +65,12 @@ export function specOf(
   const spec = withPool(withRequirements(applied, features), ruleOf(type), ports.types.all);
   assertSpecSize(spec);
   return spec;
+}
+
+function assertDriverAllowed({ hasAccounts }: EngineOptions, type: TaskType, spec: TaskSpec): void {
+  assertDriverFits(type, spec);
+  const refusal = hasAccounts && rootRefusal(type, spec);
+  if (refusal) throw refusal;
 }
 
 function assertMayStartAgain({ name, steps, forbidsRetries, preemptible }: TaskType): void {

@@ -36,6 +36,7 @@ import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import { storeOnVoters } from "../replication/seed-voters.ts";
+import { assertDriversRunPerson } from "./check-person.ts";
 import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
@@ -135,7 +136,7 @@ async function checkAll(
   assertQueueNotFull(deps);
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
-  const checked = await linkedSpec(deps, submission, submittedBy, owner);
+  const checked = await linkedSpec(deps, submission, submittedBy, owner, person);
   const plain = { ...checked, ...(owner && { owner }), ...(submittedFrom && { submittedFrom }) };
   const linked = sealed ? withSealedEnvironment(plain, sealed) : plain;
   const asked =
@@ -144,6 +145,7 @@ async function checkAll(
       : withRequirements({ ...linked, publishTo }, [...(linked.requires ?? []), "notify"]);
   const spec = withPerson(underRights(deps, asked, rights), person);
   assertClusterSupports(deps, spec);
+  if (spec.account !== undefined) await assertDriversRunPerson(deps.ports, spec);
   assertPoolKnown(spec, (name) => deps.named.get("pool", name));
   assertGangFitsPool(spec, (name) => deps.named.get("pool", name));
   return { submission, spec, warnings: rightsWarnings(deps, asked, rights) };

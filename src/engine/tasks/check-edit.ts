@@ -5,6 +5,7 @@ import type { TaskSpec } from "../../core/task/spec.ts";
 import { changeUserFields } from "../../core/task/user-fields.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
 import { assertGpuOptionsFit } from "../submission/check-gpus.ts";
+import { assertDriversRunPerson } from "../submission/check-person.ts";
 import { type CheckedSpecDeps, specOfType } from "../submission/checked-spec.ts";
 import { itemVariables } from "../submission/plan-step.ts";
 
@@ -26,6 +27,7 @@ export async function checkEdited(
   spec: TaskSpec,
   edit: TaskEdit,
 ): Promise<void> {
+  if (changesDriver(edit)) await assertDriversRunPerson(deps.ports, spec);
   if (edit.environment !== undefined || changesDriver(edit)) await resubmitted(deps, spec);
   const resources = Object.entries((changesDriver(edit) ? spec : edit).resources ?? {});
   const names = resources.flatMap(([name, amount]) => (amount === null ? [] : name));

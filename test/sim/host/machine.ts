@@ -8,6 +8,7 @@ import type { NodeRetention } from "../../../src/core/task/retention.ts";
 import type { EngineOptions } from "../../../src/engine/base/ports.ts";
 import { createEngine, type EndReason, type Engine } from "../../../src/engine/engine.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
+import type { Accounts } from "../../../src/ports/accounts.ts";
 import type { Clock } from "../../../src/ports/clock.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
 import type { Courier } from "../../../src/ports/courier.ts";
@@ -135,6 +136,7 @@ export interface MachineOptions {
   readonly formerId?: (() => NodeId | undefined) | undefined;
   readonly confinesTasks?: boolean;
   readonly hasAccounts?: boolean;
+  readonly accounts?: Accounts;
   readonly capacity?: Capacity | undefined;
   readonly retention?: NodeRetention;
   readonly channels?: Readonly<Record<string, ChannelConfig>>;
@@ -210,7 +212,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       random,
       calendar: createSimCalendar(machine.hasOtherZoneData),
       publish: options.publish,
-      accounts: machine.hasAccounts ? createFakeAccounts() : undefined,
+      accounts: machine.hasAccounts ? (options.accounts ?? createFakeAccounts()) : undefined,
       courier: options.courier ?? { send: () => Promise.resolve() },
       cipher: {
         ...createNodeCipher({ random }, () => knownSecrets(keyring.read())),
