@@ -105,6 +105,30 @@ export function taskMessage(
   };
 }
 
+/**
+ * A channel has other readers than the task's person, so they get only what everyone may see. A
+ * reason can quote a command, a path or an item.
+ */
+export function publicMessage(message: Message, event: NotifyEvent): Message {
+  const { id, at, schedule, scheduledAt, count } = message;
+  const { task, name, type, state, node, attempt, duration, failures } = message;
+  const ofTask = { task, name, type, state, node, attempt, duration, failures };
+  const fields = Object.entries({ ...ofTask, schedule, scheduledAt, count });
+  const title = oneLine(
+    `${name ?? schedule ?? type} ${verbs[event]}`,
+    limits.messageLineCharactersMax,
+  );
+  return {
+    id,
+    event,
+    at,
+    title,
+    ...Object.fromEntries(fields.filter(([, value]) => value !== undefined)),
+    ...(task !== undefined && { exitCode: null }),
+    reason: null,
+  };
+}
+
 /** Bare counts would read like those of samples. */
 function workflowReason({ group, reason }: TaskView): string | undefined {
   if (group?.kind !== "workflow") return undefined;

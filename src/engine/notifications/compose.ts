@@ -1,6 +1,7 @@
 import { describeQuestions } from "../../core/group/approval.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { valueIn } from "../../core/named/named.ts";
 import {
   alarmMessage,
   attemptDurationMs,
@@ -10,6 +11,7 @@ import {
   summaryMessage,
   taskMessage,
   withLog,
+  publicMessage,
 } from "../../core/notify/message.ts";
 import { type Notice, summaryId } from "../../core/notify/notices.ts";
 import type { SeriesFacts } from "../../core/notify/series.ts";
@@ -37,6 +39,7 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
   const [only] = batch;
   if (only !== undefined && batch.length === 1) {
     const message = messageOf(deps, only);
+    if (isPersonal(only.record)) return message;
     if (isFailedGroup(only.record, only.notice)) return withCauses(deps, message, only.record);
     return typeof message.node === "string"
       ? withLog(message, await logEnd(deps, only.record), logCharactersMax(only.record))
@@ -53,7 +56,20 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
   );
 }
 
-function messageOf(
+function isPersonal(record: TaskRecord): boolean {
+  return (valueIn(record, "schedule") ?? record.decided.spec).account !== undefined;
+}
+
+function messageOf(deps: ComposeDeps, owed: Owed): Message {
+  const message = fullMessage(deps, owed);
+  if (!isPersonal(owed.record)) return message;
+  const { channel, event } = owed.notice;
+  // A name is free text, and the channel's task may put it into a command that `task_user` runs.
+  const startsTask = deps.options.channels?.[channel]?.kind === "task";
+  return publicMessage(startsTask && message.name ? { ...message, name: null } : message, event);
+}
+
+function fullMessage(
   { ports, presenter }: ComposeDeps,
   { id, record, notice, verdict }: Owed,
 ): Message {
