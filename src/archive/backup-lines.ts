@@ -15,8 +15,9 @@ import {
   type WithBytes,
 } from "../core/backup/backup.ts";
 import { BlanketError } from "../core/errors.ts";
-import { alwaysFeature } from "../core/features.ts";
+import { accountsFeature } from "../core/features.ts";
 import { limits } from "../core/limits.ts";
+import { featuresOfNamed } from "../core/named/named.ts";
 import { watchOmissions } from "./watch-omissions.ts";
 
 /** In base64, this leaves a line well below the size of a request body. */
@@ -89,8 +90,9 @@ function count({ counts }: Tally, kind: string): void {
 function countEntry(tally: Tally, entry: BackupEntry): void {
   if (entry.kind === "token" && entry.token.revoked) return;
   count(tally, entry.kind === "named" ? entry.named.kind : entry.kind);
-  if (entry.kind === "named") tally.requires.add(entry.named.kind);
-  if (entry.kind === "named" && "always" in entry.named) tally.requires.add(alwaysFeature);
+  if (entry.kind === "named")
+    for (const feature of featuresOfNamed(entry.named)) tally.requires.add(feature);
+  if (entry.kind === "token" && entry.token.account) tally.requires.add(accountsFeature);
   if (entry.kind !== "task" || entry.record.decided.value.phase === "CLOSED") return;
   count(tally, "unfinished");
   for (const feature of entry.record.decided.spec.requires ?? []) tally.requires.add(feature);

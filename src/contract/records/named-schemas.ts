@@ -156,5 +156,6 @@ export const named = Type.Unsafe<
     name: text,
     ...Type.Partial(values).properties,
     always: Type.Optional(schedule),
+    personal: Type.Optional(schedule),
   }),
 );

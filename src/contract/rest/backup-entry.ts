@@ -33,5 +33,6 @@ export function parseBackupEntry(entry: unknown): BackupEntry {
 /** It has the value of its kind, and no other. */
 function isRestorable({ kind, name: _name, ...values }: { kind: string; name: string }): boolean {
   const field = Object.keys(values).join();
-  return kind !== "restore" && (field === kind || (kind === "schedule" && field === "always"));
+  const fields = kind === "schedule" ? [kind, "always", "personal"] : [kind];
+  return kind !== "restore" && fields.includes(field);
 }

@@ -1,4 +1,4 @@
-import { alwaysFeature } from "../features.ts";
+import { alwaysFeature, accountsFeature } from "../features.ts";
 import { taskIdOf, type Hash, type TaskId } from "../ids.ts";
 import { isAlways } from "../schedule/schedule.ts";
 import type { FileReference } from "../task/file-reference.ts";
@@ -22,12 +22,13 @@ export function valueIn<K extends NamedKind>(
 /**
  * The value is in the field that the kind names, and is absent if the record was deleted. An
  * `@always` schedule is in the field `always`, so that an older node, which would fail on its
- * expression, takes it for deleted.
+ * expression, takes it for deleted. Likewise, a person's schedule is in `personal`, because an
+ * older node would start its runs without the person.
  */
 export function valueOf(named: NamedHeader, kind: string = named.kind): unknown {
   const fields: Readonly<Record<string, unknown>> = named;
   if (Object.hasOwn(fields, kind)) return fields[kind];
-  return kind === "schedule" ? fields["always"] : undefined;
+  return kind === "schedule" ? (fields["personal"] ?? fields["always"]) : undefined;
 }
 
 /**
@@ -46,11 +47,11 @@ export function namedSpec<K extends NamedKind>(
   value: NamedValues[K] | undefined,
 ): TaskSpec {
   const values: Partial<NamedValues> = value === undefined ? {} : { [kind]: value };
-  const isHidden = values.schedule !== undefined && isAlways(values.schedule.definition);
+  const named = { kind, name, ...storedFields(values) };
   const spec: TaskSpec = {
     type: noType,
     key: name,
-    named: { kind, name, ...(isHidden ? { always: value } : values) },
+    named,
     environment: {},
     tags: [],
     priority: 0,
@@ -59,7 +60,18 @@ export function namedSpec<K extends NamedKind>(
     files: filesOf(values),
     submittedBy: "",
   };
-  return withRequirements(spec, isHidden ? [kind, alwaysFeature] : [kind]);
+  return withRequirements(spec, featuresOfNamed(named));
+}
+
+function storedFields(values: Partial<NamedValues>) {
+  const { schedule } = values;
+  if (schedule?.account !== undefined) return { personal: schedule };
+  return schedule && isAlways(schedule.definition) ? { always: schedule } : values;
+}
+
+export function featuresOfNamed(named: NamedHeader): readonly string[] {
+  if ("personal" in named) return [named.kind, accountsFeature];
+  return "always" in named ? [named.kind, alwaysFeature] : [named.kind];
 }
 
 /**
