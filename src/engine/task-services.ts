@@ -11,6 +11,7 @@ import { type Picker, createPicker } from "./dispatch/picker.ts";
 import { createPreempter } from "./dispatch/preempter.ts";
 import { createAbsentAccounts } from "./execution/absent-accounts.ts";
 import { createAbsentDirectories } from "./execution/absent-directories.ts";
+import { createPersonHook } from "./execution/attempt-plan.ts";
 import { createUnsealHook } from "./execution/caller-environment.ts";
 import { createLogLimits } from "./execution/log-limits.ts";
 import { type Runs, createRuns } from "./execution/runs.ts";
@@ -114,6 +115,7 @@ function createDispatchServices(
   const startGate = createStartGate({ ...node, gangs, unrecorded, memberStates });
   const health = createHealth(node, () => picker.pick());
   const absentDirectories = createAbsentDirectories(node, () => picker.reconsiderHeld());
+  node.startHooks.add(createPersonHook(node));
   node.startHooks.add(createUnsealHook({ ...node, absentDirectories }));
   const fairShare = createFairShare(node);
   const execution = {

@@ -77,6 +77,7 @@ function wrapped({ user, entries, ...command }: Launch): Command {
     argv: entering(entries, argv),
     environment: { ...environment, ...nonce },
     directory: command.directory,
+    hasOwnSession: user?.isPerson === true,
   };
 }
 

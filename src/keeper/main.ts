@@ -108,6 +108,7 @@ function helloOf(spawner: KeeperHello["spawner"]): KeeperHello {
     controls: true,
     queues: true,
     spares: true,
+    people: true,
     streams: true,
   };
 }

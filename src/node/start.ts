@@ -56,7 +56,7 @@ import { keepAlive } from "./keep-alive.ts";
 import { createListedAccounts } from "./local/listed-accounts.ts";
 import { openLocalPolicy } from "./local/local-policy.ts";
 import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
-import { admitTaskUser } from "./local/task-user.ts";
+import { admitTaskUser, checkTaskUser } from "./local/task-user.ts";
 import { createLoadProbe } from "./machine-load.ts";
 import { ownBuild, readInstallation } from "./own-build.ts";
 import { withUsableFamilies } from "./peer-port.ts";
@@ -214,24 +214,25 @@ function courierWith(clock: EnginePorts["clock"], environment: NodeOptions["envi
 async function openPorts(
   config: NodeConfig,
   options: NodeOptions,
-  { taskUser }: LocalUsers,
+  users: LocalUsers,
   stops: Stops,
 ): Promise<OpenPorts> {
-  const { dataDirectory } = config;
+  const { dataDirectory, listen, advertise, mdns } = config;
   const { environment, temporary } = options;
   const onLocked = await enterDataDirectory(dataDirectory, owningMachine(options));
   const clock = createSystemClock();
   const log = createPinoLog({ level: "info" });
   for (const note of config.notes) log.info(note);
   const metrics = createPrometheusMetrics();
-  const host = probeHost(log, config, taskUser?.name, stops);
+  const host = probeHost(log, config, users.taskUser?.name, stops);
   const plugins = createPlugins(log, config, environment);
   const queues = createQueues(log, config, plugins);
+  if (users.taskUser) await checkTaskUser(log, dataDirectory, users.taskUser);
   const store = await openStore({ log, clock, metrics }, config, plugins);
   stops.push(() => store.close());
   await onLocked();
   await checkStoredIsolation(store, { name: config.name, hasAccounts: config.accounts.length > 0 });
-  const user = await admitTaskUser(log, dataDirectory, taskUser);
+  const user = await admitTaskUser(dataDirectory, users);
   const home = { ...config, isTemporary: temporary !== undefined, rejoin: options.rejoin };
   const { cluster, nodeId, privateKey } = await claimMembership({ clock, log, store }, home);
   const runner = createRunner({ clock, log }, home, environment["LD_LIBRARY_PATH"], user);
@@ -242,19 +243,13 @@ async function openPorts(
   const random = createSystemRandom();
   const network = createLibp2pNetwork(
     { clock, log, metrics, random },
-    {
-      privateKey,
-      clusterId: cluster.id,
-      secret: cluster.secret,
-      listen: config.listen,
-      advertise: config.advertise,
-      mdns: config.mdns,
-    },
+    { privateKey, clusterId: cluster.id, secret: cluster.secret, listen, advertise, mdns },
   );
   // The engine also stops it, but only if the engine started successfully.
   stops.push(() => network.stop());
   const keyring = createKeyringFile(home, cluster);
   const driverContext = { clock, log, runner, config, environment, plugins, onStop };
+  const secret = users.isListed && sha256(privateKey.toString("hex"));
   const ports: EnginePorts = {
     clock,
     random,
@@ -270,7 +265,7 @@ async function openPorts(
     drivers: await openDrivers({ ...driverContext, nodeId, taskUser: user }),
     shareJoinToken: (name, token) => shareJoinToken(config, name, token),
     files: createDiskFiles({ log, clock }, { dataDirectory, taskOwner: user }),
-    shellDirectories: createShellDirectories({ dataDirectory, nodeId, taskOwner: user }),
+    shellDirectories: createShellDirectories({ dataDirectory, nodeId, taskOwner: user, secret }),
     types: typesPerTurn(plugins.types.addTo(types)),
     log,
     metrics,

@@ -10,9 +10,15 @@ export interface LocalAccount {
 
 /** The people whose tasks this node may run. */
 export interface Accounts {
+  readonly taskUser?: LocalAccount | undefined;
   /**
    * Undefined if the account does not exist, is not listed, or cannot be looked up now. Each answer
    * is cached for `limits.accountCacheMs`. Never rejects.
    */
   find(name: string): Promise<LocalAccount | undefined>;
+  /**
+   * Whether one of these absolute paths exists, as seen by that account, or without a name by the
+   * task user. @throws STORE_UNAVAILABLE if that is unknown
+   */
+  seesAny(name: string | undefined, paths: readonly string[]): Promise<boolean>;
 }

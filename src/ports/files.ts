@@ -6,6 +6,7 @@ import type { UsagePoint } from "../core/resources/history.ts";
 import type { ExportedTask, UnpackQuota } from "../core/task/exported-task.ts";
 import type { FileReference, Slice } from "../core/task/file-reference.ts";
 import type { ArchivePart, DirectoryEntry, LogStream } from "../core/task/results.ts";
+import type { LocalAccount } from "./accounts.ts";
 
 /** Content that is stored under its hash and is not yet part of a task. */
 export interface StoredBlob {
@@ -30,6 +31,8 @@ export interface DirectoryPlan {
    * node must not write files into such a directory afterwards.
    */
   readonly isForKeeper?: boolean;
+  /** Gets the directory instead of the task user. */
+  readonly account?: LocalAccount | undefined;
   /** Earlier attempts that are not known to have started. */
   readonly unstarted?: readonly number[];
   /** Deletes the previous attempt's directory instead of keeping it. */
@@ -177,6 +180,11 @@ export interface Files extends BlobFiles {
    * @throws FILE_UNKNOWN, UPLOAD_INVALID, STORE_UNAVAILABLE
    */
   prepare(plan: DirectoryPlan): Promise<void>;
+  /**
+   * Closes the attempt's directory to other users again: `cp -a` and `tar x` change its mode. Never
+   * throws.
+   */
+  makePrivate?(id: TaskId, attempt: number): void;
   /**
    * Deletes the directories of all of the task's attempts, and its log tail.
    * @throws STORE_UNAVAILABLE with the path of anything that could not be deleted

@@ -5,6 +5,7 @@ import type { Enforcement, RunLimits } from "../core/resources/enforcement.ts";
 import type { LiveUsage } from "../core/resources/usage.ts";
 import type { Link } from "../core/stream/frames.ts";
 import type { RunIo } from "../core/stream/request.ts";
+import type { LocalAccount } from "./accounts.ts";
 
 /** Everything that the keeper needs to start one attempt. */
 export interface RunRequest {
@@ -18,6 +19,8 @@ export interface RunRequest {
   readonly masked?: readonly string[];
   /** Absolute working directory, created if missing. The logs are in it once the run has ended. */
   readonly directory: string;
+  /** Replaces the task user, and gives the defaults of HOME, USER, LOGNAME and SHELL. */
+  readonly account?: LocalAccount;
   /** 0 means none. */
   readonly timeoutMs: number;
   readonly killGraceMs: number;

@@ -9,6 +9,11 @@ export interface TaskPort {
   /** The first processes of its `exec` commands. */
   readonly commands?: readonly ProcessName[];
   readonly port: number;
+  /**
+   * If set, every listener on the port must be this user's. Any user can mark a process as the
+   * task's, and the node's API would take the connection for one of root.
+   */
+  readonly userId?: number | undefined;
   /** The task has a network of its own, and its driver passes the port on. */
   readonly isPublished: boolean;
 }

@@ -58,7 +58,7 @@ export async function prepare(host: Host, runtime: Runtime, request: DriverReque
   const limits = lines.engineLimits(request, container);
   await fs.mkdir(directory, { recursive: true });
   await Promise.all([
-    fs.chmod(host.directory, passable),
+    letPass(host),
     fs.chmod(directory, passable),
     fs.appendFile(usedPath(host, runtime), ""),
     fs.writeFile(
@@ -80,6 +80,13 @@ export async function prepare(host: Host, runtime: Runtime, request: DriverReque
 export async function enter(host: Host, runtime: Runtime, request: DriverRequest, name: string) {
   const account = await accountOf(host, runtime, readOptions(request.input?.options ?? {}));
   return lines.execRequest(request, { host, runtime, name, account });
+}
+
+/** With accounts, every user can pass through the data directory, and reports are open to all. */
+async function letPass({ directory, taskUser }: Host): Promise<void> {
+  if (taskUser === undefined) return fs.chmod(directory, passable);
+  await fs.chown(directory, -1, taskUser.groupId);
+  await fs.chmod(directory, passable & 0o770);
 }
 
 /** Another user must be able to write results. The data directory above it is private. */

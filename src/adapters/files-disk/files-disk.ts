@@ -1,6 +1,8 @@
+import { chmodSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
+import { orUndefined } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { logName } from "../../core/log/live.ts";
 import { resultFileName } from "../../core/output/result.ts";
@@ -53,7 +55,8 @@ export function createDiskFiles(
       const uploads = await placeInputs(path, plan, blobs);
       for (const { sha256 } of plan.files) blobs.notePlaced(sha256);
       const inputs = isEmpty(plan) ? undefined : await listInputs(path, uploads);
-      if (taskOwner && plan.isForKeeper === true) await handOver(Buffer.from(path), taskOwner);
+      const owner = plan.account ?? taskOwner;
+      if (owner && plan.isForKeeper === true) await handOver(Buffer.from(path), owner);
       if (inputs !== undefined) await saveInputs(path, inputs);
     } catch (error) {
       throw diskFault(error, path);
@@ -74,6 +77,8 @@ export function createDiskFiles(
       if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);
       if (!isNew || !isEmpty(plan) || plan.manifest || taskOwner) await fill(plan, isNew);
     },
+    makePrivate: (id, attempt) =>
+      orUndefined(() => chmodSync(directories.pathOf(id, attempt), 0o700)),
     remove: directories.remove,
     ids: directories.ids,
     usedBytes: directories.usedBytes,

@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
-import { chmod, lchown, lstat, lutimes, mkdir, writeFile } from "node:fs/promises";
+import { chmod, lchown, lstat, lutimes, mkdir, open } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
 import { BlanketError, errnoOf, orUndefined } from "../../core/errors.ts";
 import type { ShellDirectories } from "../../ports/shell-directories.ts";
 import { diskFault } from "./fault.ts";
-import type { TaskOwner } from "./other-user.ts";
+import { removeForeign, type TaskOwner } from "./other-user.ts";
 import { removeTree } from "./remove-tree.ts";
 
 interface ShellDirectoriesOptions {
@@ -14,6 +14,8 @@ interface ShellDirectoriesOptions {
   readonly nodeId: string;
   /** The user that runs tasks, if it is not this process's. */
   readonly taskOwner?: TaskOwner | undefined;
+  /** Keeps other users from guessing the path of a task's sockets, and taking it first. */
+  readonly secret?: string | undefined;
 }
 
 /**
@@ -41,25 +43,27 @@ precmd_functions+=(_blanket_use_history)
 `;
 
 export function createShellDirectories(options: ShellDirectoriesOptions): ShellDirectories {
-  const { dataDirectory, nodeId, taskOwner } = options;
+  const { dataDirectory, nodeId, taskOwner, secret = "" } = options;
   const userId = taskOwner?.userId ?? process.geteuid?.();
-  const prefix = `blanket-${digestOf(`${nodeId} ${dataDirectory}`, 8)}-`;
+  const prefix = `blanket-${digestOf(`${nodeId} ${dataDirectory}${secret}`, 8)}-`;
   return {
-    socketsOf: (key) => join(socketsParent, prefix + digestOf(key, 12)),
-    historyOf(owner) {
+    socketsOf: (key) => join(socketsParent, prefix + digestOf(secret + key, 12)),
+    historyOf(owner, account) {
       // A new task user could not use the files of the old one.
-      const name = `${owner.replaceAll(/\W/g, "_").slice(0, 32)}_${digestOf(`${userId} ${owner}`, 12)}`;
+      const name = `${owner.replaceAll(/\W/g, "_").slice(0, 32)}_${digestOf(`${account ?? userId} ${owner}`, 12)}`;
       return join(dataDirectory, "history", name);
     },
-    async make({ sockets, history }) {
-      if (sockets !== undefined) await makeSockets(sockets, taskOwner).catch(faultAt(sockets));
-      if (history !== undefined) await makeHistory(history, taskOwner).catch(faultAt(history));
+    async make({ sockets, history }, account) {
+      const owner = account ?? taskOwner;
+      if (sockets !== undefined) await makeSockets(sockets, owner).catch(faultAt(sockets));
+      if (history !== undefined) await makeHistory(history, owner).catch(faultAt(history));
     },
     listSockets: () =>
       (orUndefined(() => readdirSync(socketsParent)) ?? [])
         .filter((name) => name.startsWith(prefix))
         .map((name) => join(socketsParent, name)),
-    removeSockets: removeTree,
+    // The owner can replace the directory itself at any time.
+    removeSockets: taskOwner ? (path) => removeForeign(Buffer.from(path)) : removeTree,
   };
 }
 
@@ -87,10 +91,20 @@ async function makeSockets(path: string, owner: TaskOwner | undefined): Promise<
 /** No task can replace the directory, and an exclusive write follows no link inside it. */
 async function makeHistory(path: string, owner: TaskOwner | undefined): Promise<void> {
   await mkdir(path, { recursive: true, mode: ownerOnly });
-  const file = join(path, ".zshenv");
-  if (await isCreated(writeFile(file, zshenv, { flag: "wx" }))) await handOver(file, owner);
+  await isCreated(writeZshenv(join(path, ".zshenv"), owner));
   await handOver(path, owner);
   if (owner !== undefined) await chmod(dirname(path), 0o711);
+}
+
+/** Uses the descriptor, because a task can put another file at the path meanwhile. */
+async function writeZshenv(path: string, owner: TaskOwner | undefined): Promise<void> {
+  const file = await open(path, "wx");
+  try {
+    await file.writeFile(zshenv);
+    if (owner !== undefined) await file.chown(owner.userId, owner.groupId);
+  } finally {
+    await file.close();
+  }
 }
 
 async function handOver(path: string, owner: TaskOwner | undefined): Promise<void> {

@@ -7,6 +7,7 @@ import type { HeldRun } from "./held-runs.ts";
 import { createKeeperLink, type KeeperLink } from "./keeper-link.ts";
 import { differentSettings } from "./process-settings.ts";
 import type { RunnerState } from "./runner-state.ts";
+import { startLineOf } from "./start-line.ts";
 
 /** Delay before trying to start a keeper again. */
 const retryMs = 5_000;
@@ -100,6 +101,7 @@ function isOutdated({ log }: RunnerState, link: KeeperLink): boolean {
     hello.queues,
     hello.spares,
     hello.streams,
+    hello.people,
   ].every(Boolean);
   const differences = [
     ...(keeperVersion === version && isComplete ? [] : ["version"]),
@@ -139,8 +141,7 @@ export function sayStart(state: RunnerState, run: HeldRun): void {
   if (lack === undefined) {
     run.request = undefined;
     const lease = leaseUntilMs === undefined ? {} : { leaseUntilMs };
-    const user = request.control === undefined ? state.program.user : undefined;
-    link?.say({ kind: "start", ...request, ...lease, ...(user === undefined ? {} : { user }) });
+    link?.say({ ...startLineOf(request, state.program.user), ...lease });
   } else {
     const reason = `the keeper is an older version that cannot ${lack}`;
     clock.after(0, () => held.take({ kind: "voided", id, attempt, reason }));
@@ -152,6 +153,7 @@ function lackOf({ link, program }: RunnerState, run: HeldRun): string | undefine
   const { masked = [], limits, control, maxRunning, sparesDescendants, io } = run.request ?? {};
   const needs = [
     [program.user, can.users, "run tasks as another user"],
+    [run.request?.account, can.people, "keep people apart"],
     [run.leaseUntilMs, can.leases, "enforce leases"],
     [masked[0], can.masks, "mask secrets"],
     [limits, can.limits, "enforce limits"],

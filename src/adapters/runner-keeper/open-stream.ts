@@ -7,6 +7,7 @@ import { type Frame, framesOf, type Link, withLength } from "../../core/stream/f
 import type { RunStream } from "../../ports/runner.ts";
 import { connectToKeeper } from "./keeper-socket.ts";
 import type { RunnerState } from "./runner-state.ts";
+import { startLineOf } from "./start-line.ts";
 
 /** Each stream has a connection of its own, so that a slow one delays nothing else. */
 export async function openStream(
@@ -30,10 +31,9 @@ export async function openStream(
       yield chunk;
     }
   }
-  const user = start?.control === undefined ? program.user : undefined;
   const line: StreamLine = {
     ...run,
-    ...(start && { start: { kind: "start", ...start, ...(user && { user }) } }),
+    ...(start && { start: startLineOf(start, program.user) }),
   };
   await send({ kind: "data", bytes: Buffer.from(JSON.stringify(line)) });
   // Only now, so that a run which waits for this client learns that it has left.

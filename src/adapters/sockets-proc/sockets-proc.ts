@@ -94,6 +94,7 @@ async function search(target: TaskPort): Promise<Finding> {
   const here = await listenersOf([process.pid], target.port);
   const inside = await listenersOf(networks, target.port);
   const found = { networks, inodes: inodesOf(here, inside) };
+  if (here.some(({ userId }) => userId !== (target.userId ?? userId))) return found;
   const host = await ownHost(here, isTasks);
   if (host !== undefined) return { ...found, host };
   const isInside = inside.some(

@@ -4,6 +4,8 @@ export interface RunUser {
   readonly groupId: number;
   readonly groupIds: readonly number[];
   readonly umask: number;
+  /** The keeper also runs commands of other users. Requires `people` in the hello. */
+  readonly isPerson?: true;
 }
 
 interface Program {

@@ -131,6 +131,8 @@ export interface KeeperHello {
   readonly queues: boolean;
   /** Whether the keeper knows `sparesDescendants`. An earlier one would kill them. */
   readonly spares: boolean;
+  /** Whether the keeper knows `isPerson`. An earlier one would let users share pipes. */
+  readonly people?: true;
   /** Whether the keeper knows `io` and `retime`, and listens on its socket for streams. */
   readonly streams: boolean;
 }
@@ -221,6 +223,7 @@ export function parseKeeperLine(line: string): KeeperLine | IgnoredLine {
           controls: fields["controls"] === true,
           queues: fields["queues"] === true,
           spares: fields["spares"] === true,
+          ...(fields["people"] === true && { people: true }),
           streams: fields["streams"] === true,
         };
       case "started":
@@ -308,6 +311,7 @@ function userOf(fields: Fields): RunUser {
     groupId: countOf(fields, "groupId"),
     groupIds: groupIds.map((groupId) => countOf({ groupId }, "groupId")),
     umask: countOf(fields, "umask"),
+    ...(fields["isPerson"] === true && { isPerson: true }),
   };
 }
 

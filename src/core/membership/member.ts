@@ -167,6 +167,7 @@ export function isPlaceholder({ boot }: Member): boolean {
   return boot === 0;
 }
 
-export function directoryDigest(hash: Hash, path: string): string {
-  return hash(path).slice(0, 12);
+/** `account` is set if the directory is entered as that person. */
+export function directoryDigest(hash: Hash, path: string, account?: string): string {
+  return hash(account === undefined ? path : `${account}:${path}`).slice(0, 12);
 }

@@ -35,7 +35,11 @@ export async function submitSealed(
 ): Promise<Accepted> {
   const sealed = await sealEnvironment(deps, submission.type, environment);
   // Checked first, so that this node does not claim the task as it creates it.
-  const isAbsent = await deps.absentDirectories.check({ ...submission, files: [sealed] });
+  const isAbsent = await deps.absentDirectories.check({
+    ...submission,
+    ...submission.person,
+    files: [sealed],
+  });
   const accepted = await deps.submitter.submit({ ...submission, sealed }, submittedBy);
   if (!isAbsent || !accepted.created) return accepted;
   const warning = `${deps.options.name} has no directory ${submission.cwd}, so the task waits for a node that has it`;

@@ -15,7 +15,8 @@ export function createCrontabDriver(runner: Runner, user: string | undefined): D
     listen() {},
     fingerprint: () => runner.status(),
     launch(request) {
-      const environment = { ...(user !== undefined && { LOGNAME: user }), ...request.environment };
+      const LOGNAME = request.account?.name ?? user;
+      const environment = { ...(LOGNAME !== undefined && { LOGNAME }), ...request.environment };
       runner.launch({ ...request, environment, sparesDescendants: true });
     },
   };

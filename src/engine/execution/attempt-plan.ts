@@ -1,3 +1,5 @@
+import type { Person } from "../../core/access/owner.ts";
+import { runsAs } from "../../core/access/person.ts";
 import { keeperDriverName } from "../../core/driver/names.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isInputFile, isPack } from "../../core/group/plan.ts";
@@ -21,9 +23,10 @@ import { fetchFiles } from "../files/file-lists.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { fetchTypeVersion, type FetchTypeDeps } from "./fetch-type.ts";
+import { existsFor, whyNotAs } from "./person.ts";
 import { planRun, type RunPlan, type ReadyPlan } from "./run-plan.ts";
 import { placesOfAttempt } from "./shell-places.ts";
-import type { Prepared } from "./start-hooks.ts";
+import type { Prepared, StartHook, StartingAttempt } from "./start-hooks.ts";
 import type { Worker, Workers } from "./workers.ts";
 
 export interface AttemptPlanDeps extends FetchTypeDeps, TaskCredentialDeps {
@@ -127,9 +130,28 @@ export function makeDirectory(
   { task, plan }: AttemptPlan,
 ): Promise<Prepared> {
   if (plan.kind === "impossible") return Promise.resolve({ kind: "failed", reason: plan.reason });
-  // The start hook of a pack fills its directory, once it has the items.
-  if (isPack(task.working.decided.spec)) return Promise.resolve({ kind: "ready" });
+  const { spec } = task.working.decided;
+  // A start hook fills the directory, once it has a pack's items or a person's account.
+  if (isPack(spec) || runsAs(spec) !== undefined) return Promise.resolve({ kind: "ready" });
   return fillDirectory(deps, task, plan);
+}
+
+/** Gives an attempt and its directory to its person. Add it before the hooks that need either. */
+export function createPersonHook(deps: AttemptPlanDeps): StartHook {
+  async function prepare({ task, plan }: StartingAttempt, name: string): Promise<Prepared> {
+    const reason = whyNotAs(name, plan.request);
+    if (reason !== undefined) return { kind: "failed", reason };
+    const account = await deps.ports.accounts?.find(name);
+    if (account === undefined) return { kind: "incomplete" };
+    const request = { ...plan.request, account };
+    if (isPack(task.working.decided.spec)) return { kind: "ready", request };
+    const made = await fillDirectory(deps, task, { ...plan, request });
+    return made.kind === "ready" ? { ...made, request } : made;
+  }
+  return (starting) => {
+    const name = runsAs(starting.task.working.decided.spec);
+    return name === undefined ? undefined : prepare(starting, name);
+  };
 }
 
 export async function fillDirectory(
@@ -138,17 +160,19 @@ export async function fillDirectory(
   plan: ReadyPlan,
 ): Promise<Prepared> {
   const { files, clock, log } = deps.ports;
+  const { spec } = task.working.decided;
+  const { account } = plan.request;
   for (;;) {
     try {
-      if (plan.creates !== undefined && (await isCreated(deps, plan.creates))) {
+      if (plan.creates !== undefined && (await isCreated(deps, spec, plan.creates))) {
         // Readers of logs and results expect every ended task to have a directory.
         const { cwd: _cwd, ...directory } = plan.directory;
-        await files.prepare({ ...directory, files: [], include: [] });
+        await files.prepare({ ...directory, account, files: [], include: [] });
         return { kind: "skipped", reason: `skipped: ${plan.creates} exists` };
       }
       const uploads = await fetchUploads(deps, task, plan.directory.files);
       if (uploads === undefined) return { kind: "incomplete" };
-      await files.prepare({ ...plan.directory, files: uploads });
+      await files.prepare({ ...plan.directory, account, files: uploads });
       return { kind: "ready" };
     } catch (error) {
       const reason = errorMessage(error);
@@ -161,8 +185,12 @@ export async function fillDirectory(
 }
 
 /** Whether the path exists, and is not what an attempt left that failed or has not ended. */
-async function isCreated({ ports, replica }: AttemptPlanDeps, path: string): Promise<boolean> {
-  if (!(await ports.files.pathExists(path))) return false;
+async function isCreated(
+  { ports, replica }: AttemptPlanDeps,
+  person: Person,
+  path: string,
+): Promise<boolean> {
+  if (!(await existsFor(ports, person, path))) return false;
   const writers = replica.rows.writersOf(path);
   if (writers.some(({ finishedAt }) => finishedAt === 0)) return false;
   const last = writers.toSorted((a, b) => a.finishedAt - b.finishedAt).at(-1);

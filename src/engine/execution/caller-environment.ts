@@ -25,6 +25,7 @@ import { fetchBlobs } from "../files/fetch-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import type { AbsentDirectories } from "./absent-directories.ts";
+import { existsFor, inheritedBy } from "./person.ts";
 import { defaultVariables } from "./run-plan.ts";
 import type { Prepared, StartHook, StartingAttempt } from "./start-hooks.ts";
 
@@ -42,7 +43,7 @@ export function callerVariables(
   planned: RunRequest["environment"],
   given: Environment,
 ): Environment {
-  const weak: Environment = { ...defaultVariables(spec), ...options.baseEnvironment };
+  const weak: Environment = { ...defaultVariables(spec), ...inheritedBy(options, spec) };
   // The caller's GPU mask may be of another machine, so it must not alter the node's or a job's.
   const hasGpuMask = tableOf(spec.driver) !== undefined || Object.keys(planned).some(isGpuVariable);
   const kept = Object.entries(given).filter(
@@ -92,16 +93,20 @@ export async function unsealEnvironment(
   const { key: name, ...encrypted } = JSON.parse(new TextDecoder().decode(bytes)) as Envelope;
   const key = deps.secrets.valueOf(name) ?? (await fetchKey(deps, name));
   const text = key && ports.cipher.withKey(key).decrypt(envelopeLabel, encrypted);
-  if (text) return withoutEndedLogin(ports, JSON.parse(text) as Environment);
+  if (text) return withoutEndedLogin(ports, record.decided.spec, JSON.parse(text) as Environment);
   const message = `the task's environment is sealed with the secret ${name}, which was removed, belongs to another cluster, or was restored without its passphrase; ${sealAgain}.`;
   throw new BlanketError("SECRET_MISSING", message, { secrets: [name] });
 }
 
 /** The last logout removes this directory. Programs have a fallback only if it is not named. */
-async function withoutEndedLogin({ files }: EnginePorts, given: Environment): Promise<Environment> {
+async function withoutEndedLogin(
+  ports: EnginePorts,
+  spec: TaskSpec,
+  given: Environment,
+): Promise<Environment> {
   const { XDG_RUNTIME_DIR: directory, ...others } = given;
   if (directory === undefined) return given;
-  return (await files.pathExists(directory).catch(undefinedIf("STORE_UNAVAILABLE")))
+  return (await existsFor(ports, spec, directory).catch(undefinedIf("STORE_UNAVAILABLE")))
     ? given
     : others;
 }

@@ -36,6 +36,7 @@ import {
 } from "../access/task-credential.ts";
 import type { ServedAt, EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import { inheritedBy } from "./person.ts";
 
 interface RunPlanDeps extends TaskCredentialDeps {
   readonly ports: EnginePorts;
@@ -122,12 +123,12 @@ function planAllowedRun(
     ...apart,
     typeEnvironment: defaults,
     creates: creates?.path,
-    directory: planDirectory(run, type),
+    directory: planDirectory(options, run, type),
     request: {
       id: record.id,
       attempt,
       argv,
-      environment: { ...defaultVariables(spec), ...options.baseEnvironment, ...own },
+      environment: { ...defaultVariables(spec), ...inheritedBy(options, spec), ...own },
       ...(type.secrets.length === 0 ? {} : { masked: type.secrets }),
       directory,
       timeoutMs: spec.timeoutMs ?? type.timeoutMs,
@@ -282,6 +283,7 @@ function whyNoCommand({ type, step, cleanupOf, typeVersion }: TaskSpec): string 
 }
 
 function planDirectory(
+  { hasAccounts }: EngineOptions,
   { record, attempt, entry, traits }: PlannedRun,
   type: TaskType,
 ): DirectoryPlan {
@@ -289,7 +291,8 @@ function planDirectory(
   const isHostPath = traits.usesDirectory && !isInContainer(spec);
   const uploads = startingFiles(record).filter(({ isEnvironment }) => !isEnvironment);
   // A start hook checks a required directory, and leaves the task to other nodes without it.
-  const checksCwd = isHostPath && requiredDirectory(spec) === undefined;
+  // With accounts, root must not look: the command itself reports that it cannot enter.
+  const checksCwd = isHostPath && !hasAccounts && requiredDirectory(spec) === undefined;
   return {
     id: record.id,
     attempt,

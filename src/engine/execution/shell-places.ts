@@ -1,3 +1,4 @@
+import { runsAs } from "../../core/access/person.ts";
 import { isInContainer } from "../../core/driver/choice.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { attemptKey } from "../../core/journal.ts";
@@ -32,5 +33,5 @@ export function socketsOf(ports: Ports, id: TaskId, attempt: number): string | u
 }
 
 export function historyOf(ports: Ports, spec: TaskSpec): string | undefined {
-  return ports.shellDirectories?.historyOf(spec.owner ?? spec.submittedBy);
+  return ports.shellDirectories?.historyOf(spec.owner ?? spec.submittedBy, runsAs(spec));
 }

@@ -24,7 +24,7 @@ export type Prepared =
   | { readonly kind: "failed" | "skipped"; readonly reason: string }
   /** The task is released for any node to claim. */
   | { readonly kind: "unstarted" }
-  /** The same after a delay, because the nodes that may have its files are unreachable. */
+  /** The same after a delay, because its files or its account are out of reach. */
   | { readonly kind: "incomplete" }
   /** The task stays claimed. The next recovery finds that the attempt never started. */
   | { readonly kind: "abandoned" };

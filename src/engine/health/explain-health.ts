@@ -1,3 +1,4 @@
+import { runsAs } from "../../core/access/person.ts";
 import { retryYieldMs, yieldsRetry } from "../../core/health/retry-order.ts";
 import {
   describeFence,
@@ -31,8 +32,9 @@ export function whyAvoided(
   if (!members.eligible(needs).includes(node)) return undefined;
   const directory = requiredDirectory(record.decided.spec);
   const absent = members.find(node)?.member.absentDirectories ?? [];
-  if (directory !== undefined && absent.includes(directoryDigest(ports.hash, directory)))
-    return `has no directory ${directory}`;
+  const account = runsAs(record.decided.spec);
+  if (directory !== undefined && absent.includes(directoryDigest(ports.hash, directory, account)))
+    return `has no directory ${directory}${account ? ` that ${account} can enter` : ""}`;
   const preferred = members.preferred(needs);
   const fence = fenceInForce(members.find(node)?.member.fences, needs.type);
   if (fence !== undefined && !preferred.includes(node)) return describeFence(toFenceView(fence));

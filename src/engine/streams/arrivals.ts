@@ -91,6 +91,6 @@ async function withKnownTerm(
   const { environment: given = {} } = ready;
   if (!spec.tty || given["TERM"] === undefined) return ready;
   const all = { ...request.environment, ...given };
-  const TERM = await knownTerm(ports.files, spec, given["TERM"], all);
+  const TERM = await knownTerm(ports, spec, given["TERM"], all);
   return { ...ready, environment: { ...given, TERM } };
 }

@@ -24,6 +24,7 @@ import {
   type UnsealDeps,
   unsealEnvironment,
 } from "../execution/caller-environment.ts";
+import { accountOf, whyNotAs } from "../execution/person.ts";
 import { planRun, type ReadyPlan } from "../execution/run-plan.ts";
 import type { Run } from "../execution/runs.ts";
 import { knownTerm } from "./known-term.ts";
@@ -76,7 +77,7 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
     ...run?.clientEnvironment,
     ...callerVariables(deps.options, spec, own.environment, sealed),
   };
-  const term = terminal && { TERM: await knownTerm(files, spec, TERM, variables) };
+  const term = terminal && { TERM: await knownTerm(deps.ports, spec, TERM, variables) };
   const place = { ...(spec.cwd && { cwd: spec.cwd }), interactive: true };
   const request: DriverRequest = {
     ...own,
@@ -85,7 +86,11 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
     ...(terminal && own.limits && { limits: { ...own.limits, oomPolicy: "continue" } }),
     io: { isInteractive: true, ...(terminal && { terminal }) },
   };
-  const stream = await entered(target, request, mayInherit(target, entrant));
+  const stream = await entered(
+    target,
+    await asPerson(deps, target, request),
+    mayInherit(target, entrant),
+  );
   if (run === undefined || !reservesAny(run.journal.reserved)) return stream;
   return { ...stream, endsWith: { id, attempt: run.attempt } };
 }
@@ -114,9 +119,22 @@ export async function signalStream(deps: ExecDeps, target: Target): Promise<RunS
       : { PATH: deps.options.baseEnvironment["PATH"] ?? "/usr/bin:/bin" },
     io: { isInteractive: true },
   };
-  if (driver.isIsolated) return entered(target, request);
-  const { input: _input, ...start } = { ...request, directory: "/" };
+  const personal = await asPerson(deps, target, request);
+  if (driver.isIsolated) return entered(target, personal);
+  const { input: _input, ...start } = { ...personal, directory: "/" };
   return { id: start.id, attempt: 1, start };
+}
+
+async function asPerson(
+  { ports }: ExecDeps,
+  { record }: Target,
+  request: DriverRequest,
+): Promise<DriverRequest> {
+  const account = await accountOf(ports, record.decided.spec);
+  if (account === undefined) return request;
+  const why = whyNotAs(account.name, request);
+  if (why !== undefined) throw refused(`cannot enter ${record.id}: ${why}`);
+  return { ...request, account };
 }
 
 function newExecId({ ports }: ExecDeps): TaskId {

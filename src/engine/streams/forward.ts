@@ -6,12 +6,13 @@ import type { Frame, Link } from "../../core/stream/frames.ts";
 import { portNumberOf } from "../../core/stream/ports.ts";
 import type { TaskPort } from "../../ports/sockets.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { accountOf } from "../execution/person.ts";
 import type { Target } from "./exec.ts";
 import type { OpenCommands } from "./open-commands.ts";
 import { refused } from "./refusals.ts";
 
 interface ForwardDeps {
-  readonly ports: Pick<EnginePorts, "sockets">;
+  readonly ports: Pick<EnginePorts, "accounts" | "sockets">;
   readonly options: EngineOptions;
   readonly openCommands: OpenCommands;
 }
@@ -22,7 +23,11 @@ export async function forwardLink(deps: ForwardDeps, target: Target): Promise<Li
   if (sockets === undefined) throw refused(`forward is not supported on ${options.name}.`);
   const { record, driver, open, signal } = target;
   const given = open.probe ?? open.port ?? "";
-  const port = { ...findPort(target, given), commands: openCommands.processesIn(record.id) };
+  const port = {
+    ...findPort(target, given),
+    commands: openCommands.processesIn(record.id),
+    userId: await listeningUser(deps, target),
+  };
   if (open.probe === undefined) {
     const link = await sockets.connect(port, signal);
     if (link !== undefined) return link;
@@ -40,6 +45,13 @@ export async function forwardLink(deps: ForwardDeps, target: Target): Promise<Li
   const reason = `no process of ${id} listens on its port ${named}; start the server there${where}.`;
   if (open.probe === undefined) throw refused(reason);
   return only({ kind: "exit", exitCode: 1, reason, host: sockets.hostName });
+}
+
+/** Undefined without accounts, and if a container runtime listens for the task. */
+async function listeningUser({ ports }: ForwardDeps, { record, driver }: Target) {
+  if (driver.isIsolated) return undefined;
+  const account = await accountOf(ports, record.decided.spec);
+  return (account ?? ports.accounts?.taskUser)?.userId;
 }
 
 function findPort({ record, driver }: Target, given: string): TaskPort {

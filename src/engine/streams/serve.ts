@@ -136,7 +136,9 @@ function assertPermitted({ ports, options }: State, request: StreamRequest, reco
   const own = ports.types.lookup(spec.type, spec.typeVersion)?.type;
   const type = own && typeToRun(own, spec);
   const isStrict = options.strictEnvironment === true || own?.isStrict === true;
-  if (request.isAdmin || (!isStrict && type?.secrets.length === 0)) return;
+  // The task user can read the secrets of other steps too.
+  const mayHaveSecrets = type?.secrets.length !== 0 || spec.asTaskUser === true;
+  if (request.isAdmin || (!isStrict && !mayHaveSecrets)) return;
   throw new BlanketError(
     "SCOPE_EXCEEDED",
     `${request.verb} needs scope admin for this task, because it ${isStrict ? "has a strict environment" : "may have secrets"}; use such a token.`,

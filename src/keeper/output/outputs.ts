@@ -83,7 +83,7 @@ function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Outp
   const { directory, isHurried, secrets, user } = opening;
   const isMasked = secrets.length > 0;
   const paths = logPaths(directory, isLive);
-  const pair = pipes?.pool.take();
+  const pair = pipes?.pool.take(user);
   const files: (number | undefined)[] = paths.map(() => undefined);
   const openers = paths.map((path, index) => (): number => {
     if (files[index] !== undefined) return files[index];
@@ -133,7 +133,8 @@ function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Outp
     isHeld: () => pair?.isHeld() === true,
     reveal() {
       createLogs();
-      if (isLive && moveLogsIn(directory))
+      // A standby is root, and would follow a link that a person put in the place of a log.
+      if (isLive && !user?.isPerson && moveLogsIn(directory))
         codeOf(() => pair?.note(logPaths(directory, false), isMasked));
     },
     close: (done) =>

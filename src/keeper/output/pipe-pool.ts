@@ -1,5 +1,6 @@
 import { closeSync, constants, ftruncateSync, openSync, writeSync } from "node:fs";
 
+import type { RunUser } from "../../contract/keeper/as-user.ts";
 import { limits } from "../../core/limits.ts";
 import { codeOf } from "../error-code.ts";
 import { signal } from "../process/processes.ts";
@@ -28,8 +29,11 @@ interface Pipe {
 
 /** Reuses pipes, because starting a standby for every run would double the cost of a start. */
 export interface PipePool {
-  /** @throws an error with an errno `code` */
-  take(): PipePair;
+  /**
+   * A pair serves only one user, because a command can open a read end and keep it unnoticed.
+   * @throws an error with an errno `code`
+   */
+  take(user?: Pick<RunUser, "userId">): PipePair;
   /** Whether this child of the keeper is a standby, and so belongs to no run. */
   isStandby(pid: number): boolean;
   /** Replaces a standby that was killed. Returns false if the child was not a standby. */
@@ -38,6 +42,7 @@ export interface PipePool {
 
 interface Pair extends PipePair {
   readonly pipes: Pipe[];
+  userId?: number | undefined;
   noteFile: number | undefined;
   standby: number | undefined;
   /** The write ends are new, and no other process holds one. */
@@ -74,14 +79,14 @@ export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): Pi
   /** Returns whether the pair is idle and ready for a run. Retires it if it never will be. */
   function prepare(pair: Pair): boolean {
     if (!idle.has(pair)) return false;
-    pair.isClean ||= pair.pipes.every((pipe) => reopen(calls, pipe));
-    pair.heldSinceMs = pair.isClean ? undefined : (pair.heldSinceMs ?? performance.now());
+    clean(calls, pair);
     if (isUseless(pair)) retire(pair);
     return pair.isClean && idle.has(pair);
   }
 
   function release(pair: Pair): void {
-    if (idle.size >= limits.keeperIdlePipesMax) return retire(pair);
+    const [oldest] = idle;
+    if (oldest && idle.size >= limits.keeperIdlePipesMax) retire(oldest);
     pair.isClean = false;
     idle.add(pair);
     // After the end is reported, and while the daemon handles it.
@@ -103,9 +108,10 @@ export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): Pi
   }
 
   return {
-    take() {
-      for (const pair of idle) if (prepare(pair) && idle.delete(pair)) return pair;
-      return create();
+    take(user) {
+      for (const pair of idle)
+        if (pair.userId === user?.userId && prepare(pair) && idle.delete(pair)) return pair;
+      return Object.assign(create(), { userId: user?.userId });
     },
     isStandby: (pid) => standbys.has(pid),
     childEnded(pid, wasKilled) {
@@ -123,6 +129,11 @@ export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): Pi
 function openLifeline(calls: PipeCalls): number {
   const [readEnd] = calls.pipe();
   return openSync(`/proc/self/fd/${readEnd}`, constants.O_RDONLY);
+}
+
+function clean(calls: PipeCalls, pair: Pair): void {
+  pair.isClean ||= pair.pipes.every((pipe) => reopen(calls, pipe));
+  pair.heldSinceMs = pair.isClean ? undefined : (pair.heldSinceMs ?? performance.now());
 }
 
 function isUseless({ pipes, standby, heldSinceMs = Infinity }: Pair): boolean {

@@ -62,13 +62,14 @@ export function createPosixSpawner(koffi: Koffi): Spawner & { startHelper: Helpe
   const session = readProcess(process.pid)?.session ?? 0;
   const pid = Buffer.alloc(4);
 
-  function start({ argv, environment, directory }: Command, files: ChildFiles): SpawnResult {
+  function start(command: Command, files: ChildFiles): SpawnResult {
+    const { argv, environment, directory, hasOwnSession } = command;
     // The child inherits the keeper's working directory, which is cheaper than changing its own.
     const code = codeOf(() => process.chdir(directory));
     if (code !== undefined) return { kind: "failed", code };
     const actions = actionsFor(files);
     // A session leader controls the first terminal that it opens.
-    const attributes = typeof files[0] === "string" ? sessionLeader : groupLeader;
+    const attributes = hasOwnSession || typeof files[0] === "string" ? sessionLeader : groupLeader;
     setPath(environment["PATH"]);
     const variables: (string | null)[] = [];
     for (const name in environment) variables.push(`${name}=${environment[name]}`);

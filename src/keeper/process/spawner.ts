@@ -9,6 +9,8 @@ export interface Command {
    * Defaults to `/dev/null`. The fork spawner takes neither.
    */
   readonly input?: number | string | undefined;
+  /** In a shared session, other users could send it SIGCONT and join its process group. */
+  readonly hasOwnSession?: boolean;
 }
 
 /** The result of a start. `code` is an errno name, such as `ENOENT`. */

@@ -1,19 +1,28 @@
+import { randomBytes } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
+
 import { findAccount } from "../../config/accounts.ts";
+import { BlanketError } from "../../core/errors.ts";
+import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { execPrefix } from "../../core/stream/request.ts";
+import { errorMessage } from "../../engine/base/session.ts";
 import type { Accounts, LocalAccount } from "../../ports/accounts.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
+import type { Runner, RunRequest } from "../../ports/runner.ts";
 import type { LocalUsers } from "./local-users.ts";
 
 interface ListedAccountsDeps {
   readonly clock: Clock;
   readonly log: Log;
+  readonly runner: Runner;
 }
 
 /** Undefined without the setting `accounts`. */
 export function createListedAccounts(
-  { clock, log }: ListedAccountsDeps,
-  { isListed }: LocalUsers,
+  { clock, log, runner }: ListedAccountsDeps,
+  { isListed, taskUser }: LocalUsers,
 ): Accounts | undefined {
   if (isListed === undefined) return undefined;
   const cache = new Map<string, Promise<LocalAccount | undefined>>();
@@ -30,15 +39,68 @@ export function createListedAccounts(
     }
   }
 
+  function find(name: string): Promise<LocalAccount | undefined> {
+    if (clock.monotonic() - sinceMs > limits.accountCacheMs) {
+      cache.clear();
+      sinceMs = clock.monotonic();
+    }
+    const account = cache.get(name) ?? lookUp(name);
+    cache.set(name, account);
+    return account;
+  }
+
   return {
-    find(name) {
-      if (clock.monotonic() - sinceMs > limits.accountCacheMs) {
-        cache.clear();
-        sinceMs = clock.monotonic();
+    taskUser,
+    find,
+    async seesAny(name, paths) {
+      const account = name === undefined ? undefined : await find(name);
+      try {
+        if (account?.name !== name) throw new Error("this node has no such account");
+        return await probe(runner, account, paths);
+      } catch (error) {
+        const [path = ""] = paths;
+        const message = `cannot check as ${name ?? "task_user"} whether ${path.slice(0, 200)} exists: ${errorMessage(error)}`;
+        throw new BlanketError("STORE_UNAVAILABLE", message, { path }, error);
       }
-      const account = cache.get(name) ?? lookUp(name);
-      cache.set(name, account);
-      return account;
     },
   };
+}
+
+/** No program in front of the shell exits with this code. */
+const noneExists = 3;
+const keeperPollMs = 20;
+
+/**
+ * The keeper starts the shell, because a child of the daemon would inherit the store's open files.
+ * The paths are variables, which `ps` does not show to others.
+ */
+async function probe(
+  runner: Runner,
+  account: LocalAccount | undefined,
+  paths: readonly string[],
+): Promise<boolean> {
+  const environment = Object.fromEntries(paths.map((path, index) => [`P${index}`, path]));
+  const tests = Object.keys(environment).map((name) => `[ -e "$${name}" ]`);
+  const name = { id: `${execPrefix}${randomBytes(8).toString("hex")}` as TaskId, attempt: 1 };
+  const start: RunRequest = {
+    ...name,
+    ...(account && { account }),
+    argv: ["/bin/sh", "-c", [...tests, `exit ${noneExists}`].join(" || ")],
+    environment,
+    directory: "/",
+    timeoutMs: 0,
+    killGraceMs: 0,
+    io: { isInteractive: true },
+  };
+  // The keeper kills the shell when the stream closes.
+  const signal = AbortSignal.timeout(limits.accountLookupMsMax);
+  // A node claims tasks while its keeper is still starting.
+  while (!runner.status().connected) await delay(keeperPollMs, undefined, { signal });
+  const link = await runner.open?.({ ...name, start }, signal);
+  for await (const frame of link?.frames ?? []) {
+    if (frame.kind !== "exit") continue;
+    if (frame.exitCode === 0 || frame.exitCode === noneExists) return frame.exitCode === 0;
+    throw new Error(frame.reason ?? "the shell failed");
+  }
+  throw new Error("the file system did not answer");
 }

@@ -3,36 +3,48 @@ import * as fs from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 
-import { diskFault } from "../../adapters/files-disk/fault.ts";
+import { diskFault, ifExists } from "../../adapters/files-disk/fault.ts";
 import type { Account } from "../../config/accounts.ts";
 import { asUser, type RunUser } from "../../contract/keeper/as-user.ts";
 import type { Log } from "../../ports/log.ts";
-import { refusedSetting } from "./local-users.ts";
+import { type LocalUsers, refusedSetting } from "./local-users.ts";
 
 /** The task user's group may pass through the directory, but not list it. */
 const passable = 0o710;
+/** With accounts, everybody may. */
+const passableByAll = 0o711;
 
 /**
- * Lets the task user reach only `results/` and `history/` in the data directory. From here on,
- * every file that the node or its keeper creates is private; tasks get the original umask. Call it
- * while holding the store's lock, so that it cannot affect a running node.
- * @throws CONFIG_INVALID, STORE_UNAVAILABLE
+ * Call it before opening the store, whose files a process of that user would inherit.
+ * @throws CONFIG_INVALID
  */
-export async function admitTaskUser(
+export async function checkTaskUser(
   log: Log,
   dataDirectory: string,
-  account: Account | undefined,
+  account: Account,
+): Promise<void> {
+  await assertLinksProtected(account.name);
+  const parents = [dataDirectory, await fs.realpath(dataDirectory)].flatMap(parentsOf);
+  await checkParents(log, account.name, { ...account, umask: 0o077 }, [...new Set(parents)]);
+}
+
+/**
+ * Lets tasks reach only `results/` and `history/` in the data directory. From here on,
+ * every file that the node or its keeper creates is private; tasks get the original umask. Call it
+ * while holding the store's lock, so that it cannot affect a running node.
+ * @throws STORE_UNAVAILABLE
+ */
+export async function admitTaskUser(
+  dataDirectory: string,
+  { taskUser: account, isListed }: LocalUsers,
 ): Promise<RunUser | undefined> {
   const fault = (error: unknown): never => {
     throw diskFault(error, dataDirectory);
   };
   if (account === undefined) return close(dataDirectory).then(() => undefined, fault);
-  const { name, userId, groupId, groupIds } = account;
-  await assertLinksProtected(name);
+  const { userId, groupId, groupIds } = account;
   const user = { userId, groupId, groupIds, umask: process.umask(0o077) };
-  const parents = [dataDirectory, await fs.realpath(dataDirectory)].flatMap(parentsOf);
-  await checkParents(log, name, user, [...new Set(parents)]);
-  await open(dataDirectory, groupId).catch(fault);
+  await open(dataDirectory, user, isListed !== undefined).catch(fault);
   return user;
 }
 
@@ -78,7 +90,7 @@ async function checkParents(log: Log, name: string, user: RunUser, parents: read
 }
 
 /** The contents become private first, because they may date from a node without a task user. */
-async function open(dataDirectory: string, groupId: number): Promise<void> {
+async function open(dataDirectory: string, user: RunUser, hasAccounts: boolean): Promise<void> {
   const results = join(dataDirectory, "results");
   await fs.mkdir(results, { recursive: true });
   for (const name of await fs.readdir(dataDirectory)) {
@@ -90,17 +102,42 @@ async function open(dataDirectory: string, groupId: number): Promise<void> {
     const mode = found.mode & (name === "history" ? 0o711 : 0o700);
     if ((found.mode & 0o777) !== mode) await fs.chmod(path, mode);
   }
-  for (const path of [results, dataDirectory]) {
-    await fs.chown(path, 0, groupId);
-    await fs.chmod(path, passable);
+  if (hasAccounts && (await modeOf(results)) !== passableByAll) {
+    // First, so that its former owner cannot swap an entry for a link.
+    await fs.chown(results, 0, user.groupId);
+    await fs.chmod(results, passable);
+    for (const path of [results, join(dataDirectory, "history")]) await closeEntries(path, user);
   }
+  for (const path of [results, dataDirectory]) {
+    await fs.chown(path, 0, user.groupId);
+    await fs.chmod(path, hasAccounts ? passableByAll : passable);
+  }
+}
+
+/** Work from before accounts may be readable by all, or belong to the person who ran the node. */
+async function closeEntries(directory: string, { userId }: RunUser): Promise<void> {
+  for (const name of (await ifExists(directory, fs.readdir(directory))) ?? []) {
+    const path = join(directory, name);
+    // The keeper may move a log meanwhile.
+    const found = await ifExists(path, fs.lstat(path));
+    if (found === undefined || found.isSymbolicLink()) continue;
+    if (found.uid !== 0 && found.uid !== userId) await ifExists(path, fs.lchown(path, 0, 0));
+    if ((found.mode & 0o077) !== 0) await ifExists(path, fs.chmod(path, found.mode & 0o700));
+  }
+}
+
+/** Undefined unless root owns the path. */
+async function modeOf(path: string): Promise<number | undefined> {
+  const found = await fs.stat(path).catch(() => undefined);
+  return found?.uid === 0 ? found.mode & 0o777 : undefined;
 }
 
 /** Undoes `open` after `task_user` was removed, because new files are no longer private. */
 async function close(dataDirectory: string): Promise<void> {
-  for (const path of [dataDirectory, join(dataDirectory, "results")]) {
-    const found = await fs.stat(path).catch(() => undefined);
-    if (found?.uid !== 0 || (found.mode & 0o777) !== passable) return;
-  }
-  await fs.chmod(dataDirectory, 0o700);
+  const results = join(dataDirectory, "results");
+  const modes = await Promise.all([dataDirectory, results].map(modeOf));
+  if (modes.every((mode) => mode === passable || mode === passableByAll))
+    await fs.chmod(dataDirectory, 0o700);
+  // That mode says that all entries are private.
+  if (modes[1] === passableByAll) await fs.chmod(results, passable);
 }

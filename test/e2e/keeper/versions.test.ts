@@ -77,6 +77,7 @@ const hello = {
   controls: true,
   queues: true,
   spares: true,
+  people: true,
   streams: true,
 } as const;
 

@@ -27,13 +27,13 @@ test("an unknown TERM falls back, unless one of the user's directories describes
   ] as const;
   for (const [given, expected] of cases) {
     const env = { TERM: "new", HOME: root, TERMINFO: `${root}/base`, ...given };
-    expect(await knownTerm(files, {}, "new", env)).toBe(expected);
+    expect(await knownTerm({ files }, {}, "new", env)).toBe(expected);
     const script = `${termFallbackLines}\nprintf %s "$TERM"`;
     expect(execFileSync("/bin/sh", ["-c", script], { env, encoding: "utf8" })).toBe(expected);
   }
 });
 
 test("TERM stays for a container, and on a node that describes no terminal", async () => {
-  expect(await knownTerm(files, { driver: "podman" }, "new", {})).toBe("new");
-  expect(await knownTerm({ pathExists: async () => false }, {}, "new", {})).toBe("new");
+  expect(await knownTerm({ files }, { driver: "podman" }, "new", {})).toBe("new");
+  expect(await knownTerm({ files: { pathExists: async () => false } }, {}, "new", {})).toBe("new");
 });

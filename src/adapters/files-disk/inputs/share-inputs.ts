@@ -1,6 +1,7 @@
 // Ended attempts share their unchanged inputs by hard links, so that a job that is run again and
 // again keeps one copy of them. Blobs are never linked, because later tasks are filled from them.
 
+import { randomUUID } from "node:crypto";
 import { linkSync, lstatSync, renameSync, type Stats } from "node:fs";
 import { chown, lstat, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -14,7 +15,7 @@ import { atEntry } from "../owner-access.ts";
 import { createTaskTree, smallBytesMax, type TaskTree } from "../task-tree.ts";
 import { readInputs, saveInputs, stampOf, type Input, type InputList } from "./input-list.ts";
 
-/** The directory of the latest ended attempt that had each upload, oldest first. */
+/** The directory of the latest ended attempt of each user and upload, oldest first. */
 export type Donors = Map<string, string>;
 
 interface Donor {
@@ -34,21 +35,24 @@ const donorsMax = 10_000;
 export async function shareInputs(directory: string, donors: Donors): Promise<void> {
   const list = await readInputs(directory);
   if (list === undefined || list.stage === "entered") return;
+  const { uid } = await lstat(directory);
+  const keyOf = (upload: string): string => `${uid} ${upload}`;
   const donorOf = donorReader(directory, donors);
   const tree = createTaskTree(directory);
   const unchanged = await updateUnchanged(tree, list, async (file) => {
     const { found, input } = file;
-    const donor = found.isFile() && found.nlink === 1 ? await donorOf(input.upload) : undefined;
+    const donor =
+      found.isFile() && found.nlink === 1 ? await donorOf(keyOf(input.upload)) : undefined;
     const stamp = donor && (await replace(tree, file, donor));
     if (stamp === undefined) return undefined;
     return { ...input, stamp, modifiedAt: input.modifiedAt ?? modifiedAtOf(found) };
   });
   await saveInputs(directory, unchanged, "shared");
   for (const { upload } of unchanged.values()) {
-    donors.delete(upload);
-    if (upload !== "") donors.set(upload, directory);
+    donors.delete(keyOf(upload));
+    if (upload !== "") donors.set(keyOf(upload), directory);
   }
-  for (const upload of donors.keys()) if (donors.size > donorsMax) donors.delete(upload);
+  for (const key of donors.keys()) if (donors.size > donorsMax) donors.delete(key);
 }
 
 export async function unshareInputs(directory: string): Promise<void> {
@@ -98,13 +102,21 @@ async function updateUnchanged(
   return unchanged;
 }
 
+/** Other users can pass through the parent directory, but cannot list it. */
+function sparePath({ root }: TaskTree): string {
+  return `${inputListPath(root)}.${randomUUID()}`;
+}
+
 /** Replaces a file with a copy that has its own time, and returns its stamp. */
 async function separate(tree: TaskTree, { path, found, input }: Unchanged): Promise<string> {
-  const spare = `${inputListPath(tree.root)}.new`;
-  const copy = `${inputListPath(tree.root)}.copy`;
+  const spare = sparePath(tree);
+  const copy = sparePath(tree);
   try {
     await tree.at(path, (from) => linkSync(from, spare));
-    if ((await lstat(spare)).ino !== found.ino) throw systemError("EAGAIN");
+    // A link that replaced the file can have its inode number.
+    const linked = await lstat(spare);
+    if (!linked.isFile() || linked.ino !== found.ino || linked.uid !== found.uid)
+      throw systemError("EAGAIN");
     await copyWithHoles(spare, copy);
     if (isRoot()) await chown(copy, found.uid, found.gid);
     setModifiedAt(copy, input.modifiedAt ?? modifiedAtOf(found));
@@ -124,8 +136,8 @@ async function moveOver(tree: TaskTree, path: string, from: string, old: Stats):
 
 function donorReader(own: string, donors: Donors) {
   const known = new Map<string, Donor>();
-  return async (upload: string): Promise<Donor | undefined> => {
-    const directory = donors.get(upload);
+  return async (key: string): Promise<Donor | undefined> => {
+    const directory = donors.get(key);
     if (directory === undefined || directory === own) return undefined;
     if (!known.has(directory))
       known.set(directory, { tree: createTaskTree(directory), list: await readInputs(directory) });
@@ -142,7 +154,7 @@ async function replace(
   if (donor.list?.stage !== "shared" || donor.list.inputs.get(path)?.upload !== input.upload)
     return undefined;
   // The link is checked at a place that no task can reach.
-  const spare = `${inputListPath(tree.root)}.new`;
+  const spare = sparePath(tree);
   try {
     await donor.tree.at(path, (from) => linkSync(from, spare));
     const twin = lstatSync(spare);
