@@ -31,6 +31,12 @@ const addFlags = {
   name: withoutVariable(nodeFlags.name),
   tags: withoutVariable(nodeFlags.tags),
   slots: withoutVariable(nodeFlags.slots),
+  accounts: {
+    kind: "text",
+    value: "NAMES",
+    summary:
+      "With --system: run the tasks of these users and @groups as themselves, and keep their work private.",
+  },
   prefix: {
     kind: "text",
     value: "DIR",
@@ -56,6 +62,7 @@ export class Add extends Command {
     "blanket add --self otter badger",
     "blanket add --new otter badger mole",
     "blanket add root@gpu1 --system --tags gpu --slots 2",
+    "blanket add --new --system --accounts @lab root@otter root@badger",
     "blanket add pi@shed --archive release/blanket-0.4.0-linux-arm64.tar.gz",
   ];
   static override args = {
@@ -86,15 +93,21 @@ function checkFlags(flags: Flags, hosts: Hosts): void {
     throw usage("name a host, as in `blanket add otter`, or pass --self for this machine.");
   if (hosts.length > (self ? 0 : 1))
     refuseFlags(flags, ["name"], "names one node; add each on its own");
+  if (!flags.system)
+    refuseFlags(flags, ["accounts"], "needs --system, because the node runs as root");
+  if (flags.accounts !== undefined && readList(flags.accounts).length === 0)
+    throw invalidFlag("--accounts", flags.accounts, "name users or groups, such as @lab,visitor");
   if (prefix !== undefined && !/^~?\/\P{Cc}+$/u.test(prefix))
     throw invalidFlag("--prefix", prefix, "use an absolute path, such as /scratch/blanket");
 }
 
 /** The host checks the settings, as it would those of its config file. */
-function wishOf({ name, tags, slots, prefix, "dry-run": isDryRun = false }: Flags): Wish {
+function wishOf(flags: Flags): Wish {
+  const { name, tags, slots, accounts, prefix, "dry-run": isDryRun = false } = flags;
   const settings = {
     ...(name !== undefined && { name }),
     ...(tags !== undefined && { tags: readList(tags) }),
+    ...(accounts !== undefined && { accounts: readList(accounts) }),
     ...(slots !== undefined && { slots: /^\d+$/.test(slots) ? Number(slots) : slots }),
   };
   return { settings, isPrefixChosen: prefix !== undefined, isDryRun };

@@ -70,7 +70,8 @@ export class Service extends Command {
   }
 }
 
-function nextSteps({ service, unitPath, isAccountMissing }: ServicePlan, change: UnitChange) {
+function nextSteps(plan: ServicePlan, change: UnitChange) {
+  const { service, unitPath, isAccountMissing, hasAccounts } = plan;
   const isUser = service.account === undefined;
   const systemctl = isUser ? "systemctl --user" : "systemctl";
   const commands = [
@@ -85,7 +86,7 @@ function nextSteps({ service, unitPath, isAccountMissing }: ServicePlan, change:
   const lingering =
     "\nTo start it at boot and keep it running after you log out, enable lingering:\n\n    loginctl enable-linger\n";
   const access =
-    service.localAccess === undefined
+    service.localAccess === undefined || hasAccounts
       ? ""
       : `\nOnly ${isUser ? "you" : `user ${service.account}`} and root can call the node without a token. To admit other users, set local_group in the config file.\n`;
   const indented = commands.map((command) => `    ${command}\n`).join("");

@@ -138,6 +138,8 @@ if [ "$size" != 0 ]; then
   said=$(exec 2>&1; mkdir ".new.$$" && cd ".new.$$" &&
     head -c "$size" | tar -xzf - --strip-components=1 --no-same-owner) ||
     fail "cannot unpack into $prefix: $(echo "$said" | grep . | head -n 1)"
+  # For root, tar keeps the modes of the archive.
+  [ "$scope" != system ] || chmod -R go+rX,go-w ".new.$$"
   [ "$prefix" = "$first" ] || grep -qs '"time"' ".new.$$/release.json" ||
     fail "version $version cannot use a shared home or --prefix; install a newer one."
   if ! diff -r ".new.$$" "$version" >/dev/null 2>&1; then

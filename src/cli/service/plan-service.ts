@@ -8,14 +8,16 @@ import { ownDirectory } from "../../config/installed.ts";
 import { defaultDataDirectory, userConfigDirectory, type Places } from "../../config/places.ts";
 import { readPath } from "../../config/read-setting.ts";
 import { orUndefined } from "../../core/errors.ts";
-import { invalidFlag } from "../flags/read-flag.ts";
+import { invalidFlag, usage } from "../flags/read-flag.ts";
 import { inheritedVariables } from "./inherited-variables.ts";
-import { findDenied, permissions } from "./permissions.ts";
+import { findDenied, findOpenToOthers, permissions } from "./permissions.ts";
 import { stateDirectory, type Service } from "./unit-file.ts";
 
 export interface ServiceOptions {
   readonly isUser: boolean;
   readonly runAs: string | undefined;
+  /** The account of an installed service. It stays, unless the config file sets `accounts`. */
+  readonly formerAccount?: string | undefined;
   readonly data: string | undefined;
   readonly config: string | undefined;
   /** The data directory, unless the config file sets one. */
@@ -26,6 +28,8 @@ export interface ServicePlan {
   readonly service: Service;
   readonly unitPath: string;
   readonly isAccountMissing: boolean;
+  /** The config file sets `accounts`. */
+  readonly hasAccounts: boolean;
   readonly warnings: readonly string[];
 }
 
@@ -48,26 +52,34 @@ export async function planService(
     systemDirectory: "/etc",
     userId: process.getuid?.(),
   };
-  const { hasTaskUser, leftOut, ...settings } = {
+  const { hasTaskUser, hasAccounts, leftOut, ...settings } = {
     launcher: join(directory, "bin/blanket"),
     searchPath: searchPath(environment),
     ...findFiles(options, environment, places),
   };
   const warnings = [...ignoredVariables(environment), ...leftOut];
+  if (hasAccounts) assertRunsAsRoot(options);
   if (options.isUser) {
     const unitPath = join(userConfigDirectory(environment, places), "systemd/user/blanket.service");
     const service = { ...settings, account: undefined };
-    return { service, unitPath, isAccountMissing: false, warnings };
+    return { service, unitPath, isAccountMissing: false, hasAccounts, warnings };
   }
-  const name = await accountName(options.runAs ?? (hasTaskUser ? "root" : undefined));
+  const chosen = options.runAs ?? options.formerAccount ?? (hasTaskUser ? "root" : undefined);
+  const name = hasAccounts ? "root" : await accountName(chosen);
   const account = await findAccount(name);
   const service = { ...settings, account: name };
   return {
     service,
     unitPath: "/etc/systemd/system/blanket.service",
     isAccountMissing: account === undefined,
-    warnings: [...warnings, ...deniedPaths(service, account)],
+    hasAccounts,
+    warnings: [...warnings, ...(hasAccounts ? openPaths(service) : deniedPaths(service, account))],
   };
+}
+
+function assertRunsAsRoot({ isUser, runAs = "root" }: ServiceOptions): void {
+  if (isUser || runAs !== "root")
+    throw usage("the config file sets accounts, which needs a system service that runs as root.");
 }
 
 /** An installation by `blanket add` has a link that outlasts its versions. */
@@ -93,7 +105,8 @@ function findFiles(options: ServiceOptions, environment: Environment, places: Pl
     leftOut: warnings,
     configFile: file?.path,
     localAccess: file?.values["local_access"] === undefined ? ("owner" as const) : undefined,
-    hasTaskUser: file?.values["task_user"] !== undefined,
+    hasTaskUser: settings["task_user"] !== undefined,
+    hasAccounts: [settings["accounts"]].flat().some(Boolean),
     dataDirectory:
       given === undefined ? implicit : readPath(given, "--data", places.currentDirectory),
   };
@@ -145,4 +158,13 @@ function deniedPaths(service: Service, account: Account | undefined): readonly s
       `user ${service.account} cannot ${access} ${path}; change the permissions of ${denied}, or choose another user with --run-as.`,
     ];
   });
+}
+
+/** The node runs its programs as root, and finds some of them on the PATH. */
+function openPaths({ launcher, configFile, searchPath: directories }: Service): readonly string[] {
+  const paths = [launcher, process.execPath, configFile ?? [], directories].flat();
+  return [...new Set(paths.flatMap((path) => findOpenToOthers(path) ?? []))].map(
+    (path) =>
+      `a user other than root can change ${path}, and so take over the node; keep the installation, the config file and the PATH out of it.`,
+  );
 }

@@ -125,3 +125,14 @@ test.each(["--data", "--run-as", "--config"])("refuses a line break in %s", asyn
   const ended = install(await tempDirectory(), ["--print", flag, "a\nUser=root"]);
   expect(ended).toMatchObject({ code: 2, out: "" });
 });
+
+test("with accounts, the service is root's, and a config that others can replace is named", async () => {
+  const home = await tempDirectory();
+  writeFileSync(join(home, "blanket.toml"), 'accounts = ["@lab"]\ntask_user = "nobody"\n');
+  chmodSync(home, 0o777);
+  const { out, err } = install(home, ["--print"]);
+  expect(out).toContain("User=root\n");
+  expect(err).toContain("a user other than root can change");
+  for (const flag of ["--user", "--run-as=nobody"])
+    expect(install(home, ["--print", flag]).err).toContain("sets accounts");
+});

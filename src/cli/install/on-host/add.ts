@@ -11,6 +11,7 @@ import { removedFilePath } from "../../../config/removed-file.ts";
 import { isLoopbackAddress } from "../../../contract/config/peer-address.ts";
 import { BlanketError, orUndefined } from "../../../core/errors.ts";
 import type { Addition, Note, Outcome, Settings, Visit } from "../request.ts";
+import { checkAccounts, formerOwner, handToRoot } from "./accounts.ts";
 import { assertNameFree, checkHost } from "./add-checks.ts";
 import type { Changes } from "./changes.ts";
 import { configure, draftConfig } from "./configure.ts";
@@ -31,6 +32,7 @@ export async function add(request: AddRequest, changes: Changes, note: Note): Pr
     ? await firstDraft(request, running, note)
     : await draftConfig(request, { layout: readRecord(request.prefix) ?? {} }, request.settings);
   const clusterFile = await checkHost(draft.site, request, running?.layout.dataDirectory);
+  await checkAccounts(draft.site);
   if (request.isDryRun) return planOf(draft.site, isNew);
 
   const site = await configure(draft, changes);
@@ -150,6 +152,8 @@ async function restart(
   isNew: boolean,
 ) {
   const wasRunning = daemonOf(site) !== undefined;
+  // systemd may change the owner when it stops the unit.
+  const owner = formerOwner(site);
   await supervisor.stop();
   if (wasRunning)
     changes.finally(() => {
@@ -158,6 +162,7 @@ async function restart(
         throw new Error("the node that ran there is stopped; start it again.");
       return startNode(site, supervisor);
     });
+  if (owner) await handToRoot(site, owner, changes);
   // Running `add` is the consent that a removed node waits for.
   const removed = removedFilePath(site.config.dataDirectory);
   changes.remove(removed);

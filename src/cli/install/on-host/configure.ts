@@ -4,13 +4,21 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
+import { ownDirectory } from "../../../config/installed.ts";
 import { orUndefined } from "../../../core/errors.ts";
 import { stateDirectory } from "../../service/unit-file.ts";
 import { failure, type Place, type Settings } from "../request.ts";
+import { createTaskUser, defaultTaskUser } from "./accounts.ts";
 import type { Changes } from "./changes.ts";
-import { configFileOf, type Installation, readInstallation, run } from "./installation.ts";
+import {
+  configFileOf,
+  configOf,
+  type Installation,
+  readInstallation,
+  run,
+} from "./installation.ts";
 import type { Choice } from "./layout.ts";
-import { withSettings } from "./settings.ts";
+import { documentOf, withSettings } from "./settings.ts";
 
 export interface Draft {
   /** As it would be with that text. */
@@ -30,7 +38,12 @@ export async function draftConfig(
 ): Promise<Draft> {
   const configFile = layout.configFile ?? configFileOf(place);
   const before = orUndefined(() => readFileSync(configFile, "utf8"));
-  const text = withSettings(before ?? seed ?? newConfig, settings);
+  const base = before ?? seed ?? newConfig;
+  const needsTaskUser = "accounts" in settings && documentOf(base)?.["task_user"] === undefined;
+  const text = withSettings(base, {
+    ...(needsTaskUser && { task_user: defaultTaskUser }),
+    ...settings,
+  });
   if (text === undefined)
     throw failure(
       `cannot change ${configFile}; set ${Object.keys(settings).join(", ")} there yourself.`,
@@ -43,7 +56,12 @@ export async function draftConfig(
   try {
     writeFileSync(trial, text, { mode: 0o600, flag: "wx" });
     const site = await readInstallation(place, { ...layout, configFile: trial });
-    return { site: { ...site, layout, configFile }, text, mode };
+    // An installed unit names the file as it still is.
+    const config =
+      site.variables["BLANKET_CONFIG"] === configFile
+        ? await configOf(ownDirectory, { ...site.variables, BLANKET_CONFIG: trial })
+        : site.config;
+    return { site: { ...site, layout, configFile, config }, text, mode };
   } catch (error) {
     throw failure((error as Error).message.replaceAll(trial, configFile), error);
   } finally {
@@ -62,6 +80,7 @@ export async function configure(
     await run("useradd", ["--system", "--home-dir", stateDirectory, name]);
     changes.made(() => run("userdel", [name]));
   }
+  await createTaskUser(draft, changes);
   const site = await readInstallation(draft, { ...draft.layout, configFile });
   if (isSystem) changes.directory(stateDirectory, site.account, name === "root" ? 0o711 : 0o700);
   changes.directory(site.config.dataDirectory, site.account, 0o700);

@@ -46,7 +46,15 @@ export interface Installation extends Place, ServicePlan {
   readonly variables: Readonly<Record<string, string>>;
   readonly config: Pick<
     NodeConfig,
-    "name" | "dataDirectory" | "http" | "listen" | "stopTasks" | "localAccess" | "tlsCertificate"
+    | "name"
+    | "dataDirectory"
+    | "http"
+    | "listen"
+    | "stopTasks"
+    | "localAccess"
+    | "tlsCertificate"
+    | "accounts"
+    | "taskUser"
   >;
 }
 
@@ -94,11 +102,18 @@ export async function readInstallation(place: Place, layout: Layout): Promise<In
 
 /** A later login may have other variables, such as a GPU mask, which are not the node's. */
 async function planOf({ isSystem }: Place, layout: Layout, current: string): Promise<ServicePlan> {
-  const { account: runAs, dataDirectory: defaultData, configFile = "" } = layout;
+  const { account: formerAccount, dataDirectory: defaultData, configFile = "" } = layout;
   const config = existsSync(configFile) ? configFile : "/dev/null";
   const { PATH, XDG_CONFIG_HOME, XDG_DATA_HOME } = process.env;
   const environment = { PATH, XDG_DATA_HOME, ...layout.variables, XDG_CONFIG_HOME };
-  const options = { isUser: !isSystem, runAs, data: undefined, defaultData, config };
+  const options = {
+    isUser: !isSystem,
+    runAs: undefined,
+    formerAccount,
+    data: undefined,
+    defaultData,
+    config,
+  };
   const plan = await planService(options, environment, current);
   // Without a file, the node searches for one at each start.
   return config === configFile

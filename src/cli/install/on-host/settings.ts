@@ -18,7 +18,7 @@ export function withSettings(text: string, settings: Settings): string | undefin
   return sameData(documentOf(result), { ...documentOf(text), ...settings }) ? result : undefined;
 }
 
-function documentOf(text: string): Readonly<Record<string, unknown>> | undefined {
+export function documentOf(text: string): Readonly<Record<string, unknown>> | undefined {
   const reading = parseToml(Buffer.from(text));
   return reading.kind === "document" ? reading.document : undefined;
 }

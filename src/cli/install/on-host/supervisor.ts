@@ -63,7 +63,11 @@ export async function installedSupervisor(site: Installation): Promise<Superviso
 /** Writes the unit, or brings it up to date. */
 export async function writeUnit(site: Installation, changes: Changes, note: Note): Promise<void> {
   const { unitPath, unitText = "" } = site;
-  const { text, replaced } = refreshUnit(unitText, renderUnit(site.service));
+  // A unit keeps its own values of these, but a node with accounts must run as root.
+  const own = site.hasAccounts
+    ? unitText.replaceAll(/^(?:User|StateDirectoryMode)\s*=.*\n/gm, "")
+    : unitText;
+  const { text, replaced } = refreshUnit(own, renderUnit(site.service));
   if (text === unitText) return;
   changes.made(() => systemctl(site, "daemon-reload"));
   changes.file(unitPath, text);
