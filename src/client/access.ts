@@ -16,6 +16,8 @@ export interface TokenOptions {
   readonly name?: string | undefined;
   /** The owner of its tasks. Defaults to its name. */
   readonly user?: string | undefined;
+  /** The Unix user that its tasks run as, in a cluster with `accounts`. */
+  readonly account?: string | undefined;
   /** It can change and enter only its owner's tasks and schedules. */
   readonly own?: boolean | undefined;
   readonly maxPriority?: number | undefined;

@@ -1,5 +1,6 @@
+import type { Person } from "../core/access/owner.ts";
 import type { QueuePlace } from "../core/placement/fair-share.ts";
-import { countText } from "./count.ts";
+import { counted, countText } from "./count.ts";
 
 /** A list shows owners only if it has more than one. Nodes before 0.3.0 send none. */
 export function hasSeveralOwners(rows: readonly { readonly owner?: string }[]): boolean {
@@ -25,4 +26,18 @@ export function describePlace({ place, ahead }: QueuePlace): string {
 /** For nodes that do not confine their tasks. */
 export function unconfinedText(nodes: readonly string[]): string {
   return `on ${nodes.join(", ")}, --own and --max-priority only prevent accidents, because a task can get around them; to enforce them, set task_user and local_access = "owner" there`;
+}
+
+/** Says why a private task or schedule shows so little. */
+export function privateText({ owner }: { readonly owner: string }): string {
+  return `only ${owner} and admins can see its command, logs and files`;
+}
+
+export function skippedPrivateText(count: number, noun: "task" | "schedule"): string {
+  return `skipped ${counted(count, `private ${noun}`)} of others`;
+}
+
+/** The Unix user that a person's task runs as. */
+export function accountText({ account, asTaskUser }: Person): string | undefined {
+  return asTaskUser ? `${account}; runs as the task user, because its type has secrets` : account;
 }

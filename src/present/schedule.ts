@@ -2,7 +2,7 @@ import type { RemovalPreview } from "../core/membership/removal.ts";
 import { importedCommand } from "../core/schedule/imported.ts";
 import { hasTicks } from "../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../core/schedule/view.ts";
-import { commandText } from "./task-name.ts";
+import { commandText, privateName } from "./task-name.ts";
 
 export function dependsOnZone({ when }: Pick<ScheduleView, "when">): boolean {
   return hasTicks({ when }) && !/^@every\b/i.test(when);
@@ -12,6 +12,11 @@ export function dependsOnZone({ when }: Pick<ScheduleView, "when">): boolean {
 export function templateText(task: TemplateView): string {
   const imported = importedCommand(task);
   return commandText(task.type, imported ? { DEFAULT_COMMAND: imported } : task.environment);
+}
+
+/** What a schedule runs, as far as the caller may see it. */
+export function scheduledText(schedule: ScheduleView): string {
+  return schedule.private ? privateName : templateText(schedule.task);
 }
 
 /** More names would not fit in a warning. */

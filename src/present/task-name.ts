@@ -9,6 +9,9 @@ const shellWord = /^(?:'[^']*'?|"[^"]*"?|\\.|[^ '"])*/;
 /** Of a command, only this many characters are shown. */
 const charactersMax = 1_000;
 
+/** Stands for a command that the caller may not see. */
+export const privateName = "(private)";
+
 const typedComment = "# blanket run: ";
 
 /** Puts the command as it was typed in a comment before `line`, where `commandText` finds it. */
@@ -21,6 +24,7 @@ export function withTypedCommand(line: string, typed: string): string {
 export function taskName(task: TaskView): string {
   // A 0.1.0 node sends no name.
   if (task.name) return harmless(task.name);
+  if (task.private) return privateName;
   return task.parent ? memberName(task) : commandText(task.type, task.defaultEnv);
 }
 

@@ -10,7 +10,7 @@ import { causeOf } from "../../core/task/causes.ts";
 import { isNodeSubmitter } from "../../core/task/kind.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { countsByOwner } from "../../present/owners.ts";
+import { countsByOwner, skippedPrivateText } from "../../present/owners.ts";
 import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -142,7 +142,7 @@ async function lastId(client: Client, use: Use = "change"): Promise<string> {
   const own = await newest(client, { mine: true }).catch(ifUnknown("mine"));
   const task = own ?? (await newest(client, {}));
   if (task && own !== undefined) return task.id;
-  if (task && use === "read") {
+  if (task && use === "read" && !task.private) {
     if (process.stderr.isTTY)
       say(`you have no task; using the newest, which belongs to ${task.owner}`);
     return task.id;
@@ -217,7 +217,7 @@ async function allTasks(client: Client, all: AllOf | undefined): Promise<readonl
   const { limit, states = all.states, ...query } = all.filter;
   const found: Selected[] = [];
   let retried = 0;
-  for await (const task of candidates(client, all, query)) {
+  for await (const task of withoutPrivate(candidates(client, all, query))) {
     const { id, state, owner, after } = task;
     if (all.skipsRetried === true && task.retriedBy) retried += 1;
     else if (found.push({ id, state, owner, after }) === limit) break;
@@ -232,6 +232,19 @@ async function allTasks(client: Client, all: AllOf | undefined): Promise<readonl
   }
   await confirmAll(client, all, found);
   return found.toReversed();
+}
+
+/** Leaves out the tasks that the caller can neither read nor change, and says how many. */
+export async function* withoutPrivate<T extends TaskView>(tasks: AsyncIterable<T>) {
+  let skipped = 0;
+  try {
+    for await (const task of tasks) {
+      if (task.private) skipped += 1;
+      else yield task;
+    }
+  } finally {
+    if (skipped > 0) say(skippedPrivateText(skipped, "task"));
+  }
 }
 
 async function* candidates(client: Client, all: AllOf, query: TaskQuery) {

@@ -56,12 +56,12 @@ export class Show extends Command {
     }
     const screen = { ...readScreen(process.env), now: Date.now() };
     await printColoured(renderTask(task, screen, live, open));
-    if (task.group) await printColoured(await describeGroup(client, task, screen));
+    if (task.group && !task.private) await printColoured(await describeGroup(client, task, screen));
   }
 }
 
-/** Undefined if the task never had a process, or if the node is too old to know. */
-async function fetchCommands(client: Client, { id, group, node }: TaskView) {
-  if (group || node === null) return undefined;
-  return client.commandsInTask(id).catch(undefinedIf("ROUTE_UNKNOWN"));
+/** Undefined if the task is private or never had a process, or if the node is too old to know. */
+async function fetchCommands(client: Client, task: TaskView) {
+  if (task.private || task.group || task.node === null) return undefined;
+  return client.commandsInTask(task.id).catch(undefinedIf("ROUTE_UNKNOWN"));
 }

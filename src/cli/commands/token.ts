@@ -52,6 +52,12 @@ const tokenFlags = {
     summary: "Owner of the new token's tasks and schedules. Several tokens can have the same one.",
     fallback: "its name",
   },
+  account: {
+    kind: "text",
+    value: "USER",
+    summary:
+      "Let the new token act as this Unix user, in a cluster with accounts. It implies --own and --max-priority 0.",
+  },
   own: {
     kind: "switch",
     summary: "Let the new token change and enter only its owner's tasks and schedules.",
@@ -71,7 +77,7 @@ const tokenFlags = {
   ...jsonFlag,
 } as const satisfies FlagTable;
 
-const createFlags = ["scope", "types", "expires", "name", "user", "own", "max-priority"];
+const createFlags = ["scope", "types", "expires", "name", "user", "account", "own", "max-priority"];
 
 type Flags = GivenFlags<typeof tokenFlags>;
 
@@ -91,6 +97,7 @@ export class Token extends Command {
     "blanket token create --scope submit --name ci --expires 30d",
     "blanket token create --scope submit --types echo_task --name greeter",
     "blanket token create --scope submit --user student --own --max-priority 0",
+    "blanket token create --scope submit --account ada",
     "blanket token ls",
     "blanket token rm ci",
     "blanket token rm ci --stop",
@@ -104,7 +111,7 @@ export class Token extends Command {
   };
   static override flags = oclifFlags(tokenFlags);
   static override usualFlags = {
-    "Access tokens": ["scope", "name", "expires", "types", "user", "own"],
+    "Access tokens": ["scope", "name", "expires", "types", "user", "account", "own"],
   };
 
   async run(): Promise<void> {
@@ -135,7 +142,7 @@ async function rotateSecret(client: Client, { json }: Flags): Promise<void> {
 }
 
 async function createToken(flags: Flags): Promise<void> {
-  const { name, expires, user, own, "max-priority": limit } = flags;
+  const { name, expires, user, account, own, "max-priority": limit } = flags;
   const maxPriority =
     limit === undefined
       ? undefined
@@ -149,7 +156,8 @@ async function createToken(flags: Flags): Promise<void> {
   const types = flags.types?.split(",").map((type) => type.trim());
   const client = connect(flags);
   const made = await client
-    .createAccessToken({ scope, types, name, expires, user, own, maxPriority })
+    .createAccessToken({ scope, types, name, expires, user, account, own, maxPriority })
+    .catch(explainOldNode(client, "accounts", refusesAccount))
     .catch(explainOldNode(client, "owners", refusesOwner))
     .catch(explainOldNode(client, "restricted-tokens", refusesTypes));
   await print(flags.json === true ? asJson(made) : `${made.token}\n`);
@@ -164,6 +172,8 @@ async function createToken(flags: Flags): Promise<void> {
 
 /** A 0.1.0 node rejects the field `types` as unknown. */
 const refusesTypes = ({ message }: Error): boolean => message.includes('no field "types"');
+
+const refusesAccount = ({ message }: Error): boolean => message.includes('no field "account"');
 
 const refusesOwner = ({ message }: Error): boolean =>
   /field "(?:user|own|maxPriority)"/.test(message);

@@ -31,6 +31,7 @@ export class Whoami extends Command {
       task: caller.task,
       // A node before 0.3.0 has no owners.
       owner: caller.owner,
+      account: caller.account,
       scope: caller.own ? `${caller.scope}, for this owner's work only` : caller.scope,
       "max priority": caller.maxPriority?.toString(),
       types: caller.types?.join(", "),

@@ -7,6 +7,7 @@ import { shortId } from "../present/short-id.ts";
 const purposes = {
   type: "store task types",
   preview: "preview a submission",
+  accounts: "run tasks as their people",
   whoami: "say who calls it",
   pool: "have pools",
   hooks: "have hooks",

@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import { parseAnacrontab } from "../../calendar/anacrontab.ts";
 import { parseCrontab, type Crontab } from "../../calendar/crontab.ts";
 import type { Client } from "../../client/client.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
@@ -142,12 +142,19 @@ async function importAll(
     const needsNode = flags.to === undefined ? !flags["dry-run"] || flags.prune : !flags.anywhere;
     if (needsNode) throw error;
   });
-  const { node = hostname(), taskUser } = status ?? {};
+  const node = status?.node ?? hostname();
+  const account = status && (await ownAccount(client));
+  const taskUser = account ?? status?.taskUser;
   const isStored = status !== undefined && flags.to === undefined;
-  const list = async () => (isStored ? client.schedules() : []);
   const results = new Map<string, Imported>();
   // Two files may have the same command, and their type files need different names.
   const taken = new Set<string>();
+  async function list() {
+    const all = isStored ? await client.schedules() : [];
+    for (const { name } of all) taken.add(name);
+    // Another person may have imported the same lines from a source with the same name.
+    return all.filter((one) => !one.private && one.account === account);
+  }
   for (const [file, crontab] of crontabs) {
     const options = { ...optionsOf(flags), ...identify(file, flags.source), node };
     const target = { taskUser, existing: await list(), taken };
@@ -164,6 +171,11 @@ async function importAll(
   );
   const stale = [...results.values()].flatMap((imported) => imported.stale);
   return { results, stale: [...new Set([...stale, ...deleted.map(({ name }) => name)])] };
+}
+
+async function ownAccount(client: Client): Promise<string | undefined> {
+  const caller = await client.whoami().catch(undefinedIf("ROUTE_UNKNOWN"));
+  return caller?.account;
 }
 
 function optionsOf(flags: Flags): Omit<ImportOptions, "node" | "origin"> {

@@ -121,6 +121,7 @@ export async function explainWait(
 ): Promise<string> {
   const { task } = why;
   const sentence = `${taskSentence(task, screen.now)}\n`;
+  if (task.private) return sentence;
   if (task.state === "BLOCKED") {
     const found = await dependenciesOf(
       client,

@@ -77,6 +77,7 @@ export function retryAdvice({ id, state, group }: TaskView): string | undefined 
 
 /** Follows the error line of a group that did not succeed. Does nothing for another task. */
 export async function sayFailures(client: Client, task: TaskView): Promise<void> {
+  if (task.private) return;
   // The group's failure has been reported, and decides the exit code.
   const lines = await failureLines(client, task, (member, isItem) =>
     lastError(client, member, isItem).catch(() => []),

@@ -28,7 +28,8 @@ const failedItemsMax = 5;
 
 /** The summary of a pack names its first failed items. */
 async function describe(client: Client, task: TaskView): Promise<object> {
-  if (!task.pack || task.state === "SUCCESS" || task.startedAt === null) return summaryOf(task);
+  if (task.private || !task.pack || task.state === "SUCCESS" || task.startedAt === null)
+    return summaryOf(task);
   const firstFailedItems = (await itemViews(client, task))
     ?.filter(({ state }) => hasFailed(state))
     .slice(0, failedItemsMax)
@@ -109,6 +110,7 @@ export const show: Tool<{ id: string; index?: string; wait?: number }> = {
     const waiting = { timeoutMs: wait * 1_000, signal };
     const ended = wait > 0 && (await client.wait(id, waiting).catch(undefinedIf("WAIT_TIMEOUT")));
     const { task } = await choose(client, ended || (await client.task(id)), index);
+    if (task.private) return compact({ ...summaryOf(task), resources: task.resources });
     // The fields that can be long come last, where a cut takes them first.
     const { defaultEnv, attempts, files, ...rest } = task;
     return compact({ ...(await describe(client, task)), ...rest, defaultEnv, attempts, files });

@@ -86,6 +86,7 @@ export function summaryOf(task: TaskView): object {
   return {
     id,
     name,
+    ...(task.private && { private: true, owner: task.owner }),
     type,
     state,
     reason,

@@ -6,6 +6,7 @@ import { shortId } from "./short-id.ts";
 
 /** The next step after a failure whose cause is known, without a full stop. */
 export function failureHint(task: TaskView): string | undefined {
+  if (task.private) return undefined;
   return memoryHint(task) ?? ownProgramHint(task) ?? missingFilesHint(task) ?? unsentFileHint(task);
 }
 

@@ -8,6 +8,7 @@ import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
 import { commandLines } from "../../present/commands.ts";
 import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
+import { accountText, privateText } from "../../present/owners.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
 import { age, ranFor } from "../../present/times.ts";
 import { usageText } from "../../present/usage.ts";
@@ -33,6 +34,40 @@ export function renderTask(
     ["id", task.id],
     ["type", task.type],
     ["state", stateText(task, now, colour)],
+    ...(task.private ? publicRows(task, now) : detailRows(task, now, live, open)),
+  ];
+  const width = rows.reduce((most, [label]) => Math.max(most, label.length), 0);
+  let last = "";
+  return rows
+    .map(([label, value]) => {
+      const shown = label === last ? "" : label;
+      last = label;
+      // The state has a colour, and no other control characters.
+      const text = isTerminal === true && label !== "state" ? escapedLine(value) : value;
+      return `${shown.padEnd(width)}  ${text}\n`;
+    })
+    .join("");
+}
+
+/** The other fields of a private task are empty, whatever it has. */
+function publicRows(task: TaskView, now: number): readonly Row[] {
+  return [
+    ...(task.name ? [["name", harmless(task.name)] as const] : []),
+    ...placeRows(task),
+    ...timeRows(task, now),
+    ...(task.priority === 0 ? [] : [["priority", String(task.priority)] as const]),
+    ...resourceRows(task),
+    ["private", privateText(task)],
+  ];
+}
+
+function detailRows(
+  task: TaskView,
+  now: number,
+  live?: UsageView,
+  open?: OpenCommandsView,
+): readonly Row[] {
+  return [
     ...reasonRows(task, now),
     ...groupRows(task),
     ...memberRows(task),
@@ -62,17 +97,6 @@ export function renderTask(
     ...copyRows(task),
     ["log", `blanket logs ${shortId(task.id)}`],
   ];
-  const width = rows.reduce((most, [label]) => Math.max(most, label.length), 0);
-  let last = "";
-  return rows
-    .map(([label, value]) => {
-      const shown = label === last ? "" : label;
-      last = label;
-      // The state has a colour, and no other control characters.
-      const text = isTerminal === true && label !== "state" ? escapedLine(value) : value;
-      return `${shown.padEnd(width)}  ${text}\n`;
-    })
-    .join("");
 }
 
 function stateText(task: TaskView, now: number, colour: boolean): string {
@@ -203,8 +227,10 @@ function scheduleRows({ schedule, scheduledAt }: Partial<TaskView>): readonly Ro
 function timeRows(task: TaskView, now: number): readonly Row[] {
   const { createdAt, startedAt, finishedAt, notBefore, expires, submittedBy } = task;
   const { owner = submittedBy, actions = [] } = task as Partial<TaskView>;
+  const account = accountText(task);
   return [
     ["owner", owner],
+    ...(account === undefined ? [] : [["account", account] as const]),
     ["created", `${age(createdAt, now)} ago by ${submittedBy} (${createdAt})`],
     ...(notBefore === null ? [] : [["not before", notBefore] as const]),
     ...(expires === null ? [] : [["expires", expires] as const]),

@@ -14,8 +14,9 @@ export function renderTokens(
   const hasOwners = tokens.some(
     (each) => (each.user ?? each.own ?? each.maxPriority) !== undefined,
   );
+  const hasAccounts = tokens.some(({ account }) => account !== undefined);
   const rows = tokens.map(
-    ({ id, name, scope, types, createdAt, createdBy, expiresAt, user, ...limits }) => [
+    ({ id, name, scope, types, createdAt, createdBy, expiresAt, user, account, ...limits }) => [
       name,
       scope,
       `${age(createdAt, screen.now)} ago by ${createdBy}`,
@@ -23,6 +24,7 @@ export function renderTokens(
       id,
       ...(hasTypes ? [types?.join(",") ?? "(all)"] : []),
       ...(hasOwners ? [user ?? name, limitsText(limits)] : []),
+      ...(hasAccounts ? [account ?? "-"] : []),
     ],
   );
   return renderTable(
@@ -34,6 +36,7 @@ export function renderTokens(
       "ID",
       ...(hasTypes ? ["TYPES"] : []),
       ...(hasOwners ? ["OWNER", "LIMITS"] : []),
+      ...(hasAccounts ? ["ACCOUNT"] : []),
     ],
     rows,
     screen,

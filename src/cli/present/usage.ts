@@ -21,7 +21,7 @@ export async function fetchLiveUsage(
   client: Pick<Client, "usage">,
   tasks: readonly TaskView[],
 ): Promise<UsageView> {
-  const running = tasks.filter(({ state, group }) => state === "RUNNING" && !group);
+  const running = tasks.filter((task) => task.state === "RUNNING" && !task.group && !task.private);
   const ids = running.map(({ id }) => id);
   return (await client.usage(ids).catch(undefinedIf("ROUTE_UNKNOWN"))) ?? noUsage;
 }

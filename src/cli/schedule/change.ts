@@ -5,6 +5,7 @@ import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import { counted } from "../../present/count.ts";
+import { skippedPrivateText } from "../../present/owners.ts";
 import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
@@ -77,9 +78,10 @@ const samePauseMs = 2_000;
 
 /** The paused schedules that the latest `pause` did not change. */
 export function pausedEarlier(
-  all: readonly Pick<ScheduleView, "name" | "paused" | "updatedAt">[],
+  all: readonly Pick<ScheduleView, "name" | "paused" | "updatedAt" | "private">[],
 ): readonly string[] {
   const paused = all
+    .filter((each) => !each.private)
     .flatMap(({ name, paused: isPaused, updatedAt }) =>
       isPaused ? { name, at: Date.parse(updatedAt) } : [],
     )
@@ -115,8 +117,10 @@ export function removedSentence(schedule: ScheduleView): string {
 
 async function orAll(client: Client, names: readonly string[]): Promise<readonly string[]> {
   if (!names.includes("all")) return names;
-  const all = (await client.schedules()).map(({ name }) => name);
-  if (all.length === 0) say("there are no schedules");
+  const listed = await client.schedules();
+  const all = listed.flatMap((each) => (each.private ? [] : each.name));
+  if (listed.length === 0) say("there are no schedules");
+  if (all.length < listed.length) say(skippedPrivateText(listed.length - all.length, "schedule"));
   return names.flatMap((name) => (name === "all" ? all : name));
 }
 

@@ -1,6 +1,6 @@
 import type { RunSummary, ScheduleView } from "../../core/schedule/view.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
-import { dependsOnZone, templateText } from "../../present/schedule.ts";
+import { dependsOnZone, scheduledText } from "../../present/schedule.ts";
 import { age, shortDuration } from "../../present/times.ts";
 import { colourOf } from "../present/colour.ts";
 import { renderTable, type Cell, type ListScreen } from "../present/table.ts";
@@ -18,7 +18,7 @@ export function renderSchedules(schedules: readonly ScheduleView[], screen: List
 }
 
 export function scheduleCells(schedule: ScheduleView, now: number): readonly (Cell | string)[] {
-  const { name, when, timezone, next, recentRuns, typicalDuration, task } = schedule;
+  const { name, when, timezone, next, recentRuns, typicalDuration } = schedule;
   const [tick] = next;
   const untilMs = Math.ceil((Date.parse(tick ?? "") - now) / 1_000) * 1_000;
   return [
@@ -29,7 +29,7 @@ export function scheduleCells(schedule: ScheduleView, now: number): readonly (Ce
     tick === undefined ? "-" : `in ${shortDuration(untilMs)}`,
     recentRuns.map(markOf).toReversed().join("") || "-",
     typicalDuration === null ? "-" : shortDuration(typicalDuration * 1_000),
-    templateText(task),
+    scheduledText(schedule),
   ];
 }
 

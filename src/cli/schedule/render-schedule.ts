@@ -4,6 +4,7 @@ import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../../core/schedule/view.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
+import { privateText } from "../../present/owners.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
 import { age, shortDuration } from "../../present/times.ts";
 import { colourOf, paint } from "../present/colour.ts";
@@ -27,11 +28,12 @@ export function renderSchedule(schedule: ScheduleView, screen: ListScreen): stri
     ["state", reason === null || state === "PAUSED" ? state : `${state}: ${reason}`],
     ...nextTicks(schedule, now).map((tick): Row => ["next", tick]),
     ["queued", queued > 0 && counted(queued, "tick")],
-    ...taskRows(schedule.task),
+    ...(schedule.private ? [["private", privateText(schedule)] as const] : taskRows(schedule.task)),
     ...policyRows(schedule),
     ["voters", schedule.voters.join(", ")],
     ["source", schedule.source],
     ["owner", schedule.owner ?? schedule.updatedBy],
+    ["account", schedule.account],
     ["changed", `${age(updatedAt, now)} ago by ${schedule.updatedBy}`],
     ["last success", lastSuccessAt && `${age(lastSuccessAt, now)} ago (${lastSuccessAt})`],
     ["last failure", schedule.lastFailure && runText(schedule.lastFailure, now)],

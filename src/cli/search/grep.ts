@@ -5,6 +5,7 @@ import { isSearchText, searchTextAdvice } from "../../core/log/search.ts";
 import { hasFailed, taskStates } from "../../core/task/state.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
+import { withoutPrivate } from "../actions/task-ids.ts";
 import { filterNames, readFilter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
 import { invalidFlag, refuseFlags } from "../flags/read-flag.ts";
@@ -71,7 +72,7 @@ async function select(
   };
   if (word === undefined || word === "all") {
     refuseFlags(flags, ["attempt", "step"], "needs an id");
-    return tasksMatching(client, filter);
+    return withoutPrivate(tasksMatching(client, filter));
   }
   const ofMembers = ["states", "node", "step", "failed"];
   const others = filterNames.filter((name) => !ofMembers.includes(name));

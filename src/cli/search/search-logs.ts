@@ -32,6 +32,7 @@ export async function* tasksIn(
   root: TaskView,
   { step, attempt, ...filter }: Selection = {},
 ): AsyncGenerator<Searched> {
+  if (root.private) return yield root;
   if (root.pack && attempt !== undefined) return yield { ...root, index: null };
   if (root.pack) return yield* partsOf(client, { task: root, path: [] }, filter);
   if (!root.group) return yield root;

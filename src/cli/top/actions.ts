@@ -30,9 +30,14 @@ function otherOwner(state: State, row: Row): string | undefined {
   return owner === undefined || mine.includes(owner) ? undefined : owner;
 }
 
+function isPrivate(row: Row): boolean {
+  if (row.kind === "task") return row.task.private === true;
+  return row.kind === "schedule" && row.schedule.private === true;
+}
+
 /** The actions that the row's state and owner allow. The node has the last word. */
 export function offersFor(state: State, row: Row | undefined): readonly Offer[] {
-  if (row === undefined) return [];
+  if (row === undefined || isPrivate(row)) return [];
   const owner = otherOwner(state, row);
   if (owner === undefined) return rowOffers(row);
   if (state.caller?.own) return [];
@@ -97,6 +102,7 @@ const taskVerbs: Readonly<Record<string, string>> = { c: "cancel", r: "retry", p
 
 /** Explains why an action's key does nothing for this row. */
 export function refusal(state: State, row: Row, key: string): string {
+  if (isPrivate(row)) return `Only ${ownerOf(row)} and admins can change this.`;
   const owner = state.caller?.own && otherOwner(state, row);
   return owner
     ? `This belongs to ${owner}, and your token can change only your own work.`

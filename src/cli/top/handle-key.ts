@@ -145,7 +145,8 @@ function innerPage(row: Exclude<Row, { kind: "more" }>): Page | undefined {
   switch (row.kind) {
     case "task": {
       const { id, group } = row.task;
-      const kind = group === null ? "log" : group.kind === "array" ? "members" : "steps";
+      const inner = group === null ? "log" : group.kind === "array" ? "members" : "steps";
+      const kind = row.task.private ? "task-details" : inner;
       return { ...newPage({ kind, id }, taskLabel(row.task)), content: { subject: row } };
     }
     case "step": {

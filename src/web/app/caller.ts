@@ -12,8 +12,9 @@ export function can(scope: Scope): boolean {
 }
 
 /** Whether the user may change this task or schedule. */
-export function canChange({ owner }: { readonly owner: string }): boolean {
-  return can("submit") && (!caller.value?.own || owner === caller.value.owner);
+export function canChange(work: { readonly owner: string; readonly private?: true }): boolean {
+  if (work.private) return false;
+  return can("submit") && (!caller.value?.own || work.owner === caller.value.owner);
 }
 
 /** A token that is restricted to some task types sees no nodes, workers or schedules. */

@@ -2,6 +2,7 @@ import { formatDuration } from "../../../core/duration.ts";
 import { isAlways } from "../../../core/schedule/schedule.ts";
 import type { ScheduleView, SkippedView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
+import { privateText } from "../../../present/owners.ts";
 import { dependsOnZone, templateText } from "../../../present/schedule.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
@@ -36,6 +37,11 @@ export function ScheduleDetails({ name }: { readonly name: string }) {
         {(schedule) => (
           <>
             <Problems schedule={schedule} />
+            {schedule.private && (
+              <p class="notice" data-tone="neutral">
+                This schedule is private: {privateText(schedule)}.
+              </p>
+            )}
             <SourceNotice source={schedule.source} />
             <div class="schedules-split">
               <div class="stack">
@@ -44,7 +50,7 @@ export function ScheduleDetails({ name }: { readonly name: string }) {
               </div>
               <div class="stack">
                 <Timing schedule={schedule} />
-                <Template schedule={schedule} />
+                {!schedule.private && <Template schedule={schedule} />}
                 <Policies schedule={schedule} />
               </div>
             </div>
@@ -183,7 +189,7 @@ function lines(values: Readonly<Record<string, string>>) {
   return pairs.length > 0 && <code class="schedules-lines">{pairs.join("\n")}</code>;
 }
 
-function Template({ schedule: { task, owner } }: { readonly schedule: ScheduleView }) {
+function Template({ schedule: { task, owner, account } }: { readonly schedule: ScheduleView }) {
   const { type, environment, tags, labels = {}, uploads = [], timeout, cwd, notify } = task;
   const { DEFAULT_COMMAND: command, ...variables } = environment;
   const isCommand = type === "bash_task" && command !== undefined;
@@ -193,6 +199,7 @@ function Template({ schedule: { task, owner } }: { readonly schedule: ScheduleVi
         rows={[
           ["Type", <a href={link("types", type)}>{type}</a>],
           ["Owner", owner],
+          ["Account", account],
           ["Command", isCommand && <code>{templateText(task)}</code>],
           ["Variables", lines(isCommand ? variables : environment)],
           ["Files", [...new Set(uploads.map(({ path }) => path))].join(", ")],

@@ -1,6 +1,6 @@
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { hasSeveralOwners } from "../../../present/owners.ts";
-import { dependsOnZone, templateText } from "../../../present/schedule.ts";
+import { dependsOnZone, scheduledText } from "../../../present/schedule.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { link } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
@@ -69,7 +69,7 @@ export function ScheduleList() {
 function Row(props: { readonly schedule: ScheduleView; readonly showsOwner: boolean }) {
   const { schedule, showsOwner } = props;
   const { name, when, timezone, next, reason, recentRuns, typicalDuration } = schedule;
-  const [words, task] = [capitalized(schedule.description), templateText(schedule.task)];
+  const [words, task] = [capitalized(schedule.description), scheduledText(schedule)];
   return (
     <tr>
       <td class="schedules-text">

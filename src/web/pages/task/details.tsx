@@ -3,6 +3,7 @@ import { bytesText } from "../../../core/bytes.ts";
 import { formatDuration } from "../../../core/duration.ts";
 import { fromResourcesView, resourcesText } from "../../../core/resources/resources.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { accountText } from "../../../present/owners.ts";
 import { gpuChoiceText } from "../../../present/resource-input.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { isRestricted } from "../../app/caller.ts";
@@ -204,6 +205,7 @@ function About({ task }: Props) {
           ["Id", codeOf(task.id)],
           ["Type", <a href={link("types", task.type)}>{task.type}</a>],
           ["Owner", <a href={withQuery(link("tasks"), { owner: task.owner })}>{task.owner}</a>],
+          ["Account", accountText(task)],
           ["Labels", labelsOf(task)],
           ["Group", taskOf(task.parent)],
           ...gangRows(task),

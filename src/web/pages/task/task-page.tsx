@@ -3,17 +3,19 @@ import { useLayoutEffect } from "preact/hooks";
 
 import { describeCounts } from "../../../core/group/counts.ts";
 import { shortIdDigits } from "../../../core/ids.ts";
+import { fromResourcesView, resourcesText } from "../../../core/resources/resources.ts";
 import { hasFailed, isFinal, statedReason } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { waitsForApproval } from "../../../present/approvals.ts";
 import { counted } from "../../../present/count.ts";
+import { privateText } from "../../../present/owners.ts";
 import { taskName } from "../../../present/task-name.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTask, useLoader, useQuery } from "../../api/use-query.ts";
 import { caller } from "../../app/caller.ts";
 import { GroupMeter, Meter, StateBadge } from "../../ui/badge.tsx";
 import { CopyButton } from "../../ui/copy.tsx";
-import { Page, Tabs } from "../../ui/page.tsx";
+import { Card, Facts, Page, Tabs } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { Elapsed, RelativeTime } from "../../ui/time.tsx";
 import { groupTabs, GroupView } from "../group/group-view.tsx";
@@ -43,7 +45,38 @@ export function TaskPage() {
     if (fullId !== id) route(link("tasks", fullId, ...(tab ? [tab] : [])) + location.search, true);
   }, [id, fullId]);
   if (fullId !== id) return null;
-  return <Loaded query={query}>{(task) => <Task key={id} task={task} named={tab} />}</Loaded>;
+  return (
+    <Loaded query={query}>
+      {(task) =>
+        task.private ? <PrivateTask task={task} /> : <Task key={id} task={task} named={tab} />
+      }
+    </Loaded>
+  );
+}
+
+function PrivateTask({ task }: { readonly task: TaskView }) {
+  return (
+    <Page
+      title={taskName(task)}
+      trail={[tasksLink]}
+      badge={<StateBadge state={task.state} />}
+      subtitle={<Summary task={task} />}
+    >
+      <Progress task={task} />
+      <p class="notice" data-tone="neutral">
+        This task is private: {privateText(task)}.
+      </p>
+      <WhyCard task={task} />
+      <Card title="Options">
+        <Facts
+          rows={[
+            ["Resources", resourcesText(fromResourcesView(task.resources))],
+            ["Priority", task.priority],
+          ]}
+        />
+      </Card>
+    </Page>
+  );
 }
 
 const details = { id: "details", label: "Details" };

@@ -116,7 +116,7 @@ function ListLine({ list, line }: { readonly list: List; readonly line: number }
       isCurrent={isCurrent}
       isMember={fold !== undefined}
       isSelected={isOwn && canChange(task) ? selection.has(task.id) : undefined}
-      isOpen={isOwn && task.group ? folds.isOpen(task.id) : undefined}
+      isOpen={isOwn && task.group && !task.private ? folds.isOpen(task.id) : undefined}
       onSelect={
         selection.chosen === "all"
           ? undefined

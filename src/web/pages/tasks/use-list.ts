@@ -117,7 +117,7 @@ function useListKeys(list: List, setCurrent: (line: number | undefined) => void)
     setCurrent(line);
   }
   function setOpen(isOpen: boolean): void {
-    if (own?.group && folds.isOpen(own.id) !== isOpen) folds.toggle(own.id);
+    if (own?.group && !own.private && folds.isOpen(own.id) !== isOpen) folds.toggle(own.id);
   }
   useKeys({
     j: () => move(1),
