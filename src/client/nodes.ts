@@ -3,6 +3,7 @@ import type { CallerView } from "../core/access/caller.ts";
 import type { GpusView } from "../core/gpu/view.ts";
 import type { HealthReport } from "../core/health/finding.ts";
 import { limits } from "../core/limits.ts";
+import type { IsolationRisk } from "../core/membership/isolation.ts";
 import type { NodeView, Rotation } from "../core/membership/node-view.ts";
 import type {
   Recovery,
@@ -67,6 +68,10 @@ export interface NodeRequests {
   joinToken(): Promise<{ readonly token: string }>;
   /** Gives all live members a new cluster secret, and revokes older join tokens. */
   rotateSecret(): Promise<Rotation>;
+  /** The ways around the isolation of people, in the cluster and on the node's machine. */
+  isolationRisks(): Promise<readonly IsolationRisk[]>;
+  /** Stops isolating people, so that nodes without the setting `accounts` can start and join. */
+  liftIsolation(): Promise<{ readonly wasIsolated: boolean }>;
 }
 
 export function nodeRequests(http: Http): NodeRequests {
@@ -100,6 +105,8 @@ export function nodeRequests(http: Http): NodeRequests {
     usageHistory: (id) => api("GET /task/:id/usage", { id }),
     commandsInTask: (id) => api("GET /task/:id/commands", { id }),
     commandsOnNode: (id) => api("GET /node/:id/commands", { id }),
+    isolationRisks: () => api("GET /cluster/accounts/risks"),
+    liftIsolation: () => api("DELETE /cluster/accounts"),
     joinToken: () => api("POST /cluster/join-token"),
     // The node bounds each step, and may wait for a member to be declared dead.
     rotateSecret: () => api("POST /cluster/rotate-secret", {}, undefined, noTimeout),

@@ -56,6 +56,7 @@ import { keepAlive } from "./keep-alive.ts";
 import { createListedAccounts } from "./local/listed-accounts.ts";
 import { openLocalPolicy } from "./local/local-policy.ts";
 import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
+import { findMachineRisks } from "./local/machine-risks.ts";
 import { admitTaskUser, checkTaskUser } from "./local/task-user.ts";
 import { createLoadProbe } from "./machine-load.ts";
 import { ownBuild, readInstallation } from "./own-build.ts";
@@ -148,6 +149,7 @@ async function build(
     packRunner: packRunner(environment["LD_LIBRARY_PATH"]),
     features: supportedFeatures,
     version: versionInfo,
+    machineRisks: (secrets) => findMachineRisks(config, options, secrets),
     build: ownBuild(),
     installation: () => readInstallation(config.dataDirectory),
     config: { ...shownConfig(config), userId: users.nodeUserId },

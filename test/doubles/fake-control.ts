@@ -375,6 +375,8 @@ export function createFakeControl(): FakeControl {
 
     ...fakeNodes(nodes),
     joinToken: () => "blanket1_token",
+    listIsolationRisks: () => [],
+    liftIsolation: () => Promise.resolve(false),
     rotateSecret: async () => ({ token: "new", nodes: ["rabbit"], interrupted: [], away: [] }),
     status: () => ({
       ...fakeStatus,

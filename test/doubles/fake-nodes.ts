@@ -2,7 +2,10 @@ import { BlanketError } from "../../src/core/errors.ts";
 import type { NodeView } from "../../src/core/membership/node-view.ts";
 import type { NodeControl } from "../../src/ports/control/nodes.ts";
 
-type FakeNodes = Omit<NodeControl, "joinToken" | "rotateSecret">;
+type FakeNodes = Omit<
+  NodeControl,
+  "joinToken" | "rotateSecret" | "listIsolationRisks" | "liftIsolation"
+>;
 
 /** The part of the fake control that manages `nodes`, which hold no votes or files. */
 export function fakeNodes(nodes: Map<string, NodeView>): FakeNodes {

@@ -30,6 +30,7 @@ export class Rm extends Command {
     "`rm type` takes the names of types that `blanket apply` stored. It also removes the schedules of their files, and names the waiting tasks and other schedules that still use them.",
     "`rm worker` takes worker ids. Each worker finishes its current task and then exits.",
     "`rm node` takes node names. Use it only for machines that will never return: the cluster gives up on their running tasks and permanently rejects their identities. A removed node refuses to start until you run `blanket add HOST` or pass it --rejoin. You must stop a live node before you can remove it. The command first reports any tasks that would be stranded or lose their files, and asks on a terminal. It returns once the other nodes have taken over the node's votes. To lose nothing, run `blanket drain NAME --evacuate` before you stop the node.",
+    "`rm cluster accounts` stops isolating people, so that you can remove the setting `accounts` from the nodes.",
   ].join("\n\n");
   static override usage = "rm [task|schedule|type|worker|node] ID…";
   static override examples = [
@@ -75,7 +76,7 @@ interface Removal {
   remove(id: string): Promise<{ readonly id: string; readonly line: string }>;
 }
 
-type Kind = "task" | "schedule" | "type" | "worker" | "node";
+type Kind = "task" | "schedule" | "type" | "worker" | "node" | "cluster";
 
 const removals: Readonly<
   Record<
@@ -92,6 +93,7 @@ const removals: Readonly<
   type: typeRemoval,
   worker: workerRemoval,
   node: nodeRemoval,
+  cluster: accountsRemoval,
 };
 
 async function taskRemoval(
@@ -177,12 +179,38 @@ async function nodeRemoval(
   };
 }
 
+async function accountsRemoval(
+  client: Client,
+  words: readonly string[],
+  { yes }: GivenFlags<typeof rmFlags>,
+): Promise<Removal> {
+  if (yes !== true) {
+    await confirm(
+      "Stop isolating people? Their tasks will no longer start, and a node without accounts shows their work to everyone.",
+    );
+  }
+  return {
+    batches: [words],
+    async remove(id) {
+      const { wasIsolated } = await client
+        .liftIsolation()
+        .catch(explainOldNode(client, "accounts"));
+      if (!wasIsolated) return { id, line: "people were not isolated, so nothing changed" };
+      return {
+        id,
+        line: "people are no longer isolated; now remove the setting accounts from every node",
+      };
+    },
+  };
+}
+
 /** No task id can start with these words. A task with such a name is `rm task NAME`. */
 function splitKind(words: readonly string[]): {
   readonly kind: Kind;
   readonly words: readonly string[];
 } {
   const [first, ...rest] = words;
+  if (first === "cluster" && rest.join() === "accounts") return { kind: first, words: rest };
   const isKind =
     first === "task" ||
     first === "schedule" ||

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 
 import { scopes, type Scope } from "../../core/access/scope.ts";
+import { riskKinds } from "../../core/membership/isolation.ts";
 import type { Route } from "../rest/route.ts";
 import { Rfc3339, Unconfined } from "./shared.ts";
 
@@ -241,4 +242,34 @@ export const rotateSecret = {
     }),
   },
   errors: ["FEATURE_UNSUPPORTED", "NODE_AWAY", "NODE_SYNCING"],
+} as const satisfies Route;
+
+export const listIsolationRisks = {
+  method: "GET",
+  path: "/cluster/accounts/risks",
+  scope: "admin",
+  refusesAnybody: true,
+  summary: "List the ways around the isolation of people, in the cluster and on this machine.",
+  answers: {
+    200: Type.Array(
+      Type.Object({
+        kind: Type.Enum([...riskKinds]),
+        subject: Type.String({
+          description: "A node, a token or a place on the machine. Empty for `unrotated`.",
+        }),
+      }),
+    ),
+  },
+  errors: [],
+} as const satisfies Route;
+
+export const liftIsolation = {
+  method: "DELETE",
+  path: "/cluster/accounts",
+  scope: "admin",
+  refusesAnybody: true,
+  summary:
+    "Stop isolating people, so that nodes without the setting `accounts` can start and join.",
+  answers: { 200: Type.Object({ wasIsolated: Type.Boolean() }) },
+  errors: ["TASK_UNDECIDED", "FEATURE_UNSUPPORTED"],
 } as const satisfies Route;

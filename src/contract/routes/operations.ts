@@ -1,6 +1,7 @@
 import { Type, type Static } from "typebox";
 
 import { checks, severities, subjectKinds } from "../../core/health/finding.ts";
+import { isolationStates } from "../../core/membership/isolation.ts";
 import { pluginKinds } from "../../core/plugin/plugin.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import type { Route } from "../rest/route.ts";
@@ -102,6 +103,20 @@ const Status = Type.Object(
       }),
     ),
     unconfined: Unconfined,
+    isolation: Type.Optional(
+      Type.Object(
+        {
+          state: Type.Enum([...isolationStates], {
+            description:
+              "Tasks run as people only while it is `isolated`. `lifted` means that an admin has ended that.",
+          }),
+          openNodes: Type.Immutable(
+            Type.Array(Type.String(), { description: "The members without the setting." }),
+          ),
+        },
+        { description: "Present if any member has the setting `accounts`." },
+      ),
+    ),
     archiveBytes: Type.Integer({
       description: "Disk space used by the tasks archived on this node.",
     }),

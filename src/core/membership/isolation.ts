@@ -13,6 +13,29 @@ export type Isolation = {
   readonly exposedGeneration?: number;
 };
 
+export const isolationStates = ["isolated", "waiting", "lifted"] as const;
+
+export interface IsolationStatus {
+  readonly state: (typeof isolationStates)[number];
+  /** The names of the members without accounts. */
+  readonly openNodes: readonly string[];
+}
+
+export const riskKinds = [
+  "unrotated",
+  "refused-node",
+  "token",
+  "writable",
+  "secret-readable",
+] as const;
+
+/** A way around isolation. Only admins may learn of it. */
+export interface IsolationRisk {
+  readonly kind: (typeof riskKinds)[number];
+  /** A node, a token or a place on the machine. Empty for `unrotated`. */
+  readonly subject: string;
+}
+
 export function isIsolating(epoch: number): boolean {
   return epoch % 2 === 1;
 }

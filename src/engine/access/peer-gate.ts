@@ -1,3 +1,4 @@
+import { newestGeneration } from "../../core/access/keyring.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { isIsolating, isolatedSchema, keepsPeopleApart } from "../../core/membership/isolation.ts";
@@ -9,7 +10,7 @@ import { assertWritable, errorMessage, type Session } from "../base/session.ts";
 import { isIsolated } from "./isolation.ts";
 
 interface PeerGateDeps {
-  readonly ports: Pick<EnginePorts, "network" | "store" | "log">;
+  readonly ports: Pick<EnginePorts, "network" | "keyring" | "store" | "log">;
   readonly options: EngineOptions;
   readonly session: Session;
 }
@@ -28,7 +29,7 @@ export interface PeerGate {
   onChange(listener: () => void): void;
   /** Calls `listener` when a connected peer that was kept waiting may be sent records. */
   onAdmitted(listener: (peer: NodeId) => void): void;
-  /** The names of the first few nodes that were refused, and have not come back with accounts. */
+  /** The names of the last few nodes that were refused although they have a valid secret. */
   refused(): readonly string[];
 }
 
@@ -36,7 +37,8 @@ interface State {
   readonly deps: PeerGateDeps;
   /** The epoch that each peer has announced on its current connection. */
   readonly epochs: Map<NodeId, number>;
-  readonly refused: Set<string>;
+  /** The generation of the newest secret when each node was refused, by name. */
+  readonly refused: Map<string, number>;
   readonly admittedListeners: ((peer: NodeId) => void)[];
   readonly adopt: PeerGate["adopt"];
 }
@@ -76,7 +78,7 @@ export function createPeerGate(deps: PeerGateDeps, shutOut: () => void): PeerGat
   const state: State = {
     deps,
     epochs: new Map(),
-    refused: new Set(),
+    refused: new Map(),
     admittedListeners: [],
     adopt,
   };
@@ -85,7 +87,10 @@ export function createPeerGate(deps: PeerGateDeps, shutOut: () => void): PeerGat
     adopt,
     onChange: (listener) => void listeners.push(listener),
     onAdmitted: (listener) => void state.admittedListeners.push(listener),
-    refused: () => [...state.refused].toSorted(),
+    refused() {
+      const { generation: oldest } = ports.keyring.read().oldestValid;
+      return [...state.refused].flatMap(([name, generation]) => (generation < oldest ? [] : name));
+    },
   };
 }
 
@@ -128,7 +133,7 @@ function gatedNetwork(state: State): Network {
 
 /** Notes the sender's epoch, and returns whether it may be a member. */
 function hear(state: State, from: NodeId, { message, vitals }: MemberFrame): boolean {
-  const { deps, epochs, refused } = state;
+  const { deps, epochs } = state;
   const { isolation = 0, hasAccounts = false } = vitals;
   const wasAdmitted = admits(state, from);
   if (isolation > (epochs.get(from) ?? 0)) epochs.set(from, isolation);
@@ -140,15 +145,15 @@ function hear(state: State, from: NodeId, { message, vitals }: MemberFrame): boo
   }
   const isAdmitted = admits(state, from);
   if (isAdmitted && !wasAdmitted) for (const listener of state.admittedListeners) listener(from);
-  const mayBeMember = isAdmitted || hasAccounts;
-  if (message.kind !== "hello" || !isIsolated(deps)) return mayBeMember;
-  const { name } = message.member;
-  if (mayBeMember) refused.delete(name);
-  else if (!refused.has(name) && refused.size < refusedMax) {
-    refused.add(name);
-    deps.ports.log.warn("refused a node without the setting `accounts`", { node: name });
-  }
-  return mayBeMember;
+  if (isAdmitted || hasAccounts) return true;
+  if (message.kind === "hello" && isIsolated(deps)) noteRefusal(state, message.member.name);
+  return false;
+}
+
+function noteRefusal({ deps: { ports }, refused }: State, node: string): void {
+  if (!refused.delete(node)) ports.log.warn("refused a node that lacks accounts", { node });
+  refused.set(node, newestGeneration(ports.keyring.read()));
+  for (const name of [...refused.keys()].slice(0, -refusedMax)) refused.delete(name);
 }
 
 function refuse(peer: NodeId): Promise<never> {

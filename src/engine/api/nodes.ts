@@ -29,6 +29,7 @@ import { findMember, findNode, unknownNode } from "../membership/find-node.ts";
 import { joinTokenOf } from "../membership/join-token.ts";
 import type { Members } from "../membership/members.ts";
 import type { MembershipLoop } from "../membership/membership-loop.ts";
+import type { IsolationRecord } from "../named/isolation-record.ts";
 import type { SecretKeys } from "../named/secret-keys.ts";
 import type { LocalStatus } from "../peer-api/local-status.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -38,8 +39,9 @@ import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import { rotateSecret } from "../rotation/rotate.ts";
 import { missedRotation, rejectsSecret } from "../rotation/secret-status.ts";
 import { drainAlwaysRuns, type DrainRunsDeps } from "../schedules/drain-runs.ts";
+import { type IsolationRiskDeps, isolationRisks } from "./access/isolation.ts";
 
-interface NodeApiDeps extends ProgressDeps, RecoverDeps, DrainRunsDeps {
+interface NodeApiDeps extends ProgressDeps, RecoverDeps, DrainRunsDeps, IsolationRiskDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -52,6 +54,7 @@ interface NodeApiDeps extends ProgressDeps, RecoverDeps, DrainRunsDeps {
   readonly broadcast: Broadcast;
   readonly keyringSync: KeyringSync;
   readonly localStatus: LocalStatus;
+  readonly isolationRecord: IsolationRecord;
 }
 
 export function createNodeApi(deps: NodeApiDeps): NodeControl {
@@ -90,6 +93,8 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
       });
       return rotation;
     },
+    listIsolationRisks: () => isolationRisks(deps),
+    liftIsolation: deps.isolationRecord.lift,
     cordon,
     async drain(nameOrId) {
       const node = await cordon(nameOrId, true);

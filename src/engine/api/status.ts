@@ -15,6 +15,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { Cleaner } from "../retention/cleaner.ts";
 import type { UploadPruner } from "../retention/unused-uploads.ts";
 import { rejectionProblem, unfinishedRotationProblem } from "../rotation/secret-status.ts";
+import { isolationStatus } from "./access/isolation.ts";
 
 interface StatusApiDeps {
   readonly ports: EnginePorts;
@@ -45,6 +46,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
   const restore = deps.named.get("restore", "")?.phase ?? "resumed";
   const { diskUsedBytes: _used, ...host } = ports.host();
   const unconfined = unconfinedNodes(deps);
+  const isolation = isolationStatus(deps);
   const unusedUploads = deps.uploadPruner.unused();
   return {
     ...host,
@@ -65,6 +67,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
     ...(unusedUploads && { unusedUploads }),
     peers: members.others().map(members.nameOf),
     ...(unconfined.length > 0 && { unconfined }),
+    ...(isolation && { isolation }),
     ...(restore !== "resumed" && { restore }),
     ...(plugins.length > 0 && { plugins }),
   };

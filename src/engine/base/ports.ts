@@ -3,6 +3,7 @@ import type { NodeAddresses } from "../../core/gang/hosts.ts";
 import type { MachineLoad } from "../../core/health/slot-controller.ts";
 import type { Hash, NodeId } from "../../core/ids.ts";
 import type { Build, Installation } from "../../core/membership/build.ts";
+import type { IsolationRisk } from "../../core/membership/isolation.ts";
 import type { TemporarySettings } from "../../core/membership/temporary.ts";
 import type { ChannelConfig } from "../../core/notify/channel.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
@@ -88,6 +89,8 @@ export interface EngineOptions {
   readonly confinesTasks?: boolean;
   /** The node has the setting `accounts`. */
   readonly hasAccounts?: boolean;
+  /** Examines the permissions of the node's files, and searches them for these cluster secrets. */
+  readonly machineRisks?: (secrets: readonly string[]) => readonly IsolationRisk[];
   /** If false, owners do not affect the order of tasks. */
   readonly fairShare?: boolean;
   /** The most GPUs that one owner may hold in the cluster. */

@@ -1,5 +1,4 @@
 import { newestGeneration } from "../../core/access/keyring.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { isIsolating, type Isolation, keepsPeopleApart } from "../../core/membership/isolation.ts";
 import { type IsolationDeps, openNodes } from "../access/isolation.ts";
 import type { PeerGate } from "../access/peer-gate.ts";
@@ -20,8 +19,8 @@ interface IsolationRecordDeps extends IsolationDeps {
 export interface IsolationRecord extends Loop {
   /** Makes a change that is due without delay. After a failure, the loop tries again. */
   settle(): Promise<void>;
-  /** Ends isolation. @throws NOT_ISOLATED, TASK_UNDECIDED */
-  lift(): Promise<void>;
+  /** Ends isolation. Returns false if there was none. @throws TASK_UNDECIDED */
+  lift(): Promise<boolean>;
 }
 
 const retryMs = 500;
@@ -66,8 +65,12 @@ export function createIsolationRecord(deps: IsolationRecordDeps): IsolationRecor
   return {
     settle,
     async lift() {
-      const { after } = await namedRecords.update("accounts", "", (now) => lifted(deps, now));
+      const { before, after } = await namedRecords.update("accounts", "", (now) => {
+        const { epoch } = currentIsolation(deps, now);
+        return isIsolating(epoch) ? { epoch: epoch + 1, isLifted: true } : now;
+      });
       await peerGate.adopt(after?.epoch ?? 0);
+      return before?.epoch !== after?.epoch;
     },
     start() {
       unsubscribe = members.onChange(() => schedule(retryMs));
@@ -103,12 +106,4 @@ function nextValue(deps: IsolationRecordDeps, value: Isolation | undefined): Iso
     epoch === 0 && all.every(({ member }) => member.boot === 1 && keepsPeopleApart(member));
   if (wasNeverOpen) return { epoch: 1 };
   return { epoch: epoch + 1, exposedGeneration: newestGeneration(ports.keyring.read()) };
-}
-
-function lifted(deps: IsolationRecordDeps, value: Isolation | undefined): Isolation | undefined {
-  const { epoch, isLifted } = currentIsolation(deps, value);
-  if (isIsolating(epoch)) return { epoch: epoch + 1, isLifted: true };
-  if (isLifted) return value;
-  const message = "this cluster does not require accounts, so there is nothing to remove.";
-  throw new BlanketError("NOT_ISOLATED", message, { nodes: openNodes(deps) });
 }

@@ -1,3 +1,4 @@
+import type { IsolationRisk } from "../../core/membership/isolation.ts";
 import type { NodeView, Rotation } from "../../core/membership/node-view.ts";
 import type {
   Recovery,
@@ -49,4 +50,7 @@ export interface NodeControl {
    * @throws FEATURE_UNSUPPORTED, NODE_AWAY, NODE_SYNCING
    */
   rotateSecret(): Promise<Rotation>;
+  listIsolationRisks(): readonly IsolationRisk[];
+  /** Lets nodes without accounts join. Returns false if they could before. @throws TASK_UNDECIDED */
+  liftIsolation(): Promise<boolean>;
 }

@@ -1,4 +1,5 @@
 import type { UnusedUploads } from "../../core/health/disk.ts";
+import type { IsolationStatus } from "../../core/membership/isolation.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { NetworkStatus } from "../network.ts";
@@ -42,6 +43,8 @@ export interface NodeStatus extends Omit<HostStatus, "diskUsedBytes"> {
   readonly peers: readonly string[];
   /** The nodes on which a task can get around the limits of its token, if any token has limits. */
   readonly unconfined?: readonly string[];
+  /** Absent if no member has accounts. */
+  readonly isolation?: IsolationStatus;
   /** Set while a restore of the cluster is incomplete, or has not been resumed. */
   readonly restore?: "loading" | "paused";
   /** Absent if the node has none. */

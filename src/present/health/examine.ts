@@ -1,8 +1,9 @@
 import { formatDuration } from "../../core/duration.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { GpusView } from "../../core/gpu/view.ts";
 import { checks, type Finding } from "../../core/health/finding.ts";
 import type { HookView } from "../../core/hook/hook.ts";
+import type { IsolationRisk } from "../../core/membership/isolation.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { ChannelView } from "../../core/notify/view.ts";
@@ -27,6 +28,7 @@ import {
 import { driverFindings, mayHoldTasks } from "./drivers.ts";
 import { findingOn } from "./finding.ts";
 import { gpuFindings } from "./gpus.ts";
+import { isolationFindings } from "./isolation.ts";
 import { nodeFindings, peerFinding } from "./nodes.ts";
 import { type OwnFacts, ownFindings } from "./own-node.ts";
 
@@ -40,6 +42,7 @@ export interface Facts extends OwnFacts {
   readonly pools?: readonly PoolView[] | undefined;
   readonly gpus?: GpusView | undefined;
   readonly hooks?: readonly HookView[] | undefined;
+  readonly risks?: readonly IsolationRisk[] | undefined;
   /** The oldest unfinished workflow runs. */
   readonly runs?: readonly TaskView[] | undefined;
   /** The oldest tasks that wait for a node or in a batch system, if a driver may hold some up. */
@@ -60,6 +63,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     !nodes.some(({ name, state }) => name === node && state !== "alive");
   const findings = [
     ...ownFindings(facts),
+    ...isolationFindings(status.node, status.isolation, facts.risks),
     // Its status says more about these two.
     ...(own ? nodeFindings(own, status.node, now) : []).filter(
       ({ about }) => about !== "keeper" && about !== "disk",
@@ -129,6 +133,7 @@ interface Source {
   readonly pools: Read<"pools">;
   readonly gpus: Read<"gpus">;
   readonly hooks: Read<"hooks">;
+  readonly isolationRisks: Read<"risks">;
   readonly tasks: (filter: {
     types?: readonly string[];
     states: readonly TaskState[];
@@ -156,8 +161,13 @@ export async function readFacts(source: Source): Promise<Facts> {
   const runs = workflows.length === 0 ? [] : await ifAvailable(() => source.tasks(filter));
   const held = { states: ["WAITING", "CLAIMED"], members: true } as const;
   const unstarted = nodes.some(mayHoldTasks) ? await ifAvailable(() => source.tasks(held)) : [];
+  const risks =
+    status.isolation &&
+    (await ifAvailable(source.isolationRisks).catch(
+      undefinedIf("SCOPE_EXCEEDED", "CALLER_FOREIGN"),
+    ));
   const facts = { version, status, config, nodes, types, quorums, schedules, channels, pools };
-  return { url: source.url, ...facts, hooks, gpus, runs, unstarted };
+  return { url: source.url, ...facts, hooks, gpus, runs, unstarted, risks };
 }
 
 /** The node may be too old for a request, or still loading its store, which its status says. */

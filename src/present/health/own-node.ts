@@ -1,5 +1,6 @@
 import { networkDataText, type UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
+import type { IsolationStatus } from "../../core/membership/isolation.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { pluginProblem, type PluginStatus } from "../../core/plugin/plugin.ts";
 import {
@@ -26,6 +27,7 @@ export interface OwnFacts {
     readonly archiveBytes: number;
     readonly unusedUploads?: UnusedUploads;
     readonly unconfined?: readonly string[];
+    readonly isolation?: IsolationStatus;
     readonly restore?: "loading" | "paused";
     readonly tasks: { readonly HELD?: number };
     readonly openFilesMax: number;

@@ -320,6 +320,16 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     boundary: ["/node/rabbit", "TRANSITION_ILLEGAL"],
     other: ["/node/%00", "NODE_UNKNOWN"],
   },
+  "GET /cluster/accounts/risks": {
+    right: ["/cluster/accounts/risks", 200],
+    wrong: ["/cluster/accounts/risks?node=otter", "QUERY_INVALID"],
+    boundary: ["/cluster/accounts/risks?", 200],
+  },
+  "DELETE /cluster/accounts": {
+    right: ["/cluster/accounts", 200],
+    wrong: ["/cluster/accounts?node=otter", "QUERY_INVALID"],
+    boundary: ["/cluster/accounts?", 200],
+  },
   "POST /cluster/rotate-secret": {
     right: ["/cluster/rotate-secret", 200],
     wrong: ["/cluster/rotate-secret?for=otter", "QUERY_INVALID"],

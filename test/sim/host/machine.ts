@@ -13,7 +13,6 @@ import type { Clock } from "../../../src/ports/clock.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
 import type { Courier } from "../../../src/ports/courier.ts";
 import type { Driver } from "../../../src/ports/driver.ts";
-import type { Log } from "../../../src/ports/log.ts";
 import type { Runner } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import { createFakeAccounts } from "../../doubles/accounts.ts";
@@ -27,6 +26,7 @@ import type { Weather } from "../network/weather.ts";
 import type { Trace } from "../trace.ts";
 import { createSimTypes, type SimType } from "../types.ts";
 import type { Witness } from "./commands.ts";
+import { commonOptions, traceLog } from "./daemon-setup.ts";
 import { createHostClock, type HostClock } from "./host-clock.ts";
 import { hostStatus } from "./host-status.ts";
 import { createSimCalendar } from "./sim-calendar.ts";
@@ -377,26 +377,6 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   };
   return machine;
 }
-
-function traceLog(trace: Trace, name: string): Log {
-  const say = (message: string, fields: object = {}): void => {
-    trace.note(name, `  ${message}`, () => JSON.stringify(fields));
-  };
-  return { debug: say, info: say, warn: say, error: say };
-}
-
-const commonOptions = {
-  baseEnvironment: {},
-  uploadBytesMax: 100_000,
-  logBytesMax: 1_000_000,
-  retention: {},
-  daemonPid: 4_242,
-  packRunner: { argv: ["pack-runner"], environment: {} },
-
-  joinToken: () => "token",
-  version: { version: "0", commit: null, node: "v24", platform: "simulation" },
-  config: {},
-};
 
 /** Of one length, as real ones are: users may name a node by the beginning of its id. */
 function idOf(name: string, identity: number): NodeId {

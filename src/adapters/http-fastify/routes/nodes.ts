@@ -1,6 +1,11 @@
 import type { FastifyInstance } from "fastify";
 
-import { createJoinToken, rotateSecret } from "../../../contract/routes/access.ts";
+import {
+  createJoinToken,
+  liftIsolation,
+  listIsolationRisks,
+  rotateSecret,
+} from "../../../contract/routes/access.ts";
 import {
   cordonNode,
   drainNode,
@@ -27,6 +32,8 @@ export function serveNodes(app: FastifyInstance, { control }: RouteDeps<NodeCont
     void reply.header("cache-control", "no-store");
     return control.rotateSecret();
   });
+  serve(app, listIsolationRisks, () => control.listIsolationRisks());
+  serve(app, liftIsolation, async () => ({ wasIsolated: await control.liftIsolation() }));
   serve(app, evacuateNodes, ({ query }) => control.evacuate(query.nodes.split(",")));
   serve(app, showEvacuation, ({ params }) => control.evacuationProgress(params.id));
   serve(app, previewRemoval, ({ query }) => control.previewRemoval(query.nodes?.split(",") ?? []));

@@ -35,7 +35,13 @@ export function serveOperations(
     const visible = { ...control, ...request.callerControl };
     const taskTypes = async () => typeViews(await control.types(), control);
     const tasks = (filter: TaskFilter) => visible.list(filter, parseTaskQuery({}).page);
-    const facts = await readFacts({ ...visible, taskTypes, tasks });
+    // Every reader gets this report, so it must not point to ways around isolation.
+    const facts = await readFacts({
+      ...visible,
+      taskTypes,
+      tasks,
+      isolationRisks: () => undefined,
+    });
     return { node: facts.status.node, findings: examine(facts, clock.now()) };
   });
   serve(app, showMetrics, (_request, reply) => {
