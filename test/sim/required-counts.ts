@@ -20,6 +20,8 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
     "delivery started",
     "delivery duplicate",
     "delivery held",
+    "task of a person starts",
+    "refused without accounts",
   ],
 
   liveness: [

@@ -6,6 +6,7 @@ import { comeToRest, listed } from "./rest.ts";
 import { passTime } from "./turns.ts";
 import { cleanupTypes, pooledTypes, type SimType, simTypes } from "./types.ts";
 import { answerQuestions } from "./users/approvals.ts";
+import { convert } from "./users/conversion.ts";
 import { ganged, linked, tendGroups } from "./users/groups.ts";
 import { rotate } from "./users/rotation.ts";
 import { createScheduleUsers, type ScheduleUsers } from "./users/schedules.ts";
@@ -101,6 +102,7 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
     const schedules = mode === "schedules" ? beginSchedules(world, users) : undefined;
     if (mode in variations) repeat(world, 1_500, () => tendGroups(world, users.client));
     if (variations[mode] === linked && world.hasApprovals) answerQuestions(world, users.client);
+    if (world.isConverted) convert(world);
     begin(world, users, untilMs, userPausesMs[mode]);
     // Only in some seeds, because a machine that misses a rotation is out until the faults end.
     if (seed % 4 === 3) {

@@ -45,6 +45,8 @@ export interface World extends Cluster {
   readonly hasOwners: boolean;
   /** Whether three owners compete for GPUs, and many tasks are preemptible. */
   readonly hasPreemption: boolean;
+  /** Whether an admin turns accounts on, after which tasks belong to people. */
+  readonly isConverted: boolean;
   /** Whether users pack arrays. */
   readonly hasPacks: boolean;
   /** Whether workflows wait for approvals, and users retry groups with changes. */
@@ -155,6 +157,7 @@ export function createWorld(
     hasCronJobs: seed % 5 === 4,
     hasOwners: seed % 5 < 3,
     hasPreemption: additions.hasPreemption,
+    isConverted: additions.isConverted,
     hasPacks: seed % 7 < 5,
     hasApprovals: seed % 11 < 7,
     hasAlways: seed % 7 < 5,
@@ -172,6 +175,7 @@ export function additionsOf(seed: number | undefined) {
   return {
     hasPreemption,
     gpusPerOwner: hasPreemption ? [2, 3, undefined][seed % 17] : undefined,
+    isConverted: isRandom && seed % 13 > 10,
     hasLargeUploads: isRandom && seed % 5 < 2,
     types: isRandom && seed % 5 === 3 ? ["hooked" as const] : [],
     optionalFeatures: isRandom && seed % 7 < 2 ? peerFeatures : [],
@@ -245,6 +249,7 @@ function kindsOf(record: TaskRecord | undefined): readonly string[] {
   return [
     ...(spec.member?.pack ? ["pack"] : []),
     ...(spec.owner === "bob" || spec.owner === "cy" ? ["task of another owner"] : []),
+    ...(spec.account ? ["task of a person"] : []),
     ...(isAlwaysRun(spec) ? ["@always run"] : []),
   ];
 }

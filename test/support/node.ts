@@ -26,6 +26,8 @@ export interface TestNodeOptions {
   readonly dataDirectory?: string;
   /** How long it may take until it is ready, where many start on one machine. */
   readonly readyWithinMs?: number;
+  /** `live` is for a node that will not become ready. */
+  readonly waitsFor?: "live" | "ready";
 }
 
 /** A real `blanket node` with its own data directory and port. */
@@ -60,7 +62,7 @@ export async function startTestNode(options: TestNodeOptions = {}): Promise<Test
   const url = `http://127.0.0.1:${port}`;
   const isReady = async () => {
     if (child.exitCode !== null) return true;
-    const answer = await fetch(`${url}/health/ready`);
+    const answer = await fetch(`${url}/health/${options.waitsFor ?? "ready"}`);
     if (answer.status !== 200) throw new Error(await answer.text());
     return true;
   };

@@ -20,6 +20,7 @@ import { editFault, saysUnchanged } from "./edit-rule.ts";
 import { Finding } from "./finding.ts";
 import { createGroupJudge, type GroupJudge } from "./group-judge.ts";
 import { createHookRule } from "./hook-rule.ts";
+import { isolationFault } from "./isolation-rule.ts";
 import { createPoolJudge } from "./pool-rules.ts";
 import { createPreemptionRule } from "./preemption-rules.ts";
 import { createScheduleBook } from "./schedule-rules.ts";
@@ -195,6 +196,7 @@ export function createJudge(cluster: Cluster): Judge {
         each.table === "task" && each.kind !== "delete" ? each.value : [],
       );
       hold(`${machine.name} writes`, () => preemptionFault(machine, records));
+      hold(`${machine.name} writes`, () => isolationFault(machine, records));
     },
     voterLost(node) {
       votes.voterLost(node);

@@ -3,6 +3,7 @@ import { changeBugs } from "./change-bugs.ts";
 import { cleanupBugs } from "./cleanup-bugs.ts";
 import { gangBugs } from "./gang-bugs.ts";
 import { groupBugs } from "./group-bugs.ts";
+import { isolationBugs } from "./isolation-bugs.ts";
 import { leaseBugs } from "./lease-bugs.ts";
 import { loadBugs } from "./load-bugs.ts";
 import { plant } from "./plant.ts";
@@ -26,6 +27,7 @@ export const bugs: Bugs = {
   ...recordBugs,
   ...shownBugs,
   ...rotationBugs,
+  ...isolationBugs,
   ...changeBugs,
   ...scheduleBugs,
   ...groupBugs,

@@ -8,6 +8,7 @@ import { clockStories } from "./clock-stories.ts";
 import { diskStories } from "./disk-stories.ts";
 import { gangStories } from "./gang-stories.ts";
 import { groupStories } from "./group-stories.ts";
+import { isolationStories } from "./isolation-stories.ts";
 import { loadStories } from "./load-stories.ts";
 import { memberStories } from "./member-stories.ts";
 import { moveStories } from "./move-stories.ts";
@@ -32,6 +33,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...diskStories,
   ...versionStories,
   ...rotationStories,
+  ...isolationStories,
   ...scheduleStories,
   ...groupStories,
   ...poolStories,

@@ -7,6 +7,7 @@ import type { Control } from "../../../src/ports/control/control.ts";
 import type { Machine } from "../host/machine.ts";
 import { largeBytes, pieceBytes } from "../host/sim-transfers.ts";
 import type { World } from "../world.ts";
+import { asPersonIfIsolated } from "./conversion.ts";
 
 /** The file that goes with an order. Its content is the order's name, repeated to fill its size. */
 function fileOf(order: string, sizeBytes = Buffer.byteLength(order)): FileReference {
@@ -31,7 +32,7 @@ export async function submitWhole(
     if (sizeBytes < largeBytes) await control.upload(ReadableStream.from([content]));
     else await sendLarge(world, machine, control, submission, content);
   }
-  return control.submit(submission, "user");
+  return control.submit(asPersonIfIsolated(world, control, submission), "user");
 }
 
 /**
