@@ -17,7 +17,6 @@ const purposes = {
   restore: "back up or restore a cluster",
   rotation: "rotate the cluster secret",
   "restricted-tokens": "restrict a token to task types",
-  accounts: "have accounts",
   owners: "know owners",
   "token-work": "stop a token's work",
 };
