@@ -153,3 +153,33 @@ test.each(releasesSince("0.3.0"))("a backup of $version restores whole", async (
   expect(runs.filter(({ finishedAt }) => finishedAt === null)).toHaveLength(1);
   expect(["rerun", "once", "service"].map((kind) => gates.starts(kind).length)).toEqual([2, 1, 2]);
 });
+
+test("a person's schedule keeps its account in an import, and 0.3.0 never runs it", async () => {
+  const [release] = releasesSince("0.3.0");
+  const directory = await tempDirectory();
+  const [source, target, old] = await Promise.all([current, current, release].map(start));
+  const person = { account: "ada", asTaskUser: true };
+  const body = { when: "@daily", task: script("true"), ...person };
+  const student = await createToken(source, { scope: "submit" });
+  expect((await callAs(student, source, "PUT", "/schedule/job", body)).status).toBe(403);
+  await call(source, "PUT", "/schedule/job", body);
+  const exported = join(directory, "export");
+  const saved = join(directory, "backup");
+  const codeOf = async (cli: Build, { url }: TestNode, ...args: string[]) =>
+    (await runCli(cli, [...args, "--url", url])).code;
+  expect(await codeOf(current, source, "export", "--all", exported)).toBe(0);
+  expect(await codeOf(current, source, "backup", saved)).toBe(0);
+
+  expect(await codeOf(current, target, "import", exported)).toBe(0);
+  expect(await call(target, "GET", "/schedule/job")).toMatchObject({
+    ...person,
+    owner: "ada",
+  });
+
+  expect(await codeOf(release, old, "import", exported)).not.toBe(0);
+  expect(await codeOf(release, old, "restore", saved)).not.toBe(0);
+  await source.kill("SIGTERM");
+  const rolledBack = await startNode(release, { dataDirectory: source.dataDirectory });
+  onTestFinished(() => rolledBack.dispose());
+  for (const node of [old, rolledBack]) expect(await call(node, "GET", "/schedule/")).toEqual([]);
+});

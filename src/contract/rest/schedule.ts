@@ -1,5 +1,7 @@
 import type { Static } from "typebox";
 
+import type { Person } from "../../core/access/owner.ts";
+import { personOf } from "../../core/access/person.ts";
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isTable } from "../../core/input/is-table.ts";
@@ -15,7 +17,11 @@ import {
 } from "../../core/schedule/schedule.ts";
 import type { PreviewRequest, UpcomingRequest } from "../../core/schedule/upcoming.ts";
 import type { previewSchedule, upcomingTicks } from "../routes/schedules/calendar.ts";
-import { type BackfillBody, ScheduleFields } from "../routes/schedules/schedules.ts";
+import {
+  type BackfillBody,
+  ScheduleFields,
+  SchedulePerson,
+} from "../routes/schedules/schedules.ts";
 import { lazyValidator } from "../schema/compiled-once.ts";
 import { relaxChoices } from "../schema/relax.ts";
 import { invalid } from "../schema/text-checks.ts";
@@ -32,6 +38,7 @@ export interface ParsedSchedule {
 type Fields = Readonly<Record<string, unknown>>;
 
 const shape = lazyValidator(ScheduleFields);
+const personShape = lazyValidator(SchedulePerson);
 const example = '{"when": "30 2 * * *", "task": {"type": "backup"}}';
 
 /** A run is named after its schedule, and `last` and `all` select tasks. @throws FIELD_INVALID */
@@ -72,6 +79,14 @@ export function parseSchedule(body: unknown): ParsedSchedule {
     task: template,
     ...(paused === undefined ? {} : { paused }),
   };
+}
+
+/** Separates the person from the rest of a `PUT`'s body. @throws BODY_MALFORMED, FIELD_INVALID */
+export function splitPerson(body: unknown): { readonly person: Person; readonly rest: Fields } {
+  const { account, asTaskUser, ...rest } = objectOf(body);
+  const person = withoutNulls({ account, asTaskUser });
+  if (personShape().Check(person)) return { person: personOf(person), rest };
+  throw invalid("account", "account must be a Unix user's name, and asTaskUser true or absent.");
 }
 
 /** `notify` beside `task` is short for `task.notify`. @throws BODY_MALFORMED, FIELD_INVALID */

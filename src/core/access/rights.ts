@@ -18,7 +18,7 @@ export function rightsOfToken(token: AccessToken): Rights {
   return { token: id, name, scope, ...(types && { types }), ...ownerLimitsOf(token) };
 }
 
-export function loginOf(account: string): Bearer {
+export function loginOf(account: string): Extract<Bearer, { kind: "token" }> {
   const rights = { name: "local", scope: "submit", ...personLimits } as const;
   return { kind: "token", ...rights, rights, owner: account, account, isLogin: true };
 }

@@ -1,5 +1,6 @@
 // Task types that the cluster stores. @see docs/task-types.md#cluster-types
 
+import type { Person } from "../access/owner.ts";
 import { BlanketError } from "../errors.ts";
 import type { Revisions } from "../register/revision.ts";
 import type { DefinitionView } from "../schedule/view.ts";
@@ -44,7 +45,7 @@ export interface Definitions {
   }[];
   /** By name. They are not in `types`, whose items are request bodies. Absent before 0.3.0. */
   readonly typeRevisions?: Readonly<Record<string, number>>;
-  readonly schedules: readonly (DefinitionView & { readonly name: string })[];
+  readonly schedules: readonly (DefinitionView & Person & { readonly name: string })[];
   /** The limits that were set in place of those in the types. Absent if there are none. */
   readonly pools?: readonly { readonly name: string; readonly limit: number }[];
   /** Each is absent if there are none. */

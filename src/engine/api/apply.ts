@@ -1,3 +1,4 @@
+import { personOf } from "../../core/access/person.ts";
 import { inputRulesOf } from "../../core/access/restriction.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -327,6 +328,10 @@ function definitions(deps: ApplyApiDeps): Definitions {
     typeRevisions: Object.fromEntries(types.map(({ name, revision }) => [name, revision])),
     schedules: deps.named
       .all("schedule")
-      .map(({ name, value }) => ({ name, ...toDefinitionView(value.definition) })),
+      .map(({ name, value }) => ({
+        name,
+        ...toDefinitionView(value.definition),
+        ...personOf(value),
+      })),
   };
 }

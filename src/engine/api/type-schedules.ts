@@ -97,7 +97,7 @@ function nextOf(
   }
   try {
     const facts = { name, by, now: scheduleClock.now(), timetable: ports.calendar.timetable };
-    return withSettings(current, { definition, owner }, facts);
+    return withSettings(current, { definition, owner, person: {} }, facts);
   } catch (error) {
     if (!(error instanceof BlanketError) || error.code !== "FIELD_INVALID") throw error;
     const message = `the schedule ${name} of the task type ${type} is invalid: ${error.message}`;

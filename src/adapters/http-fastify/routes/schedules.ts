@@ -8,6 +8,7 @@ import {
   parseSchedule,
   parseUpcoming,
   withNotifyInTask,
+  splitPerson,
 } from "../../../contract/rest/schedule.ts";
 import { parseOwners } from "../../../contract/rest/task-query.ts";
 import { previewSchedule, upcomingTicks } from "../../../contract/routes/schedules/calendar.ts";
@@ -20,6 +21,10 @@ import {
   runSchedule,
   setSchedule,
 } from "../../../contract/routes/schedules/schedules.ts";
+import type { Person } from "../../../core/access/owner.ts";
+import { isAdmin } from "../../../core/access/privacy.ts";
+import { loginOf } from "../../../core/access/rights.ts";
+import { BlanketError } from "../../../core/errors.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
 import { toDefinitionView } from "../../../core/schedule/view.ts";
 import type { ScheduleControl } from "../../../ports/control/schedules.ts";
@@ -50,10 +55,12 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
   serve(app, getSchedule, (request) => controlFor(request, control).schedule(request.params.name));
   serve(app, setSchedule, async (request, reply) => {
     const name = checkScheduleName(request.params.name);
-    const settings = await settingsOf(request, readJsonBody(request, example));
-    const { schedule, ...saved } = await controlFor(request, control).setSchedule(
+    const { person, rest } = splitPerson(readJsonBody(request, example));
+    const forPerson = onBehalfOf(request, person);
+    const api = forPerson ? control : controlFor(request, control);
+    const { schedule, ...saved } = await api.setSchedule(
       name,
-      settings,
+      { ...(await settingsOf(request, rest)), ...forPerson },
       submitterOf(request),
       request.query,
     );
@@ -90,4 +97,16 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
   });
   serve(app, previewSchedule, (request) => control.previewSchedule(parsePreview(request.query)));
   serve(app, upcomingTicks, (request) => control.upcomingTicks(parseUpcoming(request.query)));
+}
+
+/** An imported schedule gets the limits of its person's login. @throws SCOPE_EXCEEDED */
+function onBehalfOf(
+  { actor }: FastifyRequest,
+  person: Person,
+): Omit<ScheduleSettings, "definition"> | undefined {
+  const { account } = person;
+  if (account === undefined) return undefined;
+  if (isAdmin(actor)) return { person, owner: account, rights: loginOf(account).rights };
+  const message = "only an admin can set the account of a schedule; leave out account.";
+  throw new BlanketError("SCOPE_EXCEEDED", message, { field: "account" });
 }

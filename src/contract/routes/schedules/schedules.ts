@@ -107,8 +107,26 @@ function clearable<Properties extends Type.TProperties>(properties: Properties) 
   };
 }
 
+/** An export has these, so that an import keeps the person. An older node refuses them. */
+export const SchedulePerson = Type.Object({
+  account: Type.Optional(
+    Type.String({
+      minLength: 1,
+      maxLength: 256,
+      description: "The Unix account that the schedule belongs to. Only an admin can set it.",
+    }),
+  ),
+  asTaskUser: personFields.asTaskUser,
+});
+
 const NewSchedule = Type.Object(
-  { ...clearable(ScheduleFields.properties), when, task: Template, notify },
+  {
+    ...clearable(ScheduleFields.properties),
+    when,
+    task: Template,
+    notify,
+    ...SchedulePerson.properties,
+  },
   {
     ...closed,
     title: "NewSchedule",
@@ -172,6 +190,8 @@ export const Definition = Type.Object({
   nodes: orNull(nodes, "On how many nodes each tick runs, if its runs are pinned."),
   keepRuns,
   source: orNull(source, "The file that manages the schedule."),
+  account: personFields.account,
+  asTaskUser: personFields.asTaskUser,
 });
 
 /** Mirrors `ScheduleView` in core. */

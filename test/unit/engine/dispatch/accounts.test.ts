@@ -11,10 +11,7 @@ const task = { type: "plain", environment: { LABEL: "tick" }, tags: [], files: [
 /** Only the nodes in `homes` have ada's account. */
 async function startLab(...first: string[]) {
   const homes = new Set(first);
-  const { find } = createFakeAccounts();
-  const accountsOf = (node: string) => ({
-    find: async (name: string) => (homes.has(node) ? find(name) : undefined),
-  });
+  const accountsOf = (node: string) => createFakeAccounts(() => homes.has(node));
   const byName = Object.fromEntries(trio.map((node) => [node, { accounts: accountsOf(node) }]));
   const lab = await startGroupCluster(trio, { hasAccounts: true }, byName);
   const nodesOf = (label: string) =>
@@ -89,7 +86,6 @@ test("a task goes elsewhere once its account is removed", async () => {
   const lab = await startLab("rabbit", "otter");
   await lab.ended(await lab.job("first", ada));
   lab.homes.delete("rabbit");
-  await lab.pass(6_000);
   expect(await lab.ended(await lab.job("job", ada))).toMatchObject({
     state: "SUCCESS",
     node: "otter",
