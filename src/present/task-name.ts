@@ -24,7 +24,7 @@ export function withTypedCommand(line: string, typed: string): string {
 export function taskName(task: TaskView): string {
   // A 0.1.0 node sends no name.
   if (task.name) return harmless(task.name);
-  if (task.private) return privateName;
+  if (task.private && !task.parent) return privateName;
   return task.parent ? memberName(task) : commandText(task.type, task.defaultEnv);
 }
 

@@ -2,6 +2,7 @@ import type { Client } from "../../client/client.ts";
 import { pagesOf } from "../../client/follow/task-pages.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { namesOf } from "../../core/access/owner.ts";
+import { notTheirs } from "../../core/access/privacy.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { isTaskIdPrefix } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -142,7 +143,7 @@ async function lastId(client: Client, use: Use = "change"): Promise<string> {
   const own = await newest(client, { mine: true }).catch(ifUnknown("mine"));
   const task = own ?? (await newest(client, {}));
   if (task && own !== undefined) return task.id;
-  if (task && use === "read" && !task.private) {
+  if (task && use === "read") {
     if (process.stderr.isTTY)
       say(`you have no task; using the newest, which belongs to ${task.owner}`);
     return task.id;
@@ -279,4 +280,9 @@ async function* newestFirst(client: Client, query: TaskQuery) {
 
 export function taskCount(count: number): string {
   return count === 1 ? "1 task" : `${count} tasks`;
+}
+
+/** The node would refuse each member of a group in turn. @throws SCOPE_EXCEEDED */
+export function refusePrivate(task: TaskView): void {
+  if (task.private) throw notTheirs(task.id, task.owner, task.account);
 }

@@ -10,6 +10,7 @@ import { getFile } from "../actions/get-file.ts";
 import { reportOmissions } from "../actions/omissions.ts";
 import { savedSentence, saveRecorded, untilStopped } from "../actions/save.ts";
 import { asJson } from "../actions/submit.ts";
+import { refusePrivate } from "../actions/task-ids.ts";
 import { createObserver } from "../actions/transfer-progress.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
@@ -86,6 +87,7 @@ export class Get extends Command {
     const { task, step } = await findStep(client, named, flags.step?.split("/"));
     const { id } = task;
     const place = args.dir ?? defaultDirectory(id);
+    refusePrivate(task);
     if (task.group) return getGroup(client, task, place, { ...flags, step });
     if (file !== undefined) {
       const path = await getFile(client, id, { file, output, attempt });

@@ -7,6 +7,7 @@ import type { LogStream } from "../../core/task/results.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { mergedLogs } from "../actions/merged-logs.ts";
 import { printJsonLines, printOutput, tailOnlyNotice } from "../actions/print-output.ts";
+import { refusePrivate } from "../actions/task-ids.ts";
 import { followTask } from "../actions/wait-for-task.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
@@ -84,6 +85,7 @@ export class Logs extends Command {
     const options = { stream, attempt, tail, onTailOnly: tailOnlyNotice(id) };
     const task = await viewOrId(client, id);
     if (typeof task !== "string" && task.group) {
+      refusePrivate(task);
       refuseFlags(flags, ["attempt"], "applies to one task, not to a group; pass a member's id");
       const chosen = { stream, tail, step: flags.step, failed: flags.failed };
       if (flags.follow && !flags.json) return void (await followTask(client, task, chosen));

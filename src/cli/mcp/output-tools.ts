@@ -7,6 +7,7 @@ import type { OutputItem } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
 import { limits } from "../../core/limits.ts";
 import type { LogMatch } from "../../core/log/search.ts";
+import { refusePrivate } from "../actions/task-ids.ts";
 import { gapText, matchText, searchLogs, tasksIn } from "../search/search-logs.ts";
 import {
   choose,
@@ -53,6 +54,7 @@ export const logs: Tool<OfAttempt & { stream?: LogChoice; lines?: number; grep?:
           : `[${found.text}]`;
     }
     if (grep !== undefined) return firstLines(matches(grep), () => "narrow the search", lines);
+    refusePrivate(task);
     if (task.group)
       refuse(`${task.id} is a group; pass grep, or call list with group for its members.`);
     // One more line shows whether anything came before.
@@ -128,6 +130,7 @@ export const files: Tool<OfAttempt & { path?: string; offset?: number }> = {
     const path = given.replace(/^\.(?:\/|$)/, "");
     const { task, item } = await choose(client, await client.task(word), index);
     const { id, group } = task;
+    refusePrivate(task);
     if (group) refuse(`${id} is a group; call list with group for its members.`);
     return orStoredOutputs(true, async (outputs) => {
       const file = await client.resultFile(id, path, attempt, outputs, item);

@@ -17,7 +17,7 @@ type Failed = Pick<TaskView, "id" | "type" | "state" | "lastUpdatedAt"> & {
 
 /** Why a task failed, in words that are the same for tasks that failed alike. */
 export function failureReason(
-  task: Pick<TaskView, "state" | "reason" | "exitCode" | "signal" | "group">,
+  task: Pick<TaskView, "state" | "reason" | "exitCode" | "signal" | "group" | "private">,
 ): string {
   const { state, exitCode, signal, group } = task;
   const reason = statedReason(task);
@@ -25,6 +25,7 @@ export function failureReason(
   if (group) return withoutCounts(reason, group) || "members failed";
   if (reason !== null) return reason;
   if (state === "TIMEDOUT") return "timed out";
+  if (task.private) return "the reason is private";
   if (signal !== null) return `killed by ${signal}`;
   return exitCode === null ? "outcome unknown" : `exit code ${exitCode}`;
 }
