@@ -22,13 +22,14 @@ export interface Answer {
 const headEnd = Buffer.from("\r\n\r\n");
 
 /** Connects at once. */
-export function connect(url: string): Connection {
+export function connect(url: string, token?: string): Connection {
   const { hostname, port, host } = new URL(url);
   const socket = createConnection({ host: hostname, port: Number(port), noDelay: true });
+  const bearer = token === undefined ? "" : `Authorization: Bearer ${token}\r\n`;
   const answers = readAnswers(socket);
   function send(method: string, path: string, body = ""): Promise<Answer> {
     const length = body === "" ? "" : `Content-Length: ${Buffer.byteLength(body)}\r\n`;
-    socket.write(`${method} ${path} HTTP/1.1\r\nHost: ${host}\r\n${length}\r\n${body}`);
+    socket.write(`${method} ${path} HTTP/1.1\r\nHost: ${host}\r\n${bearer}${length}\r\n${body}`);
     return answers();
   }
   return {

@@ -8,7 +8,7 @@ export const noopBody = JSON.stringify({ type: noopType });
 
 /** Submits `count` no-op tasks over kept connections; each must be taken. */
 export async function submitMany(
-  { url }: Pick<LiveNode, "url">,
+  { url, token }: Pick<LiveNode, "url"> & { readonly token?: string },
   count: number,
   connections: number,
   bodyOf: (index: number) => string = () => noopBody,
@@ -21,7 +21,7 @@ export async function submitMany(
     }
     connection.close();
   }
-  await Promise.all(Array.from({ length: connections }, () => submitAll(connect(url))));
+  await Promise.all(Array.from({ length: connections }, () => submitAll(connect(url, token))));
 }
 
 /** Waits until the node counts `count` tasks as SUCCESS. */
