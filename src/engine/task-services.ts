@@ -14,6 +14,7 @@ import { createAbsentDirectories } from "./execution/absent-directories.ts";
 import { createPersonHook } from "./execution/attempt-plan.ts";
 import { createUnsealHook } from "./execution/caller-environment.ts";
 import { createLogLimits } from "./execution/log-limits.ts";
+import { keepDirectoriesPrivate } from "./execution/private-directories.ts";
 import { type Runs, createRuns } from "./execution/runs.ts";
 import { createUnrecordedAttempts } from "./execution/unrecorded-attempts.ts";
 import { createHealth } from "./health/health.ts";
@@ -110,6 +111,7 @@ function createDispatchServices(
     launching: claimAhead.enqueue,
     progressed,
   });
+  if (node.options.hasAccounts) lifecycle.add(keepDirectoriesPrivate(node.ports, runs));
   const memberStates = createMemberStates(node, runs.progress);
   const gangs = createGangs(node);
   const startGate = createStartGate({ ...node, gangs, unrecorded, memberStates });

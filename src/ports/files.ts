@@ -180,10 +180,7 @@ export interface Files extends BlobFiles {
    * @throws FILE_UNKNOWN, UPLOAD_INVALID, STORE_UNAVAILABLE
    */
   prepare(plan: DirectoryPlan): Promise<void>;
-  /**
-   * Closes the attempt's directory to other users again: `cp -a` and `tar x` change its mode. Never
-   * throws.
-   */
+  /** Closes the attempt's directory to other users again. Never throws. */
   makePrivate?(id: TaskId, attempt: number): void;
   /**
    * Deletes the directories of all of the task's attempts, and its log tail.

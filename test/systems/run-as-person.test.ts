@@ -110,13 +110,18 @@ it("checks paths as the person", async () => {
 
 it("enters, forwards to and signals a task as its person, also after a restart", async () => {
   const serve = "python3 -m http.server --bind 127.0.0.1";
-  const id = await ada(`blanket run -q --cpus 0.1 -- 'echo own >page; exec ${serve} 9001'`);
+  const id = await ada(
+    `blanket run -q --cpus 0.1 -- 'echo own >page; chmod 755 .; exec ${serve} 9001'`,
+  );
   await bob(`blanket run -- 'BLANKET_TASK_ID=${id} exec ${serve} 9002'`);
   await eventually("both listen", () => root("curl -f --fail-early 127.0.0.1:900[1-2]"), 30_000);
   await root("systemctl restart node");
   await ready();
   const owners = `'id -un; stat -c %U "$TMUX_TMPDIR" "$ZDOTDIR"'`;
   expect(await ada(`blanket exec ${id} -- ${owners} </dev/null`)).toBe("ada\nada\nada");
+  await eventually("it is private again", () =>
+    root(`find ${data}/results/${id} -prune -perm 700 | grep .`),
+  );
   const fetchFrom = (port: number) =>
     ada(`blanket forward ${id} ${port} 1${port} >forward.log 2>&1 &
       until curl -s 127.0.0.1:1${port}/page; [ $? != 7 ] || grep -q 'no process' forward.log; do sleep 0.2; done
@@ -128,7 +133,8 @@ it("enters, forwards to and signals a task as its person, also after a restart",
 });
 
 it("follows no link of a result through a colleague's home", async () => {
-  const links = 'mkdir d; echo 1 >d/f; ln -s d/../d/f a; ln -s "$PWD/a" b; ln -s "/home/ada/.ssh/../../..$PWD/a" c';
+  const links =
+    'mkdir d; echo 1 >d/f; ln -s d/../d/f a; ln -s "$PWD/a" b; ln -s "/home/ada/.ssh/../../..$PWD/a" c';
   const id = await bob(`blanket run -q -- '${links}'`);
   await taskWith(id, { state: "SUCCESS" });
   expect(await get(`/results/${id}/a`)).toBe("1");

@@ -1,7 +1,7 @@
 // The directory of a pack's item as the item left it: its changes, over the pack's inputs.
 // @see docs/protocol.md#packs
 
-import { lstatSync, type Stats } from "node:fs";
+import { closeSync, lstatSync, type Stats } from "node:fs";
 import { posix } from "node:path";
 import { text as readText } from "node:stream/consumers";
 
@@ -21,6 +21,7 @@ import { ifAccessible } from "./fault.ts";
 import { openWithLiveFiles } from "./live-results.ts";
 import { readHole } from "./log-holes.ts";
 import { openResult } from "./open-result.ts";
+import { descriptorCheck, isRoot, openDirectory } from "./other-user.ts";
 import { createTaskTree, type TaskTree } from "./task-tree.ts";
 
 export interface ItemTree extends Required<TaskTree> {
@@ -79,10 +80,17 @@ function pathSet(paths: readonly string[] = []): ReadonlySet<string> {
 
 /** Only chooses a layer. The read that follows checks the path, and reports any other error. */
 function isPresent(pack: string, path: string): boolean {
+  const whole = `${pack}/${path}`;
+  let parent: number | undefined;
   try {
-    return lstatSync(bytesOf(`${pack}/${path}`), { throwIfNoEntry: false }) !== undefined;
+    // Through a link, the choice would tell a task's user which paths exist for root.
+    if (isRoot()) parent = openDirectory(posix.dirname(whole), descriptorCheck(pack));
+    const place = parent === undefined ? whole : `/proc/self/fd/${parent}/${posix.basename(whole)}`;
+    return lstatSync(bytesOf(place), { throwIfNoEntry: false }) !== undefined;
   } catch (error) {
-    return errnoOf(error) !== "ENOTDIR";
+    return errnoOf(error) !== "ENOTDIR" && errnoOf(error) !== "ENOENT";
+  } finally {
+    if (parent !== undefined) closeSync(parent);
   }
 }
 

@@ -9,7 +9,16 @@ import { limits } from "../../core/limits.ts";
 import type { DirectoryEntry } from "../../core/task/results.ts";
 import type { ResultNode } from "../../ports/files.ts";
 import { diskFault, isAbsence } from "./fault.ts";
-import { asOwner, atEntry, linkTarget, lstatBelow, namesBelow, procPath } from "./owner-access.ts";
+import { isForeign } from "./other-user.ts";
+import {
+  asOwner,
+  atEntry,
+  linkTarget,
+  lstatBelow,
+  namesBelow,
+  procPath,
+  resolveForeign,
+} from "./owner-access.ts";
 import { createTaskTree, openFlags, type TaskTree } from "./task-tree.ts";
 
 const chunkBytes = 256 * 1024;
@@ -64,6 +73,7 @@ function denied(path: string, cause: unknown): BlanketError {
 }
 
 async function resolved(root: string, path: string): Promise<string> {
+  if (await isForeign(root)) return resolveForeign(root, path);
   return nameOf(await asOwner(root, path, (bytes) => realpath(bytes, "buffer")));
 }
 

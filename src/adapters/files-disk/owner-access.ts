@@ -6,7 +6,7 @@ import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { createPace } from "../../archive/pace.ts";
 import { errnoOf } from "../../core/errors.ts";
 import { isWithin } from "../../core/file-name.ts";
-import { isRoot, pathOnly, withPinned } from "./other-user.ts";
+import { isRoot, pathOnly, systemError, withPinned } from "./other-user.ts";
 
 /** The kernel's own limit for one lookup. */
 const linksMax = 40;
@@ -85,6 +85,35 @@ export async function* namesBelow(root: string, directory: string): AsyncGenerat
   } finally {
     opened.closeSync();
   }
+}
+
+/**
+ * Like `realpath`, for root in another user's directory. Outside it, only root's public directories
+ * are searched: a link through a colleague's home and back would tell which paths exist there.
+ * @throws ENOENT, ENOTDIR, ELOOP
+ */
+export async function resolveForeign(root: string, path: string): Promise<string> {
+  const names = path.slice(root.length).split("/");
+  let here = root;
+  let links = 0;
+  for (let name = names.shift(); name !== undefined; name = names.shift()) {
+    const next = join(here, name);
+    const at = <T>(act: (place: Buffer) => Promise<T>) =>
+      isWithin(next, root) ? atEntry(root, next, act) : act(bytesOf(next));
+    const found = await at((place) => lstat(place));
+    if (found.isSymbolicLink()) {
+      if (++links > linksMax) throw systemError("ELOOP");
+      const target = await at(async (place) => linkTarget(place));
+      names.unshift(...target.split("/"));
+      if (target.startsWith("/")) here = "/";
+      continue;
+    }
+    const isPublic = found.uid === 0 && (found.mode & constants.S_IXOTH) !== 0;
+    if (!isPublic && !isWithin(next, root) && !isWithin(root, next)) throw systemError("ENOENT");
+    if (names.length > 0 && !found.isDirectory()) throw systemError("ENOTDIR");
+    here = next;
+  }
+  return here;
 }
 
 export function linkTarget(path: Buffer | string): string {

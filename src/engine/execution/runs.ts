@@ -149,7 +149,6 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
     finish(id, attempt) {
       const run = runs.get(attemptKey(id, attempt));
       run?.stopNotes?.();
-      if (deps.options.hasAccounts) deps.ports.files.makePrivate?.(id, attempt);
       runs.delete(attemptKey(id, attempt));
       finished.push({ id, attempt });
       deps.leases.end(id, attempt);
