@@ -233,7 +233,8 @@ async function openPorts(
   const store = await openStore({ log, clock, metrics }, config, plugins);
   stops.push(() => store.close());
   await onLocked();
-  await checkStoredIsolation(store, { name: config.name, hasAccounts: config.accounts.length > 0 });
+  const hasAccounts = config.accounts.length > 0;
+  checkStoredIsolation(await store.get("meta", "isolation"), { ...config, hasAccounts });
   const user = await admitTaskUser(dataDirectory, users);
   const home = { ...config, isTemporary: temporary !== undefined, rejoin: options.rejoin };
   const { cluster, nodeId, privateKey } = await claimMembership({ clock, log, store }, home);

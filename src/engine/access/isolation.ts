@@ -4,7 +4,6 @@ import {
   isIsolating,
   keepsPeopleApart,
 } from "../../core/membership/isolation.ts";
-import type { Store } from "../../ports/store.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Members } from "../membership/members.ts";
@@ -43,11 +42,11 @@ export function assertIsolated(deps: IsolationDeps): void {
 }
 
 /** Returns the stored epoch. @throws ACCOUNTS_REQUIRED if it forbids this node to start */
-export async function checkStoredIsolation(
-  store: Store,
+export function checkStoredIsolation(
+  stored: string | number | undefined,
   node: Pick<EngineOptions, "name" | "hasAccounts" | "temporary">,
-): Promise<number> {
-  const epoch = Number((await store.get("meta", "isolation")) ?? 0);
+): number {
+  const epoch = Number(stored ?? 0);
   if (!isIsolating(epoch) || keepsPeopleApart(node)) return epoch;
   throw accountsRequired(node.name, node.temporary !== undefined);
 }

@@ -20,10 +20,13 @@ export async function loadSession(
   { ports: { random, clock }, session, workers, options, keySpace }: LoadSessionDeps,
   store: Store,
 ): Promise<void> {
-  session.isolationEpoch = await checkStoredIsolation(store, options);
   session.boot = Number((await store.get("meta", "boot")) ?? 0) + 1;
-  const keys = ["tokenKey", "workerNumber", "cordoned", "synced", "keysSealed"];
-  const [tokenKey, workerNumber, cordoned, synced, sealed] = await store.getMany("meta", keys);
+  const keys = ["tokenKey", "workerNumber", "cordoned", "synced", "keysSealed", "isolation"];
+  const [tokenKey, workerNumber, cordoned, synced, sealed, epoch] = await store.getMany(
+    "meta",
+    keys,
+  );
+  session.isolationEpoch = checkStoredIsolation(epoch, options);
   keySpace.loadSealed(Number(sealed ?? -1));
   workers.numberFrom(Number(workerNumber ?? 0));
   session.tokenKey = typeof tokenKey === "string" ? tokenKey : hexOf(random.bytes(32));

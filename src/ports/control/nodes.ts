@@ -51,6 +51,6 @@ export interface NodeControl {
    */
   rotateSecret(): Promise<Rotation>;
   listIsolationRisks(): readonly IsolationRisk[];
-  /** Lets nodes without accounts join. Returns false if they could before. @throws TASK_UNDECIDED */
+  /** Admits nodes without accounts. Returns false if nothing changed. @throws TASK_UNDECIDED */
   liftIsolation(): Promise<boolean>;
 }
