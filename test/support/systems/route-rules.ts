@@ -1,0 +1,157 @@
+/** Who may use each route in a cluster with `accounts`. A route without a row fails a test. */
+
+export interface RouteRule {
+  /**
+   * - `all`: everybody, but only the owner and admins get anything private
+   * - `owner`: the person of the task or schedule in the path, and admins
+   */
+  readonly who: "all" | "owner" | "admin";
+  /** The owner's answer has private text, so that its absence in the others proves something. */
+  readonly reveals?: true;
+  /** The task in the path. Default: one that has ended, or for a change one that waits. */
+  readonly on?: "running" | "array" | "pack" | "workflow";
+  readonly query?: string;
+  readonly body?: object;
+}
+
+const all = { who: "all" } as const;
+const filtered = { who: "all", reveals: true } as const;
+const owner = { who: "owner" } as const;
+const secret = { who: "owner", reveals: true } as const;
+const admin = { who: "admin" } as const;
+
+const task = { type: "bash_task", environment: { DEFAULT_COMMAND: "true" } };
+
+export const routeRules: Readonly<Record<string, RouteRule>> = {
+  "GET /task/": { ...filtered, query: "members=true" },
+  "GET /task/:id": filtered,
+  "GET /task/:id/why": { ...filtered, on: "running" },
+  "GET /task/archived": all,
+  "GET /failures": filtered,
+  "GET /events": filtered,
+  "GET /pool/": filtered,
+  "GET /pool/:name": filtered,
+  "GET /schedule/": filtered,
+  "GET /schedule/:name": filtered,
+  "GET /node/:id/commands": filtered,
+
+  "POST /task/": { ...all, body: task },
+  "POST /submission/preview": { ...all, body: task },
+  "POST /task/bulk": { ...all, body: { action: "retry", filter: { states: "ERROR" } } },
+  "POST /blob/copy": { ...all, body: { blobs: [] } },
+  "POST /blob/missing": { ...all, body: { blobs: [] } },
+  "PUT /blob/:sha256": all,
+  "POST /hook/:name": all,
+  "GET /calendar/preview": { ...all, query: "name=nightly&when=@daily" },
+  "GET /usage": { ...all, on: "running", query: "ids=:id" },
+  "GET /calendar/upcoming": all,
+  "GET /channel/": all,
+  "GET /cluster/removal": all,
+  "GET /config/": all,
+  "GET /docs": all,
+  "GET /gpus": all,
+  "GET /health/live": all,
+  "GET /health/ready": all,
+  "GET /health/report": all,
+  "GET /hook/": all,
+  "GET /metrics": all,
+  "GET /node/": all,
+  "GET /node/:id": all,
+  "GET /openapi.json": all,
+  "GET /ops/status/": all,
+  "GET /owner/": all,
+  "GET /secret/": all,
+  "GET /stats": all,
+  "GET /stats/current": all,
+  "GET /task_type/": all,
+  "GET /task_type/:name": all,
+  "GET /version": all,
+  "GET /whoami": all,
+  "GET /worker/": all,
+  "GET /worker/:id": all,
+
+  "GET /results/:id": secret,
+  "GET /results/:id/*": secret,
+  "GET /task/:id/files/*": secret,
+  "GET /task/:id/uploads/:sha256": secret,
+  "GET /task/:id/log": secret,
+  "GET /task/:id/log/raw": secret,
+  "GET /task/:id/log/tail": secret,
+  "GET /task/:id/log/search": { ...secret, query: "text=canary" },
+  "GET /task/:id/members": { ...owner, on: "array" },
+  "GET /task/:id/items": { ...secret, on: "pack" },
+  "GET /task/:id/steps": { ...owner, on: "workflow" },
+  "GET /task/:id/commands": { ...secret, on: "running" },
+  "GET /task/:id/log/bytes": owner,
+  "GET /task/:id/log/order": owner,
+  "GET /task/:id/archive.tar.gz": owner,
+  "GET /task/:id/usage": owner,
+  "GET /task/:id/attach": { ...owner, on: "running" },
+  "GET /task/:id/exec": { ...owner, on: "running" },
+  "GET /task/:id/forward": { ...owner, on: "running" },
+  "POST /task/:id/signal": { ...owner, on: "running", body: { signal: "CONT" } },
+  "PUT /task/:id/checkpoint": { ...owner, on: "running", body: { checkpoint: "canary" } },
+  "PUT /task/:id/progress": { ...owner, on: "running", body: { progress: 1, note: "canary" } },
+  "PATCH /task/:id": { ...owner, body: { name: "changed" } },
+  "PUT /task/:id/schedule": owner,
+  "PUT /task/:id/files/*": owner,
+  "PUT /task/:id/approve": owner,
+  "PUT /task/:id/reject": owner,
+  "PUT /task/:id/cancel": owner,
+  "PUT /task/:id/pause": owner,
+  "PUT /task/:id/resume": owner,
+  "PUT /task/:id/retry": owner,
+  "POST /task/:id/retry": owner,
+  "DELETE /task/:id": owner,
+  "DELETE /task/:id/files/*": owner,
+  "DELETE /schedule/:name": owner,
+  "POST /schedule/:name/run": owner,
+  "PUT /schedule/:name": { ...owner, body: { when: "@yearly", task } },
+  "PATCH /schedule/:name": { ...owner, body: { paused: true } },
+  "POST /schedule/:name/backfill": {
+    ...owner,
+    body: { from: "2020-01-01T00:00:00Z", to: "2020-01-02T00:00:00Z" },
+  },
+
+  "POST /token/": admin,
+  "POST /cluster/join-token": admin,
+  "GET /token/": admin,
+  "DELETE /token/:id": admin,
+  "POST /cluster/rotate-secret": admin,
+  "POST /restore": admin,
+  "POST /restore/entries": admin,
+  "PUT /restore/results/:task/:attempt": admin,
+  "POST /restore/resume": admin,
+  "POST /backup": admin,
+  "POST /channel/:name/test": admin,
+  "GET /task/export": admin,
+  "POST /task/import": admin,
+  "PUT /results/:id/*": admin,
+  "POST /task/:id/log": admin,
+  "POST /task/claim/:workerid": admin,
+  "PUT /task/:id/finish": admin,
+  "PUT /task/:id/run": admin,
+  "PUT /node/:id/cordon": admin,
+  "PUT /node/:id/drain": admin,
+  "POST /cluster/evacuation": admin,
+  "POST /cluster/recovery": admin,
+  "DELETE /node/:id": admin,
+  "GET /node/:id/evacuation": admin,
+  "PUT /node/:id/uncordon": admin,
+  "PUT /task_type/:name/pause": admin,
+  "DELETE /pool/:name/limit": admin,
+  "PUT /task_type/:name/resume": admin,
+  "PUT /pool/:name/limit": admin,
+  "DELETE /secret/:name": admin,
+  "PUT /secret/:name": admin,
+  "PUT /task_type/:name": admin,
+  "GET /export/definitions/:sha256": admin,
+  "GET /export/definitions": admin,
+  "DELETE /task_type/:name": admin,
+  "POST /worker/": admin,
+  "PUT /worker/:id/pause": admin,
+  "DELETE /worker/:id": admin,
+  "PUT /worker/:id/restart": admin,
+  "PUT /worker/:id/resume": admin,
+  "PUT /worker/:id/stop": admin,
+};

@@ -1,0 +1,54 @@
+import { expect, test } from "vitest";
+
+import { loginOf } from "../../../../src/core/access/rights.ts";
+import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { startGroupCluster } from "../../../support/group-cluster.ts";
+
+const as = (name, control) => control.asPerson(loginOf(name), control);
+const task = { type: "own", environment: {}, tags: [], files: [] };
+const refused = { code: "SCOPE_EXCEEDED" };
+
+test("an archived task stays private", async () => {
+  const lab = await startGroupCluster(["rabbit"], { hasAccounts: true });
+  await lab.apply("own", 'command = "true"\n[retention]\nsuccess = "1h"\nkeep = "archive"');
+  await lab.submit({ ...task, environment: { LABEL: "canary" }, person: { account: "ada" } });
+  await lab.pass(2 * 3_600_000);
+  const archived = (name, filter) =>
+    lab.at((control) => as(name, control).archived(filter, { limit: 9 }));
+  expect(JSON.stringify(await archived("ada", { search: "canary" }))).toContain("canary");
+  expect(await archived("bob", { search: "canary" })).toEqual([]);
+  expect(await archived("bob", {})).toMatchObject([{ private: true }]);
+  expect(JSON.stringify(await archived("bob", {}))).not.toContain("canary");
+});
+
+test("a task of task_user cannot be changed after its type has lost its secrets", async () => {
+  const lab = await startGroupCluster(["rabbit"], { hasAccounts: true, slots: 0 });
+  await lab.at((control) => control.setSecret("KEY", "correct horse", "test"));
+  await lab.apply("own", 'command = "true"\nsecrets = ["KEY"]');
+  const submitted = await lab.at((control) => as("ada", control).submit(task, "local"));
+  await lab.apply(
+    "own",
+    'command = "$LINE"\n[[environment.default]]\nname = "LINE"\nvalue = "true"',
+  );
+  const edit = { environment: { LINE: "id" } };
+  await expect(
+    lab.at((control) => as("ada", control).edit(submitted.task.id, edit)),
+  ).rejects.toMatchObject(refused);
+});
+
+test("of two people who create one schedule at once, the second changes nothing", async () => {
+  const lab = await startGroupCluster(["rabbit"], { hasAccounts: true });
+  function create(name, control) {
+    const own = { ...task, type: "plain", environment: { LABEL: name } };
+    const definition = { ...scheduleDefaults, when: "@every 1h", task: own };
+    return as(name, control).setSchedule("nightly", { definition }, "local");
+  }
+  const results = await lab.at((control) =>
+    Promise.allSettled([create("ada", control), create("bob", control)]),
+  );
+  expect(results).toMatchObject([{ status: "fulfilled" }, { reason: refused }]);
+  expect(await lab.at((control) => control.schedule("nightly"))).toMatchObject({
+    account: "ada",
+    task: { environment: { LABEL: "ada" } },
+  });
+});
