@@ -2,7 +2,7 @@ import { formatDuration } from "../duration.ts";
 import { userTags } from "../features.ts";
 import type { TaskId } from "../ids.ts";
 import { describeTimeout, usableMs } from "../membership/temporary.ts";
-import type { GpuFilter } from "../resources/gpus.ts";
+import type { GpuOptions } from "../resources/gpu-options.ts";
 import { countThatFit } from "../resources/room.ts";
 import { backoffMs } from "../retry.ts";
 import type { TaskSpec } from "../task/spec.ts";
@@ -10,7 +10,7 @@ import type { AllocationStatus, Offer } from "./allocation.ts";
 
 // Decides how many jobs an allocation should have (docs/batch-systems.md#borrowing-whole-nodes).
 
-type Wanted = Pick<TaskSpec, "tags" | "resources" | "requires" | "driver"> & GpuFilter;
+type Wanted = Pick<TaskSpec, "tags" | "resources" | "requires" | "driver"> & GpuOptions;
 
 /** A node needs time to start and to sync before it can take a task. */
 const startupMsMax = 30_000;

@@ -1,13 +1,13 @@
 import type { Person } from "../access/owner.ts";
 import { keeperDriverName } from "../driver/names.ts";
 import { type Requirements, userTags } from "../features.ts";
-import { type GpuFilter, gpuFilterOf } from "../resources/gpus.ts";
+import { type GpuOptions, pickGpuOptions } from "../resources/gpu-options.ts";
 import { inOrder, type Resources } from "../resources/resources.ts";
 
 /** The requirements that a worker must meet to run a task. */
 export type Needs = Pick<Requirements, "requires"> &
   Person &
-  GpuFilter & {
+  GpuOptions & {
     readonly type: string;
     readonly tags: readonly string[];
     readonly resources?: Resources;
@@ -24,7 +24,7 @@ export function needsOf(spec: Needs): Needs {
     type,
     tags: userTags(tags),
     ...(requires && { requires }),
-    ...(resources && { resources, ...gpuFilterOf(spec) }),
+    ...(resources && { resources, ...pickGpuOptions(spec) }),
     ...(preemptible && { preemptible }),
     ...(driver !== undefined && { driver, ...(step !== undefined && { step }) }),
     ...(account !== undefined && { account, ...(asTaskUser && { asTaskUser }) }),

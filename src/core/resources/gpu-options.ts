@@ -6,12 +6,12 @@ import { exceedsBytes, hasControlCharacter } from "../input/text.ts";
 import { limits } from "../limits.ts";
 import type { Resources } from "./resources.ts";
 
-export interface GpuOptions {
+export type GpuOptions = {
   /** The least total memory of each card, in bytes, also with a share. Never 0 in a spec. */
   readonly gpuMemory?: number;
   /** Parts of names, of which a card must match one. Never empty in a spec. */
   readonly gpuModel?: readonly string[];
-}
+};
 
 /** The two options, without the other properties of `source`. */
 export function pickGpuOptions({ gpuMemory, gpuModel }: GpuOptions): GpuOptions {

@@ -1,3 +1,4 @@
+import type { GpuOptions } from "./gpu-options.ts";
 import { amountOf, gpuShareOf, type Resources, wholeGpu } from "./resources.ts";
 
 /** What placement knows about a GPU. It is gossiped, so it has no live figures. */
@@ -19,30 +20,19 @@ export interface GpuCards {
   readonly problem?: string;
 }
 
-/** The cards that a task accepts. */
-export type GpuFilter = {
-  /** In bytes. */
-  readonly gpuMemory?: number;
-  readonly gpuModel?: readonly string[];
-};
-
 /** What a task asks of a node's capacity. */
-export interface Demand extends GpuFilter {
+export interface Demand extends GpuOptions {
   readonly resources?: Resources | undefined;
 }
 
 /** The thousandths that are free on each of a node's GPUs. */
 export type GpusFree = readonly number[];
 
-export function gpuFilterOf({ gpuMemory, gpuModel }: GpuFilter): GpuFilter {
-  return { ...(gpuMemory !== undefined && { gpuMemory }), ...(gpuModel && { gpuModel }) };
-}
-
 /** Firmware and error correction take some memory: an A10G of "24 GB" reports 23.8. */
 const memoryTolerance = 1.01;
 
 /** Whatever the card's state. A card of unknown size or model passes no filter on that. */
-export function matchesCard({ gpuMemory = 0, gpuModel }: GpuFilter, card?: GpuCard): boolean {
+export function matchesCard({ gpuMemory = 0, gpuModel }: GpuOptions, card?: GpuCard): boolean {
   if ((card?.memoryBytes ?? 0) * memoryTolerance < gpuMemory) return false;
   return gpuModel?.some((name) => isModel(name, card?.model ?? "")) ?? true;
 }
@@ -67,7 +57,7 @@ export function isAvailable(card: GpuCard | undefined): boolean {
 const outsideCost = 2 ** 46;
 
 /** Lower is better. A task that names no size must not be sent to the weakest card. */
-export function costOfCard({ gpuMemory }: GpuFilter, card: GpuCard | undefined): number {
+export function costOfCard({ gpuMemory }: GpuOptions, card: GpuCard | undefined): number {
   const size = gpuMemory === undefined ? 0 : (card?.memoryBytes ?? 0);
   return (card?.state === "outside" ? outsideCost : 0) + size;
 }

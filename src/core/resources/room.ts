@@ -1,14 +1,13 @@
 import type { WorkerKind } from "../driver/offer.ts";
 import { isPortResource } from "../stream/ports.ts";
 import type { GpuMask } from "./gpu-mask.ts";
+import { type GpuOptions, pickGpuOptions } from "./gpu-options.ts";
 import {
   chooseGpus,
   costOfCard,
   countIdleGpus,
   type Demand,
   type GpuCards,
-  type GpuFilter,
-  gpuFilterOf,
   type GpusFree,
   isAvailable,
   matchesCard,
@@ -44,7 +43,7 @@ export interface Occupancy {
   /** What it keeps for a waiting task. Tasks behind that one get only the rest. */
   readonly held?: Resources;
   /** The cards that this task accepts. */
-  readonly heldGpus?: GpuFilter;
+  readonly heldGpus?: GpuOptions;
   /** It also keeps its last free slot for that task. */
   readonly isSlotHeld?: boolean;
 }
@@ -107,7 +106,7 @@ function fitOfGpus(demand: Demand, room: Room): Fit {
   return placeOnGpus(demand, room).fit;
 }
 
-function countUsableGpus(filter: GpuFilter, { capacity, gpus }: Room): number {
+function countUsableGpus(filter: GpuOptions, { capacity, gpus }: Room): number {
   if (gpus === undefined) return matchesCard(filter) ? amountOf(capacity, "gpus") : 0;
   return gpus.cards.filter((card) => isAvailable(card) && matchesCard(filter, card)).length;
 }
@@ -139,7 +138,7 @@ export function costOfGpus(demand: Demand, room: Room | undefined): number {
 
 /** What a node keeps for a waiting task. */
 export function holdFor(demand: Demand): Pick<Occupancy, "held" | "heldGpus"> {
-  return demand.resources ? { held: demand.resources, heldGpus: gpuFilterOf(demand) } : {};
+  return demand.resources ? { held: demand.resources, heldGpus: pickGpuOptions(demand) } : {};
 }
 
 /** The same node without any attempts. */

@@ -1,11 +1,12 @@
-import { countIdleGpus, type Demand, type GpuFilter, isAvailable, matchesCard } from "./gpus.ts";
+import type { GpuOptions } from "./gpu-options.ts";
+import { countIdleGpus, type Demand, isAvailable, matchesCard } from "./gpus.ts";
 import { amountOf, amountText, wholeGpu } from "./resources.ts";
 import { gpusFreeIn, namesWith, type Room } from "./room.ts";
 
 // The phrases for `why` that are about cards.
 
 /** ` (h100 or l40s, at least 40 GB)`, or empty. */
-export function describeGpuFilter({ gpuMemory, gpuModel }: GpuFilter): string {
+export function describeGpuFilter({ gpuMemory, gpuModel }: GpuOptions): string {
   const size = gpuMemory && `at least ${amountText("memory", gpuMemory)}`;
   const parts = [gpuModel?.join(" or "), size].filter(Boolean);
   return parts.length === 0 ? "" : ` (${parts.join(", ")})`;
@@ -35,7 +36,7 @@ export function whyUnavailable(demand: Demand, room: Room | undefined): string |
 }
 
 /** The sum of what is free would mislead, because a task cannot combine parts of GPUs. */
-export function describeFreeGpus(filter: GpuFilter, rooms: readonly Room[]): string {
+export function describeFreeGpus(filter: GpuOptions, rooms: readonly Room[]): string {
   const free = rooms.map((room) =>
     gpusFreeIn(room).filter((_left, index) => {
       const card = room.gpus?.cards[index];
