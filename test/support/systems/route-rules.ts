@@ -135,6 +135,8 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "PUT /node/:id/drain": admin,
   "POST /cluster/evacuation": admin,
   "POST /cluster/recovery": admin,
+  "GET /cluster/accounts/risks": admin,
+  "DELETE /cluster/accounts": admin,
   "DELETE /node/:id": admin,
   "GET /node/:id/evacuation": admin,
   "PUT /node/:id/uncordon": admin,
