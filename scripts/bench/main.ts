@@ -28,7 +28,7 @@ import { overload } from "./load/overload.ts";
 import { memory } from "./memory.ts";
 import { output } from "./output.ts";
 import { psStart } from "./ps-start.ts";
-import { asPerson } from "./resources/as-person.ts";
+import { asPerson, privateLists } from "./resources/as-person.ts";
 import { liveUsage } from "./resources/live-usage.ts";
 import { owners } from "./resources/owners.ts";
 import { sampling } from "./resources/sampling.ts";
@@ -67,6 +67,7 @@ await runBench([
   liveUsage,
   sampling,
   asPerson,
+  privateLists,
   containerOverhead,
   slurmPolling,
   pluginRate,
