@@ -8,11 +8,10 @@ import { isInContainer, tableOf, type TaskDriver, type TypeDriver } from "./choi
 /** Set if the task is a person's, and its driver cannot run it as them. */
 export function personRefusal({ account, driver }: Person & TaskDriver): BlanketError | undefined {
   if (account === undefined || tableOf(driver) === undefined) return undefined;
-  const advice =
-    tableOf(driver) === "container"
-      ? "use the driver local, and call rootless podman or Apptainer in the command"
-      : "use the driver local";
-  return refusal("driver", `the driver ${driver} cannot run a task as ${account}; ${advice}.`);
+  return refusal(
+    "driver",
+    `the driver ${driver} cannot run a task as ${account}; ${adviceFor(driver)}.`,
+  );
 }
 
 /** Root would pull the image, and mount the paths. A container's `cwd` is a mount too. */
@@ -30,7 +29,7 @@ export function rootRefusal(
   if (field !== undefined) {
     return refusal(
       field,
-      `${because}, so a task cannot set ${field}; use a task type that has the driver's settings.`,
+      `${because}, so a task cannot set ${field}; ${adviceFor(driver)}. For work without an account, an admin can configure the driver in a task type.`,
     );
   }
   if (isInContainer(task) || (driver === type.driver && type.isStrict)) return undefined;
@@ -38,6 +37,12 @@ export function rootRefusal(
     "driver",
     `${because}, so it cannot run ${type.name}; use a task type with driver = "${driver}" and strict_environment = true.`,
   );
+}
+
+function adviceFor(driver: string | undefined): string {
+  return tableOf(driver) === "container"
+    ? "use the driver local, and call rootless podman or Apptainer in the command"
+    : "use the driver local";
 }
 
 function refusal(field: string, message: string): BlanketError {
