@@ -125,6 +125,7 @@ export function createFakeControl(): FakeControl {
     ...createFakeAccess(),
     restrictedTo: () => fake,
     actingAs: (_actor, api) => api,
+    checksAccount: () => false,
     ownerOf: () => undefined,
     isSharedName: () => false,
     idFor: async (_actor, reference) => reference,

@@ -180,6 +180,7 @@ describe("with accounts", () => {
     await lab.ask({ user: "boss" }, "PATCH /schedule/nightly", { task: job() });
     expect(await outputOf((await lab.ask(root, "POST /schedule/nightly/run"))[0])).toBe("alice");
     await lab.ask(alice, "DELETE /schedule/nightly");
+    expect(await statusOf(bob, "PUT /schedule/other", { ...settings, account: "alice" })).toBe(403);
     expect(await statusOf(bob, "PUT /schedule/nightly", settings)).toBe(403);
     expect(
       await statusOf(bob, "PUT /schedule/deploy", { ...settings, source: "type:deploy" }),

@@ -106,8 +106,8 @@ export function accountOf(
 }
 
 /**
- * Whether the caller is not the Unix user that runs the tasks of `account`. A caller of unknown user
- * passes only without `accounts`.
+ * Whether the caller is not the Unix user that runs the tasks of `account`. A caller of unknown
+ * user passes only without `accounts`.
  */
 export function isOtherUser(
   policy: LocalPolicy,
