@@ -1,5 +1,7 @@
 import { expect, onTestFinished } from "vitest";
 
+import { privateTask } from "../../../src/core/access/privacy.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { expectAccessible, test } from "../../support/browser.ts";
 
 const smoke = { tags: ["smoke"] };
@@ -47,4 +49,18 @@ test("two owners see whose tasks they change", smoke, async ({ open, node }) => 
   await student.goto(`${node.url}/ui/tasks/${mine.id}`);
   await student.getByText("Why it is waiting").waitFor();
   expect(await student.getByRole("button", { name: /Cancel|Edit|Remove/ }).count()).toBe(0);
+});
+
+test("a private task has no tabs and no actions", smoke, async ({ open, node }) => {
+  const body = { type: "bash_task", tags: ["nowhere"], environment: { DEFAULT_COMMAND: "true" } };
+  const task = (await (await node.request("POST", "/task/", body)).json()) as TaskView;
+  onTestFinished(async () => void (await node.request("DELETE", `/task/${task.id}`)));
+  const page = await open("tasks");
+  // Real accounts need root.
+  await page.route(`**/task/${task.id}`, (route) => route.fulfill({ json: privateTask(task) }));
+  await page.goto(`${node.url}/ui/tasks/${task.id}/log`);
+  await page.getByText("This task is private").waitFor();
+  await page.getByRole("heading", { name: "(private)" }).waitFor();
+  expect(await page.getByRole("button", { name: /Cancel|Edit|Remove|again/ }).count()).toBe(0);
+  expect(await page.getByLabel("Views of the task").count()).toBe(0);
 });

@@ -37,6 +37,8 @@ export interface SystemdMachine {
   readonly host: Host;
   readonly ada: Login;
   readonly root: Login;
+  /** For a user that the test has created. */
+  login(user: string): Login;
   /** The journal's last lines. It can be read while the machine is off. */
   journal(): string;
   /** Silences the network and kills every process. Unlike a real one, it loses no written data. */
@@ -164,6 +166,7 @@ function createMachine(site: Site, host: Host, hangs: HangWatch): SystemdMachine
     host,
     ada: createLogin(site, host, "ada", hangs),
     root,
+    login: (user) => createLogin(site, host, user, hangs),
     journal,
     async powerCut() {
       if (power === undefined) return;
