@@ -124,7 +124,8 @@ it("enters, forwards to and signals a task as its person, also after a restart",
   );
   const fetchFrom = (port: number) =>
     ada(`blanket forward ${id} ${port} 1${port} >forward.log 2>&1 &
-      until curl -s 127.0.0.1:1${port}/page; [ $? != 7 ] || grep -q 'no process' forward.log; do sleep 0.2; done
+      until curl -s 127.0.0.1:1${port}/page; [ $? != 7 ] || grep -q 'no process' forward.log
+      do sleep 0.2; done
       kill $!; true`);
   expect(await fetchFrom(9001)).toBe("own");
   expect(await fetchFrom(9002)).toBe("");

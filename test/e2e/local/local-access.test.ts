@@ -255,7 +255,8 @@ it("refuses a task user on a node that is not root", () => {
   const module = new URL("../../../dist/node/local/local-users.js", import.meta.url);
   const script = `const { findLocalUsers } = await import("${module.href}");
     if (process.getuid() === 0) process.setuid("nobody");
-    await findLocalUsers({ taskUser: "daemon" }).catch((e) => console.log(e.code, e.message));`;
+    await findLocalUsers({ taskUser: "daemon", accounts: [] })
+      .catch((e) => console.log(e.code, e.message));`;
   const out = execFileSync(process.execPath, ["--input-type=module", "-e", script]);
   expect(String(out)).toMatch(/^CONFIG_INVALID task_user .* runs as root/);
 });
