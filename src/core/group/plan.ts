@@ -1,4 +1,5 @@
 import { pickTaskDriver } from "../driver/choice.ts";
+import { BlanketError } from "../errors.ts";
 import { pickGpuOptions } from "../resources/gpu-options.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { type FileReference, type ListedUpload, listedUploads } from "../task/file-reference.ts";
@@ -66,6 +67,17 @@ export function isPlanFile({ path }: Pick<FileReference, "path">): boolean {
 /** Whether the file is one that a group keeps for itself, and not an upload for its members. */
 export function isGroupFile(file: Pick<FileReference, "path">): boolean {
   return file.path === itemsPath || isPlanFile(file);
+}
+
+/**
+ * Nodes trust these files: a plan says as whom a step runs, and items name stored content.
+ * @throws FIELD_INVALID
+ */
+export function assertNoGroupFile(paths: readonly string[]): void {
+  const reserved = paths.find((path) => isGroupFile({ path }));
+  if (reserved === undefined) return;
+  const message = `a group uses the path ${reserved} itself; upload the file under another name.`;
+  throw new BlanketError("FIELD_INVALID", message, { field: "array" });
 }
 
 /** The directory with the files of dependencies, and the one with the tables of their members. */

@@ -34,7 +34,13 @@ export function createPlans(deps: PlansDeps): Plans {
       if (spec.array !== undefined) return arrayPlan(spec, spec.array);
       const sha256 = spec.workflow?.plan ?? "";
       const plan = await remembered(sha256, async () => {
-        const bytes = await readOwnFile(deps, spec, planPath(sha256), "the plan of the workflow");
+        const files = spec.files.filter((file) => file.sha256 === sha256);
+        const bytes = await readOwnFile(
+          deps,
+          { files },
+          planPath(sha256),
+          "the plan of the workflow",
+        );
         // Only nodes write plans, and the hash protects the content.
         return JSON.parse(new TextDecoder().decode(bytes)) as Plan;
       });
@@ -57,7 +63,7 @@ async function withRenumberings(deps: PlansDeps, plan: Plan, file: FileReference
 
 export async function readOwnFile(
   deps: PlansDeps,
-  spec: TaskSpec,
+  spec: Pick<TaskSpec, "files">,
   path: string,
   what: string,
 ): Promise<Uint8Array> {

@@ -6,6 +6,8 @@ import {
   isInputFile,
   isPlanFile,
   variablePrefix,
+  assertNoGroupFile,
+  isGroup,
 } from "../../core/group/plan.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
@@ -36,6 +38,8 @@ export async function revisedSpec(
   spec: TaskSpec,
   edit: TaskEdit,
 ): Promise<TaskSpec> {
+  const { files = [], removedFiles = [] } = edit;
+  if (isGroup(spec)) assertNoGroupFile([...files.map(({ path }) => path), ...removedFiles]);
   if (spec.workflow?.given !== undefined) return replanned(deps, record, spec, edit);
   if (Object.keys(edit).length === 0) return spec;
   if (spec.workflow !== undefined) assertKeepsPlan(spec, edit);

@@ -14,7 +14,7 @@ import { invalidArray } from "../../core/group/item-text.ts";
 import type { Items } from "../../core/group/items.ts";
 import {
   isGroup,
-  isGroupFile,
+  assertNoGroupFile,
   itemsPath,
   variablePrefix,
   arrayPlan,
@@ -140,14 +140,7 @@ function checkedGroup({ files, array, inherits }: Submission, checked: TaskSpec)
     const message = "a group cannot be interactive; use tty, and attach to one of its members.";
     throw new BlanketError("FIELD_INVALID", message, { field: "interactive" });
   }
-  const reserved = files.find(
-    (file) => isGroupFile(file) && file.path !== itemsUploadOf(array),
-  )?.path;
-  if (reserved !== undefined) {
-    throw invalidArray(
-      `a group uses the path ${reserved} itself; upload the file under another name.`,
-    );
-  }
+  assertNoGroupFile(files.map(({ path }) => path).filter((path) => path !== itemsUploadOf(array)));
   const [bytes, bytesMax] = [specSizeBytes(spec), limits.groupSpecBytesMax];
   if (bytes <= bytesMax) return spec;
   throw new BlanketError(

@@ -1,7 +1,13 @@
 import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature, packsFeature, preciseRetriesFeature } from "../../core/features.ts";
 import { nestingProblem } from "../../core/group/nesting.ts";
-import { isPlanFile, type Plan, planPath, type PlanStep } from "../../core/group/plan.ts";
+import {
+  isPlanFile,
+  type Plan,
+  planPath,
+  type PlanStep,
+  assertNoGroupFile,
+} from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { amongAbove, assignedIn, createStepFinder, textOf } from "../../core/group/step-text.ts";
 import { assertPackable } from "../../core/pack/refusals.ts";
@@ -59,6 +65,7 @@ export async function planWorkflow(
   );
   for (const file of [...kept, { path: planPath(sha256), sha256, sizeBytes }])
     nested.set(file.path, file);
+  assertNoGroupFile(spec.files.map(({ path }) => path));
   const files = [...spec.files, ...nested.values()];
   return requiring(
     { ...spec, files, workflow: { plan: sha256, steps: plan.length, ...workflow } },
