@@ -5,7 +5,7 @@
  *
  * @module-tag smoke
  */
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -123,6 +123,10 @@ describe("with accounts", () => {
     );
     expect(await outputOf(await submit({ user, token }))).toBe(user);
     expect(await statusOf({ ...bob, token }, "GET /task/")).toBe(401);
+    const host = "192.0.2.64";
+    execFileSync("ip", ["address", "replace", `${host}/32`, "dev", "lo", "scope", "host"]);
+    expect(await statusOf({ user, token, host }, "GET /task/")).toBe(200);
+    expect(await statusOf({ ...bob, token, host }, "GET /task/")).toBe(401);
   });
 
   it("gives each person their own keys and names", async () => {

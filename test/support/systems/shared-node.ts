@@ -21,6 +21,8 @@ export const userIds = {
 export interface Who {
   readonly user: keyof typeof userIds;
   readonly token?: string;
+  /** The address that they call. Default: loopback. */
+  readonly host?: string;
   readonly headers?: readonly string[];
 }
 
@@ -46,14 +48,28 @@ export async function startSharedNode(types: Readonly<Record<string, string>>) {
     program: withUsers(directory),
     dataDirectory: join(directory, "data"),
     cwd: directory,
+    host: "0.0.0.0",
     args: ["--config", config],
   });
 
   /** Sends `METHOD /path` with curl as a real user. A stream of events is cut after 3 s. */
-  function call({ user, token, headers = [] }: Who, route: string, body?: object | string) {
+  function call(
+    { user, token, host = "127.0.0.1", headers = [] }: Who,
+    route: string,
+    body?: object | string,
+  ) {
     const [method = "", path = ""] = route.split(" ");
     const args = [
-      ["-s", "--noproxy", "*", "-w", "\n%{http_code}", "-X", method, node.url + path],
+      [
+        "-s",
+        "--noproxy",
+        "*",
+        "-w",
+        "\n%{http_code}",
+        "-X",
+        method,
+        `http://${host}:${node.port}${path}`,
+      ],
       ["--max-time", path.startsWith("/events") ? "3" : "60"],
       [...headers, ...(token ? [`Authorization: Bearer ${token}`] : [])].flatMap((h) => ["-H", h]),
       typeof body === "object" ? ["--json", JSON.stringify(body)] : [],

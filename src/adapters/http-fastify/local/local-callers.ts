@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import { isSameSecret } from "../../../core/access/credential.ts";
 import { isOwner, type Owners, type UnixUser } from "../../../core/access/local-access.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import { originOf } from "../caller-address.ts";
+import { originOf, isFromOwnMachine } from "../caller-address.ts";
 import { createOwnerLookup, type Connection } from "./socket-owner.ts";
 
 declare module "fastify" {
@@ -34,6 +34,10 @@ export function identifyUnixUsers(app: FastifyInstance, policy: LocalPolicy): vo
   const findOwner = createOwnerLookup();
   const owners = new WeakMap<Socket, Promise<number | undefined>>();
 
+  /** A task calls the node's own address, which need not be loopback. */
+  const isNearby = ({ raw }: FastifyRequest) =>
+    policy.accounts ? isFromOwnMachine(raw) : originOf(raw).isLocal;
+
   async function identify(request: FastifyRequest, proceed: () => void): Promise<void> {
     const { socket } = request.raw;
     const owner = owners.get(socket) ?? findOwner(connectionOf(socket));
@@ -49,7 +53,7 @@ export function identifyUnixUsers(app: FastifyInstance, policy: LocalPolicy): vo
       await identify(this, () => undefined);
   });
   app.addHook("onRequest", (request, _reply, done) => {
-    if (!needsUser(policy, request) || !originOf(request.raw).isLocal) return done();
+    if (!needsUser(policy, request) || !isNearby(request)) return done();
     // Drop the request if its connection is gone: another user's socket may have taken the port,
     // and a handler would wait for a close event that has passed.
     void identify(request, () => request.raw.socket.destroyed || done());
