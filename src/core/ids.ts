@@ -77,7 +77,7 @@ export function isTaskIdPrefix(text: string): boolean {
   return text.length > 0 && text.length <= 36 && /^[0-9a-f-]+$/.test(text);
 }
 
-/** Each account has its own keys, so that nobody can take or find a colleague's. */
+/** Each account has its own keys, so that nobody can take a colleague's. */
 export function idOfKey(hash: Hash, key: string, account?: string): TaskId {
   const namespace = account === undefined ? "" : `account ${account}`;
   return taskIdOf(hash, { kind: "key", namespace, key });

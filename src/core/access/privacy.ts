@@ -25,12 +25,14 @@ export function notTheirs(what: string, owner: string, account: Person["account"
   return new BlanketError("SCOPE_EXCEEDED", message, { owner, private: true });
 }
 
-/** The texts of other causes can quote a path, a variable or an item. */
-const publicCauses: ReadonlySet<TaskCause | null> = new Set([
-  "slots-busy",
-  "resources-busy",
-  "gpus-unavailable",
-  "gpu-cap",
+/** The task's own reason can quote a path, a variable or an item. */
+const publicReasons: ReadonlyMap<TaskCause | null, string> = new Map([
+  ["slots-busy", "it waits for a free slot"],
+  ["resources-busy", "it waits for free resources"],
+  ["gpus-unavailable", "it waits for a free GPU"],
+  ["gpu-cap", "its owner has reached the limit on GPUs"],
+  ["pool", "it waits for its pool"],
+  ["dependency", "it waits for another task"],
 ] as const);
 
 /** A field that is not listed here is private. */
@@ -134,7 +136,7 @@ const template = {
 export function privateTask(task: TaskView): TaskView {
   const view = { ...template };
   for (const field of publicFields) Reflect.set(view, field, task[field]);
-  if (publicCauses.has(task.cause)) view.reason = task.reason;
+  view.reason = publicReasons.get(task.cause) ?? null;
   if (task.group) {
     const { columns: _columns, ...counts } = task.group;
     view.group = counts;

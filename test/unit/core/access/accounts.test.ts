@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 
 import { parseNewToken } from "../../../../src/contract/rest/new-token.ts";
 import { isListed } from "../../../../src/core/access/local-access.ts";
+import { privateTask } from "../../../../src/core/access/privacy.ts";
 import { hashOf } from "../../../../src/engine/api/access/bearers.ts";
 import { sha256 } from "../../../../src/node/sha256.ts";
 
@@ -30,4 +31,11 @@ it("gives a token with an account the limits of a login, unless they are chosen"
 it("makes a release that ignores a token's account reject the token", () => {
   const hash = (token) => hashOf({ ports: { hash: sha256 } }, "secret", token);
   expect(hash({ scope: "admin", account: "ada" })).not.toBe(hash({ scope: "admin" }));
+});
+
+it("tells others why a task waits without its own text", () => {
+  const reason = "all slots are busy; otter has no directory /home/ada/thesis";
+  expect(privateTask({ cause: "slots-busy", reason, attempts: [] }).reason).toBe(
+    "it waits for a free slot",
+  );
 });
