@@ -21,7 +21,7 @@ import { ifAccessible } from "./fault.ts";
 import { openWithLiveFiles } from "./live-results.ts";
 import { readHole } from "./log-holes.ts";
 import { openResult } from "./open-result.ts";
-import { descriptorCheck, isRoot, openDirectory } from "./other-user.ts";
+import { isRoot, openDirectory } from "./other-user.ts";
 import { createTaskTree, type TaskTree } from "./task-tree.ts";
 
 export interface ItemTree extends Required<TaskTree> {
@@ -84,7 +84,7 @@ function isPresent(pack: string, path: string): boolean {
   let parent: number | undefined;
   try {
     // Through a link, the choice would tell a task's user which paths exist for root.
-    if (isRoot()) parent = openDirectory(posix.dirname(whole), descriptorCheck(pack));
+    if (isRoot()) parent = openDirectory(pack, posix.dirname(whole));
     const place = parent === undefined ? whole : `/proc/self/fd/${parent}/${posix.basename(whole)}`;
     return lstatSync(bytesOf(place), { throwIfNoEntry: false }) !== undefined;
   } catch (error) {

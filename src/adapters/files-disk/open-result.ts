@@ -73,7 +73,7 @@ function denied(path: string, cause: unknown): BlanketError {
 }
 
 async function resolved(root: string, path: string): Promise<string> {
-  if (await isForeign(root)) return resolveForeign(root, path);
+  if (isForeign(root)) return resolveForeign(root, path);
   return nameOf(await asOwner(root, path, (bytes) => realpath(bytes, "buffer")));
 }
 

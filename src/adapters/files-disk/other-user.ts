@@ -1,12 +1,20 @@
-import { closeSync, constants, existsSync, openSync, readlinkSync, realpathSync } from "node:fs";
-import { lchown, lstat, open, readdir, rmdir, unlink } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import {
+  closeSync,
+  constants,
+  existsSync,
+  lstatSync,
+  openSync,
+  readlinkSync,
+  realpathSync,
+  statSync,
+} from "node:fs";
+import { lchown, open, readdir, rmdir, unlink } from "node:fs/promises";
+import { basename, dirname, join, relative } from "node:path";
 
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { isWithin } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
-import { ifAccessible } from "./fault.ts";
 
 /**
  * Operations of a root node on directories that belong to `task_user`. Any task can replace any
@@ -50,7 +58,7 @@ export async function withPinned<T>(
     const message = `a node that runs as root needs /proc to read ${root} safely; mount it.`;
     throw new BlanketError("STORE_UNAVAILABLE", message, { path: root });
   }
-  const file = openDirectory(directory, descriptorCheck(root));
+  const file = openDirectory(root, directory);
   try {
     return await act(`/proc/self/fd/${file}`);
   } finally {
@@ -64,9 +72,19 @@ export function hasProc(): boolean {
   return (isProcMounted ||= existsSync("/proc/self/fd"));
 }
 
-/** The caller closes the descriptor. @throws ENOENT unless it passes `isInside` */
-export function openDirectory(directory: string, isInside: (file: number) => boolean): number {
-  const file = openSync(bytesOf(directory), directoryFlags | pathOnly);
+/**
+ * The caller closes the descriptor. In another user's tree, `isInside` alone is not enough: a link
+ * through /proc can lead into their mount namespace, where any directory can have a path inside.
+ * @throws ENOENT unless it is below `root`
+ */
+export function openDirectory(
+  root: string,
+  directory: string,
+  isInside = descriptorCheck(root),
+): number {
+  const file = isForeign(root)
+    ? openWithoutLinks(root, relative(root, directory))
+    : openSync(bytesOf(directory), directoryFlags | pathOnly);
   try {
     if (!isInside(file)) throw systemError("ENOENT");
     return file;
@@ -74,6 +92,21 @@ export function openDirectory(directory: string, isInside: (file: number) => boo
     closeSync(file);
     throw error;
   }
+}
+
+function openWithoutLinks(root: string, path: string): number {
+  let file = openSync(bytesOf(root), directoryFlags | pathOnly);
+  for (const name of path.split("/").filter(Boolean)) {
+    const parent = file;
+    try {
+      file = openSync(bytesOf(`/proc/self/fd/${parent}/${name}`), directoryFlags | pathOnly);
+    } catch (error) {
+      throw errnoOf(error) === "ENOTDIR" ? systemError("ENOENT") : error;
+    } finally {
+      closeSync(parent);
+    }
+  }
+  return file;
 }
 
 /** Makes a test for whether an open file is at or below `root`, whose parents may be links. */
@@ -86,9 +119,18 @@ export function descriptorCheck(root: string): (file: number) => boolean {
   };
 }
 
-/** Whether this process is root and the path belongs to another user. */
-export async function isForeign(path: string): Promise<boolean> {
-  return isRoot() && ((await ifAccessible(path, lstat(path)))?.uid ?? 0) !== 0;
+/**
+ * Whether this process is root and another user controls the path. A user's FUSE mount can refuse
+ * root, or claim to be root's.
+ */
+export function isForeign(path: string): boolean {
+  if (!isRoot()) return false;
+  try {
+    const { uid, dev } = lstatSync(path);
+    return uid !== 0 || dev !== statSync(dirname(path)).dev;
+  } catch (error) {
+    return errnoOf(error) !== "ENOENT" && errnoOf(error) !== "ENOTDIR";
+  }
 }
 
 /** Like `rm -rf`. Node's `rm` would follow a directory that becomes a link meanwhile. */

@@ -13,7 +13,8 @@ export async function removeTree(path: string): Promise<void> {
   try {
     await removeOnce(path);
   } catch (error) {
-    if (errnoOf(error) !== "EACCES") throw diskFault(error, path);
+    // `unlock` walks by path, which another user could redirect.
+    if (errnoOf(error) !== "EACCES" || isForeign(path)) throw diskFault(error, path);
     await unlock(Buffer.from(path));
     await removeOnce(path).catch((second: unknown) => {
       throw diskFault(second, path);
@@ -42,7 +43,7 @@ export async function removeOrMove(path: string): Promise<string | undefined> {
 
 /** Retries, because a task's last process may still be writing there. */
 async function removeOnce(path: string): Promise<void> {
-  if (!(await isForeign(path))) {
+  if (!isForeign(path)) {
     return rm(path, { recursive: true, force: true, maxRetries: 3, retryDelay: 50 });
   }
   const remove = (): Promise<void> => removeForeign(Buffer.from(path));

@@ -82,7 +82,7 @@ export function createTaskTree(root: string, namesMax: number = limits.archiveNa
     const directory = path.slice(0, Math.max(0, nameStart - 1));
     if (pinned?.directory !== directory) {
       unpin();
-      pinned = { directory, file: openDirectory(join(root, directory), isInside) };
+      pinned = { directory, file: openDirectory(root, join(root, directory), isInside) };
       releasing ??= setImmediate(() => {
         releasing = undefined;
         unpin();

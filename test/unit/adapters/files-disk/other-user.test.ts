@@ -4,15 +4,19 @@
  *
  * @module-tag smoke
  */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import * as fs from "node:fs";
 import { join } from "node:path";
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import { withPinned } from "../../../../src/adapters/files-disk/other-user.ts";
 import { lstatBelow, namesBelow } from "../../../../src/adapters/files-disk/owner-access.ts";
 import { removeTree } from "../../../../src/adapters/files-disk/remove-tree.ts";
-import { needsRoot } from "../../../support/needs.ts";
+import { createTaskTree } from "../../../../src/adapters/files-disk/task-tree.ts";
+import { canMount } from "../../../support/can-mount.ts";
+import { needsRoot, skipUnless } from "../../../support/needs.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";
 
 needsRoot();
@@ -50,4 +54,17 @@ test("a pinned directory stays the same when a link takes its place", async () =
     return fs.readFileSync(`${pinned}/file`, "utf8");
   });
   expect(text).toBe(task);
+});
+
+test("a link into another mount namespace does not pass for a path inside", async () => {
+  skipUnless(canMount(), "needs the right to mount");
+  const { task, outside } = await arrange();
+  const script = 'mount --bind "$0" "$1/inner"; echo; exec cat';
+  const child = spawn("unshare", ["--mount", "sh", "-ec", script, outside, task]);
+  onTestFinished(() => void child.kill());
+  await once(child.stdout, "data");
+  fs.symlinkSync(`/proc/${child.pid}/root${task}/inner`, join(task, "swapped"));
+  expect(fs.readFileSync(join(task, "swapped/inner/file"), "utf8")).toBe(outside);
+  expect(createTaskTree(task).readSmall("swapped/inner/file")).toBeUndefined();
+  await expect(lstatBelow(task, join(task, "swapped/inner/file"))).rejects.toThrow("ENOENT");
 });
