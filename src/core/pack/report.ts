@@ -226,7 +226,6 @@ function whyFailed(codes: string, report: Report, exit: Outcome): string {
 
 function endText({ code, reason, signal, exitCode = 0 }: Partial<ItemRun>): string {
   if (code === timedOut && reason === undefined) return "timed out";
-  return (
-    reason?.slice(0, reasonCharactersMax) ?? (signal ? `signal ${signal}` : `exit ${exitCode}`)
-  );
+  const text = reason ?? (signal ? `signal ${signal}` : `exit ${exitCode}`);
+  return text.slice(0, reasonCharactersMax);
 }
