@@ -79,6 +79,8 @@ export interface Run extends RunName {
   /** Set if the command is only a client of the work. */
   control: RunControl | undefined;
   teardownFailure: string | undefined;
+  /** Absent if it runs as the keeper's user, or was inherited. */
+  userId?: number | undefined;
   /** The live runs of `exec` that end with this one. */
   guests?: Set<Run>;
   /** Called when this run of `exec` is over, if it is a guest. */

@@ -39,6 +39,7 @@ export function start(state: KeeperState, line: StartLine): void {
     leaseUntilMs,
   });
   run.control = line.control;
+  run.userId = line.user?.userId;
   if (line.limits !== undefined)
     run.confinement = state.limiter.plan(line.limits, cgroupName(state, line));
   table.byKey.set(run.key, run);

@@ -10,6 +10,7 @@ import {
   readProcess,
   sharedNoncePrefix,
   withDescendants,
+  userOf,
 } from "./processes.ts";
 
 /** Finds the processes of a run, wherever they went. */
@@ -95,9 +96,8 @@ export function createProcessScan(
     marked,
     spare(run) {
       const children = readChildren?.().filter((pid) => !isOfNoRun(pid) && !byPid.has(pid)) ?? [];
-      const others = [...liveByNonce.values()].filter((other) => other !== run);
       for (const orphan of children.flatMap((pid) => readProcess(pid) ?? []))
-        if (!others.some((other) => isKnownToBelong(other, orphan))) spared.add(orphan.pid);
+        if (mayBeOf(run, orphan, liveByNonce)) spared.add(orphan.pid);
     },
     forget: (pid) => void spared.delete(pid),
   };
@@ -139,6 +139,13 @@ function isKnownToBelong(run: Run, process: ProcessStat): boolean {
   return isInGroup(run, process) || nonceOf(process.pid) === run.nonce;
 }
 
+function mayBeOf(run: Run, orphan: ProcessStat, liveByNonce: RunTable["liveByNonce"]): boolean {
+  const isOthers = [...liveByNonce.values()].some(
+    (other) => other !== run && isKnownToBelong(other, orphan),
+  );
+  return !isOthers && candidatesFor(orphan, run, liveByNonce).includes(run);
+}
+
 /** The children of the keeper that belong to the run, with their descendants. */
 function treesOf(run: Run, children: readonly number[]): readonly ProcessStat[] {
   const roots = children
@@ -171,11 +178,27 @@ function isOrphanOf(
   const owner = nonce === undefined ? undefined : liveByNonce.get(nonce);
   if (owner !== undefined) return owner === run;
   if (isInGroup(run, orphan)) return true;
-  for (const other of liveByNonce.values()) {
-    if (other === run || !other.isChild || other.isGone) continue;
+  const candidates = candidatesFor(orphan, run, liveByNonce);
+  for (const other of candidates) {
+    if (other === run) continue;
     if (isInGroup(other, orphan) || (startTicksOf(other) ?? 0) <= orphan.startTicks) return false;
   }
-  return true;
+  return candidates.includes(run);
+}
+
+/** The live runs of the orphan's user. If there is none, as after `sudo`, all live runs. */
+function candidatesFor(
+  orphan: ProcessStat,
+  run: Run,
+  liveByNonce: RunTable["liveByNonce"],
+): readonly Run[] {
+  const all = [run, ...liveByNonce.values()].filter(
+    (each) => each === run || (each.isChild && !each.isGone),
+  );
+  if (run.userId === undefined) return all;
+  const userId = userOf(orphan.pid);
+  const own = all.filter((each) => each.userId === userId);
+  return own.length > 0 ? own : all;
 }
 
 /**

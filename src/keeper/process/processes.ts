@@ -86,6 +86,12 @@ export function nonceOf(pid: number): string | undefined {
   return text.slice(start, end < 0 ? undefined : end);
 }
 
+/** The real user id. Undefined if the process has ended. */
+export function userOf(pid: number): number | undefined {
+  const id = /^Uid:\s+(\d+)/m.exec(readProc(`/proc/${pid}/status`) ?? "")?.[1];
+  return id === undefined ? undefined : Number(id);
+}
+
 /** While a program is being started, its environment is empty for some microseconds. */
 function readEnvironment(pid: number): string | undefined {
   let text = readProc(`/proc/${pid}/environ`);
