@@ -57,7 +57,7 @@ import { createListedAccounts } from "./local/listed-accounts.ts";
 import { openLocalPolicy } from "./local/local-policy.ts";
 import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
 import { findMachineRisks } from "./local/machine-risks.ts";
-import { admitTaskUser, checkTaskUser } from "./local/task-user.ts";
+import { admitTaskUser, checkTaskUser, assertNoForeignLinks } from "./local/task-user.ts";
 import { createLoadProbe } from "./machine-load.ts";
 import { ownBuild, readInstallation } from "./own-build.ts";
 import { withUsableFamilies } from "./peer-port.ts";
@@ -230,6 +230,7 @@ async function openPorts(
   const plugins = createPlugins(log, config, environment);
   const queues = createQueues(log, config, plugins);
   if (users.taskUser) await checkTaskUser(log, dataDirectory, users.taskUser);
+  if (users.isListed) await assertNoForeignLinks(dataDirectory);
   const store = await openStore({ log, clock, metrics }, config, plugins);
   stops.push(() => store.close());
   await onLocked();

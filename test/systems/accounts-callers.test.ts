@@ -7,7 +7,7 @@
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -54,6 +54,14 @@ async function holderOf(fields: object): Promise<Who> {
   return { user: "guest", token };
 }
 
+function startWith(settings: string, data = "bad") {
+  const config = join(lab.directory, "bad.conf");
+  writeFileSync(config, settings);
+  const [program = "", ...args] = withUsers(lab.directory);
+  args.push("node", "--config", config, "--data", join(lab.directory, data));
+  return spawnSync(program, args, { encoding: "utf8", timeout: 60_000 });
+}
+
 describe("with accounts", () => {
   skipUnless(canRun("curl"), "a box and curl");
   beforeAll(async () => {
@@ -71,12 +79,28 @@ describe("with accounts", () => {
     [`${accountSettings}\nlocal_access = "all"`, /local_access/],
     [`${accountSettings}\ninsecure = true`, /insecure/],
   ])("a node refuses to start with %j", (text, cause) => {
-    const config = join(lab.directory, "bad.conf");
-    writeFileSync(config, text);
-    const [program = "", ...args] = withUsers(lab.directory);
-    args.push("node", "--config", config, "--data", join(lab.directory, "bad"));
-    const { status, stderr } = spawnSync(program, args, { encoding: "utf8", timeout: 60_000 });
-    expect({ status, stderr }).toEqual({ status: 2, stderr: expect.stringMatching(cause) });
+    expect(startWith(text)).toMatchObject({ status: 2, stderr: expect.stringMatching(cause) });
+  });
+
+  it("a node refuses a data directory in which a former user has left a link", () => {
+    mkdirSync(join(lab.directory, "linked"));
+    symlinkSync(
+      join(lab.directory, "../anybody-can-create-this"),
+      join(lab.directory, "linked/results"),
+    );
+    expect(startWith(accountSettings, "linked")).toMatchObject({
+      status: 2,
+      stderr: expect.stringContaining("results is a link"),
+    });
+  });
+
+  it("ends a person's unmarked daemon with their task, beside a colleague's older task", async () => {
+    await lab.node.reaches((await submit(bob, job("sleep 600"))).id, "RUNNING");
+    const daemon = "(setsid env -i sh -c 'echo $$ >pid; exec sleep 600' >/dev/null 2>&1 &)";
+    const pid = await outputOf(
+      await submit(alice, job(`${daemon}; until grep -s . pid; do sleep 0.1; done`)),
+    );
+    await eventually("the daemon has ended", () => !existsSync(`/proc/${pid}`));
   });
 
   it("admits listed people, but no system account in their group", async () => {

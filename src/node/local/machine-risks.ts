@@ -41,7 +41,11 @@ export function findMachineRisks(
   const units = ownUnitFiles();
   const settings = [configFile, units.flatMap(environmentFiles)].flat();
   const trees = [ownDirectory, typeDirectories, applyDirectory].flat();
-  const trusted = [dataDirectory, process.execPath, ...settings, ...units];
+  // Root runs programs from these, such as nvidia-smi.
+  const searched = ["PATH", "LD_LIBRARY_PATH"].flatMap(
+    (name) => options.environment[name]?.split(":").filter(Boolean) ?? [],
+  );
+  const trusted = [dataDirectory, process.execPath, ...searched, ...settings, ...units];
   const writable = [...trusted.map((path) => findWritable(path)), ...trees.map(findWritableIn)];
   // `systemctl show` gives every user the command and variables of a unit, whatever its mode.
   const readable = [...[...settings, ...secretFiles(config, options)].filter(isReadable), ...units];
@@ -57,7 +61,7 @@ function risksOf(kind: IsolationRisk["kind"], subjects: readonly (string | undef
 }
 
 /** The path, or a directory on the way to it, through which a user can change or create it. */
-function findWritable(path: string, isPassed = false): string | undefined {
+export function findWritable(path: string, isPassed = false): string | undefined {
   const stats = orUndefined(() => lstatSync(path));
   const parent = dirname(path);
   const above = parent === path ? undefined : findWritable(parent, stats !== undefined);

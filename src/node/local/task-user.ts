@@ -1,13 +1,15 @@
 import { execFile } from "node:child_process";
 import * as fs from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 
 import { diskFault, ifExists } from "../../adapters/files-disk/fault.ts";
 import type { Account } from "../../config/accounts.ts";
 import { asUser, type RunUser } from "../../contract/keeper/as-user.ts";
+import { BlanketError } from "../../core/errors.ts";
 import type { Log } from "../../ports/log.ts";
 import { type LocalUsers, refusedSetting } from "./local-users.ts";
+import { findWritable } from "./machine-risks.ts";
 
 /** The task user's group may pass through the directory, but not list it. */
 const passable = 0o710;
@@ -26,6 +28,22 @@ export async function checkTaskUser(
   await assertLinksProtected(account.name);
   const parents = [dataDirectory, await fs.realpath(dataDirectory)].flatMap(parentsOf);
   await checkParents(log, account.name, { ...account, umask: 0o077 }, [...new Set(parents)]);
+}
+
+/**
+ * A task from before `accounts` could have replaced `results` or `store` with a link to its own
+ * directory. @throws CONFIG_INVALID
+ */
+export async function assertNoForeignLinks(dataDirectory: string): Promise<void> {
+  const directory = await fs.realpath(dataDirectory);
+  for (const entry of await fs.readdir(directory, { withFileTypes: true })) {
+    if (!entry.isSymbolicLink()) continue;
+    const path = join(directory, entry.name);
+    const writable = findWritable(resolve(directory, await fs.readlink(path)));
+    if (writable === undefined) continue;
+    const message = `${path} is a link, and a user other than root can change ${writable}; with accounts, move its content to a place that is root's alone.`;
+    throw new BlanketError("CONFIG_INVALID", message, { setting: "accounts" });
+  }
 }
 
 /**
@@ -109,7 +127,8 @@ async function open(dataDirectory: string, user: RunUser, hasAccounts: boolean):
     for (const path of [results, join(dataDirectory, "history")]) await closeEntries(path, user);
   }
   for (const path of [results, dataDirectory]) {
-    await fs.chown(path, 0, user.groupId);
+    // systemd gives a whole StateDirectory to root if its top has another group.
+    await fs.chown(path, 0, hasAccounts ? 0 : user.groupId);
     await fs.chmod(path, hasAccounts ? passableByAll : passable);
   }
 }

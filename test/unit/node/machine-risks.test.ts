@@ -34,6 +34,7 @@ test.for<[string, (at: (name: string) => string) => void, ...string[]]>([
   ["a revoked token", (at) => writeFileSync(at("config"), joinKey("cd".repeat(32)))],
   ["a link to itself", (at) => symlinkSync("loop", at("types/loop"))],
   ["a user's parent", (at) => chownSync(at("lib"), 1_000, 0), "writable lib"],
+  ["a user's PATH", (at) => chownSync(at("bin"), 1_000, 0), "writable bin"],
   ["a group's config", (at) => chmodSync(at("config"), 0o664), "writable config"],
   ["a user's type", (at) => chownSync(at("types/a.toml"), 1_000, 0), "writable types/a.toml"],
   ["a sticky type directory", (at) => chmodSync(at("types"), 0o1777), "writable types"],
@@ -49,7 +50,7 @@ test.for<[string, (at: (name: string) => string) => void, ...string[]]>([
   const root = mkdtempSync(join(tmpdir(), "blanket-risks-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const at = (name: string): string => join(root, name);
-  for (const name of ["lib/data", "types", "tmp"])
+  for (const name of ["lib/data", "types", "tmp", "bin"])
     mkdirSync(at(name), { recursive: true, mode: 0o755 });
   chmodSync(root, 0o755);
   chmodSync(at("tmp"), 0o1777);
@@ -64,7 +65,7 @@ test.for<[string, (at: (name: string) => string) => void, ...string[]]>([
     typeDirectories: [at("types")],
     applyDirectory: undefined,
   };
-  const found = findMachineRisks(paths, { flags: {}, environment: {} }, [secret])
+  const found = findMachineRisks(paths, { flags: {}, environment: { PATH: at("bin") } }, [secret])
     // The checkout, which is the installation, may belong to anyone.
     .filter(({ subject }) => subject.startsWith(root))
     .map(({ kind, subject }) => `${kind} ${relative(root, subject)}`);

@@ -36,7 +36,7 @@ export async function add(request: AddRequest, changes: Changes, note: Note): Pr
   if (request.isDryRun) return planOf(draft.site, isNew);
 
   const site = await configure(draft, changes);
-  for (const warning of isNew ? site.warnings : []) note(warning);
+  for (const warning of warningsOf(site, isNew)) note(warning);
   const { name: node, dataDirectory, http } = site.config;
   const formerId = storedNodeId(dataDirectory);
   if (clusterFile)
@@ -55,6 +55,11 @@ export async function add(request: AddRequest, changes: Changes, note: Note): Pr
   const { result, news } = newsOf(request, { isNew, hasNewId, isTakenOver: Boolean(running) });
   const text = `${node} ${news}, ${await runTestTask(site, "add-test")}`;
   return { ...about, result, text, ...(await addressesOf(site, note)) };
+}
+
+/** A conversion gives root the PATH of the former service, so its warnings matter again. */
+function warningsOf(site: Installation, isNew: boolean): readonly string[] {
+  return isNew || site.hasAccounts ? site.warnings : [];
 }
 
 async function firstDraft(request: AddRequest, running: Running | undefined, note: Note) {
