@@ -52,7 +52,7 @@ export function createDiskFiles(
         log.debug("recreating the directory of an attempt that never started", { task: plan.id });
         await directories.remake(plan.id);
       }
-      const uploads = await placeInputs(path, plan, blobs);
+      const uploads = await placeInputs(path, plan, blobs, taskOwner?.umask);
       for (const { sha256 } of plan.files) blobs.notePlaced(sha256);
       const inputs = isEmpty(plan) ? undefined : await listInputs(path, uploads);
       const owner = plan.account ?? taskOwner;

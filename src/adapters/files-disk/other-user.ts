@@ -25,6 +25,8 @@ import { limits } from "../../core/limits.ts";
 export interface TaskOwner {
   readonly userId: number;
   readonly groupId: number;
+  /** That of its tasks. */
+  readonly umask?: number;
 }
 
 /** Linux's O_PATH, which Node.js does not export: refers to a file without any permission on it. */

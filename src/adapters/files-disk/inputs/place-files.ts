@@ -1,3 +1,4 @@
+import { chmodSync, constants } from "node:fs";
 import { chmod, mkdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
@@ -18,19 +19,20 @@ import type { Blobs } from "../blobs/blobs.ts";
 import { diskFault, isAbsence } from "../fault.ts";
 import { systemError } from "../other-user.ts";
 import { roomAt } from "../room.ts";
+import { createTaskTree, walkTree } from "../task-tree.ts";
 
 /** Matches the four threads of libuv's pool. */
 const copiesAtOnce = 4;
 
 /** Like `placeFiles`, for a task that may be a pack. Its inputs get a directory of their own. */
 export async function placeInputs(
-  ...[directory, plan, blobs]: Parameters<typeof placeFiles>
+  ...[directory, plan, ...rest]: Parameters<typeof placeFiles>
 ): ReturnType<typeof placeFiles> {
-  if (plan.manifest === undefined) return placeFiles(directory, plan, blobs);
+  if (plan.manifest === undefined) return placeFiles(directory, plan, ...rest);
   await writeFile(join(directory, plan.manifest.name), plan.manifest.text);
   if (isEmpty(plan)) return new Map();
   await mkdir(join(directory, originalsName));
-  const uploads = await placeFiles(join(directory, originalsName), plan, blobs);
+  const uploads = await placeFiles(join(directory, originalsName), plan, ...rest);
   return new Map(Array.from(uploads, ([path, sha256]) => [`${originalsName}/${path}`, sha256]));
 }
 
@@ -48,6 +50,7 @@ async function placeFiles(
   directory: string,
   plan: DirectoryPlan,
   blobs: Pick<Blobs, "pathOf" | "readBlob" | "hasBlob" | "dropSettledBlobs">,
+  taskUmask?: number,
 ): Promise<ReadonlyMap<string, string>> {
   // The same error as for a disk that fills up, after which the attempt waits for space.
   const sizeBytes = bytesOfAll(plan.files);
@@ -71,12 +74,39 @@ async function placeFiles(
     if (modifiedAt !== undefined) setModifiedAt(join(directory, path), modifiedAt);
   }
   for (const file of providers.values()) await setMode(join(directory, file.path), file);
+  const closedBits = new Map(singles.map((one) => [one.path, one.private ? 0o077 : 0]));
   if (singles.length < plan.files.length) {
     // Trees come last, because they may contain links.
     const { unpackTrees } = await import("./trees.ts");
-    providers = await unpackTrees(directory, plan.files, new Set(placement.keys()), blobs);
+    providers = await unpackTrees(
+      directory,
+      plan.files,
+      new Set(placement.keys()),
+      blobs,
+      closedBits,
+    );
   }
+  if (taskUmask !== undefined && !isEmpty(plan)) await widenModes(directory, closedBits, taskUmask);
   return new Map([...providers].map(([path, { sha256 }]) => [path, sha256]));
+}
+
+/** A root node creates only private files, and `--get` would copy those modes back. */
+async function widenModes(
+  directory: string,
+  closedBits: ReadonlyMap<string, number>,
+  umask: number,
+): Promise<void> {
+  const tree = createTaskTree(directory, Infinity);
+  for await (const { path, found } of walkTree(tree, throwFault)) {
+    const closed = closedBits.get(path) ?? (found.isDirectory() ? 0 : undefined);
+    if (closed === undefined || found.isSymbolicLink()) continue;
+    const widest = found.mode & constants.S_IXUSR ? 0o777 : 0o666;
+    await tree.at(path, (place) => chmodSync(place, widest & ~closed & ~umask));
+  }
+}
+
+function throwFault(path: string, error: unknown): never {
+  throw diskFault(error, path);
 }
 
 export function findIncludes(from: string, patterns: DirectoryPlan["include"]): Promise<Placement> {

@@ -30,9 +30,10 @@ export async function unpackTrees(
   uploads: readonly FileReference[],
   placed: ReadonlySet<string>,
   blobs: Source,
+  closedBits?: Map<string, number>,
 ): Promise<ReadonlyMap<string, FileReference>> {
   const providers = new Map<string, FileReference>();
-  const entries = winningEntries(directory, { uploads, placed, providers }, blobs);
+  const entries = winningEntries(directory, { uploads, placed, providers, closedBits }, blobs);
   const topOf = (link: string) => providers.get(link)?.path ?? ".";
   await unpackEntries(entries, directory, { isStrict: true, topOf });
   return providers;
@@ -42,12 +43,14 @@ interface Placing {
   readonly uploads: readonly FileReference[];
   readonly placed: ReadonlySet<string>;
   readonly providers: Map<string, FileReference>;
+  /** Gets those of each file and directory, by path. */
+  readonly closedBits: Map<string, number> | undefined;
 }
 
 /** Visits the uploads from last to first, because the last one that provides a file wins. */
 async function* winningEntries(
   directory: string,
-  { uploads, placed, providers }: Placing,
+  { uploads, placed, providers, closedBits }: Placing,
   blobs: Source,
 ): AsyncGenerator<NamedEntry> {
   let count = 0;
@@ -66,7 +69,7 @@ async function* winningEntries(
       count += 1;
       if (count > limits.treeEntriesMax + uploads.length) throw tooManyEntries();
       if (entry.kind === "directory") {
-        yield entry;
+        yield noted(entry, closedBits);
         continue;
       }
       if ((providers.get(entry.name) ?? upload) !== upload) continue;
@@ -77,9 +80,15 @@ async function* winningEntries(
         await rm(join(directory, entry.name));
       }
       providers.set(entry.name, upload);
-      yield entry;
+      yield noted(entry, closedBits);
     }
   }
+}
+
+function noted(entry: NamedEntry, closedBits: Placing["closedBits"]): NamedEntry {
+  if (entry.kind === "file" || entry.kind === "directory")
+    closedBits?.set(entry.name, (closedBits.get(entry.name) ?? 0) | (entry.closedBits ?? 0));
+  return entry;
 }
 
 /** Holds one list at a time, which serves the consecutive parts of its tree. */
