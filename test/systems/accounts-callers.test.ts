@@ -100,7 +100,7 @@ describe("with accounts", () => {
     const pid = await outputOf(
       await submit(alice, job(`${daemon}; until grep -s . pid; do sleep 0.1; done`)),
     );
-    await eventually("the daemon has ended", () => !existsSync(`/proc/${pid}`));
+    await expect.poll(() => existsSync(`/proc/${pid}`), { timeout: 20_000 }).toBe(false);
   });
 
   it("admits listed people, but no system account in their group", async () => {

@@ -59,9 +59,19 @@ beforeAll(async () => {
 
 it("gives a task its person's identity, uploads and a private directory", async () => {
   const command = "echo $(id -Gn) $HOME $USER $LOGNAME $SHELL $PRIVATE; stat -c '%U %a' . input";
-  expect(await ada(`echo 1 >input; blanket run --follow -f input -- ${quoted(command)}`)).toBe(
-    "ada lab /home/ada ada ada /bin/bash\nada 700\nada 600",
+  expect(
+    await ada(
+      `echo 1 >input; chmod 644 input; blanket run --follow -f input -- ${quoted(command)}`,
+    ),
+  ).toBe("ada lab /home/ada ada ada /bin/bash\nada 700\nada 644");
+});
+
+it("keeps the modes of uploads, and the umask of --here", async () => {
+  await ada("umask 022; mkdir -p tree/own; cd tree; touch open key; chmod go= key own");
+  expect(await ada("blanket run --follow -f tree -- 'echo $(stat -c %a tree tree/*)'")).toBe(
+    "755 600 644 700",
   );
+  expect(await ada("umask 027; blanket run --here -d --follow -- umask")).toBe("0027");
 });
 
 it.each(["--array 1-2", "--array 1-2 --pack 2", "--nodes 1 --gang", "--here", "--tty"])(

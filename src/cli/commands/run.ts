@@ -1,5 +1,6 @@
 import { string } from "@oclif/core/args";
 
+import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { withTypedCommand } from "../../present/task-name.ts";
@@ -126,12 +127,21 @@ export class Run extends Command {
       fields.array === undefined
         ? { words: args.command, line: shellLine(args.command) }
         : await fillIn(args.command, fields, flags, file);
-    const task = { ...detached, ...taskOf(line) };
+    const task = { ...detached, ...taskOf(await lineToRun(client, line, flags)) };
     const here = flags.detach ? undefined : flags.here;
     if (!flags["dry-run"]) return submitAndReport(client, task, { ...flags, here }, file);
     const { plannedCommands, printPlanned } = await import("../groups/dry-run.ts");
     await printPlanned(plannedCommands(words, fields, file), flags.json);
   }
+}
+
+async function lineToRun(
+  client: Client,
+  line: string,
+  flags: Partial<Record<"here" | "dry-run", unknown>>,
+): Promise<string> {
+  if (!flags.here || flags["dry-run"]) return line;
+  return (await import("../enter/own-environment.ts")).withOwnUmask(client, line);
 }
 
 /** The fields of `--here --detach`. @throws COMMAND_INVALID */

@@ -1,8 +1,10 @@
 import { readFileSync } from "node:fs";
 
+import type { Client } from "../../client/client.ts";
 import { bytesText } from "../../core/bytes.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { commandText, withTypedCommand } from "../../present/task-name.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
 
 /** The variables that `run --here` sends. */
@@ -26,6 +28,19 @@ export function environmentToSeal(): Record<string, string> {
   );
   const message = `your environment has ${bytesText(bytes)}, but the limit is ${bytesText(bytesMax)}; unset large variables, such as ${largest}.`;
   throw new BlanketError("BODY_TOO_LARGE", message, { bytes, bytesMax });
+}
+
+const usualUmask = 0o022;
+
+/** Only for a task that runs as the caller: another user's private files would be of no use. */
+export async function withOwnUmask(client: Client, line: string): Promise<string> {
+  const umask = process.umask(usualUmask);
+  process.umask(umask);
+  if (umask === usualUmask) return line;
+  const caller = await client.whoami().catch(undefinedIf("ROUTE_UNKNOWN"));
+  if (caller?.account === undefined) return line;
+  const typed = commandText("bash_task", { DEFAULT_COMMAND: line });
+  return withTypedCommand(`umask 0${umask.toString(8)}; ${line}`, typed);
 }
 
 /** dash drops exported functions, so `bin/blanket` passes on the environment that it was given. */
