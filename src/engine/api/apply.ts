@@ -326,12 +326,10 @@ function definitions(deps: ApplyApiDeps): Definitions {
       uploads: includes.map(({ sizeBytes: _size, ...upload }) => upload),
     })),
     typeRevisions: Object.fromEntries(types.map(({ name, revision }) => [name, revision])),
-    schedules: deps.named
-      .all("schedule")
-      .map(({ name, value }) => ({
-        name,
-        ...toDefinitionView(value.definition),
-        ...personOf(value),
-      })),
+    schedules: deps.named.all("schedule").map(({ name, value }) => ({
+      name,
+      ...toDefinitionView(value.definition),
+      ...personOf(value),
+    })),
   };
 }

@@ -93,11 +93,19 @@ async function secretRules(deps: PeopleApiDeps, name: string): Promise<InputRule
   return usesSecrets(rules) ? rules : undefined;
 }
 
+/** No node looks up the account of a task that runs as `task_user`, and a token outlives it. */
+async function assertStillListed({ ports, options }: PeopleApiDeps, { account = "" }: Actor) {
+  if (await ports.accounts?.find(account)) return;
+  throw refused(
+    `${options.name} has no listed account ${account}, so it takes no task with secrets from you; use another node, or ask an admin.`,
+  );
+}
+
 /** The rules speak of a token, which a person may not have. */
 function explainRules({ name }: InputRules): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof BlanketError) || error.code !== "SCOPE_EXCEEDED") throw error;
-    const message = `${name} uses secrets, so your account counts as a restricted token: ${error.message}`;
+    const message = `${name} uses secrets, so the rules for restricted tokens apply to you: ${error.message}`;
     throw new BlanketError(error.code, message, error.details, error);
   };
 }
@@ -118,6 +126,7 @@ async function withPersonOf(
   if (rules === undefined) return { ...submission, person: { account } };
   const person = { account, asTaskUser: true } as const;
   if (isAdmin(actor)) return { ...submission, person };
+  await assertStillListed(deps, actor);
   return { ...(await restricted(deps, rules, submission).catch(explainRules(rules))), person };
 }
 
@@ -155,6 +164,7 @@ function changingTasks(
   /** A type without secrets may take its command from a variable, so it has no safe rules. */
   async function rulesOf({ id, decided: { spec } }: TaskRecord): Promise<InputRules | undefined> {
     if (!spec.asTaskUser) return undefined;
+    await assertStillListed(deps, actor);
     const rules = await secretRules(deps, spec.type);
     if (rules !== undefined) return rules;
     throw refused(`${id} runs as task_user, so only an admin can change it; submit a new task.`);
@@ -218,7 +228,7 @@ function assertMaySet(
 ): void {
   const before = named.get("schedule", name);
   if (before && !mayAccess(actor, before.account))
-    throw notTheirs(`the schedule ${name}`, scheduleOwner(before), before.account);
+    throw refused(`${scheduleOwner(before)} already has a schedule ${name}; choose another name.`);
   // A schedule cancels and deletes the runs that have its name.
   if (!before && replica.rows.bySchedule(name).some(({ account }) => !mayAccess(actor, account)))
     throw refused(

@@ -52,3 +52,13 @@ test("of two people who create one schedule at once, the second changes nothing"
     task: { environment: { LABEL: "ada" } },
   });
 });
+
+test("a person who is no longer listed cannot use secrets", async () => {
+  const accounts = { find: async () => undefined };
+  const lab = await startGroupCluster(["rabbit"], { hasAccounts: true, accounts });
+  await lab.at((control) => control.setSecret("KEY", "correct horse", "test"));
+  await lab.apply("own", 'command = "true"\nsecrets = ["KEY"]');
+  await expect(
+    lab.at((control) => as("ada", control).submit(task, "laptop")),
+  ).rejects.toMatchObject(refused);
+});
