@@ -3,8 +3,10 @@ import type { QueuePlace } from "../core/placement/fair-share.ts";
 import { counted, countText } from "./count.ts";
 
 /** A list shows owners only if it has more than one. Nodes before 0.3.0 send none. */
-export function hasSeveralOwners(rows: readonly { readonly owner?: string }[]): boolean {
-  return rows.some(({ owner }) => owner !== rows[0]?.owner);
+export function hasSeveralOwners(
+  rows: readonly { readonly owner?: string; readonly private?: true }[],
+): boolean {
+  return rows.some((row) => row.private ?? row.owner !== rows[0]?.owner);
 }
 
 const namedMax = 5;

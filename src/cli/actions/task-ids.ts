@@ -143,7 +143,7 @@ async function lastId(client: Client, use: Use = "change"): Promise<string> {
   const own = await newest(client, { mine: true }).catch(ifUnknown("mine"));
   const task = own ?? (await newest(client, {}));
   if (task && own !== undefined) return task.id;
-  if (task && use === "read") {
+  if (task && !task.private && use === "read") {
     if (process.stderr.isTTY)
       say(`you have no task; using the newest, which belongs to ${task.owner}`);
     return task.id;

@@ -1,4 +1,4 @@
-import { resolveId } from "../actions/task-ids.ts";
+import { resolveId, refusePrivate } from "../actions/task-ids.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { choosePort } from "../enter/forward-port.ts";
@@ -33,6 +33,7 @@ export class Forward extends Command {
     const { args, flags } = await this.parse(Forward);
     const client = connect(flags);
     const task = await client.task(await resolveId(client, args.id));
+    refusePrivate(task);
     await forward(client, task, choosePort(task, args.port, args.local_port));
   }
 }

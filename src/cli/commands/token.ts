@@ -167,6 +167,7 @@ async function createToken(flags: Flags): Promise<void> {
   );
   if (made.untold.length > 0) say(untoldSentence(made));
   if (made.unconfined) say(`blanket: warning: ${unconfinedText(made.unconfined)}.`);
+  if (scope === "submit" && (account ?? types) === undefined) await warnOfNoAccount(client);
   if (types !== undefined) await warnOfUnknownTypes(client, types);
 }
 
@@ -218,5 +219,12 @@ function misunderstood(word: string): BlanketError {
   return new BlanketError(
     "COMMAND_INVALID",
     `unexpected argument ${JSON.stringify(word.slice(0, 80))} for \`blanket token\`; use rotate, create, ls or rm, or no argument to print the join token.`,
+  );
+}
+
+async function warnOfNoAccount(client: Client): Promise<void> {
+  if ((await client.status()).isolation?.state !== "isolated") return;
+  say(
+    "blanket: warning: this token runs any command as task_user, and so can read secrets; for a person, create one with --account instead.",
   );
 }

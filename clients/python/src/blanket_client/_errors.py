@@ -54,6 +54,8 @@ def _is_out_of_memory(task: Json) -> bool:
 
 def failure_of(task: Json, stderr: str) -> TaskFailed:
     state, reason = task["state"], task["reason"] or f"exit code {task['exitCode']}"
+    if task.get("private"):
+        reason = f"the details are private to {task['owner']}"
     kind, advice = TaskFailed, ""
     if state == "TIMEDOUT":
         kind, advice = TaskTimedOut, "Raise timeout=, or set it to 0 for no limit."
