@@ -37,6 +37,8 @@ interface State {
   readonly deps: PeerGateDeps;
   /** The epoch that each peer has announced on its current connection. */
   readonly epochs: Map<NodeId, number>;
+  /** The connected peers whose own description has the setting. */
+  readonly withAccounts: Set<NodeId>;
   /** The generation of the newest secret when each node was refused, by name. */
   readonly refused: Map<string, number>;
   readonly admittedListeners: ((peer: NodeId) => void)[];
@@ -78,6 +80,7 @@ export function createPeerGate(deps: PeerGateDeps, shutOut: () => void): PeerGat
   const state: State = {
     deps,
     epochs: new Map(),
+    withAccounts: new Set(),
     refused: new Map(),
     admittedListeners: [],
     adopt,
@@ -118,6 +121,7 @@ function gatedNetwork(state: State): Network {
           connected: (peer) => listener.connected(peer),
           disconnected(peer, isRefused) {
             state.epochs.delete(peer);
+            state.withAccounts.delete(peer);
             listener.disconnected(peer, isRefused);
           },
           message(from, message) {
@@ -137,7 +141,8 @@ function hear(state: State, from: NodeId, { message, vitals }: MemberFrame): boo
   const { isolation = 0, hasAccounts = false } = vitals;
   const wasAdmitted = admits(state, from);
   if (isolation > (epochs.get(from) ?? 0)) epochs.set(from, isolation);
-  if (isolation > deps.session.isolationEpoch) {
+  noteDescription(state, from, message);
+  if (isNews(state, from, isolation)) {
     // The peer's next probe repeats it.
     state.adopt(isolation).catch((error: unknown) => {
       deps.ports.log.debug("could not store the isolation epoch", { reason: errorMessage(error) });
@@ -148,6 +153,17 @@ function hear(state: State, from: NodeId, { message, vitals }: MemberFrame): boo
   if (isAdmitted || hasAccounts) return true;
   if (message.kind === "hello" && isIsolated(deps)) noteRefusal(state, message.member.name);
   return false;
+}
+
+function noteDescription(state: State, from: NodeId, message: MemberFrame["message"]): void {
+  if (message.kind === "hello" && message.member.id === from && keepsPeopleApart(message.member))
+    state.withAccounts.add(from);
+}
+
+/** One wrong number must not stop every node of a cluster in which nobody has the setting. */
+function isNews({ deps, withAccounts }: State, from: NodeId, epoch: number): boolean {
+  if (epoch <= deps.session.isolationEpoch) return false;
+  return !isIsolating(epoch) || keepsPeopleApart(deps.options) || withAccounts.has(from);
 }
 
 function noteRefusal({ deps: { ports }, refused }: State, node: string): void {
