@@ -5,7 +5,7 @@
  *
  * @module-tag smoke
  */
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
 import { skipUnless } from "../support/needs.ts";
-import { canRun } from "../support/systems/box.ts";
+import { canRun, clientsOf } from "../support/systems/box.ts";
 import {
   accountSettings,
   startSharedNode,
@@ -148,7 +148,7 @@ describe("with accounts", () => {
     expect(await outputOf(await submit({ user, token }))).toBe(user);
     expect(await statusOf({ ...bob, token }, "GET /task/")).toBe(401);
     const host = "192.0.2.64";
-    execFileSync("ip", ["address", "replace", `${host}/32`, "dev", "lo", "scope", "host"]);
+    await clientsOf({})("ip", "address", "replace", `${host}/32`, "dev", "lo", "scope", "host");
     expect(await statusOf({ user, token, host }, "GET /task/")).toBe(200);
     expect(await statusOf({ ...bob, token, host }, "GET /task/")).toBe(401);
   });
