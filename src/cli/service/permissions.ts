@@ -1,4 +1,4 @@
-import { realpathSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { dirname } from "node:path";
 
 import type { Account } from "../../config/accounts.ts";
@@ -25,20 +25,4 @@ export function findDenied(
   const isMember = account?.groupIds.includes(stats.gid) === true;
   const shift = stats.uid === account?.userId ? 6 : isMember ? 3 : 0;
   return ((stats.mode >> shift) & permission) === 0 ? path : undefined;
-}
-
-/** Returns the path, or the parent directory, that a user other than root can change. */
-export function findOpenToOthers(path: string): string | undefined {
-  const real = orUndefined(() => realpathSync(path)) ?? path;
-  return [path, real].flatMap(withParents).find((each) => {
-    const stats = orUndefined(() => statSync(each));
-    if (stats === undefined) return false;
-    const writeBits = stats.gid === 0 ? 0o002 : 0o022;
-    return stats.uid !== 0 || (stats.mode & writeBits) !== 0;
-  });
-}
-
-function withParents(path: string): readonly string[] {
-  const parent = dirname(path);
-  return parent === path ? [path] : [...withParents(parent), path];
 }

@@ -7,10 +7,11 @@ import { findConfigFile } from "../../config/find-config-file.ts";
 import { ownDirectory } from "../../config/installed.ts";
 import { defaultDataDirectory, userConfigDirectory, type Places } from "../../config/places.ts";
 import { readPath } from "../../config/read-setting.ts";
+import { findWritable } from "../../config/writable.ts";
 import { orUndefined } from "../../core/errors.ts";
 import { invalidFlag, usage } from "../flags/read-flag.ts";
 import { inheritedVariables } from "./inherited-variables.ts";
-import { findDenied, findOpenToOthers, permissions } from "./permissions.ts";
+import { findDenied, permissions } from "./permissions.ts";
 import { stateDirectory, type Service } from "./unit-file.ts";
 
 export interface ServiceOptions {
@@ -163,7 +164,7 @@ function deniedPaths(service: Service, account: Account | undefined): readonly s
 /** The node runs its programs as root, and finds some of them on the PATH. */
 function openPaths({ launcher, configFile, searchPath: directories }: Service): readonly string[] {
   const paths = [launcher, process.execPath, configFile ?? [], directories].flat();
-  return [...new Set(paths.flatMap((path) => findOpenToOthers(path) ?? []))].map(
+  return [...new Set(paths.flatMap((path) => findWritable(path) ?? []))].map(
     (path) =>
       `a user other than root can change ${path}, and so take over the node; keep the installation, the config file and the PATH out of it.`,
   );

@@ -12,6 +12,7 @@ import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Runner, RunRequest } from "../../ports/runner.ts";
 import type { LocalUsers } from "./local-users.ts";
+import { cachedLookup } from "./user-cache.ts";
 
 interface ListedAccountsDeps {
   readonly clock: Clock;
@@ -25,8 +26,6 @@ export function createListedAccounts(
   { isListed, taskUser }: LocalUsers,
 ): Accounts | undefined {
   if (isListed === undefined) return undefined;
-  const cache = new Map<string, Promise<LocalAccount | undefined>>();
-  let sinceMs = clock.monotonic();
 
   async function lookUp(name: string): Promise<LocalAccount | undefined> {
     try {
@@ -39,16 +38,7 @@ export function createListedAccounts(
     }
   }
 
-  function find(name: string): Promise<LocalAccount | undefined> {
-    if (clock.monotonic() - sinceMs > limits.accountCacheMs) {
-      cache.clear();
-      sinceMs = clock.monotonic();
-    }
-    const account = cache.get(name) ?? lookUp(name);
-    cache.set(name, account);
-    return account;
-  }
-
+  const find = cachedLookup(clock, lookUp);
   return {
     taskUser,
     find,

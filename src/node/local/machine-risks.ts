@@ -1,20 +1,13 @@
 // Finds the ways in which a user of this machine could become root through the node, or read the
 // cluster's secret. A group's permission always counts, because it is also the mask of an ACL.
 
-import {
-  globSync,
-  lstatSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  realpathSync,
-  statSync,
-} from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { globSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
 
 import { ownDirectory } from "../../config/installed.ts";
 import { readConfigFile } from "../../config/read-config-file.ts";
 import { readPath } from "../../config/read-setting.ts";
+import { findWritable } from "../../config/writable.ts";
 import type { NodeConfig, NodeOptions } from "../../contract/config/config.ts";
 import { parseJoinToken } from "../../contract/config/join-token.ts";
 import { orUndefined } from "../../core/errors.ts";
@@ -29,7 +22,6 @@ type Paths = Pick<
 
 /** For each directory tree. A release has at most 500 files, and a checkout far too many. */
 const entriesMax = 2_000;
-const stickyBit = 0o1000;
 
 /** `secrets` are the valid ones, in hexadecimal. */
 export function findMachineRisks(
@@ -58,32 +50,6 @@ function risksOf(kind: IsolationRisk["kind"], subjects: readonly (string | undef
   return [...new Set(subjects)].flatMap((subject) =>
     subject === undefined ? [] : { kind, subject },
   );
-}
-
-/** The path, or a directory on the way to it, through which a user can change or create it. */
-export function findWritable(path: string, isPassed = false): string | undefined {
-  const stats = orUndefined(() => lstatSync(path));
-  const parent = dirname(path);
-  const above = parent === path ? undefined : findWritable(parent, stats !== undefined);
-  if (above !== undefined || stats === undefined || stats.isCharacterDevice()) return above;
-  if (stats.uid !== 0) return path;
-  if (stats.isSymbolicLink()) {
-    return isLoop(path)
-      ? undefined
-      : findWritable(resolve(realpathSync(parent), readlinkSync(path)), isPassed);
-  }
-  // In a directory such as /tmp, users can add entries, but cannot replace those of root.
-  const isProtected = isPassed && (stats.mode & stickyBit) !== 0;
-  return (stats.mode & 0o022) === 0 || isProtected ? undefined : path;
-}
-
-function isLoop(path: string): boolean {
-  try {
-    statSync(path);
-    return false;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "ELOOP";
-  }
 }
 
 function findWritableIn(directory: string): string | undefined {

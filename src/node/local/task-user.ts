@@ -5,11 +5,11 @@ import { promisify } from "node:util";
 
 import { diskFault, ifExists } from "../../adapters/files-disk/fault.ts";
 import type { Account } from "../../config/accounts.ts";
+import { findWritable } from "../../config/writable.ts";
 import { asUser, type RunUser } from "../../contract/keeper/as-user.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { Log } from "../../ports/log.ts";
 import { type LocalUsers, refusedSetting } from "./local-users.ts";
-import { findWritable } from "./machine-risks.ts";
 
 /** The task user's group may pass through the directory, but not list it. */
 const passable = 0o710;

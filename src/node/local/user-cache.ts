@@ -9,18 +9,25 @@ import type { Clock } from "../../ports/clock.ts";
 /** Looks up users by id, with a short cache. A user that cannot be found has no groups. */
 export function createUserCache(clock: Clock): (userId: number) => Promise<UnixUser> {
   const own = orUndefined(ownUser);
-  const cache = new Map<number, Promise<UnixUser>>();
-  let sinceMs = clock.monotonic();
+  const find = cachedLookup(clock, findUser);
+  return (userId) => (userId === own?.userId ? Promise.resolve(own) : find(userId));
+}
 
-  return (userId) => {
-    if (userId === own?.userId) return Promise.resolve(own);
+/** Remembers each answer for at most `limits.accountCacheMs`. */
+export function cachedLookup<Key, Value>(
+  clock: Clock,
+  lookUp: (key: Key) => Promise<Value>,
+): (key: Key) => Promise<Value> {
+  const cache = new Map<Key, Promise<Value>>();
+  let sinceMs = clock.monotonic();
+  return (key) => {
     if (clock.monotonic() - sinceMs > limits.accountCacheMs) {
       cache.clear();
       sinceMs = clock.monotonic();
     }
-    const user = cache.get(userId) ?? findUser(userId);
-    cache.set(userId, user);
-    return user;
+    const value = cache.get(key) ?? lookUp(key);
+    cache.set(key, value);
+    return value;
   };
 }
 

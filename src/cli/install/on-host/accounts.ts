@@ -5,8 +5,9 @@ import { chmodSync, lstatSync, readdirSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { findAccount, findGroupId } from "../../../config/accounts.ts";
+import { findWritable } from "../../../config/writable.ts";
 import { counted } from "../../../present/count.ts";
-import { findDenied, findOpenToOthers, permissions } from "../../service/permissions.ts";
+import { findDenied, permissions } from "../../service/permissions.ts";
 import { stateDirectory } from "../../service/unit-file.ts";
 import { failure } from "../request.ts";
 import type { Changes, Owner } from "./changes.ts";
@@ -52,7 +53,7 @@ function assertRootOnly({ prefix, configFile, config }: Installation): void {
   // `handToRoot` takes the state directory too.
   const dataParent = parent === stateDirectory ? dirname(parent) : parent;
   for (const path of [prefix, configFile, dataParent]) {
-    const open = findOpenToOthers(path);
+    const open = findWritable(path);
     if (open !== undefined)
       throw failure(
         `a user other than root can change ${open}, and so take over the node; make it root's alone, or see docs/sharing.md#convert-a-cluster.`,
