@@ -48,9 +48,9 @@ export function createAbsentAccounts(
   deps: AbsentAccountsDeps,
   changed: () => void,
 ): AbsentAccounts {
+  const state: State = { deps, changed, exists: new Map(), pending: new Set() };
   if (deps.options.hasAccounts !== true)
     return { start() {}, stop() {}, admits: ({ account }) => account === undefined };
-  const state: State = { deps, changed, exists: new Map(), pending: new Set() };
   deps.replica.onPublished(({ record }) => {
     const { spec, value } = record.decided;
     const { account } = valueIn(record, "schedule") ?? spec;
