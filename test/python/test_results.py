@@ -64,7 +64,7 @@ def fit(n, go=os.path.abspath("go")):
     return Fit(12 / n)
 
 Executor(detach=True, name="good").submit(fit, 4)
-Executor(detach=True, name="bad").submit(fit, 0)
+Executor(detach=True, name="wrong").submit(fit, 0)
 Executor(detach=True, name="each").map(fit, [1, 2])
 Executor(detach=True, name="chunks").map(fit, [1, 2, 3], chunksize=2)
 """
@@ -72,7 +72,7 @@ Executor(detach=True, name="chunks").map(fit, [1, 2, 3], chunksize=2)
     Path("go").touch()
     assert client.task("good").result().score == 3
     with pytest.raises(ZeroDivisionError) as raised:
-        client.task("bad").result()
+        client.task("wrong").result()
     assert "in fit" in str(raised.value.__cause__)
     assert [fit.score for fit in client.task("chunks").results()] == [12, 6, 4]
     assert [one.result().score for one in client.task("each").wait().members()] == [12, 6]
