@@ -147,7 +147,7 @@ async function closeEntries(directory: string, { userId }: RunUser): Promise<voi
 
 /** Undefined unless root owns the path. */
 async function modeOf(path: string): Promise<number | undefined> {
-  const found = await fs.stat(path).catch(() => undefined);
+  const found = await ifExists(path, fs.stat(path));
   return found?.uid === 0 ? found.mode & 0o777 : undefined;
 }
 
