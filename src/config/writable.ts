@@ -3,7 +3,7 @@
 import { lstatSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 
-import { orUndefined } from "../core/errors.ts";
+import { orUndefined, errnoOf } from "../core/errors.ts";
 
 const stickyBit = 0o1000;
 
@@ -29,6 +29,6 @@ function isLoop(path: string): boolean {
     statSync(path);
     return false;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "ELOOP";
+    return errnoOf(error) === "ELOOP";
   }
 }

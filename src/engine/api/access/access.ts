@@ -17,6 +17,7 @@ import { broadcastToken } from "../../access/token-sync.ts";
 import type { Tokens } from "../../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../../base/ports.ts";
 import { assertReady, assertLoaded, type Session } from "../../base/session.ts";
+import { hasAccount } from "../../execution/absent-accounts.ts";
 import type { Runs } from "../../execution/runs.ts";
 import { assertClusterSupports } from "../../membership/feature-gate.ts";
 import type { Members } from "../../membership/members.ts";
@@ -74,7 +75,7 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
 
 async function assertListed(deps: AccessApiDeps, account: string): Promise<void> {
   assertIsolated(deps);
-  if (await deps.ports.accounts?.find(account)) return;
+  if (await hasAccount(deps.ports, account)) return;
   const message = `${JSON.stringify(account)} is not a user that accounts lists on ${deps.options.name}; fix the name, or create the token on a node that has that user.`;
   throw new BlanketError("FIELD_INVALID", message, { field: "account" });
 }

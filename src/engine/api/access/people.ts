@@ -20,6 +20,7 @@ import type { QueuedSubmission } from "../../../core/task/submission.ts";
 import type { PeopleControl, PersonControl } from "../../../ports/control/people.ts";
 import type { UploadControl } from "../../../ports/control/submit.ts";
 import { assertIsolated, type IsolationDeps } from "../../access/isolation.ts";
+import { hasAccount } from "../../execution/absent-accounts.ts";
 import type { NamedIndex } from "../../replica/named-index.ts";
 import { arrayUploads } from "../array-input.ts";
 import { fetchAllRules } from "../input-rules.ts";
@@ -95,7 +96,7 @@ async function secretRules(deps: PeopleApiDeps, name: string): Promise<InputRule
 
 /** No node looks up the account of a task that runs as `task_user`, and a token outlives it. */
 async function assertStillListed({ ports, options }: PeopleApiDeps, { account = "" }: Actor) {
-  if (await ports.accounts?.find(account)) return;
+  if (await hasAccount(ports, account)) return;
   throw refused(
     `${options.name} has no listed account ${account}, so it takes no task with secrets from you; use another node, or ask an admin.`,
   );
