@@ -157,7 +157,6 @@ async function createToken(flags: Flags): Promise<void> {
   const client = connect(flags);
   const made = await client
     .createAccessToken({ scope, types, name, expires, user, account, own, maxPriority })
-    .catch(explainOldNode(client, "accounts", refusesAccount))
     .catch(explainOldNode(client, "owners", refusesOwner))
     .catch(explainOldNode(client, "restricted-tokens", refusesTypes));
   await print(flags.json === true ? asJson(made) : `${made.token}\n`);
@@ -173,8 +172,6 @@ async function createToken(flags: Flags): Promise<void> {
 
 /** A 0.1.0 node rejects the field `types` as unknown. */
 const refusesTypes = ({ message }: Error): boolean => message.includes('no field "types"');
-
-const refusesAccount = ({ message }: Error): boolean => message.includes('no field "account"');
 
 const refusesOwner = ({ message }: Error): boolean =>
   /field "(?:user|own|maxPriority)"/.test(message);
