@@ -107,4 +107,6 @@ export interface Driver extends Pick<Runner, "stop" | "extend" | "acknowledge"> 
   ): Promise<RunRequest>;
   /** Its commands have process ids and a network of their own, and it publishes their ports. */
   readonly isIsolated?: boolean;
+  /** Whether the attempt's command is known to have exited. Its end may be reported much later. */
+  hasExited?(attempt: Pick<RunRequest, "id" | "attempt">): Promise<boolean>;
 }

@@ -178,6 +178,17 @@ describe("podman", () => {
       expect(await own.ended(id)).toMatchObject({ state: "SUCCESS" });
     });
 
+    it("exec says so too if the runtime is slow to report that end", smoke, async () => {
+      const gated = ": >ready; until [ -e gate ]; do sleep 0.1; done";
+      const id = await start(gated, { resources: { cpus: 0.5 } });
+      const { pid } = await own.node.task(id);
+      process.kill(pid, "SIGSTOP");
+      const { ended } = cli().start(["exec", id, "--", ": >gate; sleep 600"]);
+      const { err } = await ended.finally(() => process.kill(pid, "SIGCONT"));
+      expect(err).toContain("ended with the task");
+      expect(await own.ended(id)).toMatchObject({ state: "SUCCESS" });
+    });
+
     it("cancel hangs up on an interactive shell", smoke, async () => {
       const flags = ["--name", "idle", "--image", image];
       const screen = openScreen(own.node.url, ["run", "-i", ...flags, "--", "sh"]);

@@ -121,6 +121,14 @@ export async function conclude(host: Host, runtime: Runtime, name: string, end: 
   return outcomeOf(end, { runtime: runtime.name, report, limits, message, hasOomFile });
 }
 
+/** The entry script reports the exit before the container ends. The task can spoil the report. */
+export function hasExited(host: Host, name: string): Promise<boolean> {
+  return tailOf(reportFile(host, name), reportBytesMax).then(
+    (text) => parseReport(text).has("exit"),
+    () => false,
+  );
+}
+
 /** A task may have put a link or a pipe in the file's place. */
 async function tailOf(path: string, bytesMax: number): Promise<string> {
   const file = await fs.open(

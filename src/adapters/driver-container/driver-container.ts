@@ -127,11 +127,16 @@ function driverOf(state: State, runtime: Runtime): Driver {
 }
 
 /** Apptainer cannot enter a container, so there, and after the end, `exec` gets a new one. */
-function entranceOf(state: State, runtime: Runtime): Pick<Driver, "enter" | "isIsolated"> {
+function entranceOf(
+  state: State,
+  runtime: Runtime,
+): Pick<Driver, "enter" | "isIsolated" | "hasExited"> {
   const { host, clock, log } = state;
   const isIsolated = runtime.name !== "apptainer";
   return {
     isIsolated,
+    hasExited: async ({ id, attempt }) =>
+      (await load()).hasExited(host, containerName(host, id, attempt)),
     async enter(request, running, signal) {
       const { enter, prepare, discard } = await load();
       if (running && isIsolated)

@@ -12,7 +12,7 @@ import { createAbsentDriver } from "./absent-driver.ts";
 
 type Description = Pick<
   Driver,
-  "name" | "traits" | "attemptsMax" | "fingerprint" | "enter" | "isIsolated"
+  "name" | "traits" | "attemptsMax" | "fingerprint" | "enter" | "isIsolated" | "hasExited"
 >;
 
 /** This node's drivers. Each call about an attempt goes to the driver that has it. */

@@ -4,6 +4,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { endedWithTask, type OpenCommand, programOf } from "../../core/stream/commands.ts";
 import type { ExitFrame, Frame, Link, ProcessName } from "../../core/stream/frames.ts";
+import type { Driver } from "../../ports/driver.ts";
 import type { RunStream } from "../../ports/runner.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Runs } from "../execution/runs.ts";
@@ -34,7 +35,7 @@ interface Entry {
 
 /** How a runtime's client reports SIGHUP, SIGKILL and SIGTERM. */
 const signalledCodes: ReadonlySet<unknown> = new Set([129, 137, 143]);
-/** A command dies with its container, a moment before the container's end is known. */
+/** A container that was killed leaves no word of that, and its end is known a moment later. */
 const containerEndMs = 2_000;
 
 export function createOpenCommands({ ports, runs }: OpenCommandsDeps): OpenCommands {
@@ -51,11 +52,14 @@ export function createOpenCommands({ ports, runs }: OpenCommandsDeps): OpenComma
     }
   });
 
-  async function explained(entry: Entry, exit: ExitFrame, isIsolated = false): Promise<Frame> {
+  async function explained(entry: Entry, exit: ExitFrame, driver: Driver): Promise<Frame> {
     const { command, taskEnd } = entry;
-    if (exit.reason !== undefined || !command.endsWithTask) return exit;
-    if (isIsolated && signalledCodes.has(exit.exitCode))
-      await taskEnd.promise.finally(ports.clock.after(containerEndMs, taskEnd.resolve));
+    const { endsWith } = entry.stream;
+    if (exit.reason !== undefined || endsWith === undefined) return exit;
+    if (driver.isIsolated && signalledCodes.has(exit.exitCode)) {
+      if (await driver.hasExited?.(endsWith)) entry.hasTaskEnded = true;
+      else await taskEnd.promise.finally(ports.clock.after(containerEndMs, taskEnd.resolve));
+    }
     const wasStopped = entry.hasTaskEnded && exit.exitCode !== 0;
     return wasStopped ? { ...exit, reason: endedWithTask(command.task) } : exit;
   }
@@ -78,7 +82,7 @@ export function createOpenCommands({ ports, runs }: OpenCommandsDeps): OpenComma
           if (frame.kind === "process") entry.process = frame;
           else if (frame.kind !== "exit") yield frame;
           else {
-            const last = await explained(entry, frame, driver.isIsolated);
+            const last = await explained(entry, frame, driver);
             entries.delete(entry);
             yield last;
           }
