@@ -6,12 +6,10 @@ import { gzipSync } from "node:zlib";
 import { listFiles } from "./files.ts";
 import { commitTimeS } from "./tree.ts";
 
-/** An archive is copied to every machine, often over a slow link or to a shared file system. */
-const bytesMax = 55_000_000;
 const filesMax = 500;
 
 /** Packs `tree` with GNU tar, and returns its size in words. */
-export function writeArchive(tree: string, archive: string): string {
+export function writeArchive(tree: string, archive: string, bytesMax: number): string {
   const stable = ["--format=gnu", "--sort=name", `--mtime=@${commitTimeS()}`];
   const owner = ["--owner=0", "--group=0", "--numeric-owner"];
   const tar = execFileSync("tar", ["-cf", "-", ...stable, ...owner, basename(tree)], {

@@ -83,7 +83,12 @@ function manifestsAbove(path: string): readonly string[] {
   return [...(existsSync(manifest) ? [manifest] : []), ...manifestsAbove(directory)];
 }
 
-async function bundle(entry: string, separate: readonly string[], native: readonly string[]) {
+/** Includes all that `entry` imports, except the `separate` files and the `native` packages. */
+export async function bundle(
+  entry: string,
+  separate: readonly string[],
+  native: readonly string[],
+) {
   const { outputFiles } = await build({
     ...options,
     absWorkingDir: process.cwd(),

@@ -5,12 +5,11 @@ import { listFiles } from "./files.ts";
 import { type Package, productionPackages } from "./packages.ts";
 
 /** Lists every production dependency, because a minified bundle does not say which it contains. */
-export function thirdPartyLicenses(arch: string): string {
+export function thirdPartyLicenses(...notes: readonly string[]): string {
   const standard = standardTexts();
   return [
     "# Third-party licences\n",
-    `The licence of Node.js is in node_modules/node-linux-${arch}/LICENSE.`,
-    "Those of the web UI's packages are in dist/web/licenses.md.\n",
+    ...notes,
     // One version of a package can be installed in several places.
     ...new Set(productionPackages().map((each) => section(each, [...standard.keys()]))),
     "# Standard licence texts\n",

@@ -1,15 +1,15 @@
 /** The contents of an archive. They do not depend on the time, the umask or the checkout's path. */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { resolve } from "node:path";
 
 import { schemaVersion as schema } from "../../src/adapters/store-level/schema-version.ts";
 import type { Outlines } from "../../src/cli/outline/outline.ts";
 import type { Release } from "../../src/config/installed.ts";
 import type * as Version from "../../src/core/version.ts";
 import { code } from "./code.ts";
-import { type Files, pathsIn } from "./files.ts";
+import { type Files, isExecutable, pathsIn, writeFiles } from "./files.ts";
 import { thirdPartyLicenses } from "./licenses.ts";
 import { manPage } from "./man-page.ts";
 import { binaries } from "./packages.ts";
@@ -19,25 +19,21 @@ export async function writeTree(directory: string, arch: string): Promise<void> 
   const { version, commit } = (await import(resolve("dist/core/version.js"))) as typeof Version;
   const outlines = JSON.parse(readFileSync("dist/cli/outline/outlines.json", "utf8")) as Outlines;
   const day = new Date(commitTimeS() * 1000).toISOString().slice(0, 10);
+  const licenses = thirdPartyLicenses(
+    `The licence of Node.js is in node_modules/node-linux-${arch}/LICENSE.`,
+    "Those of the web UI's packages are in dist/web/licenses.md.\n",
+  );
   const files: Files = [
     ...packagedFiles(),
     ...(await code()),
     ...binaries(arch),
-    ["THIRD-PARTY-LICENSES.md", thirdPartyLicenses(arch)],
+    ["THIRD-PARTY-LICENSES.md", licenses],
     ["share/man/man1/blanket.1", manPage(outlines, version, day)],
   ];
   const facts = { version, commit, arch, build: hashOf(files), time: commitTimeS(), schema };
   const release = `${JSON.stringify(facts satisfies Release)}\n`;
   // Last, so that a tree with this file is complete.
-  for (const [path, contents] of [...files, ["release.json", release] as const]) {
-    const target = join(directory, path);
-    mkdirSync(dirname(target), { recursive: true });
-    writeFileSync(target, contents);
-    chmodSync(target, isExecutable(path) ? 0o755 : 0o644);
-    for (let parent = dirname(target); parent.startsWith(directory); parent = dirname(parent)) {
-      chmodSync(parent, 0o755);
-    }
-  }
+  writeFiles(directory, [...files, ["release.json", release]]);
 }
 
 /** In seconds since 1970, or 0 outside a git repository. */
@@ -55,16 +51,13 @@ function packagedFiles(): Files {
   const paths = files
     .filter((path) => !/^(?:!|dist\b|runtime\b)/.test(path))
     .flatMap((path) => (statSync(path).isDirectory() ? pathsIn(path) : [path]))
-    .filter((path) => path !== "bin/dev.js" && !path.includes("__pycache__/"));
+    .filter(
+      (path) => !["bin/dev.js", "bin/client.cjs"].includes(path) && !path.includes("__pycache__/"),
+    );
   return [
     ["package.json", `${JSON.stringify(manifest, null, 2)}\n`],
     ...paths.map((path) => [path, readFileSync(path)] as const),
   ];
-}
-
-function isExecutable(path: string): boolean {
-  if (path.startsWith("node_modules/")) return path.endsWith("/bin/node");
-  return existsSync(path) && (statSync(path).mode & 0o100) !== 0;
 }
 
 function hashOf(files: Files): string {

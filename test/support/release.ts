@@ -23,6 +23,17 @@ export async function buildArchive(out: string, arch: string = process.arch): Pr
   return join(out, `blanket-${version}-linux-${arch}.tar.gz`);
 }
 
+/** Only the client package, which takes a tenth of the time. Returns its path in `out`. */
+export async function buildClientPackage(out: string): Promise<string> {
+  await exec(process.execPath, [
+    join(checkout, "scripts/release/main.ts"),
+    "--client",
+    "--out",
+    out,
+  ]);
+  return join(out, `blanket-cli-${version}.tgz`);
+}
+
 export interface Unpacked {
   /** Its path has a space. If the tests run as root, the user cannot write to it. */
   readonly tree: string;

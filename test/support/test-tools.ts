@@ -12,12 +12,14 @@ export async function testTool(
     | "jupyter"
     | "mcp"
     | "nginx"
+    | "node22"
     | "promtool"
     | "pytest"
     | "python"
     | "rocksdb"
     | "sshd"
-    | "typescript",
+    | "typescript"
+    | "wine",
 ) {
   await promisify(execFile)("sh", [join(root, "scripts/test-tools.sh"), name]);
   return join(root, "node_modules/.test-tools", name);

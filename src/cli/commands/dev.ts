@@ -11,6 +11,7 @@ import { findFreePorts, type NodePorts } from "../dev/free-ports.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readWholeNumber } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { assertHasNode, assertLinux } from "../install/node-support.ts";
 import { renderDevCluster } from "../present/dev-cluster.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
 import { say } from "../terminal/terminal.ts";
@@ -40,6 +41,8 @@ export class Dev extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Dev);
     const count = readWholeNumber("NODES", args.nodes ?? "3", 1, nodesMax);
+    assertLinux();
+    assertHasNode(this.id);
     const requests = listenForStop();
     const directory = await mkdtemp(join(tmpdir(), "blanket-dev-"));
     const options = { directory, isDemo: flags.demo, isVerbose: flags.verbose };

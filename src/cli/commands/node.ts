@@ -1,11 +1,11 @@
 import { flushCompileCache } from "node:module";
 
 import type { RunningNode, TemporaryNode } from "../../contract/config/config.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { Command } from "../command.ts";
 import { nodeFlags, readNodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readTemporaryFlags, temporaryFlags } from "../flags/temporary-flags.ts";
+import { assertHasNode, assertLinux } from "../install/node-support.ts";
 import { renderFarewell, renderGreeting } from "../present/greeting.ts";
 import { openErrorFile } from "../terminal/error-file.ts";
 import { isUnderNohup } from "../terminal/hangup.ts";
@@ -63,6 +63,7 @@ export class Node extends Command {
   private async start(report: Report): Promise<void> {
     const { flags } = await this.parse(Node);
     assertLinux();
+    assertHasNode(this.id);
     forgetMallocSetting();
     const given = await readNodeFlags(flags);
     const temporary = readTemporaryFlags(flags);
@@ -76,16 +77,6 @@ export class Node extends Command {
     // Otherwise Node.js holds the cache in memory until the process exits.
     flushCompileCache();
   }
-}
-
-/** Checked before any native module is loaded. The keeper depends on /proc and on prctl(2). */
-function assertLinux(): void {
-  if (process.platform === "linux") return;
-  const system = process.platform === "darwin" ? "macOS" : process.platform;
-  throw new BlanketError(
-    "COMMAND_INVALID",
-    `a node runs only on Linux, and this is ${system}; start it in a Linux VM or container, and use the other commands from here with --url.`,
-  );
 }
 
 /** bin/blanket sets this value for the node only, so tasks and plug-ins must not inherit it. */

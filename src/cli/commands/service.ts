@@ -1,10 +1,10 @@
-import { BlanketError } from "../../core/errors.ts";
 import { Command } from "../command.ts";
 import type { FlagTable } from "../flags/flag-table.ts";
 import { nodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { assertHasNode, assertLinux } from "../install/node-support.ts";
 import { planService, type ServicePlan } from "../service/plan-service.ts";
 import { renderUnit, stateDirectory } from "../service/unit-file.ts";
 import { writeUnit, type UnitChange } from "../service/write-unit.ts";
@@ -56,12 +56,8 @@ export class Service extends Command {
     const { data, config, "run-as": runAs } = flags;
     const isUser = flags.user;
     if (isUser) refuseFlags(flags, ["run-as"], "does not apply to a --user service");
-    if (process.platform !== "linux") {
-      throw new BlanketError(
-        "COMMAND_INVALID",
-        `a systemd service needs Linux, but this system is ${process.platform}; install it on a Linux machine.`,
-      );
-    }
+    assertLinux();
+    assertHasNode(this.id);
     const plan = await planService({ isUser, runAs, data, config }, process.env);
     const unit = renderUnit(plan.service);
     for (const warning of plan.warnings) say(`blanket: warning: ${warning}`);

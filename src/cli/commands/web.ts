@@ -5,6 +5,7 @@ import { nodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { assertHasNode } from "../install/node-support.ts";
 import { print, say } from "../terminal/terminal.ts";
 import { installWeb, removeWeb } from "../web/install-web.ts";
 import { findRunningNode, hasNodeData } from "../web/running-node.ts";
@@ -35,6 +36,7 @@ export class Web extends Command {
     if (action !== "install" && action !== "remove") {
       throw invalidFlag("the action", action, "use install or remove");
     }
+    assertHasNode(this.id);
     const { force, ...given } = flags;
     const isNamed = Boolean(given.data ?? given.config ?? process.env["BLANKET_DATA"]);
     const node = isNamed ? undefined : await findRunningNode();
