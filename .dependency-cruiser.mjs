@@ -33,8 +33,8 @@ const layers = {
   keeper: { src: ["core", "contract", "keeper"], packages: ["koffi"], builtins: true },
   client: {
     src: ["core", "contract", "archive", "present", "client"],
-    // A program finds the local node as the CLI does.
-    files: ["config/configured-url.ts"],
+    // A program finds the local node and the user's files as the CLI does.
+    files: ["config/configured-url.ts", "config/places.ts"],
     packages: ["ws", "ignore"],
     builtins: true,
   },

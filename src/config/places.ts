@@ -12,10 +12,15 @@ export interface Places {
 
 type Environment = NodeOptions["environment"];
 
+/** Windows has no HOME. Python ignores it there too, so both clients find the same files. */
+export function homeOf(environment: Environment, platform = process.platform): string | undefined {
+  return environment[platform === "win32" ? "USERPROFILE" : "HOME"] || undefined;
+}
+
 /** For client commands, which must work without a working directory or a home directory. */
 export function commandPlaces(environment: Environment): Places {
   return {
-    homeDirectory: environment["HOME"] ?? "",
+    homeDirectory: homeOf(environment) ?? "",
     currentDirectory: ".",
     systemDirectory: "/etc",
     userId: process.getuid?.(),
@@ -38,6 +43,6 @@ export function defaultDataDirectory(environment: Environment, places: Places): 
 }
 
 /** The XDG Base Directory Specification says to ignore relative paths. */
-function absolute(path: string | undefined): string | undefined {
-  return path?.startsWith("/") === true ? path : undefined;
+export function absolute(path = "", platform = process.platform): string | undefined {
+  return (platform === "win32" ? /^(?:[a-z]:|[\\/])[\\/]/i : /^\//).test(path) ? path : undefined;
 }

@@ -33,8 +33,10 @@ export function trustMachineCas(environment: NodeJS.ProcessEnv): void {
 function nodeCas(): readonly string[] {
   const { getCACertificates, rootCertificates } = process.getBuiltinModule("node:tls");
   const own = getCACertificates("default");
-  // Only Node.js can read the keychain. A build that uses OpenSSL's store lists no defaults.
-  const hasStore = process.platform === "darwin" || !own.includes(rootCertificates[0] ?? "");
+  // Only Node.js can read the stores of macOS and Windows. A build that uses OpenSSL's store lists
+  // no defaults.
+  const hasStore =
+    ["darwin", "win32"].includes(process.platform) || !own.includes(rootCertificates[0] ?? "");
   return hasStore ? [...own, ...getCACertificates("system")] : own;
 }
 

@@ -1,4 +1,5 @@
 /** Keeps V8's compiled code between runs. Every failure here only makes the next start slower. */
+import { absolute, homeOf } from "../../config/places.ts";
 import { orUndefined } from "../../core/errors.ts";
 
 const fs = process.getBuiltinModule("node:fs");
@@ -21,21 +22,25 @@ export interface CodeCache {
 
 /** Enough for every command of one build. Older builds leave their files behind. */
 const filesMax = 100;
+/** Windows reports the owner 0 and an open mode for every file. Its profiles are private. */
+const isWindows = process.platform === "win32";
+const ownId = process.geteuid?.() ?? 0;
 
 /** Creates the directory. Returns undefined if there is none that belongs to this user. */
 export function cacheDirectory(environment: NodeJS.ProcessEnv): string | undefined {
-  const { XDG_CACHE_HOME, HOME, NODE_DISABLE_COMPILE_CACHE } = environment;
+  const { XDG_CACHE_HOME, NODE_DISABLE_COMPILE_CACHE } = environment;
   if (NODE_DISABLE_COMPILE_CACHE) return undefined;
-  const cache = XDG_CACHE_HOME || (HOME ? `${HOME}/.cache` : "");
+  const home = homeOf(environment);
+  const cache = (!isWindows && XDG_CACHE_HOME) || (home ? `${home}/.cache` : "");
   const directory = `${cache}/blanket/compiled`;
   // Under sudo, HOME may be that of another user.
   const isOwn = () => [cache, `${cache}/blanket`, directory].every(makeOwn);
-  return cache.startsWith("/") && orUndefined(isOwn) ? directory : undefined;
+  return absolute(cache) && orUndefined(isOwn) ? directory : undefined;
 }
 
 function makeOwn(path: string): boolean {
   const found = fs.statSync(path, { throwIfNoEntry: false });
-  if (found !== undefined) return found.uid === process.geteuid?.();
+  if (found !== undefined) return found.uid === ownId;
   if (!makeOwn(dirname(path)) && fs.statSync(dirname(path)).uid !== 0) return false;
   // With `recursive`, Node.js retries forever where mkdir fails with ENOENT, as in /proc.
   fs.mkdirSync(path, { mode: 0o700 });
@@ -65,7 +70,7 @@ function readPrivate(path: string): Buffer {
   const file = fs.openSync(path, fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK);
   try {
     const { uid, mode, size } = fs.fstatSync(file);
-    if (uid !== process.geteuid?.() || (mode & 0o077) !== 0) throw new Error("not private");
+    if (uid !== ownId || (!isWindows && (mode & 0o077) !== 0)) throw new Error("not private");
     const bytes = Buffer.allocUnsafe(size);
     return bytes.subarray(0, fs.readSync(file, bytes, 0, size, 0));
   } finally {

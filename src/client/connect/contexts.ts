@@ -1,5 +1,6 @@
 // Reads the contexts file: docs/connecting.md.
 
+import { absolute, homeOf } from "../../config/places.ts";
 import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { isTable } from "../../core/input/is-table.ts";
@@ -24,9 +25,13 @@ export interface Contexts {
 export const localContext = "local";
 
 /** Undefined without a home directory. */
-export function contextsPath(environment: Environment): string | undefined {
-  const { BLANKET_CONTEXTS_FILE: named, XDG_CONFIG_HOME: config, HOME: home } = environment;
-  const base = [config, home && `${home}/.config`].find((path) => path?.startsWith("/"));
+export function contextsPath(
+  environment: Environment,
+  platform = process.platform,
+): string | undefined {
+  const { BLANKET_CONTEXTS_FILE: named, XDG_CONFIG_HOME: config } = environment;
+  const home = homeOf(environment, platform);
+  const base = [config, home && `${home}/.config`].find((path) => absolute(path, platform));
   return named || (base && `${base}/blanket/contexts.json`);
 }
 

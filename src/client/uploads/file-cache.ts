@@ -27,7 +27,9 @@ export async function cached(
   const { XDG_CACHE_HOME, HOME } = process.env;
   const cache = XDG_CACHE_HOME || (HOME ? `${HOME}/.cache` : "");
   const sizeBytes = files.reduce((sum, { seen }) => sum + seen.size, 0);
-  if (!cache.startsWith("/") || sizeBytes < bytesMin) return read();
+  // On Windows, a file's times need not reveal a write.
+  const hasCache = process.platform !== "win32" && cache.startsWith("/");
+  if (!hasCache || sizeBytes < bytesMin) return read();
   const directory = join(cache, "blanket/files");
   const entry = join(directory, keyOf(question, files));
   const known = orUndefined(() => readlinkSync(entry));
