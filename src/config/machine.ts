@@ -65,6 +65,8 @@ const networkFileSystems: ReadonlyMap<number, string> = new Map([
   [0xfe_53_4d_42, "CIFS"],
   [0x47_50_46_53, "GPFS"],
   [0x19_83_03_26, "BeeGFS"],
+  // WSL2 mounts the drives of Windows with it.
+  [0x01_02_19_97, "9P"],
   [0x00_c3_64_00, "CephFS"],
   [0x53_46_41_4f, "AFS"],
   [0x6b_41_46_53, "AFS"],
