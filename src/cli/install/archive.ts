@@ -3,6 +3,7 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import {
+  createReadStream,
   createWriteStream,
   existsSync,
   mkdtempSync,
@@ -16,6 +17,7 @@ import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import { createGzip } from "node:zlib";
 
+import { readTarball } from "../../archive/read-tar.ts";
 import { ownDirectory as root, type Release } from "../../config/installed.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { failure } from "./request.ts";
@@ -67,12 +69,14 @@ function readGiven(path: string): Promise<Archive> {
   });
 }
 
+/** Reads to the end, so that a damaged archive is refused before any host gets it. */
 async function readArchive(path: string): Promise<Archive> {
-  // The tar of macOS and BSD always matches patterns, and has no flag for that.
-  const patterns =
-    process.platform === "linux" ? ["--wildcards", "--no-wildcards-match-slash"] : [];
-  const { stdout } = await run("tar", ["-xzOf", path, ...patterns, "*/release.json"]);
-  return archiveOf(path, stdout);
+  const pieces: Uint8Array[] = [];
+  for await (const entry of readTarball(createReadStream(path))) {
+    if (entry.kind !== "file" || !/^[^/]+\/release\.json$/.test(entry.name)) continue;
+    for await (const { bytes } of entry.pieces) pieces.push(Buffer.from(bytes));
+  }
+  return archiveOf(path, Buffer.concat(pieces).toString());
 }
 
 function archiveOf(path: string, text: string): Archive {

@@ -8,6 +8,7 @@ import { type FlagTable, type GivenFlags, jsonFlag } from "../flags/flag-table.t
 import { invalidFlag } from "../flags/read-flag.ts";
 import { interruptedExitCode, print, say } from "../terminal/terminal.ts";
 import type { HostFacts } from "./host-facts.ts";
+import { assertLinux } from "./node-support.ts";
 import { failure, type Note, type Outcome } from "./request.ts";
 import { openSession, type Session } from "./session.ts";
 
@@ -67,6 +68,7 @@ export async function forEachHost<H extends Host>(
   order: "together" | "inTurn",
   work: Work<H>,
 ): Promise<void> {
+  if (hosts.some(({ host }) => host === undefined)) assertLinux();
   const waiting = [...hosts];
   const failed: string[] = [];
   const connection = {

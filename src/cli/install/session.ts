@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 
+import { spawnSsh } from "../../client/connect/ssh-process.ts";
 import { isOlder, knowsRecords } from "../../config/installed.ts";
 import type { Archive } from "./archive.ts";
 import { type HostFacts, readHostFacts } from "./host-facts.ts";
@@ -35,7 +36,8 @@ const sshOptions = [
   "-o ConnectTimeout=20 -o ServerAliveInterval=15",
 ].join(" ");
 /** Other programs, such as `tsh ssh`, do not take OpenSSH's options. */
-const openSsh = /^\s*(?:(?:env|\w+=\S*|sshpass\s.*?)\s+)*(?:\S*\/)?ssh(?:\s|$)/;
+const openSsh =
+  /^\s*(?:(?:env|\w+=\S*|sshpass\s.*?)\s+)*(?:\S*[\\/]|"[^"]*[\\/])?ssh(?:\.exe)?"?(?:\s|$)/;
 /** At a terminal, a person may be typing a password. */
 const greetingSecondsMax = { piped: 45, terminal: 180 };
 const stderrCharactersMax = 4_000;
@@ -45,7 +47,7 @@ function startShell({ host, ssh = "ssh", isSystem }: Connection) {
   if (host === undefined) return spawn("/bin/sh", ["-c", `exec ${command}`]);
   // ssh keeps the first value of an option, so those of `--ssh` win.
   const program = openSsh.test(ssh) ? `${ssh} ${sshOptions}` : ssh;
-  return spawn("/bin/sh", ["-c", `exec ${program} "$@"`, "sh", host, command]);
+  return spawnSsh(program, [host, command]);
 }
 
 export function openSession(connection: Connection, note: Note): Session {

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { limits } from "../../core/limits.ts";
 import { defaultUrl } from "../base-url.ts";
 import { sshError } from "../failures.ts";
+import { socketOf, spawnSsh } from "./ssh-process.ts";
 
 export interface Tunnel {
   /** The node's address on its own machine. */
@@ -78,20 +79,16 @@ export function createTunnel(url: string, command: string): Tunnel {
 }
 
 function startSsh(command: string, words: readonly string[]) {
-  // Descriptor 3 is a socket pair, which gives `node:http` a real socket. ssh survives Ctrl-C,
-  // because the command may still have to cancel its task.
-  const script = `trap '' INT; exec ${command} "$@" <&3 >&3 3>&-`;
-  const { spawn } = process.getBuiltinModule("node:child_process");
-  const child = spawn("/bin/sh", ["-c", script, "sh", ...words], {
-    stdio: ["ignore", "ignore", "pipe", "pipe"],
-  });
-  const [stderr, socket] = [child.stderr as Socket, child.stdio[3] as Socket];
+  // ssh survives Ctrl-C, because the command may still have to cancel its task.
+  const child = spawnSsh(command, words, "trap '' INT; ");
+  const socket = socketOf(child);
+  const stderr = child.stderr as Socket;
   let said = "";
   stderr
     .setEncoding("utf8")
     .on("data", (text) => (said = (said + text).slice(-complaintLengthMax)));
   const ended = new Promise((resolve) => stderr.once("close", resolve));
-  child.on("error", (error) => socket.destroy(error)).unref();
+  child.unref();
   stderr.unref();
   async function complaint(): Promise<string> {
     const over = new AbortController();
