@@ -84,7 +84,7 @@ export async function saveBackup(ask: Ask, path: string) {
     await pipeline(await ask(), metered, createGzip(), createWriteStream(part, { flush: true }));
     const saved = await verifyBackup(linesOf(part));
     await rename(part, target);
-    await syncPath(dirname(target));
+    await syncRename(target);
     return saved;
   } catch (error) {
     await rm(part, { force: true });
@@ -94,4 +94,14 @@ export async function saveBackup(ask: Ask, path: string) {
   } finally {
     progress.end();
   }
+}
+
+/** @throws DOWNLOAD_FAILED */
+async function syncRename(target: string): Promise<void> {
+  // Windows cannot sync a directory.
+  if (process.platform === "win32") return;
+  await syncPath(dirname(target)).catch((error: unknown) => {
+    const message = `the backup is in ${target}, but its directory cannot be synced (${causeOf(error)}), so a power cut could lose it; run \`sync\`, or choose another directory.`;
+    throw new BlanketError("DOWNLOAD_FAILED", message, { place: target }, error);
+  });
 }

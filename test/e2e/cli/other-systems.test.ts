@@ -77,3 +77,28 @@ test("a download to a share that refuses times saves the files, and says what it
   }
   expect(readFileSync(join(out, "link"), "utf8")).toBe("1\n");
 });
+
+const withoutDirectorySync = `
+  const fs = require("node:fs/promises");
+  const { open } = fs;
+  fs.open = async (path, ...rest) => {
+    if (path === __dirname) throw Object.assign(new Error("not permitted"), { code: "EPERM" });
+    return open(path, ...rest);
+  };
+  require("node:module").syncBuiltinESMExports();
+`;
+
+test("a backup to a share that cannot sync a directory says that the file was written", async () => {
+  const directory = await tempDirectory();
+  const preload = join(directory, "share.cjs");
+  writeFileSync(preload, withoutDirectorySync);
+  const node = await startTestNode();
+  onTestFinished(() => node.dispose());
+  const file = join(directory, "all.gz");
+  const options = { NODE_OPTIONS: `--require ${preload}` };
+  expect(await createCli(node.url).start(["backup", file], options).ended).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(`the backup is in ${file}, but`),
+  });
+  expect(readFileSync(file).length).toBeGreaterThan(0);
+});
