@@ -6,7 +6,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { counted, countText } from "../../present/count.ts";
 import { createUnstarted } from "../groups/absences.ts";
 import { shortId } from "../present/short-id.ts";
-import { interruption } from "../terminal/terminal.ts";
+import { interruption, raiseInterrupt } from "../terminal/terminal.ts";
 import { observed } from "./transfer-progress.ts";
 
 /** Downloads a task or a group into a new or empty directory, and shows the progress. */
@@ -53,7 +53,7 @@ export async function untilStopped<T>(
     return await save(stopped);
   } catch (error) {
     // A shell leaves a loop only if the command died from SIGINT.
-    if (stopped.aborted) process.kill(process.pid, "SIGINT");
+    if (stopped.aborted) raiseInterrupt();
     throw error;
   }
 }

@@ -15,7 +15,7 @@ import { shortId } from "../present/short-id.ts";
 import { shellCode } from "../terminal/exit-code.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
-import { interruptedExitCode, interruption, say } from "../terminal/terminal.ts";
+import { interruptedExitCode, interruption, raiseInterrupt, say } from "../terminal/terminal.ts";
 import { printOutput } from "./print-output.ts";
 import { createTaskProgress, watchTaskProgress } from "./task-progress.ts";
 
@@ -146,7 +146,7 @@ export async function whileWaiting<T>(
     sayNotCancelled(id);
     sayNotSaved(id, directory);
     // A shell stops its script only if the command dies of the signal.
-    process.kill(process.pid, "SIGINT");
+    raiseInterrupt();
   }
   if (process.stderr.isTTY) process.once("SIGINT", leave);
   try {

@@ -9,7 +9,7 @@ import { BlanketError, errnoOf } from "../../core/errors.ts";
 import type { Frame, Link, OpenFrame, TerminalSize } from "../../core/stream/frames.ts";
 import { defaultSize } from "../../core/stream/request.ts";
 import { createTerminalModes } from "../../core/stream/terminal-modes.ts";
-import { failWithoutReaders } from "../terminal/terminal.ts";
+import { failWithoutReaders, raiseInterrupt } from "../terminal/terminal.ts";
 import { createKeyFilter } from "./detach-keys.ts";
 import { setRawNotices } from "./notices.ts";
 
@@ -119,6 +119,7 @@ export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
 /** Node.js leaves output processing on, which turns a program's cursor movements into new lines. */
 function makeOutputRaw(): void {
   setRawNotices(true);
+  if (process.platform === "win32") return;
   spawnSync("stty", ["-opost"], { stdio: ["inherit", "ignore", "ignore"] });
 }
 
@@ -129,7 +130,7 @@ function keyFilter(left: AbortController, isStarted: () => boolean): KeyFilter {
   return (keys) => {
     if (isStarted() || !keys.includes(ctrlC)) return filter(keys);
     // To the whole job, as the terminal would send it.
-    process.kill(0, "SIGINT");
+    raiseInterrupt(0);
     return new Uint8Array();
   };
 }

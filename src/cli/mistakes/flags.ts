@@ -32,7 +32,9 @@ export function checkFlags(id: string, flags: readonly KnownFlag[], words: reado
   }
 }
 
-const putDashes = "put -- before the command that you want to run.";
+/** PowerShell removes a bare `--` when it calls a script, such as npm's wrapper. */
+const inPowerShell = process.platform === "win32" ? " (in PowerShell, '--' with the quotes)" : "";
+const putDashes = `put --${inPowerShell} before the command that you want to run.`;
 
 /** For the commands that run one of the user's, the number of arguments before it. */
 const argumentsBeforeCommand: Readonly<Record<string, number>> = { run: 0, exec: 1 };

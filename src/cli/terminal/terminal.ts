@@ -106,6 +106,12 @@ export async function confirm(question: string): Promise<void> {
 /** As in a shell: 128 plus the number of SIGINT. */
 export const interruptedExitCode = 130;
 
+/** Sends SIGINT to this process, or with 0 to its job. Windows would kill it with exit code 1. */
+export function raiseInterrupt(pid = process.pid): void {
+  if (process.platform !== "win32") process.kill(pid, "SIGINT");
+  else if (!process.emit("SIGINT", "SIGINT")) process.exit(interruptedExitCode);
+}
+
 const anyInterruption = new AbortController();
 
 /** Aborts with any signal of `interruption`, but installs no handler itself. */

@@ -7,6 +7,9 @@ import { join } from "node:path";
 import { BlanketError } from "../../core/errors.ts";
 import { say } from "./terminal.ts";
 
+const isWindows = process.platform === "win32";
+const defaultEditor = isWindows ? "notepad" : "vi";
+
 /**
  * Opens `text` in the user's editor and passes the result to `use`. If `use` fails, keeps the
  * edited file and prints its path.
@@ -21,8 +24,9 @@ export async function editText<T>(
   const directory = mkdtempSync(join(tmpdir(), "blanket-edit-"));
   const file = join(directory, "task.json");
   writeFileSync(file, text);
-  await openEditor(environment["VISUAL"] || environment["EDITOR"] || "vi", file);
-  const edited = readFileSync(file, "utf8");
+  await openEditor(environment["VISUAL"] || environment["EDITOR"] || defaultEditor, file);
+  // Some editors of Windows add a BOM.
+  const edited = readFileSync(file, "utf8").replace(/^\uFEFF/, "");
   try {
     const result = await use(edited);
     rmSync(directory, { recursive: true });
@@ -45,7 +49,9 @@ function leaveToEditor(): void {
 async function openEditor(editor: string, file: string): Promise<void> {
   // The terminal also sends the editor's Ctrl-C to this process and the shell. Both ignore it.
   const line = `trap : INT QUIT; ${editor} "$1"`;
-  const child = spawn("sh", ["-c", line, "sh", file], { stdio: "inherit" });
+  const child = isWindows
+    ? spawn(`${editor} "${file}"`, { shell: true, stdio: "inherit" })
+    : spawn("sh", ["-c", line, "sh", file], { stdio: "inherit" });
   for (const signal of keySignals) process.on(signal, leaveToEditor);
   const [code] = (await once(child, "exit")) as [number | null];
   for (const signal of keySignals) process.off(signal, leaveToEditor);

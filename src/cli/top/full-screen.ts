@@ -26,6 +26,8 @@ const [beginFrame, endFrame] = ["\u001B[?2026h", "\u001B[?2026l"];
 const escapeMs = 40;
 const pasteMs = 1_000;
 
+const hasJobControl = process.platform !== "win32";
+
 /** Takes over the terminal, and restores it however the process stops or ends. */
 export function openFullScreen({ onKey, onInvalid, onQuit }: ScreenListener): FullScreen {
   const { stdin, stdout } = process;
@@ -42,7 +44,7 @@ export function openFullScreen({ onKey, onInvalid, onQuit }: ScreenListener): Fu
     if (!isEntered) stdout.write(enterCodes);
     isEntered = true;
     // A stopped process is not told about a resize.
-    process.kill(process.pid, "SIGWINCH");
+    if (hasJobControl) process.kill(process.pid, "SIGWINCH");
     invalidate();
   }
   function leave(): void {
@@ -62,7 +64,7 @@ export function openFullScreen({ onKey, onInvalid, onQuit }: ScreenListener): Fu
 
   const stopReading = readKeys(onQuit, (key) => {
     // In raw mode the terminal sends no signals. It would stop the whole process group.
-    if (key === "ctrl-z") suspend(0);
+    if (key === "ctrl-z" && hasJobControl) suspend(0);
     else if (key === "ctrl-c") onQuit();
     else if (key === "ctrl-l") invalidate();
     else onKey(key);
