@@ -6,12 +6,15 @@ import selectors
 import socket
 import ssl
 import subprocess
+import sys
 import tempfile
+import threading
 import time
 import weakref
 from collections import deque
 from contextlib import suppress
 from http.client import HTTPConnection, HTTPSConnection
+from typing import IO
 from urllib.parse import SplitResult, unquote, unquote_to_bytes
 
 from ._errors import BlanketError
@@ -19,6 +22,7 @@ from ._settings import DEFAULT_PORT, Settings, proxy_for, shown, submitter_token
 
 # A router may forget an idle connection without closing it.
 IDLE_SECONDS_MAX = 30
+COPY_BYTES = 1 << 16
 
 
 class Node:
@@ -89,13 +93,9 @@ class SshConnection(HTTPConnection):
         ]
 
     def connect(self) -> None:
-        # ssh survives Ctrl-C, because tasks may still have to be cancelled.
-        script = f"trap '' INT; exec {os.getenv('BLANKET_SSH') or 'ssh'} \"$@\""
         self.sock, theirs = socket.socketpair()
         stderr = self._stderr = tempfile.TemporaryFile()
-        with theirs:
-            words, end = ["/bin/sh", "-c", script, "sh", *self._words], theirs.fileno()
-            child = subprocess.Popen(words, stdin=end, stdout=end, stderr=stderr)
+        child = _start_ssh(os.getenv("BLANKET_SSH") or "ssh", self._words, theirs, stderr)
 
         def stop() -> None:
             child.terminate()
@@ -109,6 +109,40 @@ class SshConnection(HTTPConnection):
     def complaint(self) -> str:
         self._stderr.seek(0)
         return "; ".join(self._stderr.read().decode(errors="replace").strip().splitlines()[-2:])
+
+
+def _start_ssh(
+    command: str, words: list[str], sock: socket.socket, stderr: IO[bytes]
+) -> "subprocess.Popen[bytes]":
+    """Takes over `sock`. ssh survives Ctrl-C, because tasks may still have to be cancelled."""
+    if sys.platform != "win32":
+        with sock:
+            words = ["/bin/sh", "-c", f"trap '' INT; exec {command} \"$@\"", "sh", *words]
+            return subprocess.Popen(words, stdin=sock.fileno(), stdout=sock.fileno(), stderr=stderr)
+    # Windows cannot give a socket to a program, so threads copy between it and two pipes.
+    line, flags = f"{command} {subprocess.list2cmdline(words)}", subprocess.CREATE_NEW_PROCESS_GROUP
+    pipe = subprocess.PIPE
+    try:
+        child = subprocess.Popen(line, stdin=pipe, stdout=pipe, stderr=stderr, creationflags=flags)
+    except OSError as error:
+        sock.close()
+        raise OSError(f"cannot start {command}: {error}") from None
+
+    def send() -> None:
+        with suppress(OSError), sock, child.stdin:
+            while chunk := sock.recv(COPY_BYTES):
+                child.stdin.write(chunk)
+                child.stdin.flush()
+
+    def receive() -> None:
+        with suppress(OSError), child.stdout:
+            while chunk := child.stdout.read1(COPY_BYTES):
+                sock.sendall(chunk)
+            sock.shutdown(socket.SHUT_WR)
+
+    for copy in (send, receive):
+        threading.Thread(target=copy, daemon=True).start()
+    return child
 
 
 def _host(address: SplitResult) -> str:

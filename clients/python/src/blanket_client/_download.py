@@ -125,6 +125,9 @@ class Stage:
                     continue
                 is_for_directory = self._is_windows and (path.parent / text).is_dir()
                 os.symlink(text.replace("/", os.sep), path, is_for_directory)
+                # Wine reports success, and creates nothing.
+                if not os.path.lexists(path):
+                    raise OSError(errno.EPERM, "no link was created")
                 if self._merge.is_unwanted(name, path):
                     path.unlink()
                 else:

@@ -20,6 +20,7 @@ from ._errors import log
 from ._http import CHUNK_BYTES
 from ._links import inner_text, read_link
 from ._uploads import Entry, Upload
+from ._windows import mode_of
 
 NAME_BYTES_MAX = 255
 
@@ -168,7 +169,7 @@ def _is_in_repository(name: str) -> bool:
 
 
 def _version_of(entry: Entry) -> Version:
-    mode = entry.seen.st_mode
+    mode = entry.mode
     is_executable = stat.S_ISREG(mode) and bool(mode & 0o100)
     return Version(stat.S_IFMT(mode), entry.target or entry.sha256, is_executable)
 
@@ -183,6 +184,7 @@ def _version_at(path: Path) -> Version | None:
                 while chunk := file.read(CHUNK_BYTES):
                     digest.update(chunk)
             entry.sha256 = digest.hexdigest()
+            entry.file_mode = mode_of(str(path), entry.seen)
         else:
             entry.target = read_link(path) or ""
     except (FileNotFoundError, NotADirectoryError, PermissionError):

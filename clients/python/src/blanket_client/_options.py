@@ -15,6 +15,7 @@ from typing import Any, Literal, TypedDict
 from ._errors import BlanketError, Json, log
 from ._task import Task
 from ._uploads import LocalPath
+from ._windows import with_slashes
 
 Duration = float | str | timedelta
 Time = float | str | datetime
@@ -83,6 +84,13 @@ def with_caller(fields: Json) -> Json:
     """Replaces `here` with the current directory and environment, unless a client will attach."""
     if fields.get("here") is not True or fields.get("interactive"):
         return fields
+    if os.name == "nt":
+        raise BlanketError(
+            "here= needs a directory that the node has too, so it does not work on Windows; "
+            "send your files with files=.",
+            "FIELD_INVALID",
+            {"field": "here"},
+        )
     own = {name: text for name, text in os.environ.items() if not name.startswith("BLANKET_")}
     for name, text in own.items():
         if re.search("[\udc80-\udcff]", text):
@@ -92,7 +100,11 @@ def with_caller(fields: Json) -> Json:
 
 
 def word_of(value: Any) -> str:
-    return str(value) if isinstance(value, numbers.Number) else os.fsdecode(value)
+    if isinstance(value, numbers.Number):
+        return str(value)
+    return (
+        with_slashes(os.fsdecode(value)) if isinstance(value, os.PathLike) else os.fsdecode(value)
+    )
 
 
 def fields_of(options: Mapping[str, Any]) -> Json:
@@ -129,7 +141,7 @@ def _plain(value: Any) -> Any:
         case datetime():
             return value.astimezone().isoformat(timespec="milliseconds")
         case os.PathLike():
-            return os.fspath(value)
+            return with_slashes(value)
         case Mapping():
             return dict(value)
         case set() | range():

@@ -17,6 +17,7 @@ from collections import ChainMap, Counter
 from collections.abc import Container, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
+from pathlib import Path, WindowsPath
 from types import CodeType, FunctionType, MethodType, SimpleNamespace
 from typing import Any
 
@@ -105,6 +106,9 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
         self.definitions: dict[str, Any] = {}
 
     def reducer_override(self, value: Any) -> Any:
+        # Linux cannot create a WindowsPath.
+        if type(value) is WindowsPath:
+            return Path, (value.as_posix(),)
         if issubclass(type(value), type):
             own_classes.add(value)
         elif type(value).__name__ == "memmap" and getattr(value, "mode", "") in ("r+", "w+"):

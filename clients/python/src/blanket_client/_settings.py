@@ -162,12 +162,18 @@ def _node_config() -> tuple[Json, bool]:
         for directory in (Path(), _user_directory(), Path("/etc/blanket")):
             path = directory / "blanket.toml"
             is_trusted = path.is_absolute()
-            if os.path.isfile(path) and (is_trusted or path.stat().st_uid in (0, os.getuid())):
+            if os.path.isfile(path) and (is_trusted or _is_ours(path)):
                 return _read_toml(path), is_trusted
     except (OSError, ValueError) as error:
         if named:
             raise BlanketError(f"cannot read {named}: {error}", "CONFIG_INVALID") from error
     return {}, True
+
+
+def _is_ours(path: Path) -> bool:
+    """Windows reports the owner 0 for every file, and has no `getuid`."""
+    owner = path.stat().st_uid
+    return owner == 0 or owner == os.getuid()
 
 
 def _read_toml(path: Path) -> Json:

@@ -28,6 +28,7 @@ from ._options import with_caller
 from ._runner import CALLS_DIRECTORY, SPAWNED_MODULE
 from ._unpickle import VERSION
 from ._uploads import Files, LocalPath, Upload, sources_of, uploads_of
+from ._windows import with_slashes
 
 Requirements = Sequence[str] | LocalPath
 
@@ -120,7 +121,7 @@ def _stamp(seen: os.stat_result) -> tuple[int, ...]:
 
 
 def _command(python: LocalPath | None, requirements: Requirements | None) -> str:
-    program = _shell_path(os.fspath(python)) if python else ""
+    program = _shell_path(with_slashes(python)) if python else ""
     runner = f"{HOME}/{RUNNER_FILE} {VERSION}"
     if requirements is None:
         program = program or f'"$(command -v python{VERSION} || echo python3)"'

@@ -10,6 +10,7 @@ import pickle
 import sys
 import weakref
 from functools import partial
+from pathlib import Path, PosixPath
 from typing import Any, NoReturn
 
 VERSION = f"{sys.version_info.major}.{sys.version_info.minor}"
@@ -25,6 +26,9 @@ class Unpickler(pickle.Unpickler):
 
     def find_class(self, module: str, name: str) -> Any:
         found = super().find_class(module, name)
+        # Windows cannot create a PosixPath.
+        if found is PosixPath and sys.platform == "win32":
+            return Path
         if not module.startswith("cloudpickle."):
             return found
         if name in ("_make_skeleton_class", "_make_skeleton_enum"):

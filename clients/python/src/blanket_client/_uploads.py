@@ -4,6 +4,7 @@ import gzip
 import hashlib
 import json
 import os
+import posixpath
 import stat
 import sys
 import tarfile
@@ -21,10 +22,11 @@ from ._ignore import Rule, is_ignored, parse_rules
 from ._links import inner_text, read_link, stays_inside
 from ._settings import decode
 from ._settle import Disks
+from ._windows import mode_of, warn_of_crlf, with_slashes
 
 LocalPath = str | os.PathLike[str]
 # A mapping leads from the local path to the path in the task's directory.
-Files = LocalPath | Iterable[LocalPath] | Mapping[Any, str]
+Files = LocalPath | Iterable[LocalPath] | Mapping[Any, LocalPath]
 # A local path and its destination.
 Source = tuple[str, str]
 
@@ -45,6 +47,12 @@ class Entry:
     target: str = ""
     # Of a file, once its upload has been hashed.
     sha256: str = ""
+    # Of a file, the mode that it has on the node.
+    file_mode: int = 0
+
+    @property
+    def mode(self) -> int:
+        return self.file_mode or self.seen.st_mode
 
     @property
     def size(self) -> int:
@@ -86,7 +94,10 @@ class Upload:
 
 def sources_of(files: Files) -> list[Source]:
     if isinstance(files, Mapping):
-        return [(os.fspath(local), os.path.normpath(path)) for local, path in files.items()]
+        return [
+            (os.fspath(local), posixpath.normpath(with_slashes(path)))
+            for local, path in files.items()
+        ]
     paths = [files] if isinstance(files, str | os.PathLike) else files
     names = [(os.fspath(path), Path(path).name) for path in paths]
     return [(local, "." if name in ("", "..") else name) for local, name in names]
@@ -103,6 +114,14 @@ def uploads_of(
         entries = Scan(root, path, {Path(other) for _, other in sources}).run(rules)
         parts += _tree_uploads(root, path, entries, (PARTS_MAX - len(singles)) // len(trees))
     named = set(dated)
+    warn_of_crlf(
+        {
+            os.path.normpath(os.path.join(upload.local, entry.path)): entry.file_mode
+            for upload in parts + singles
+            for entry in upload.entries
+            if entry.file_mode and (upload.local, upload.path) in named
+        }
+    )
     # The later upload wins, so a single file overrides the same path in a directory.
     return [one if (one.local, one.path) in named else one.undated() for one in parts + singles]
 
@@ -131,7 +150,7 @@ def _part_blob(root: str, entries: list[Entry], disks: Disks) -> Blob:
         blob = blob_of(read)
         return " ".join([blob.sha256, str(blob.size), *(entry.sha256 for entry in files)])
 
-    headers = [(entry.path, entry.seen.st_mode, entry.target) for entry in entries]
+    headers = [(entry.path, entry.mode, entry.target) for entry in entries]
     # Another version of `tarfile` may write the same headers differently.
     layout = [sys.version_info, tarfile.ENCODING, headers]
     seen = {os.path.join(root, entry.path): entry.seen for entry in files}
@@ -145,12 +164,13 @@ def _file_upload(local: str, path: str) -> Upload:
     seen = os.stat(local)
     if not stat.S_ISREG(seen.st_mode):
         raise BlanketError(f"cannot upload {local}: it is not a regular file.", "UPLOAD_INVALID")
-    flags = {"executable": seen.st_mode & 0o100, "private": not seen.st_mode & 0o044}
+    mode = mode_of(local, seen)
+    flags = {"executable": mode & 0o100, "private": not mode & 0o044}
     absolute = os.path.abspath(local)
     read = partial(read_unchanged, absolute, seen)
     sha256 = cached("file", {absolute: seen}, lambda: blob_of(read).sha256, Disks())
     blob = Blob(sha256, seen.st_size, read)
-    entry = Entry("", seen, sha256=blob.sha256)
+    entry = Entry("", seen, sha256=blob.sha256, file_mode=mode)
     set_flags = [flag for flag, is_set in flags.items() if is_set]
     return Upload(path, blob, set_flags, entry.modified_at, local=local, entries=[entry])
 
@@ -208,7 +228,7 @@ class Scan:
             if Path(self.destination, path) not in self.taken:
                 self._link(path, seen)
         elif stat.S_ISREG(seen.st_mode):
-            self.entries.append(Entry(path, seen))
+            self.entries.append(Entry(path, seen, file_mode=mode_of(local, seen)))
         else:
             raise OSError("a socket, pipe or device")
 
@@ -254,7 +274,7 @@ def _pack(root: str, entries: list[Entry]) -> Iterator[bytes]:
     If you change these bytes, raise the version of the hash cache.
     """
     for entry in entries:
-        mode = entry.seen.st_mode
+        mode = entry.mode
         closed = (0 if mode & 0o040 else 0o070) | (0 if mode & 0o004 else 0o007)
         header = tarfile.TarInfo(entry.path)
         header.mode = (0o755 if mode & 0o100 else 0o644) & ~closed

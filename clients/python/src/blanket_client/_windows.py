@@ -1,0 +1,49 @@
+"""What differs if the caller is on Windows, while the nodes are on Linux."""
+
+import os
+import re
+
+from ._errors import log
+
+# Enough for the first line of a script.
+START_BYTES = 1024
+NAMED_MAX = 3
+
+
+def with_slashes(path: str | os.PathLike[str]) -> str:
+    """A path as a node reads it."""
+    return os.fspath(path).replace(os.sep, "/")
+
+
+def mode_of(local: str, seen: os.stat_result, is_windows: bool = os.name == "nt") -> int:
+    """The mode to send for a regular file. On Windows, its content says if it is a program."""
+    if is_windows and _start_of(local).startswith((b"#!", b"\x7fELF")):
+        return seen.st_mode | 0o111
+    return seen.st_mode
+
+
+def warn_of_crlf(modes: dict[str, int]) -> None:
+    """Takes the modes of regular files by their paths, and reads those that may be scripts."""
+    paths = [path for path, mode in modes.items() if _is_crlf_script(path, mode)]
+    if paths:
+        more = f" and {len(paths) - NAMED_MAX} more" if len(paths) > NAMED_MAX else ""
+        subject = f"{', '.join(paths[:NAMED_MAX])}{more} {'has' if len(paths) == 1 else 'have'}"
+        log.warning(
+            "%s Windows line endings (CRLF), which break a script on Linux; save scripts with LF",
+            subject,
+        )
+
+
+def _is_crlf_script(path: str, mode: int) -> bool:
+    is_shell_file = path.endswith((".sh", ".bash"))
+    start = _start_of(path) if is_shell_file or mode & 0o100 else b""
+    return (is_shell_file or start.startswith(b"#!")) and bool(re.match(rb"[^\n]*\r\n", start))
+
+
+def _start_of(path: str) -> bytes:
+    """Empty if the file cannot be read, which its upload then reports."""
+    try:
+        with open(path, "rb") as file:
+            return file.read(START_BYTES)
+    except OSError:
+        return b""
