@@ -5,7 +5,8 @@ import { stat } from "node:fs/promises";
 import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
 import type { FileReference } from "../core/task/file-reference.ts";
-import { accessOf, type ArchiveEntry } from "./entry.ts";
+import type { ArchiveEntry } from "./entry.ts";
+import { localAccessOf } from "./local-script.ts";
 import { tarOf } from "./pack.ts";
 
 /** An upload and its content. The receiver must check the hash, because the files may change. */
@@ -56,7 +57,7 @@ async function entryOf(path: string, source: string): Promise<ArchiveEntry & { k
     const message = `${source} changed while it was read; try again when nothing writes to it.`;
     throw new BlanketError("UPLOAD_INVALID", message, { path: source });
   }
-  return { kind: "file", path, ...accessOf(mode), sizeBytes: size, read };
+  return { kind: "file", path, ...localAccessOf(source, mode), sizeBytes: size, read };
 }
 
 function unreadable(path: string, error: unknown): BlanketError {

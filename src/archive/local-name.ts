@@ -39,3 +39,8 @@ export function whyMisnamed(path: string, platform: NodeJS.Platform): string | u
   }
   return undefined;
 }
+
+/** A path as a node reads it. On Linux, a backslash is part of a name. */
+export function withSlashes(path: string, platform = process.platform): string {
+  return platform === "win32" ? path.replaceAll("\\", "/") : path;
+}

@@ -301,7 +301,7 @@ function resolveIn({ directory, topOf }: State, path: string, { target }: Link, 
 }
 
 /** Windows needs a privilege to create links, and FAT has none. */
-const linkRefusals: ReadonlySet<string> = new Set(["EPERM", "ENOTSUP", "ENOSYS"]);
+const linkRefusals: ReadonlySet<string> = new Set(["EPERM", "ENOTSUP", "ENOSYS", "ENOENT"]);
 
 /** Returns why this system cannot have the link, if so. */
 function writeLink(state: State, path: string, { target, modifiedAt }: Link): string | undefined {
@@ -309,6 +309,8 @@ function writeLink(state: State, path: string, { target, modifiedAt }: Link): st
   if (state.platform === "win32" && climbs(target)) return "which Windows would read differently";
   try {
     symlinkSync(bytesOf(target), placeOf(state, path));
+    // Wine reports success, and creates nothing.
+    if (state.platform === "win32") lstatSync(placeOf(state, path));
   } catch (error) {
     if (!linkRefusals.has(errnoOf(error))) throw error;
     return state.platform === "win32"

@@ -67,7 +67,7 @@ test("the other client commands work, and print no warning of Node.js", async ()
     blanket run --array 1-2 --get array -- echo {}; echo hi | blanket run -i -- cat
     blanket schedule add night '30 2 * * *' -- true; blanket schedule next @daily
     blanket ps; blanket show last; blanket why last; blanket logs last; blanket ls nodes
-    blanket backup all.gz; blanket export tasks; blanket config; blanket schema
+    blanket backup all.gz; blanket export tasks; blanket config; blanket schema type
     blanket --help; blanket completion bash; blanket completion --line 'blanket r'`;
   const { code, err } = await run(script);
   expect(code, err).toBe(0);

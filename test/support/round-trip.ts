@@ -24,7 +24,7 @@ import type { Wanted } from "../../src/client/files/download.ts";
 import { linkText, listTree } from "../../src/client/files/local-tree.ts";
 import { saveDirectory } from "../../src/client/files/save-archive.ts";
 import { contentsOf, readSources } from "../../src/client/uploads/sources.ts";
-import { readUpload } from "../../src/client/uploads/upload-word.ts";
+import { readUploads } from "../../src/client/uploads/upload-word.ts";
 import { modifiedAtOf } from "../../src/core/output/file-times.ts";
 import { tempDirectory } from "./temp-directory.ts";
 
@@ -71,7 +71,7 @@ export async function createRoundTrip(contents: Readonly<Record<string, string>>
   async function start({ files = ["."], get = ".", changed = false, node = "own" }: RunOptions) {
     const directory = project.at(get);
     const { sent, onScanned, origins } = watchUploads(directory, false);
-    const given = files.map(readUpload).map((one) => ({ ...one, path: project.at(one.path) }));
+    const given = readUploads(files).map((one) => ({ ...one, path: project.at(one.path) }));
     const notices: string[] = [];
     const onNotice = ({ message }: { message: string }) => notices.push(message);
     const sources = await readSources(given, { get: directory, onScanned, onNotice });

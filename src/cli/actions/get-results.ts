@@ -31,7 +31,10 @@ export function checkResultDirectory(directory: string): void {
     throw invalidFlag("--get", directory, "name a directory; `blanket get` can save a tarball");
   }
   let nearest = resolve(directory);
-  while (!existsSync(nearest)) nearest = dirname(nearest);
+  for (; !existsSync(nearest); nearest = dirname(nearest)) {
+    if (dirname(nearest) === nearest)
+      throw invalidFlag("--get", directory, "there is no such drive");
+  }
   if (!statSync(nearest).isDirectory()) {
     throw invalidFlag("--get", directory, "a file is in the way, so choose another path");
   }

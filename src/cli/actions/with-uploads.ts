@@ -7,7 +7,7 @@ import { pipeline } from "node:stream/promises";
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import type { UploadOptions } from "../../client/uploads/send-uploads.ts";
-import { readUpload } from "../../client/uploads/upload-word.ts";
+import { readUploads } from "../../client/uploads/upload-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { stdinFile } from "../flags/user-fields.ts";
@@ -41,7 +41,7 @@ export async function withUploads<T>(
   const upload = (given: readonly UploadFile[]) =>
     observed("", (observer) => send(given, { ...observer, get, gitignore, sent, onScanned }));
 
-  const files = [...(flags.file ?? []).map(readUpload), ...extra];
+  const files = [...readUploads(flags.file), ...extra];
   if (flags.stdin !== true) return upload(files);
 
   // The input goes to a file first, because an upload needs its size and may be retried.

@@ -3,6 +3,7 @@ import { relative } from "node:path";
 
 import { bundleFiles, type BundlePart } from "../../archive/bundle.ts";
 import { timetable } from "../../calendar/calendar.ts";
+import { lineEndingsWarning } from "../../client/uploads/line-endings.ts";
 import {
   includesOf,
   readTypeSource,
@@ -44,7 +45,11 @@ export async function readTypes(
   const types: LocalType[] = [];
   for (const source of sources) {
     try {
-      types.push({ ...source, parts: await bundleFiles(await includesOf(source)) });
+      const includes = await includesOf(source);
+      types.push({ ...source, parts: await bundleFiles(includes) });
+      const files = [...includes.values()].map((path) => ({ path, isExecutable: true }));
+      const warning = lineEndingsWarning(files);
+      if (warning !== undefined) say(`blanket: warning: ${harmless(warning)}`);
     } catch (error) {
       if (!(error instanceof BlanketError)) throw error;
       problems.push(`${source.path}: ${error.message}`);

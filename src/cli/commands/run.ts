@@ -151,6 +151,10 @@ async function detachedFields(
 ): Promise<Partial<NewTask>> {
   if (flags.detach) refuseFlags(flags, ["interactive"], "cannot be used with --detach");
   if (!flags.here) return {};
+  if (process.platform === "win32") {
+    const why = "needs a directory that the node has too, so it does not work on Windows";
+    refuseFlags(flags, ["here"], `${why}; send this one with \`-f . --get .\` instead`);
+  }
   if (flags.detach) {
     const { environmentToSeal } = await import("../enter/own-environment.ts");
     return { cwd: process.cwd(), sealedEnvironment: environmentToSeal() };

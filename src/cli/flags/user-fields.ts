@@ -164,7 +164,9 @@ const readers: {
   onLost: (flags) => ifGiven(flags["on-lost"], readOnLost),
   retries: ({ retries }) =>
     ifGiven(retries, (text) => readWholeNumber("--retries", text, 0, limits.attemptsMax - 1)),
-  cwd: ({ cwd }) => ifGiven(cwd, (text) => (text === "" ? text : resolve(text))),
+  // No directory of a Windows machine is on a node.
+  cwd: ({ cwd }) =>
+    ifGiven(cwd, (text) => (text === "" || process.platform === "win32" ? text : resolve(text))),
   stdin: ({ stdin }) => (stdin === true ? stdinFile : undefined),
   tty: ({ tty }) => tty || undefined,
   // Only `run` has their flags, because it must also attach.

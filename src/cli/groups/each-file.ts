@@ -7,7 +7,7 @@ import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import type { NewArray, NewTask } from "../../client/submit.ts";
 import { whyUnreadable } from "../../client/uploads/local-file.ts";
-import { readUpload } from "../../client/uploads/upload-word.ts";
+import { readUploads } from "../../client/uploads/upload-word.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { ItemFormat } from "../../core/group/array.ts";
@@ -71,7 +71,7 @@ export async function withEachFile<T>(
   flags: EachFlags,
   submit: (items: NewArray, file: UploadFile) => Promise<T>,
 ): Promise<T> {
-  const others = (flags.file ?? []).map(readUpload);
+  const others = [...readUploads(flags.file)];
   if (flags.stdin === true) others.push({ path: "-", destination: stdinFile });
   const { content, mode } = isUploads
     ? await uploadItems(client, bytes, name, others)

@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
 import { accessSync, constants, statSync } from "node:fs";
-import { basename, posix, resolve } from "node:path";
+import { posix, resolve, win32 } from "node:path";
 
 import { closedBitsOf } from "../../archive/entry.ts";
+import { withSlashes } from "../../archive/local-name.ts";
 import type { NewBlob } from "../../client/blobs.ts";
 import type { Client } from "../../client/client.ts";
 import { eachAtOnce, patiently } from "../../client/follow/requests.ts";
@@ -103,9 +104,10 @@ export function checkItemFiles(
 }
 
 /** A path that leaves the current directory keeps only its name, as it does with `-f`. */
-function destinationOf(path: string): string {
-  const normal = posix.normalize(path);
-  return normal.startsWith("/") || normal.startsWith("../") ? basename(normal) : normal;
+export function destinationOf(path: string, platform = process.platform): string {
+  const normal = posix.normalize(withSlashes(path, platform));
+  const isAbsolute = (platform === "win32" ? win32 : posix).isAbsolute(path);
+  return isAbsolute || normal.startsWith("../") ? posix.basename(normal) : normal;
 }
 
 function overlap(a: string, b: string): boolean {

@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { normalize } from "node:path";
+import { posix } from "node:path";
 
 import { orUndefined } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -35,7 +35,7 @@ export function unsentFileHint(task: TaskView): string | undefined {
   const words = (defaultEnv["DEFAULT_COMMAND"] ?? "").replaceAll(/>\s*\S+/g, "");
   const file = words
     .split(/[\s;&|()<='"`]+/)
-    .map((word) => normalize(word))
+    .map((word) => posix.normalize(word))
     .find((word) => !/^(?:\.\.)?\//.test(word) && !isSent(word) && isLocalFile(word));
   if (file === undefined) return undefined;
   const flag = `-f ${shellWord(file.split("/")[0] ?? file)}`;

@@ -17,6 +17,7 @@ export function ownProgramHint(
   { PATH = "", CONDA_PREFIX, VIRTUAL_ENV }: NodeJS.ProcessEnv = process.env,
 ): string | undefined {
   const { exitCode, here, hasSealedEnvironment, image, step, defaultEnv } = task;
+  if (process.platform === "win32") return undefined;
   if (!exitCode || here || hasSealedEnvironment || image || step) return undefined;
   const isOwn = (directory: string): boolean =>
     exitCode === 127

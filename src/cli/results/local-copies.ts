@@ -5,6 +5,7 @@ import { join, posix } from "node:path";
 
 import type { Dated } from "../../archive/entry.ts";
 import { innerPath } from "../../archive/local-name.ts";
+import { localAccessOf } from "../../archive/local-script.ts";
 import { bytesOf } from "../../archive/name-bytes.ts";
 import type { TarEntry, TarFile } from "../../archive/read-tar.ts";
 import { createTaker } from "../../archive/taker.ts";
@@ -13,7 +14,6 @@ import type { Copies } from "../../client/files/download.ts";
 import { isGitObject, repositoryOf } from "../../client/files/git-files.ts";
 import { cached } from "../../client/uploads/file-cache.ts";
 import {
-  isExecutable,
   type LocalFile,
   readUnchanged,
   seenOf,
@@ -158,7 +158,8 @@ async function copyIn(
   const place = join(directory, path);
   const found = orUndefined(() => lstatSync(bytesOf(place)));
   if (!found?.isFile() || found.size !== file.seen.size) return undefined;
-  if (isExecutable(found) !== wanted || (found.mode & closedBits) !== 0) return undefined;
+  const { isExecutable } = localAccessOf(place, found.mode);
+  if (isExecutable !== wanted || (found.mode & closedBits) !== 0) return undefined;
   // A download replaces a link to a directory, and what is behind it would then be missing.
   if (isBehindLink(directory, path)) return undefined;
   const copy = { path: place, seen: seenOf(found) };

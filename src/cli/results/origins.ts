@@ -4,7 +4,7 @@ import { realpathSync, statSync, type Stats } from "node:fs";
 import { join, posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 
-import { accessOf } from "../../archive/entry.ts";
+import { closedBitsOf } from "../../archive/entry.ts";
 import { bytesOf } from "../../archive/name-bytes.ts";
 import {
   type LocalFile,
@@ -106,10 +106,15 @@ function inputsOf({ trees, files }: Sources): Map<string, Input> {
     addDirectories(destination);
     for (const entry of entries) inputs.set(posix.join(destination, entry.path), inputOf(entry));
   }
-  for (const { path, destination, stats } of files) {
+  for (const { path, destination, stats, isExecutable } of files) {
     addDirectories(posix.dirname(destination));
     const local = { path, seen: seenOf(stats) };
-    inputs.set(destination, { kind: "file", local, ...accessOf(stats.mode) });
+    inputs.set(destination, {
+      kind: "file",
+      local,
+      isExecutable,
+      closedBits: closedBitsOf(stats.mode),
+    });
   }
   return inputs;
 }

@@ -1,9 +1,10 @@
 import { existsSync } from "node:fs";
-import { posix } from "node:path";
+import { isAbsolute, posix } from "node:path";
 
+import { withSlashes } from "../../archive/local-name.ts";
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
-import { readUpload } from "../../client/uploads/upload-word.ts";
+import { readUploads, splitUpload } from "../../client/uploads/upload-word.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { pathBelow } from "../../core/task/spec.ts";
@@ -19,8 +20,8 @@ export async function misplacedUploads(
   task: TaskView,
   words: readonly string[],
 ): Promise<readonly string[]> {
-  const given = words.map(readUpload);
-  const withoutDest = given.filter(({ path }, at) => path === words[at]);
+  const given = readUploads(words);
+  const withoutDest = readUploads(words.filter((word) => splitUpload(word).given === undefined));
   const type = task.group && (await client.taskType(task.type).catch(() => undefined));
   const unreplaced = sheetsOf(type?.steps).filter((sheet) =>
     given.every(({ destination }) => destination !== sheet && !pathBelow(destination, sheet)),
@@ -60,9 +61,9 @@ function leftovers(given: readonly UploadFile[], { files }: TaskView): readonly 
 
 /** Where another upload of the task seems to have the same file. */
 function earlierPlace({ path, destination }: UploadFile, { files }: TaskView): string | undefined {
-  const whole = posix.normalize(path).replace(/\/$/, "");
+  const whole = posix.normalize(withSlashes(path)).replace(/\/$/, "");
   const endings = whole.split("/").map((_part, at, parts) => parts.slice(at).join("/"));
-  const isLocal = !/^(?:\/|\.\.(?:\/|$))/.test(whole);
+  const isLocal = !isAbsolute(path) && !/^\.\.(?:\/|$)/.test(whole);
   return files
     .flatMap((file) => {
       if (!file.unpack) return posix.basename(file.path) === destination ? file.path : [];

@@ -1,6 +1,7 @@
 import { join, posix, resolve, win32 } from "node:path";
 
 import { linksBelow, resolveLink } from "../../archive/inner-link.ts";
+import { withSlashes } from "../../archive/local-name.ts";
 import { shownName } from "../../core/file-name.ts";
 import { shellWord } from "../../present/shell-word.ts";
 import { patternFor } from "./ignore-rules.ts";
@@ -19,7 +20,7 @@ export function sentTarget(
   platform = process.platform,
 ): string | undefined {
   const isWindows = platform === "win32";
-  const slashed = isWindows ? withSlashes : (text: string) => text;
+  const slashed = isWindows ? asPosix : (text: string) => text;
   const real = slashed(realRoot);
   const given = slashed(isWindows ? win32.resolve(root) : resolve(root));
 
@@ -38,8 +39,8 @@ export function sentTarget(
 }
 
 /** `C:\proj\a` becomes `/C:/proj/a`. */
-function withSlashes(path: string): string {
-  return `${win32.parse(path).root === "" ? "" : "/"}${path.replaceAll("\\", "/")}`;
+function asPosix(path: string): string {
+  return `${win32.parse(path).root === "" ? "" : "/"}${withSlashes(path, "win32")}`;
 }
 
 /** What to do about the link at `path` in a tree that goes to `destination`. */

@@ -10,8 +10,9 @@ import {
 } from "node:fs";
 import { join, posix } from "node:path";
 
-import { accessOf, closedBitsOf } from "../../archive/entry.ts";
+import { closedBitsOf } from "../../archive/entry.ts";
 import { linksAmong, outerLinkText, resolveLink } from "../../archive/inner-link.ts";
+import { localAccessOf } from "../../archive/local-script.ts";
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
@@ -144,7 +145,8 @@ function scanEntry(scan: Scan, path: string, rules: readonly Rules[]): void {
 function fileEntry(local: LocalFile, path: string, mode: number): TreeEntry {
   const read = (start?: number) => readUnchanged(local.path, local.seen, start);
   const time = modifiedAtOf(local.seen);
-  return { kind: "file", path, sizeBytes: local.seen.size, ...accessOf(mode), read, local, time };
+  const access = localAccessOf(local.path, mode);
+  return { kind: "file", path, sizeBytes: local.seen.size, ...access, read, local, time };
 }
 
 /** A virtual environment links to the interpreter of the machine that made it. */

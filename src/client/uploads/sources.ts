@@ -1,18 +1,19 @@
 import type { Stats } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, join, posix } from "node:path";
 
 import { closedBitsOf } from "../../archive/entry.ts";
+import { localAccessOf } from "../../archive/local-script.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { createUploadPaths } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
-import type { Observer } from "../api/observer.ts";
+import type { Notice, Observer } from "../api/observer.ts";
 import type { Upload } from "../blobs.ts";
 import type { UploadFile } from "../multipart.ts";
+import { lineEndingsWarning, type LocalScript } from "./line-endings.ts";
 import {
   cannotUpload,
-  isExecutable,
   type LocalFile,
   readUnchanged,
   seenOf,
@@ -24,7 +25,7 @@ import { splitTree } from "./split-tree.ts";
 
 /** What the user asked to upload, checked and listed. */
 export interface Sources {
-  readonly files: readonly (UploadFile & { readonly stats: Stats })[];
+  readonly files: readonly (UploadFile & LocalScript & { readonly stats: Stats })[];
   readonly trees: readonly (UploadFile & {
     readonly entries: readonly TreeEntry[];
     readonly time: number;
@@ -71,7 +72,8 @@ export async function readSources(
     const stats = statOf(path);
     if (stats.isFile()) {
       const name = paths.add(destination === "." ? basename(path) : destination);
-      files.push({ ...source, destination: name, stats });
+      const { isExecutable } = localAccessOf(path, stats.mode);
+      files.push({ ...source, destination: name, stats, isExecutable });
       continue;
     }
     if (!stats.isDirectory()) throw cannotUpload(path, "it is not a regular file");
@@ -94,8 +96,22 @@ export async function readSources(
       lacksGet: options.results !== undefined,
     });
   }
+  if (onNotice) warnOfLineEndings({ files, trees }, onNotice);
   onScanned?.({ files, trees }, startedAt);
   return { files, trees };
+}
+
+function warnOfLineEndings({ files, trees }: Sources, tell: (notice: Notice) => void): void {
+  const message = lineEndingsWarning([...files, ...trees.flatMap(filesIn)]);
+  if (message !== undefined) tell({ kind: "warning", message });
+}
+
+function filesIn({ entries }: Sources["trees"][number]): readonly LocalScript[] {
+  return entries.flatMap((entry) =>
+    entry.kind === "file" && entry.local
+      ? { path: entry.local.path, isExecutable: entry.isExecutable }
+      : [],
+  );
 }
 
 /**
@@ -112,11 +128,11 @@ export function contentsOf({ files, trees }: Sources, bytesMax: number): readonl
       return { ...partOf(destination, entries), sizeBytes };
     }),
   );
-  const singles = files.map(({ path, destination, stats, isUndated }): Content => {
+  const singles = files.map(({ path, destination, stats, isExecutable, isUndated }): Content => {
     if (stats.size > bytesMax) throw tooLarge(path, bytesMax);
     const upload = {
       path: destination,
-      ...(isExecutable(stats) && { executable: true }),
+      ...(isExecutable && { executable: true }),
       ...(closedBitsOf(stats.mode) !== 0 && { private: true }),
       ...(!isUndated && { modifiedAt: modifiedAtOf(stats) }),
     };
@@ -137,7 +153,7 @@ export function contentsOf({ files, trees }: Sources, bytesMax: number): readonl
 
 function partOf(path: string, entries: readonly TreeEntry[]): Omit<Content, "sizeBytes"> {
   const isPrivate = entries.some((entry) => "closedBits" in entry && entry.closedBits !== 0);
-  const prefix = path === "." ? "" : join(path, "/");
+  const prefix = path === "." ? "" : posix.join(path, "/");
   const files = new Map<string, LocalFile>();
   for (const entry of entries) if (entry.local) files.set(prefix + entry.path, entry.local);
   // JSON leaves out `read` as well.

@@ -1,27 +1,58 @@
-import { existsSync } from "node:fs";
-import { basename, posix, resolve } from "node:path";
+import { existsSync, readdirSync } from "node:fs";
+import { posix, win32 } from "node:path";
 
+import { withSlashes } from "../../archive/local-name.ts";
+import { orUndefined } from "../../core/errors.ts";
+import { nameMatcher } from "../../core/output/glob.ts";
 import { invalidFlag } from "../../present/invalid-flag.ts";
 import type { UploadFile } from "../multipart.ts";
 
-/**
- * Parses `PATH[:DEST]`. If the whole argument is an existing path, its colons belong to the path.
- */
-export function readUpload(word: string): UploadFile {
-  const colon = word.lastIndexOf(":");
-  const path = colon <= 0 || existsSync(word) ? word : word.slice(0, colon);
-  const given = path === word ? ownName(word) : word.slice(colon + 1);
-  // As with `cp`, a destination with a trailing slash is the directory to put the upload in.
-  const destination = withoutSlashes(
-    given.endsWith("/") ? posix.join(given, ownName(path)) : given,
-  );
-  if (path !== "" && destination !== "") return { path, destination };
-  throw invalidFlag("-f", word, "use PATH, or PATH:DEST to set the path in the task's directory");
+/** Up to the colon of a drive, as in `C:\a` and `\\?\C:\a`. */
+const drive = /^(?:\\\\[?.]\\)?[a-z]:(?=[\\/])/i;
+
+/** Parses each `PATH[:DEST]`. On Windows it also expands patterns, which no shell does there. */
+export function readUploads(
+  words: readonly string[] = [],
+  platform = process.platform,
+): readonly UploadFile[] {
+  return words.flatMap((word) => {
+    const { path, given } = splitUpload(word, platform);
+    return (platform === "win32" ? matchesOf(path) : [path]).map((match) => {
+      const destination = destinationOf(match, given, platform);
+      if (match !== "" && destination !== "") return { path: match, destination };
+      throw invalidFlag(
+        "-f",
+        word,
+        "use PATH, or PATH:DEST to set the path in the task's directory",
+      );
+    });
+  });
 }
 
-/** `.` and `DIR/.` stand for a directory's contents, as they do for `cp -r`. */
-function ownName(path: string): string {
-  return basename(path) === "." ? "." : basename(resolve(path));
+/** If the whole word is an existing path, its colons belong to the path. */
+export function splitUpload(word: string, platform = process.platform) {
+  const colon = word.lastIndexOf(":");
+  const isDrive = platform === "win32" && drive.exec(word)?.[0].length === colon + 1;
+  if (colon <= 0 || isDrive || existsSync(word)) return { path: word };
+  return { path: word.slice(0, colon), given: withSlashes(word.slice(colon + 1), platform) };
+}
+
+/** Only the last name may be a pattern, and case is ignored. Without a match, the path stays. */
+function matchesOf(path: string): readonly string[] {
+  const [, directory = "", pattern = ""] = /^(.*[\\/])?(.*)$/s.exec(path) ?? [];
+  if (!/[*?]/.test(pattern)) return [path];
+  const isMatch = nameMatcher(pattern.toLowerCase());
+  const names = orUndefined(() => readdirSync(withSlashes(directory, "win32") || ".")) ?? [];
+  const matches = names.filter((name) => isMatch(name.toLowerCase())).toSorted();
+  return matches.length === 0 ? [path] : matches.map((name) => directory + name);
+}
+
+function destinationOf(path: string, given: string | undefined, platform: NodeJS.Platform): string {
+  const { basename, resolve } = platform === "win32" ? win32 : posix;
+  // `.` and `DIR/.` stand for a directory's contents, as they do for `cp -r`.
+  const ownName = basename(path) === "." ? "." : basename(resolve(path));
+  // As with `cp`, a destination with a trailing slash is the directory to put the upload in.
+  return withoutSlashes(given?.endsWith("/") ? posix.join(given, ownName) : (given ?? ownName));
 }
 
 /** Removes a leading `./` and a trailing `/`, which shells add when they complete a path. */

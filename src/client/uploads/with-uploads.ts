@@ -1,9 +1,10 @@
+import { withSlashes } from "../../archive/local-name.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { Upload } from "../blobs.ts";
 import { hasCode } from "../failures.ts";
 import type { UploadFile } from "../multipart.ts";
 import type { BlobTarget, SendOptions, Send } from "./send-uploads.ts";
-import { withoutSlashes, readUpload } from "./upload-word.ts";
+import { withoutSlashes, readUploads } from "./upload-word.ts";
 
 /** Files and directories. A string is `PATH[:DEST]`, as for `-f`. */
 export type Files = readonly (UploadFile | string)[];
@@ -15,16 +16,17 @@ export async function withFiles<T>(
   options: SendOptions,
   send: Send<T>,
 ): Promise<T> {
-  const given = [files].flat().map(uploadOf);
+  const given = [files].flat().flatMap(uploadsOf);
   if (given.length === 0) return send({}, []);
   const { sendUploads } = await import("./send-uploads.ts");
   return uploadingAgain(client, () => sendUploads(client, given, options, send));
 }
 
-function uploadOf(file: Partial<UploadFile> | string | null): UploadFile {
-  if (typeof file === "string") return readUpload(file);
+function uploadsOf(file: Partial<UploadFile> | string | null): readonly UploadFile[] {
+  if (typeof file === "string") return readUploads([file]);
   const { path, destination, ...rest } = file ?? {};
-  if (path && destination) return { ...rest, path, destination: withoutSlashes(destination) };
+  if (path && destination)
+    return [{ ...rest, path, destination: withoutSlashes(withSlashes(destination)) }];
   const message = `cannot upload ${JSON.stringify(file)}; pass a path, or { path, destination }.`;
   throw new BlanketError("UPLOAD_INVALID", message);
 }

@@ -1,5 +1,5 @@
 import { glob, readdir, stat } from "node:fs/promises";
-import { join, posix } from "node:path";
+import { join, posix, sep } from "node:path";
 
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
@@ -53,7 +53,7 @@ async function include(
   for await (const match of glob(pattern, { cwd: from })) {
     found += 1;
     const source = join(from, match);
-    const path = posix.join(destination, posix.relative(fixed, match));
+    const path = posix.join(destination, posix.relative(fixed, match.replaceAll(sep, "/")));
     await includeAt(search, source, path, !pattern.includes("**"));
   }
   if (found > 0 || hasWildcard(pattern)) return;
