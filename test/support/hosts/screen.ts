@@ -13,11 +13,15 @@ import { eventually } from "../eventually.ts";
  * `blanket exited with N` afterwards. `prefix` can move the command to another host.
  */
 export function openScreen(url: string, args: readonly string[], prefix: readonly string[] = []) {
+  return openScreenOf([...prefix, launcher, ...args], { ...process.env, BLANKET_URL: url });
+}
+
+/** The same for any command. */
+export function openScreenOf(program: readonly string[], env = process.env) {
   const server = ["-u", "-L", `blanket-test-${randomUUID()}`, "-f", "/dev/null"];
-  const env = { ...process.env, BLANKET_URL: url };
   const tmux = (...words: string[]) =>
     execFileSync("tmux", [...server, ...words], { env, encoding: "utf8" });
-  const command = [...prefix, launcher, ...args].map((word) => quoteWord(word)).join(" ");
+  const command = program.map((word) => quoteWord(word)).join(" ");
   const script = `${command}; echo "blanket exited with $?"; exec cat`;
   tmux("new-session", "-d", "-x", "100", "-y", "40", "sh", "-c", script);
   const socket = tmux("display-message", "-p", "#{socket_path}").trim();
