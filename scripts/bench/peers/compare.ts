@@ -19,6 +19,8 @@ export interface Comparison extends Pick<Figure, "id" | "title"> {
   readonly budget?: Budget;
   /** A round returns the time for one task, and the table shows times instead of rates. */
   readonly isLatency?: boolean;
+  /** Repeats all with the tools started in reverse order, because the first is often slower. */
+  readonly isMirrored?: boolean;
 }
 
 export const notInstalled = "install it with `sh scripts/bench/peers/install.sh`";
@@ -35,9 +37,14 @@ export function compare(comparison: Comparison): Figure {
     lacking: () => (others.some(isPresent) ? undefined : notInstalled),
     async measure(context) {
       const tools = [subject, ...others.filter(isPresent)];
-      const results = await useAll(tools, comparison.workload, new Map(), (started) =>
-        alternate(comparison, context, started),
-      );
+      const results = new Map<Tool, readonly number[]>();
+      for (const order of comparison.isMirrored ? [tools, tools.toReversed()] : [tools]) {
+        const series = await useAll(order, comparison.workload, new Map(), (started) =>
+          alternate(comparison, context, started),
+        );
+        for (const [tool, values] of series)
+          results.set(tool, [...(results.get(tool) ?? []), ...values]);
+      }
       return rowsOf(comparison, results);
     },
   };
@@ -59,7 +66,7 @@ export function compareBuilds(comparison: Omit<Comparison, "others">): Figure {
         version: () => versionOf(launcherOf(against), "version"),
         use: (workload, act) => subject.use(workload, act, against),
       };
-      return compare({ ...comparison, others: [other] }).measure(context);
+      return compare({ ...comparison, others: [other], isMirrored: true }).measure(context);
     },
   };
 }

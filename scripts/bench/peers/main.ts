@@ -159,7 +159,7 @@ const comparisons: readonly Comparison[] = [
 ];
 
 /** Many short rounds, because two builds differ by less than the machine's speed drifts. */
-const paired = { workload: noop, tasks: 500, warmUpTasks: 3_000, rounds: 16 };
+const paired = { workload: noop, tasks: 500, warmUpTasks: 3_000, rounds: 10 };
 const pairedLatency = { ...paired, tasks: 60, warmUpTasks: 600, isLatency: true };
 const pairs = [
   {
