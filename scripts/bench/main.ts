@@ -5,6 +5,7 @@
  */
 import { accepted } from "./accepted.ts";
 import { checkpoints } from "./checkpoints.ts";
+import { packagedPs } from "./client-package.ts";
 import { allocation } from "./drivers/allocation.ts";
 import { containerOverhead } from "./drivers/container.ts";
 import { pluginRate } from "./drivers/plugin-rate.ts";
@@ -46,6 +47,7 @@ await runBench([
   keeperStarts,
   output,
   psStart,
+  packagedPs,
   memory,
   footprint,
   growth,

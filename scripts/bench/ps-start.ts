@@ -15,7 +15,13 @@ const commands: readonly { readonly line: string; readonly budget?: Budget }[] =
 ];
 
 /** The CLI's code cache is complete on a command's third run. */
-const warmUpRounds = 3;
+export const warmUpRounds = 3;
+
+/** NODE_EXTRA_CA_CERTS, for example, slows every start of Node.js, which lowers the ratios. */
+export function plainEnvironment(url: string): NodeJS.ProcessEnv {
+  const own = Object.entries(process.env).filter(([name]) => !name.startsWith("NODE_"));
+  return { ...Object.fromEntries(own), BLANKET_URL: url };
+}
 
 /** The most common commands, compared with the startup time of Node itself. */
 export const psStart: Figure = {
@@ -25,9 +31,7 @@ export const psStart: Figure = {
     withNode(2, async (node) => {
       await submitMany(node, 20, 2);
       await untilSucceeded(node, 20);
-      // NODE_EXTRA_CA_CERTS, for example, slows every start of Node.js, which lowers the ratios.
-      const own = Object.entries(process.env).filter(([name]) => !name.startsWith("NODE_"));
-      const env = { ...Object.fromEntries(own), BLANKET_URL: node.url };
+      const env = plainEnvironment(node.url);
       const rows: Row[] = [];
       for (const { line, budget } of commands) {
         const times: number[] = [];

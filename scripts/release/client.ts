@@ -8,7 +8,9 @@ import { thirdPartyLicenses } from "./licenses.ts";
 
 export const clientPackage = `blanket-cli-${version}.tgz`;
 
-const launcher = "bin/client.cjs";
+/** The prelude is put before this file's code, because a second file would slow every start. */
+const launcher = "dist/cli/entry.cjs";
+const prelude = "scripts/release/client-prelude.cjs";
 const main = "dist/client/index.js";
 /** The bundles share one copy of the error class. */
 const errors = "dist/core/errors.js";
@@ -27,9 +29,7 @@ export async function writeClientTree(directory: string): Promise<void> {
     engines: { node: ">=22.15" },
   };
   const copied = [
-    launcher,
     ...pathsIn("bin/completion"),
-    "dist/cli/entry.cjs",
     "dist/cli/modules.image",
     "dist/cli/mcp/serve.js",
     "dist/cli/outline/outlines.json",
@@ -40,6 +40,7 @@ export async function writeClientTree(directory: string): Promise<void> {
   writeFiles(directory, [
     ["package.json", `${JSON.stringify(manifest, null, 2)}\n`],
     ["THIRD-PARTY-LICENSES.md", thirdPartyLicenses()],
+    [launcher, readFileSync(prelude, "utf8") + readFileSync(launcher, "utf8")],
     ...copied.map((path) => [path, readFileSync(path)] as const),
     await bundle(errors, [], []),
     await bundle(main, [errors], []),

@@ -51,9 +51,7 @@ function packagedFiles(): Files {
   const paths = files
     .filter((path) => !/^(?:!|dist\b|runtime\b)/.test(path))
     .flatMap((path) => (statSync(path).isDirectory() ? pathsIn(path) : [path]))
-    .filter(
-      (path) => !["bin/dev.js", "bin/client.cjs"].includes(path) && !path.includes("__pycache__/"),
-    );
+    .filter((path) => path !== "bin/dev.js" && !path.includes("__pycache__/"));
   return [
     ["package.json", `${JSON.stringify(manifest, null, 2)}\n`],
     ...paths.map((path) => [path, readFileSync(path)] as const),
