@@ -20,7 +20,7 @@ from ._errors import log
 from ._http import CHUNK_BYTES
 from ._links import inner_text, read_link
 from ._uploads import Entry, Upload
-from ._windows import mode_of
+from ._windows import make_writable, mode_of
 
 NAME_BYTES_MAX = 255
 
@@ -161,6 +161,8 @@ class Merge:
                 shutil.copy2(old / path, new / path)
         earlier = old.rename(_backup_name(old))
         _move(new, old)
+        for path in ours:
+            make_writable(earlier / path)
         shutil.rmtree(earlier, ignore_errors=True)
 
 
@@ -222,6 +224,7 @@ def replace(new: Path, old: Path) -> None:
 
 
 def _move(new: Path, old: Path) -> None:
+    make_writable(old)
     try:
         new.replace(old)
     except OSError as error:

@@ -2,6 +2,9 @@
 
 import os
 import re
+from codecs import BOM_UTF8
+from contextlib import suppress
+from pathlib import Path
 
 from ._errors import log
 
@@ -22,21 +25,31 @@ def mode_of(local: str, seen: os.stat_result, is_windows: bool = os.name == "nt"
     return seen.st_mode
 
 
+def make_writable(path: Path) -> None:
+    """Windows neither replaces nor removes a read-only file, and Git has many."""
+    if os.name == "nt" and not path.is_symlink():
+        with suppress(OSError):
+            path.chmod(0o666)
+
+
 def warn_of_crlf(modes: dict[str, int]) -> None:
     """Takes the modes of regular files by their paths, and reads those that may be scripts."""
-    paths = [path for path, mode in modes.items() if _is_crlf_script(path, mode)]
+    paths = [path for path, mode in modes.items() if _is_windows_script(path, mode)]
     if paths:
         more = f" and {len(paths) - NAMED_MAX} more" if len(paths) > NAMED_MAX else ""
         subject = f"{', '.join(paths[:NAMED_MAX])}{more} {'has' if len(paths) == 1 else 'have'}"
         log.warning(
-            "%s Windows line endings (CRLF), which break a script on Linux; save scripts with LF",
+            "%s Windows line endings (CRLF) or a BOM, which break a script on Linux; "
+            "save scripts as UTF-8 with LF",
             subject,
         )
 
 
-def _is_crlf_script(path: str, mode: int) -> bool:
+def _is_windows_script(path: str, mode: int) -> bool:
     is_shell_file = path.endswith((".sh", ".bash"))
     start = _start_of(path) if is_shell_file or mode & 0o100 else b""
+    if start.startswith(BOM_UTF8):
+        return is_shell_file or start.startswith(BOM_UTF8 + b"#!")
     return (is_shell_file or start.startswith(b"#!")) and bool(re.match(rb"[^\n]*\r\n", start))
 
 
