@@ -8,6 +8,7 @@ import { bytesOf } from "./name-bytes.ts";
 
 /** Enough for the first line of a script. */
 const startBytes = 1_024;
+const bom = "\u00EF\u00BB\u00BF";
 const programMarks = ["#!", "\u007FELF"];
 
 /** Like `accessOf`, for a file of this machine. On Windows, its content says if it is a program. */
@@ -17,11 +18,15 @@ export function localAccessOf(path: string, mode: number, platform = process.pla
   return { isExecutable: programMarks.some((mark) => start.startsWith(mark)), closedBits: 0 };
 }
 
-/** Reads only the files that may be scripts, because a tree can have very many others. */
-export function isCrlfScript(path: string, isExecutable: boolean): boolean {
+/**
+ * Whether it is a script with CRLF or a BOM. Reads only the files that may be scripts, because a
+ * tree can have very many others.
+ */
+export function isWindowsScript(path: string, isExecutable: boolean): boolean {
   const isShellFile = /\.(?:ba)?sh$/.test(path);
   if (!isExecutable && !isShellFile) return false;
   const start = startOf(path);
+  if (start.startsWith(bom)) return isShellFile || start.startsWith(`${bom}#!`);
   return (isShellFile || start.startsWith("#!")) && /^[^\n]*\r\n/.test(start);
 }
 

@@ -3,7 +3,7 @@
  * Method: Node.js, npm and Python for Windows under Wine 10; see support/site.ts. The tests run in
  * order, and share one login.
  */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { chmodSync, existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
 
 import { describe, expect, test } from "vitest";
@@ -62,6 +62,34 @@ describe("uploads", () => {
     await output("in place", 'blanket run -f . --get . -- "./go.sh; echo true >>go.sh"');
     expect(read("in place/go.sh")).toMatch(/true\n$/);
     expect(readdirSync(site().place("in place")).join()).not.toContain("~task");
+  });
+
+  test("--get . replaces a read-only file of a repository", async () => {
+    write("repository", { ".git/HEAD": "ref\n", ".git/objects/info/commit-graph": "old\n" });
+    chmodSync(site().place("repository/.git/objects/info/commit-graph"), 0o444);
+    await output(
+      "repository",
+      'blanket run -f . --get . -- "echo newer >.git/objects/info/commit-graph"',
+    );
+    expect(read("repository/.git/objects/info/commit-graph")).toBe("newer\n");
+  });
+
+  test("--get in another case still leaves out its earlier results", async () => {
+    write("case", project);
+    await output("case", "blanket run -f . --get out -- ./go.sh");
+    expect(await output("case", "blanket run -f . --get OUT\\ --follow -- ls")).toBe(
+      "go.sh\nsub\n",
+    );
+  });
+
+  test("paths inside a task take backslashes, but a command gets advice", async () => {
+    write("inside", project);
+    await output("inside", String.raw`blanket run -f sub --output sub\a.txt --wait -- true`);
+    expect(await output("inside", String.raw`blanket get last --file sub\a.txt -o -`)).toBe(
+      "alpha\n",
+    );
+    const { err } = await site().run("inside", String.raw`blanket run -f go.sh --wait -- .\go.sh`);
+    expect(err).toContain(String.raw`write .\go.sh with /`);
   });
 
   test("paths take backslashes, drives and patterns", async () => {
@@ -236,6 +264,18 @@ describe("Python", () => {
       err: saying(/w\.sh has Windows line endings/),
     });
     expect(readdirSync(site().place("py")).join()).not.toContain("~");
+  });
+
+  test("a download replaces a read-only file and a repository", async () => {
+    write("locked", { ".git/HEAD": "ref\n", ".git/objects/ab/cd": "", same: "" });
+    for (const path of [".git/objects/ab/cd", "same"])
+      chmodSync(site().place(`locked/${path}`), 0o444);
+    const code = `
+      task = blanket_client.Client().run("echo other >.git/HEAD; touch same", files=[".git"])
+      task.wait()
+      print(task.download(".").joinpath(".git/HEAD").read_text(), end="")`;
+    expect(await python("locked", code)).toMatchObject(printing("other\n"));
+    expect(readdirSync(site().place("locked")).join()).not.toContain("~");
   });
 
   test("it connects over ssh, ignores a node's config file, and refuses here=", async () => {

@@ -2,7 +2,7 @@ import { lstatSync, statSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join, posix } from "node:path";
 
-import { whyUnsavable } from "../../archive/local-name.ts";
+import { whyUnsavable, withSlashes } from "../../archive/local-name.ts";
 import type { Client } from "../../client/client.ts";
 import { resuming, withProgress } from "../../client/files/fetch.ts";
 import { saveFile } from "../../client/files/save-archive.ts";
@@ -29,7 +29,7 @@ export async function getFile(
   id: string,
   { file, output, attempt }: Wanted,
 ): Promise<string | undefined> {
-  const path = posix.normalize(file);
+  const path = posix.normalize(withSlashes(file));
   if (path === "." || path.startsWith("/") || path.split("/").includes("..")) {
     throw invalidFlag("--file", file, "use the path of a file inside the task's directory");
   }

@@ -1,6 +1,7 @@
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { dirname, posix, resolve } from "node:path";
 
+import { withSlashes } from "../../archive/local-name.ts";
 import { whyUnusable } from "../../archive/make-directory.ts";
 import type { Client } from "../../client/client.ts";
 import type { Wanted } from "../../client/files/download.ts";
@@ -82,7 +83,7 @@ function* remarksOf({ edited, deleted }: Saved): Generator<string> {
 /** The user's own files come first, and repositories after them. */
 function* warningsOf(saved: Saved, id: string, directory: string): Generator<string> {
   const { conflicts, backups, unapplied, leftovers } = saved;
-  const at = (path: string) => posix.join(directory, path);
+  const at = (path: string) => posix.join(withSlashes(directory), path);
   const inOrder = (paths: readonly string[]) =>
     paths.toSorted((a, b) => Number(isRepository(a)) - Number(isRepository(b))).map(at);
   for (const { path, saved: name } of conflicts.slice(0, conflictsNamedMax)) {

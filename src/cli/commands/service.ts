@@ -49,6 +49,7 @@ export class Service extends Command {
   static override flags = oclifFlags(serviceFlags);
 
   async run(): Promise<void> {
+    assertHasNode(this.id);
     const { args, flags } = await this.parse(Service);
     // What `add`, `upgrade` and `uninstall` run on a host.
     if (args.install === "setup") return (await import("../install/on-host/setup.ts")).setUp();
@@ -57,7 +58,6 @@ export class Service extends Command {
     const isUser = flags.user;
     if (isUser) refuseFlags(flags, ["run-as"], "does not apply to a --user service");
     assertLinux();
-    assertHasNode(this.id);
     const plan = await planService({ isUser, runAs, data, config }, process.env);
     const unit = renderUnit(plan.service);
     for (const warning of plan.warnings) say(`blanket: warning: ${warning}`);

@@ -31,12 +31,12 @@ export class Web extends Command {
   static override flags = oclifFlags(webFlags);
 
   async run(): Promise<void> {
+    assertHasNode(this.id);
     const { args, flags } = await this.parse(Web);
     const { verb: action } = args;
     if (action !== "install" && action !== "remove") {
       throw invalidFlag("the action", action, "use install or remove");
     }
-    assertHasNode(this.id);
     const { force, ...given } = flags;
     const isNamed = Boolean(given.data ?? given.config ?? process.env["BLANKET_DATA"]);
     const node = isNamed ? undefined : await findRunningNode();

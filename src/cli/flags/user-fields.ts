@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 
+import { withSlashes } from "../../archive/local-name.ts";
 import type { UserFieldsBody } from "../../contract/rest/user-fields.ts";
 import { limits } from "../../core/limits.ts";
 import { readGpuMemory, readGpuModels } from "../../core/resources/gpu-options.ts";
@@ -185,7 +186,7 @@ const readers: {
   driver: ({ driver }) => driver,
   image: ({ image }) => image,
   driverOptions: ({ "driver-option": given }) => given && readPairs("--driver-option", given),
-  outputs: ({ output }) => output?.filter((glob) => glob !== ""),
+  outputs: ({ output }) => output?.filter((glob) => glob !== "").map((glob) => withSlashes(glob)),
 };
 
 /** Returns the request fields for the flags that were given. @throws COMMAND_INVALID */

@@ -1,13 +1,19 @@
 import { causeOf } from "../../core/task/causes.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { missingFilesHint, unsentFileHint } from "./missing-files.ts";
+import { backslashHint, missingFilesHint, unsentFileHint } from "./missing-files.ts";
 import { ownProgramHint } from "./own-program.ts";
 import { shortId } from "./short-id.ts";
 
 /** The next step after a failure whose cause is known, without a full stop. */
 export function failureHint(task: TaskView): string | undefined {
   if (task.private) return undefined;
-  return memoryHint(task) ?? ownProgramHint(task) ?? missingFilesHint(task) ?? unsentFileHint(task);
+  return (
+    memoryHint(task) ??
+    ownProgramHint(task) ??
+    backslashHint(task) ??
+    missingFilesHint(task) ??
+    unsentFileHint(task)
+  );
 }
 
 /** A member is retried with its group. */

@@ -42,6 +42,14 @@ export function unsentFileHint(task: TaskView): string | undefined {
   return `The task ran in a new directory, and ${file} was not sent; if the task needs it, add \`${flag}\`, or send the whole current directory with \`-f .\``;
 }
 
+/** Completion on Windows writes `.\go.sh`, and the node's shell drops that backslash. */
+export function backslashHint({ exitCode, defaultEnv }: TaskView): string | undefined {
+  if (!exitCode || process.platform !== "win32") return undefined;
+  const words = (defaultEnv["DEFAULT_COMMAND"] ?? "").split(/[\s;&|()<>='"`]+/);
+  const path = words.find((word) => /^[^\\]+\\/.test(word) && isLocalFile(word));
+  return path && `The command runs on Linux, so write ${path} with / instead of \\`;
+}
+
 export function isLocalFile(path: string): boolean {
   return orUndefined(() => statSync(path).isFile()) === true;
 }

@@ -1,11 +1,12 @@
 // What a command sent, and whether its `--get` directory is the place that it came from.
 
-import { realpathSync, statSync, type Stats } from "node:fs";
+import { statSync, type Stats } from "node:fs";
 import { join, posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 
 import { closedBitsOf } from "../../archive/entry.ts";
 import { bytesOf } from "../../archive/name-bytes.ts";
+import { realPathOf } from "../../client/files/local-tree.ts";
 import {
   type LocalFile,
   seenOf,
@@ -92,7 +93,7 @@ export function watchUploads(get: string, gitignore: boolean | undefined) {
 type Source = Sources["trees"][number] | Sources["files"][number];
 
 function realOf(path: string): string | undefined {
-  return orUndefined(() => realpathSync(path));
+  return orUndefined(() => realPathOf(path));
 }
 
 /** A later upload overrides an earlier one, as in `contentsOf`. */

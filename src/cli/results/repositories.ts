@@ -2,6 +2,7 @@
 // would damage it.
 
 import {
+  chmodSync,
   constants,
   copyFileSync,
   linkSync,
@@ -17,7 +18,7 @@ import { posix } from "node:path";
 import { bytesOf } from "../../archive/name-bytes.ts";
 import { isGitObject, repositoryOf } from "../../client/files/git-files.ts";
 import { listTree, lookAt } from "../../client/files/local-tree.ts";
-import { errnoOf } from "../../core/errors.ts";
+import { errnoOf, orUndefined } from "../../core/errors.ts";
 import type { Destination } from "./destination.ts";
 import { isBehindLink, type LocalCopies } from "./local-copies.ts";
 import { type Input, isAsSeen } from "./origins.ts";
@@ -106,6 +107,8 @@ function apply(
 ): void {
   function put(path: string): void {
     mkdirSync(bytesOf(`${directory}/${posix.dirname(path)}`), { recursive: true });
+    // Windows cannot rename over a read-only file, and Git has many.
+    if (process.platform === "win32") orUndefined(() => chmodSync(`${directory}/${path}`, 0o666));
     renameSync(bytesOf(`${staging}/${path}`), bytesOf(`${directory}/${path}`));
   }
   written.filter(isGitObject).forEach(put);

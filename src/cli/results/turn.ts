@@ -1,8 +1,9 @@
-import { mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { recordPath } from "../../client/files/download-record.ts";
+import { realPathOf } from "../../client/files/local-tree.ts";
 import { errnoOf, orUndefined } from "../../core/errors.ts";
 
 const pollMs = 20;
@@ -17,7 +18,7 @@ export async function inTurn<T>(
   signal: AbortSignal,
   act: () => Promise<T>,
 ): Promise<T> {
-  const lock = orUndefined(() => `${recordPath(realpathSync(directory))}.lock`);
+  const lock = orUndefined(() => `${recordPath(realPathOf(directory))}.lock`);
   if (lock === undefined) return act();
   while (isHeld(lock)) await sleep(pollMs, undefined, { signal });
   try {

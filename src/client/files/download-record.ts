@@ -10,7 +10,6 @@ import {
   readdirSync,
   readFileSync,
   readSync,
-  realpathSync,
   renameSync,
   rmSync,
   type Stats,
@@ -21,7 +20,7 @@ import { dirname, isAbsolute, join, resolve } from "node:path";
 
 import { orUndefined } from "../../core/errors.ts";
 import { isGitIndex, isGitObject } from "./git-files.ts";
-import { hashNow, listTree, lookAt } from "./local-tree.ts";
+import { hashNow, listTree, lookAt, realPathOf } from "./local-tree.ts";
 
 /** A `backup` is not a result under its own name, so no later run can lack it or replace it. */
 export type Role = "result" | "backup";
@@ -56,7 +55,7 @@ export function recordPath(realDirectory: string): string {
 /** Undefined also if the record describes nothing that is still in the directory. */
 export function readRecord(directory: string): DownloadRecord | undefined {
   return orUndefined(() => {
-    const text = readFileSync(recordPath(realpathSync(directory)), "utf8");
+    const text = readFileSync(recordPath(realPathOf(directory)), "utf8");
     const [header = "", entries = ""] = text.split("\n");
     if (JSON.parse(header).version !== version) return undefined;
     const pairs = JSON.parse(entries) as [string, Written][];
@@ -69,7 +68,7 @@ export function readRecord(directory: string): DownloadRecord | undefined {
 /** Never throws. */
 export function writeRecord(directory: string, record: DownloadRecord): void {
   orUndefined(() => {
-    const real = realpathSync(directory);
+    const real = realPathOf(directory);
     const path = recordPath(real);
     const part = `${path}.${randomUUID()}`;
     const text = `${JSON.stringify({ version, directory: real })}\n${JSON.stringify([...record])}\n`;

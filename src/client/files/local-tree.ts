@@ -8,12 +8,14 @@ import {
   readdirSync,
   readFileSync,
   readlinkSync,
+  realpathSync,
   type Stats,
 } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
-import { undefinedIf } from "../../core/errors.ts";
+import { orUndefined, undefinedIf } from "../../core/errors.ts";
 import { isGitIndex, withoutStatCache } from "./git-files.ts";
 
 /** The start of the name of a download that is not complete. */
@@ -28,6 +30,21 @@ export function lookAt(place: string): Stats | undefined {
   } catch (error) {
     return undefinedIf("ENOTDIR")(error);
   }
+}
+
+/** On macOS and Windows, `OUT` may name `out`. This returns one path for both. */
+export function realPathOf(path: string): string {
+  const real = realpathSync(path);
+  return process.platform === "linux" ? real : withOwnCase(real);
+}
+
+function withOwnCase(path: string): string {
+  const parent = dirname(path);
+  if (parent === path) return path.toUpperCase();
+  const given = basename(path);
+  const names = orUndefined(() => readdirSync(parent)) ?? [];
+  const isSame = (name: string) => name.toLowerCase() === given.toLowerCase();
+  return join(withOwnCase(parent), names.includes(given) ? given : (names.find(isSame) ?? given));
 }
 
 export function namesIn(place: string): readonly string[] {

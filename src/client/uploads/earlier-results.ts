@@ -1,6 +1,6 @@
 // Which of the files in an uploaded directory came from downloads.
 
-import { existsSync, readdirSync, realpathSync, statSync, type Stats } from "node:fs";
+import { existsSync, readdirSync, statSync, type Stats } from "node:fs";
 import { dirname, isAbsolute, join, posix, relative, sep } from "node:path";
 
 import { orUndefined } from "../../core/errors.ts";
@@ -9,6 +9,7 @@ import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { isAsWritten, readRecord, recordPath } from "../files/download-record.ts";
 import { itemsTableName } from "../files/items-table.ts";
+import { realPathOf } from "../files/local-tree.ts";
 import type { TreeEntry } from "./local-file.ts";
 
 export interface EarlierResults {
@@ -20,9 +21,9 @@ export interface EarlierResults {
 
 /** What to leave out of the tree at `root`. That is nothing unless `get` is in it. */
 export function earlierResults(root: string, get: string | undefined): EarlierResults {
-  const realGet = get === undefined ? undefined : orUndefined(() => realpathSync(get));
+  const realGet = get === undefined ? undefined : orUndefined(() => realPathOf(get));
   if (realGet === undefined) return {};
-  const below = relative(realpathSync(root), realGet).replaceAll(sep, "/");
+  const below = relative(realPathOf(root), realGet).replaceAll(sep, "/");
   if (below.split("/", 1)[0] === ".." || isAbsolute(below)) return {};
   const record = readRecord(realGet);
   if (below === "") {
@@ -61,9 +62,9 @@ export function otherResults(
   entries: readonly TreeEntry[],
   get: string | undefined,
 ): string | undefined {
-  const realRoot = realpathSync(root);
+  const realRoot = realPathOf(root);
   if (!orUndefined(() => existsSync(dirname(recordPath(realRoot))))) return undefined;
-  const realGet = get === undefined ? undefined : orUndefined(() => realpathSync(get));
+  const realGet = get === undefined ? undefined : orUndefined(() => realPathOf(get));
   const holders = entries.filter(({ kind, path }) => {
     if (kind !== "directory") return false;
     const real = join(realRoot, path);

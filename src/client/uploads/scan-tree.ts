@@ -5,7 +5,6 @@ import {
   lstatSync,
   readdirSync,
   readlinkSync,
-  realpathSync,
   type Stats,
 } from "node:fs";
 import { join, posix } from "node:path";
@@ -21,7 +20,7 @@ import { limits } from "../../core/limits.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { firstNames } from "../../present/count.ts";
 import type { Observer } from "../api/observer.ts";
-import { stagingPrefix } from "../files/local-tree.ts";
+import { realPathOf, stagingPrefix } from "../files/local-tree.ts";
 import { ignoredByGit } from "./git-ignore.ts";
 import { ignoredBy, ignoreFile, readRules, type Rules, rulesAbove } from "./ignore-rules.ts";
 import {
@@ -83,7 +82,7 @@ interface Problem {
  * @throws UPLOAD_INVALID with the names of the entries that cannot be sent, UPLOAD_TOO_LARGE
  */
 export function scanTree(root: string, options: ScanOptions): ScannedTree {
-  const realRoot = realpathSync(root);
+  const realRoot = realPathOf(root);
   const scan: Scan = {
     ...options,
     root,

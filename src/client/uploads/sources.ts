@@ -8,7 +8,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { createUploadPaths } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
-import type { Notice, Observer } from "../api/observer.ts";
+import type { Observer } from "../api/observer.ts";
 import type { Upload } from "../blobs.ts";
 import type { UploadFile } from "../multipart.ts";
 import { lineEndingsWarning, type LocalScript } from "./line-endings.ts";
@@ -96,14 +96,15 @@ export async function readSources(
       lacksGet: options.results !== undefined,
     });
   }
-  if (onNotice) warnOfLineEndings({ files, trees }, onNotice);
+  warnOfLineEndings({ files, trees }, onNotice);
   onScanned?.({ files, trees }, startedAt);
   return { files, trees };
 }
 
-function warnOfLineEndings({ files, trees }: Sources, tell: (notice: Notice) => void): void {
+function warnOfLineEndings({ files, trees }: Sources, onNotice: Observer["onNotice"]): void {
+  if (onNotice === undefined) return;
   const message = lineEndingsWarning([...files, ...trees.flatMap(filesIn)]);
-  if (message !== undefined) tell({ kind: "warning", message });
+  if (message !== undefined) onNotice({ kind: "warning", message });
 }
 
 function filesIn({ entries }: Sources["trees"][number]): readonly LocalScript[] {

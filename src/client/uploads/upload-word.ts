@@ -52,10 +52,12 @@ function destinationOf(path: string, given: string | undefined, platform: NodeJS
   // `.` and `DIR/.` stand for a directory's contents, as they do for `cp -r`.
   const ownName = basename(path) === "." ? "." : basename(resolve(path));
   // As with `cp`, a destination with a trailing slash is the directory to put the upload in.
-  return withoutSlashes(given?.endsWith("/") ? posix.join(given, ownName) : (given ?? ownName));
+  return readDestination(given?.endsWith("/") ? posix.join(given, ownName) : (given ?? ownName));
 }
 
-/** Removes a leading `./` and a trailing `/`, which shells add when they complete a path. */
-export function withoutSlashes(path: string): string {
-  return path.replace(/(?<=.)\/$/, "").replace(/^\.\//, "");
+/** A path in a task's directory, without the leading `./` and trailing `/` that shells add. */
+export function readDestination(path: string): string {
+  return withSlashes(path)
+    .replace(/(?<=.)\/$/, "")
+    .replace(/^\.\//, "");
 }

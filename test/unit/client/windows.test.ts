@@ -108,8 +108,8 @@ describe("scripts", () => {
     expect(localAccessOf(path, 0o644, "linux").isExecutable).toBe(false);
   });
 
-  test("one warning names those with CRLF, in a directory or on their own", async () => {
-    const scripts = { go: "#!/bin/sh\r\n", "lib.sh": "ls\r\n" };
+  test("one warning names those with CRLF or a BOM, in a directory or on their own", async () => {
+    const scripts = { go: "#!/bin/sh\r\n", "lib.sh": "ls\r\n", marked: "\uFEFF#!/bin/sh\n" };
     const others = { "lf.sh": "ls\nprintf '\r\n'", "a.csv": "a,b\r\n" };
     const path = await directoryWith({ ...scripts, ...others }, 0o755);
     const messages: string[] = [];
@@ -117,7 +117,7 @@ describe("scripts", () => {
     for (const name of [".", "go", "lf.sh", "a.csv"])
       await readSources([{ path: join(path, name), destination: name }], { onNotice });
     expect(messages).toEqual([
-      expect.stringMatching(/^go, lib\.sh have Windows line endings/),
+      expect.stringMatching(/^go, lib\.sh, marked have Windows line endings/),
       expect.stringMatching(/^go has Windows line endings/),
     ]);
   });
