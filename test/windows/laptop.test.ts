@@ -77,9 +77,8 @@ describe("uploads", () => {
   test("--get in another case still leaves out its earlier results", async () => {
     write("case", project);
     await output("case", "blanket run -f . --get out -- ./go.sh");
-    expect(await output("case", "blanket run -f . --get OUT\\ --follow -- ls")).toBe(
-      "go.sh\nsub\n",
-    );
+    const again = 'blanket run -f . --get OUT\\ --follow -- "find . -type f | sort"';
+    expect(await output("case", again)).toBe("./go.sh\n./sub/a.txt\n");
   });
 
   test("paths inside a task take backslashes, but a command gets advice", async () => {
