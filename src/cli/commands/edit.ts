@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { TaskChanges } from "../../client/edit.ts";
-import { readDestination } from "../../client/uploads/upload-word.ts";
+import { withoutSlashes } from "../../client/uploads/upload-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { changesIn, editableText } from "../actions/edit-text.ts";
 import { asJson } from "../actions/submit.ts";
@@ -109,7 +109,7 @@ export function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
     ...withNull(clearable.filter((name) => options[name] === "")),
     ...(options.driverOptions && { driverOptions: withoutEmpty(options.driverOptions) }),
     ...(gone.includes(stdinFile) && options.stdin === undefined ? { stdin: null } : {}),
-    ...(gone.length === 0 ? {} : { files: withNull(gone.map(readDestination)) }),
+    ...(gone.length === 0 ? {} : { files: withNull(gone.map(withoutSlashes)) }),
   };
 }
 

@@ -3,13 +3,12 @@
 import { statSync, type Stats } from "node:fs";
 import { posix } from "node:path";
 
-import { accessOf } from "../../archive/entry.ts";
 import { localAccessOf } from "../../archive/local-script.ts";
 import { bytesOf } from "../../archive/name-bytes.ts";
 import type { Client } from "../../client/client.ts";
 import { isGitIndex, isGitObject } from "../../client/files/git-files.ts";
 import { hashOf, hashOfStream, linkText } from "../../client/files/local-tree.ts";
-import { readUnchanged } from "../../client/uploads/local-file.ts";
+import { isExecutable, readUnchanged } from "../../client/uploads/local-file.ts";
 import { orUndefined } from "../../core/errors.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import type { Change } from "../../core/output/merge-action.ts";
@@ -129,7 +128,7 @@ export async function isSame(a: string, aStats: Stats, b: string, bStats: Stats)
   if (aStats.isSymbolicLink() && bStats.isSymbolicLink()) return linkText(a) === linkText(b);
   if (!aStats.isFile() || !bStats.isFile()) return false;
   if (aStats.size !== bStats.size && !isGitIndex(a)) return false;
-  if (accessOf(aStats.mode).isExecutable !== accessOf(bStats.mode).isExecutable) return false;
+  if (isExecutable(aStats) !== isExecutable(bStats)) return false;
   if (isGitObject(a)) return true;
   // The user may be removing it, or may have made it unreadable.
   return (await hashOf(a, aStats)) === (await hashOf(b, bStats).catch(() => undefined));

@@ -1,7 +1,7 @@
 import { canonicalZone } from "../../calendar/calendar.ts";
 import type { Upload } from "../../client/blobs.ts";
 import type { ScheduleEdit as Edit } from "../../client/schedules.ts";
-import { readDestination } from "../../client/uploads/upload-word.ts";
+import { withoutSlashes } from "../../client/uploads/upload-word.ts";
 import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal } from "../../core/task/state.ts";
@@ -128,7 +128,7 @@ function gangChange({ task }: ScheduleView, flags: Flags): object {
 }
 
 function keptUploads({ name, task: { uploads = [] } }: ScheduleView, flags: Flags): Upload[] {
-  const removed = (flags["rm-file"] ?? []).map(readDestination);
+  const removed = (flags["rm-file"] ?? []).map(withoutSlashes);
   const unknown = removed.find((gone) => !uploads.some(({ path }) => path === gone));
   if (unknown === undefined) return uploads.filter(({ path }) => !removed.includes(path));
   throw invalidFlag("--rm-file", unknown, `\`blanket schedule show ${name}\` lists its files`);

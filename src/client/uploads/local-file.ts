@@ -99,6 +99,10 @@ export function statOf(path: string): Stats {
   }
 }
 
+export function isExecutable({ mode }: Stats): boolean {
+  return (mode & 0o100) !== 0;
+}
+
 export function whyUnreadable(error: unknown): string {
   const code = errnoOf(error, "error");
   if (code === "ENOENT") return "no such file";

@@ -10,23 +10,21 @@ import type { UploadFile } from "../multipart.ts";
 /** Up to the colon of a drive, as in `C:\a` and `\\?\C:\a`. */
 const drive = /^(?:\\\\[?.]\\)?[a-z]:(?=[\\/])/i;
 
-/** Parses each `PATH[:DEST]`. On Windows it also expands patterns, which no shell does there. */
+/** Like `readUpload`. On Windows it also expands patterns, which no shell does there. */
 export function readUploads(
   words: readonly string[] = [],
   platform = process.platform,
 ): readonly UploadFile[] {
-  return words.flatMap((word) => {
-    const { path, given } = splitUpload(word, platform);
-    return (platform === "win32" ? matchesOf(path) : [path]).map((match) => {
-      const destination = destinationOf(match, given, platform);
-      if (match !== "" && destination !== "") return { path: match, destination };
-      throw invalidFlag(
-        "-f",
-        word,
-        "use PATH, or PATH:DEST to set the path in the task's directory",
-      );
-    });
-  });
+  const expanded = platform === "win32" ? words.flatMap(expand) : words;
+  return expanded.map((word) => readUpload(word, platform));
+}
+
+/** Parses `PATH[:DEST]`. */
+export function readUpload(word: string, platform = process.platform): UploadFile {
+  const { path, given } = splitUpload(word, platform);
+  const destination = destinationOf(path, given, platform);
+  if (path !== "" && destination !== "") return { path, destination };
+  throw invalidFlag("-f", word, "use PATH, or PATH:DEST to set the path in the task's directory");
 }
 
 /** If the whole word is an existing path, its colons belong to the path. */
@@ -37,14 +35,17 @@ export function splitUpload(word: string, platform = process.platform) {
   return { path: word.slice(0, colon), given: withSlashes(word.slice(colon + 1), platform) };
 }
 
-/** Only the last name may be a pattern, and case is ignored. Without a match, the path stays. */
-function matchesOf(path: string): readonly string[] {
+/** Only the last name may be a pattern, and case is ignored. Without a match, the word stays. */
+function expand(word: string): readonly string[] {
+  const { path } = splitUpload(word, "win32");
   const [, directory = "", pattern = ""] = /^(.*[\\/])?(.*)$/s.exec(path) ?? [];
-  if (!/[*?]/.test(pattern)) return [path];
+  if (!/[*?]/.test(pattern)) return [word];
   const isMatch = nameMatcher(pattern.toLowerCase());
   const names = orUndefined(() => readdirSync(withSlashes(directory, "win32") || ".")) ?? [];
   const matches = names.filter((name) => isMatch(name.toLowerCase())).toSorted();
-  return matches.length === 0 ? [path] : matches.map((name) => directory + name);
+  return matches.length === 0
+    ? [word]
+    : matches.map((name) => directory + name + word.slice(path.length));
 }
 
 function destinationOf(path: string, given: string | undefined, platform: NodeJS.Platform): string {
@@ -52,11 +53,11 @@ function destinationOf(path: string, given: string | undefined, platform: NodeJS
   // `.` and `DIR/.` stand for a directory's contents, as they do for `cp -r`.
   const ownName = basename(path) === "." ? "." : basename(resolve(path));
   // As with `cp`, a destination with a trailing slash is the directory to put the upload in.
-  return readDestination(given?.endsWith("/") ? posix.join(given, ownName) : (given ?? ownName));
+  return withoutSlashes(given?.endsWith("/") ? posix.join(given, ownName) : (given ?? ownName));
 }
 
 /** A path in a task's directory, without the leading `./` and trailing `/` that shells add. */
-export function readDestination(path: string): string {
+export function withoutSlashes(path: string): string {
   return withSlashes(path)
     .replace(/(?<=.)\/$/, "")
     .replace(/^\.\//, "");

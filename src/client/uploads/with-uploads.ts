@@ -3,7 +3,7 @@ import type { Upload } from "../blobs.ts";
 import { hasCode } from "../failures.ts";
 import type { UploadFile } from "../multipart.ts";
 import type { BlobTarget, SendOptions, Send } from "./send-uploads.ts";
-import { readDestination, readUploads } from "./upload-word.ts";
+import { withoutSlashes, readUploads } from "./upload-word.ts";
 
 /** Files and directories. A string is `PATH[:DEST]`, as for `-f`. */
 export type Files = readonly (UploadFile | string)[];
@@ -24,7 +24,7 @@ export async function withFiles<T>(
 function uploadsOf(file: Partial<UploadFile> | string | null): readonly UploadFile[] {
   if (typeof file === "string") return readUploads([file]);
   const { path, destination, ...rest } = file ?? {};
-  if (path && destination) return [{ ...rest, path, destination: readDestination(destination) }];
+  if (path && destination) return [{ ...rest, path, destination: withoutSlashes(destination) }];
   const message = `cannot upload ${JSON.stringify(file)}; pass a path, or { path, destination }.`;
   throw new BlanketError("UPLOAD_INVALID", message);
 }

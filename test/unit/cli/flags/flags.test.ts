@@ -16,7 +16,7 @@ import { screenFor } from "../../../../src/cli/flags/output-form.ts";
 import { readVariables, shellLine } from "../../../../src/cli/flags/task-flags.ts";
 import { readStart } from "../../../../src/cli/flags/user-fields.ts";
 import { readPsOptions } from "../../../../src/cli/ps/ps.ts";
-import { readUploads } from "../../../../src/client/uploads/upload-word.ts";
+import { readUpload } from "../../../../src/client/uploads/upload-word.ts";
 
 describe("where a node is", () => {
   test("flags beat the environment, which beats the default", () => {
@@ -120,8 +120,6 @@ describe("variables", () => {
 });
 
 describe("uploads", () => {
-  const readUpload = (word: string) => readUploads([word])[0];
-
   test("a path goes to the root of the task's directory unless a place is named", () => {
     expect(readUpload("data/in.csv")).toEqual({ path: "data/in.csv", destination: "in.csv" });
     expect(readUpload("in.csv:deep/er.csv")).toEqual({

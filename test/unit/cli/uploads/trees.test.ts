@@ -12,7 +12,7 @@ import { readPart } from "../../../../src/client/uploads/read-part.ts";
 import { scanTree } from "../../../../src/client/uploads/scan-tree.ts";
 import { contentsOf, readSources } from "../../../../src/client/uploads/sources.ts";
 import { splitTree } from "../../../../src/client/uploads/split-tree.ts";
-import { readUploads } from "../../../../src/client/uploads/upload-word.ts";
+import { readUpload } from "../../../../src/client/uploads/upload-word.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";
 
 const mib = 1024 * 1024;
@@ -139,7 +139,7 @@ describe("scanning", () => {
     ["src:./lib", "lib"],
     ["a.csv:in/", "in/a.csv"],
   ])("-f %s goes to %s", (word, destination) => {
-    expect(readUploads([word])[0].destination).toBe(destination);
+    expect(readUpload(word).destination).toBe(destination);
   });
 });
 
