@@ -3,6 +3,7 @@ import { callbackify } from "node:util";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { type Actor, assertMayChange } from "../../../core/access/owner.ts";
+import { sameData } from "../../../core/compare.ts";
 import { isTaskId } from "../../../core/ids.ts";
 import type { ActorControl, OwnerControl } from "../../../ports/control/owners.ts";
 import type { PeopleControl, PersonControl, TaskUse } from "../../../ports/control/people.ts";
@@ -31,6 +32,14 @@ export function identifyActors(app: FastifyInstance, control: Control): void {
     Object.assign(request.params as object, { id });
   }
 
+  // A submission needs these three times, and most requests come from the same caller.
+  let latest: { readonly actor: Actor; readonly methods: ActorControl } | undefined;
+  function unrestricted(actor: Actor): ActorControl {
+    if (latest === undefined || !sameData(latest.actor, actor))
+      latest = { actor, methods: control.actingAs(actor, control) };
+    return latest.methods;
+  }
+
   // Getters, because a local caller's Unix user is known only just before the handler.
   app.decorateRequest("actor", {
     getter() {
@@ -40,8 +49,10 @@ export function identifyActors(app: FastifyInstance, control: Control): void {
   app.decorateRequest("callerControl", {
     getter() {
       const { actor, restricted } = this;
+      const isPerson = control.checksAccount(actor);
+      if (restricted === undefined && !isPerson) return unrestricted(actor);
       const allowed = overlay(control, restricted);
-      const personal = control.checksAccount(actor) ? control.asPerson(actor, allowed) : undefined;
+      const personal = isPerson ? control.asPerson(actor, allowed) : undefined;
       return { ...restricted, ...personal, ...control.actingAs(actor, overlay(allowed, personal)) };
     },
   });
