@@ -19,8 +19,8 @@ export interface Comparison extends Pick<Figure, "id" | "title"> {
   readonly budget?: Budget;
   /** A round returns the time for one task, and the table shows times instead of rates. */
   readonly isLatency?: boolean;
-  /** Repeats all with the tools started in reverse order, because the first is often slower. */
-  readonly isMirrored?: boolean;
+  /** How often all is repeated with fresh tools, which start in reverse order every other time. */
+  readonly starts?: number;
 }
 
 export const notInstalled = "install it with `sh scripts/bench/peers/install.sh`";
@@ -38,7 +38,8 @@ export function compare(comparison: Comparison): Figure {
     async measure(context) {
       const tools = [subject, ...others.filter(isPresent)];
       const results = new Map<Tool, readonly number[]>();
-      for (const order of comparison.isMirrored ? [tools, tools.toReversed()] : [tools]) {
+      for (let start = 0; start < (comparison.starts ?? 1); start += 1) {
+        const order = start % 2 === 0 ? tools : tools.toReversed();
         const series = await useAll(order, comparison.workload, new Map(), (started) =>
           alternate(comparison, context, started),
         );
@@ -66,7 +67,7 @@ export function compareBuilds(comparison: Omit<Comparison, "others">): Figure {
         version: () => versionOf(launcherOf(against), "version"),
         use: (workload, act) => subject.use(workload, act, against),
       };
-      return compare({ ...comparison, others: [other], isMirrored: true }).measure(context);
+      return compare({ starts: 2, ...comparison, others: [other] }).measure(context);
     },
   };
 }

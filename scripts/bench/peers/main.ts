@@ -160,7 +160,15 @@ const comparisons: readonly Comparison[] = [
 
 /** Many short rounds, because two builds differ by less than the machine's speed drifts. */
 const paired = { workload: noop, tasks: 500, warmUpTasks: 3_000, rounds: 10 };
-const pairedLatency = { ...paired, tasks: 60, warmUpTasks: 600, isLatency: true };
+/** Many starts, because the latency of two nodes of one build can differ by a tenth. */
+const pairedLatency = {
+  ...paired,
+  tasks: 60,
+  warmUpTasks: 600,
+  rounds: 4,
+  starts: 8,
+  isLatency: true,
+};
 const pairs = [
   {
     ...sweep,
