@@ -1,8 +1,9 @@
 // Which of the files in an uploaded directory came from downloads.
 
 import { existsSync, readdirSync, statSync, type Stats } from "node:fs";
-import { dirname, isAbsolute, join, posix, relative, sep } from "node:path";
+import { dirname, isAbsolute, join, posix, relative } from "node:path";
 
+import { withSlashes } from "../../archive/local-name.ts";
 import { orUndefined } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { isReservedPath } from "../../core/input/upload-path.ts";
@@ -23,7 +24,7 @@ export interface EarlierResults {
 export function earlierResults(root: string, get: string | undefined): EarlierResults {
   const realGet = get === undefined ? undefined : orUndefined(() => realPathOf(get));
   if (realGet === undefined) return {};
-  const below = relative(realPathOf(root), realGet).replaceAll(sep, "/");
+  const below = withSlashes(relative(realPathOf(root), realGet));
   if (below.split("/", 1)[0] === ".." || isAbsolute(below)) return {};
   const record = readRecord(realGet);
   if (below === "") {

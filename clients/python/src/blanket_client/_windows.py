@@ -18,9 +18,9 @@ def with_slashes(path: str | os.PathLike[str]) -> str:
     return os.fspath(path).replace(os.sep, "/")
 
 
-def mode_of(local: str, seen: os.stat_result, is_windows: bool = os.name == "nt") -> int:
+def mode_of(local: str, seen: os.stat_result) -> int:
     """The mode to send for a regular file. On Windows, its content says if it is a program."""
-    if is_windows and _start_of(local).startswith((b"#!", b"\x7fELF")):
+    if os.name == "nt" and _start_of(local).startswith((b"#!", b"\x7fELF")):
         return seen.st_mode | 0o111
     return seen.st_mode
 
