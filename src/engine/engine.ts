@@ -55,6 +55,8 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
   const services = createServices(ports, options, over.resolve);
   const { session, lifecycle, replica, workers, runs, picker, cluster } = services;
 
+  void over.promise.then(() => (session.mustStop = true));
+
   const temporary = addAllocationServices(services);
   lifecycle.add(createScrub(services));
 

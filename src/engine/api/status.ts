@@ -51,7 +51,11 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
   return {
     ...host,
     node: options.name,
-    ready: session.phase === "ready" && !session.isSyncing && runner.problem === undefined,
+    ready:
+      session.phase === "ready" &&
+      !session.mustStop &&
+      !session.isSyncing &&
+      runner.problem === undefined,
     syncing: session.isSyncing,
     problems: problemsOf(deps),
     store: ports.store.status(),
@@ -84,7 +88,7 @@ function problemsOf({ session, ports, members, quarantine }: StatusApiDeps): rea
   const keeperProblem = ports.runner.status().problem;
   return [
     ...(session.phase === "loading" ? ["it is starting"] : []),
-    ...(session.phase === "stopping" ? ["it is stopping"] : []),
+    ...(session.phase === "stopping" || session.mustStop ? ["it is stopping"] : []),
     ...[joinProblem, unfinishedRotationProblem({ ports, members })].filter(
       (text) => text !== undefined,
     ),

@@ -35,6 +35,8 @@ export interface Session {
   isRecovered: boolean;
   /** The epoch of `Isolation` that is on disk. */
   isolationEpoch: number;
+  /** The node has learned that it must stop, for example because it was removed. */
+  mustStop?: boolean;
   /** The node must stop, because it lacks accounts and its cluster requires them. */
   isShutOut?: boolean;
   /** The task types that this node avoids. Unset until there has been one. */

@@ -65,6 +65,20 @@ it("it gets no task and no record between its start and its exit", async () => {
   await expect(found).rejects.toMatchObject({ code: "TASK_UNKNOWN" });
 });
 
+it("it is not ready between its start and its exit, although it looks in sync", async () => {
+  // Of two nodes only one votes, so the removal changes no record.
+  const pair = await startVirtualCluster({ rabbit: {}, badger: {} });
+  pair.machines.badger.killDaemon();
+  await pair.pass(30_000);
+  await pair.ask("rabbit", (control) => control.removeNode("badger"));
+  await pair.start("badger");
+  await pair.pass(1_000);
+  const peer = await pair.ask("badger", (control) => control.node("rabbit"));
+  expect(peer).toMatchObject({ state: "alive", equalAt: expect.any(String) });
+  const status = await pair.ask("badger", async (control) => control.status());
+  expect(status).toMatchObject({ ready: false, problems: ["it is stopping"] });
+});
+
 it("a new identity after damage does not bring it back", async () => {
   await removeBadger();
   await cluster.submit("rabbit", 100, { tags: ["node:badger"] });
