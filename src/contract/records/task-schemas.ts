@@ -192,6 +192,7 @@ export const taskRecord = compiledOnce(
     preemption: Type.Optional(Type.Object({ attempt: count, by: taskId })),
     retryOf: Type.Optional(taskId),
     ready: Type.Optional(Type.Object({ attempt: count, boot: count })),
+    takeover: Type.Optional(count),
     imported: Type.Optional(
       Type.Object({
         at: milliseconds,

@@ -81,6 +81,11 @@ export interface TaskRecord {
   readonly preemption?: { readonly attempt: number; readonly by: TaskId };
   /** In a gang: the latest attempt that has reached the barrier, and its owner's boot. */
   readonly ready?: { readonly attempt: number; readonly boot: number };
+  /**
+   * In a keyed task: the epoch of the key space's last takeover. A key can then get a second task,
+   * which would otherwise have the same digest as the first.
+   */
+  readonly takeover?: number;
 }
 
 /** The voters of the current epoch. */

@@ -41,6 +41,8 @@ const spec: TaskSpec = {
 export interface KeyVoters {
   readonly epoch: number;
   readonly voters: readonly NodeId[];
+  /** The last epoch with a single voter: 0 is the founder's, and a later one may be a takeover. */
+  readonly takeover: number;
 }
 
 /** This node's view of the key space, and its role in it. */
@@ -75,7 +77,10 @@ export function createKeySpace(deps: KeySpaceDeps): KeySpace {
 
   function current(): KeyVoters | undefined {
     const record = replica.live(id)?.published;
-    return record && { epoch: record.chain.length - 1, voters: votersOf(record) };
+    if (record === undefined) return undefined;
+    const { chain } = record;
+    const takeover = chain.findLastIndex(({ voters }) => voters.length === 1);
+    return { epoch: chain.length - 1, voters: votersOf(record), takeover };
   }
 
   return {

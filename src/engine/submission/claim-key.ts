@@ -59,7 +59,7 @@ export function createClaimKey(deps: ClaimKeyDeps): ClaimKey {
 async function claimKey(
   deps: ClaimKeyDeps,
   nextRound: NextRound,
-  { voters }: KeyVoters,
+  { voters, takeover }: KeyVoters,
   draft: TaskRecord,
 ): Promise<KeyClaim> {
   const { members, ports } = deps;
@@ -82,7 +82,8 @@ async function claimKey(
         result.value.specHash === draft.decided.value.specHash
           ? draft
           : await fetchDraft(deps, voters, draft, result.value.specHash);
-      if (winner !== undefined) return settleNew(deps, winner, voters);
+      if (winner !== undefined)
+        return settleNew(deps, takeover === 0 ? winner : { ...winner, takeover }, voters);
     }
     ({ roundSeen } = result);
     const waitMs = backoffMs * tries * (0.5 + ports.random.float());

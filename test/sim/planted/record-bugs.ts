@@ -26,6 +26,17 @@ export const recordBugs: Bugs = {
       },
     ],
   },
+  "takeover-unmarked": {
+    story: "key-used-twice",
+    what: "the second task of a key has the digest of the first, so nodes keep both (F88)",
+    changes: [
+      {
+        file: "src/engine/submission/claim-key.ts",
+        text: "takeover === 0 ? winner : { ...winner, takeover }",
+        fault: "winner",
+      },
+    ],
+  },
   "digest-unstored": {
     story: "unstored-news",
     what: "a failed write still updates the digest, so nodes that differ look equal (F20)",

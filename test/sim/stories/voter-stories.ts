@@ -236,6 +236,29 @@ const replacedVoter: Story = {
   },
 };
 
+/** The only key voter returns as a new node, with a task whose key has been used again. */
+const keyUsedTwice: Story = {
+  machines: 2,
+  async tell(scene) {
+    const { world, ask, pass, cutOff, join } = scene;
+    const [founder, other] = (await begin(scene)) as [Machine, Machine];
+    const order = orderOf("plain", "order", { key: "key" });
+    const formerId = founder.nodeId();
+    cutOff([founder]);
+    await submitWaiting(scene, founder, order);
+    founder.killDaemon();
+    founder.loseKey();
+    world.judge.voterLost(formerId);
+    await pass(60_000);
+    await ask(other, (control) => control.removeNode(formerId));
+    await pass(60_000);
+    await submitWaiting(scene, other, order);
+    join([founder]);
+    founder.startDaemon();
+    await scene.rest();
+  },
+};
+
 export const voterStories = {
   "damaged-vote": damagedVote,
   "unheard-edit": unheardEdit,
@@ -247,4 +270,5 @@ export const voterStories = {
   "unheard-removal": unheardRemoval,
   "repeated-claim": repeatedClaim,
   "replaced-voter": replacedVoter,
+  "key-used-twice": keyUsedTwice,
 };
