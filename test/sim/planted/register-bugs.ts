@@ -173,6 +173,7 @@ export const registerBugs: Bugs = {
     ],
   },
   "epoch-from-start": {
+    story: "moved-claim",
     what: "new voters start from the task's initial value, not the carried one (F36)",
     changes: [
       {

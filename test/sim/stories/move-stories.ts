@@ -10,9 +10,9 @@ import {
   type Story,
 } from "./story.ts";
 
-// Voters are replaced while an attempt lives by their leases.
+// Voters are replaced while an attempt runs.
 
-/** A task that may run again, and once started runs until somebody ends it. */
+/** A task that, once started, runs until somebody ends it. */
 interface Waiting {
   readonly id: string;
   /** The first one has made it, and is the first to look after it. */
@@ -20,10 +20,10 @@ interface Waiting {
   readonly others: readonly Machine[];
 }
 
-async function submitLeased(scene: Scene): Promise<Waiting> {
+async function submitEndless(scene: Scene, type: "again" | "plain"): Promise<Waiting> {
   const machines = await begin(scene);
   const [first] = machines as [Machine, ...Machine[]];
-  const id = await submitWaiting(scene, first, orderOf("again", "order", { runMs: 3_600_000 }));
+  const id = await submitWaiting(scene, first, orderOf(type, "order", { runMs: 3_600_000 }));
   const ids = voteOf(first, id)?.voters ?? [];
   const voters = machines.filter((machine) => ids.includes(machine.nodeId()));
   const others = machines.filter((machine) => !voters.includes(machine));
@@ -48,7 +48,7 @@ const newVoters: Story = {
   machines: 5,
   async tell(scene) {
     const { pass } = scene;
-    const { id, voters } = await submitLeased(scene);
+    const { id, voters } = await submitEndless(scene, "again");
     const [mover, owner, gone] = voters;
     await startOn(scene, owner, id);
     // With such a clock it is not made a voter again.
@@ -70,7 +70,7 @@ const failedMove: Story = {
   machines: 4,
   async tell(scene) {
     const { world, pass, cutOff, join } = scene;
-    const { id, voters, others } = await submitLeased(scene);
+    const { id, voters, others } = await submitEndless(scene, "again");
     const [mover, witness, away] = voters;
     const [owner] = others as [Machine];
     await startOn(scene, owner, id);
@@ -91,4 +91,25 @@ const failedMove: Story = {
   },
 };
 
-export const moveStories = { "new-voters": newVoters, "failed-move": failedMove };
+/** A running task is cancelled through its new voters. */
+const movedClaim: Story = {
+  machines: 4,
+  async tell(scene) {
+    const { pass } = scene;
+    const { id, voters } = await submitEndless(scene, "plain");
+    const [mover, owner, gone] = voters;
+    await startOn(scene, owner, id);
+    gone.killDaemon();
+    await pass(100_000, () => epochsOf(mover, id) > 1);
+    await pass(2_000);
+    scene.world.judge.tasks.of(id).isStopAsked = true;
+    mover.ask((control) => control.cancel(id)).catch(() => undefined);
+    await scene.rest();
+  },
+};
+
+export const moveStories = {
+  "new-voters": newVoters,
+  "failed-move": failedMove,
+  "moved-claim": movedClaim,
+};
