@@ -29,6 +29,8 @@ async function checkTask(chaos: ChaosWorld, id: string): Promise<void> {
   // A removal that is in flight can delete the record between the two reads.
   const isBeingRemoved = stored === undefined && !chaos.oracle.isKept(id);
   if (isBeingRemoved && (await unlessAway(chaos.control().find(id))) === undefined) return;
+  // Its write can also reach the disk and still fail. The node learns that only when it reloads.
+  if (isBeingRemoved && !chaos.control().status().ready) return;
   if (chaos.world().store.status().open) chaos.oracle.compared(shown, stored);
 }
 
