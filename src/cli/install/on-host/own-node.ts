@@ -79,11 +79,11 @@ async function whyNotReady(site: Installation, wanted: Peers): Promise<string | 
   const daemon = daemonOf(site);
   if (daemon === undefined) return "it has not opened its database";
   // In this order, because one message can show a peer as in sync and tell the node to stop.
-  const peers = await peersOf(site).catch(() => undefined);
+  const peers = await peersOf(site).catch((error: Error) => error);
   const { pid, ready, problems } = await clientOf(site).status();
   if (pid !== daemon.pid) return "another node answers at its port";
   if (!ready) return problems.join("; ");
-  if (peers === undefined) return "it does not list its peers";
+  if (peers instanceof Error) return peers.message;
   const isInSync = ({ id }: NodeView): boolean =>
     peers.some((peer) => peer.id === id && peer.state === "alive" && peer.equalAt !== null);
   // Only a peer can tell a node that it was removed, after which it exits.
