@@ -82,8 +82,8 @@ export interface TaskRecord {
   /** In a gang: the latest attempt that has reached the barrier, and its owner's boot. */
   readonly ready?: { readonly attempt: number; readonly boot: number };
   /**
-   * In a keyed task: the epoch of the key space's last takeover. A key can then get a second task,
-   * which would otherwise have the same digest as the first.
+   * In a keyed task: the last epoch in which the key space had one voter, as after a takeover. A
+   * key can then get a second task, which would otherwise have the same digest as the first.
    */
   readonly takeover?: number;
 }
