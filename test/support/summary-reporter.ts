@@ -24,6 +24,15 @@ export default class SummaryReporter extends MinimalReporter {
     }
   }
 
+  /** The full report comes at the end, which can be an hour later. */
+  override onTestCaseResult(test: TestCase): void {
+    super.onTestCaseResult(test);
+    const { state, errors } = test.result();
+    if (state !== "failed") return;
+    const [cause] = errors[0]?.message.split("\n") ?? [];
+    this.log(`failed: ${test.module.relativeModuleId} > ${test.fullName}: ${cause}`);
+  }
+
   override onTestModuleEnd(file: TestModule): void {
     super.onTestModuleEnd(file);
     const suite = this.#suites.get(file.project.name);
