@@ -58,7 +58,7 @@ export interface Network {
   listen(listener: NetworkListener, bulk: BulkHandler): void;
   /** Starts listening. No peer is dialled before this. @throws PORT_TAKEN, CONFIG_INVALID */
   start(): Promise<void>;
-  /** Flushes the messages already sent. The listener is not called again. */
+  /** Gives peers up to 1 s to read the messages already sent. The listener is not called again. */
   stop(): Promise<void>;
   /** The multiaddrs at which peers can dial this node, without its peer id. */
   addresses(): readonly string[];

@@ -1,6 +1,6 @@
 /**
- * Goal: a node with several addresses causes no warnings when all of them are dialled.
- * Method: two nodes on loopback, and two paths between them whose bytes the test passes on by hand.
+ * Goal: dialling all addresses of a node causes no warnings, and a stop loses no message.
+ * Method: two nodes on loopback, and paths between them whose bytes the test passes on by hand.
  *
  * @module-tag smoke
  */
@@ -12,7 +12,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { peerAddressOf } from "../../src/contract/config/peer-address.ts";
 import { eventually } from "../support/eventually.ts";
 import { libp2pPeer, newIdentity } from "../support/libp2p-peers.ts";
-import type { TestPeer } from "../support/peers.ts";
+import { numbered, type TestPeer } from "../support/peers.ts";
 
 async function started(): Promise<TestPeer> {
   const peer = libp2pPeer(await newIdentity());
@@ -63,4 +63,23 @@ it("a dial that loses a race in mid-handshake is not reported as a failed handsh
   await eventually("ada has seen that", () => slowEnd.closed);
   await ben.network.request(ada.id, "are you there?", new AbortController().signal);
   expect(ada.network.status().refusedHandshakes).toBe(0);
+});
+
+it("a node that stops keeps its connection until the peer has read its last message", async () => {
+  const ada = await started();
+  const ben = await started();
+  const path = await holdingServer();
+  ben.network.keepConnected(ada.id, [`/ip4/127.0.0.1/tcp/${path.port}`]);
+  const toBen = await eventually("it is dialled", () => path.sockets[0] ?? false);
+  const toAda = connect(peerAddressOf(ada.network.addresses()[0] ?? "").port, "127.0.0.1");
+  // Ben reads late, and loses what is unread when ada closes, as after a TCP reset.
+  toAda.on("data", (bytes) => setTimeout(() => toBen.write(bytes), 50));
+  toAda.on("error", () => undefined).on("close", () => toBen.destroy());
+  toBen.pipe(toAda);
+  await eventually("they are linked", () => ada.isConnected(ben.id) && ben.isConnected(ada.id));
+
+  ada.network.send(ben.id, numbered(1));
+  await ada.network.stop();
+  await eventually("ben has seen the stop", () => !ben.isConnected(ada.id));
+  expect(ben.told).toContain(`message ${ada.id}`);
 });

@@ -29,7 +29,6 @@ export interface ControlStream {
   roundTripMs(): number | undefined;
   /** Monotonic time at which data last arrived. */
   heardAt(): number;
-  flush(): void;
   end(why: string): void;
 }
 
@@ -97,7 +96,6 @@ export function createControlStream(
     ping: pings.send,
     roundTripMs: pings.lastMs,
     heardAt: () => heardAt,
-    flush: writer.flush,
     end,
   };
 }

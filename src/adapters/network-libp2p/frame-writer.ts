@@ -6,8 +6,6 @@ import { limits } from "../../core/limits.ts";
 export interface FrameWriter {
   /** Returns false if the send buffer is full. */
   write(frame: Uint8Array): boolean;
-  /** Sends buffered frames now instead of at the end of this event loop turn. */
-  flush(): void;
 }
 
 /** Batches the frames of one turn, because each write is encrypted and sent separately. */
@@ -36,6 +34,5 @@ export function createFrameWriter(stream: Stream): FrameWriter {
       waitingBytes += frame.length;
       return true;
     },
-    flush,
   };
 }

@@ -35,7 +35,7 @@ export interface PeerLinks {
   get(peer: NodeId): Link | undefined;
   peers(): readonly NodeId[];
   drop(peer: NodeId): void;
-  /** Flushes pending writes and closes all links. */
+  /** Closes all links, once the peers have read what was sent or a second has passed. */
   close(): Promise<void>;
 }
 
@@ -68,6 +68,8 @@ const answerMs = 5_000;
 const rivalAnswerMs = 1_000;
 /** Longer than the handshakes of two busy nodes that dial each other simultaneously. */
 const rivalsDueMs = 10_000;
+/** How long a node that stops waits for its peers to read its last messages. */
+const closeMsMax = 1_000;
 /** Prevents a busy loop if the stream keeps closing immediately. */
 const reopenMs = 100;
 /** Longer than the peer needs to detect that an older connection is dead. */
@@ -108,8 +110,12 @@ export function createPeerLinks(deps: LinkDeps): PeerLinks {
     },
     async close() {
       const all = [...links.values()];
-      // Flush all first: a relayed link writes to the connection of its relay.
-      for (const { stream } of all) stream.flush();
+      // A peer that writes to a closed socket gets a reset, and loses what it has not yet read.
+      // Its reply to a ping shows that it has read everything before it.
+      const { promise: overdue, resolve } = Promise.withResolvers<void>();
+      const cancel = state.clock.after(closeMsMax, resolve);
+      await Promise.race([Promise.all(all.map(({ stream }) => stream.ping())), overdue]);
+      cancel();
       await Promise.all(all.map(({ connection }) => close(connection)));
     },
   };
