@@ -59,6 +59,7 @@ function submitInTurn(nodes: readonly TestNode[], count: number): Promise<readon
       const node = nodes[index % nodes.length] as TestNode;
       const since = performance.now();
       const response = await node.request("POST", "/task/?wait=20s", { type: noopType });
+      if (!response.ok) throw new Error(`a task was refused: ${await response.text()}`);
       const { state } = (await response.json()) as TaskView;
       if (state !== "SUCCESS") throw new Error(`a task is ${state} after 20 s`);
       return performance.now() - since;
