@@ -14,6 +14,7 @@ import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
 import { noOrigins, type Origins } from "../results/origins.ts";
+import type { Unapplied } from "../results/repositories.ts";
 import { type Saved, saveResults } from "../results/save-results.ts";
 import { say } from "../terminal/terminal.ts";
 import { reportOmissions } from "./omissions.ts";
@@ -94,11 +95,18 @@ function* warningsOf(saved: Saved, id: string, directory: string): Generator<str
   }
   if (conflicts.length > conflictsNamedMax)
     yield `conflict: ${countText(conflicts.length - conflictsNamedMax)} more, saved as NAME.~task-${id}~`;
-  if (unapplied.length > 0)
-    yield `conflict: the task's changes to ${listed(unapplied.map(at))} were not applied, because your repository differs from the one that it got; get them with \`blanket get ${id}\``;
+  for (const [cause, repositories] of Map.groupBy(unapplied, (one) => one.cause))
+    yield `conflict: the task's changes to ${listed(repositories.map(({ path }) => at(path)))} were not applied, because ${whyUnapplied[cause]}; get them with \`blanket get ${id}\``;
   if (backups.length > 0) yield `kept the replaced files as ${listed(inOrder(backups))}`;
   if (leftovers.length > 0) yield `left from earlier runs: ${listed(inOrder(leftovers))}`;
 }
+
+const whyUnapplied: Readonly<Record<Unapplied["cause"], string>> = {
+  differs: "your repository differs from the one that it got",
+  incomplete: "the download may lack a part of its repository",
+  replaced: "it made another repository in the place of yours",
+  rewritten: "it changed a file in .git/objects, which may damage your repository",
+};
 
 const conflictsNamedMax = 10;
 const namedMax = 3;

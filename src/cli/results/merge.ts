@@ -18,9 +18,12 @@ import { isAsSeen, type Origins } from "./origins.ts";
 import {
   applyChanges,
   filesIn,
+  hasRewrittenObject,
   removeIfEmpty,
   replaceRepository,
   repositoriesIn,
+  type SentRepository,
+  type Unapplied,
 } from "./repositories.ts";
 import { type Comparer, isAfter, isBelow, isSame } from "./versions.ts";
 
@@ -34,8 +37,7 @@ export interface MergeDeps {
 }
 
 export interface Merged {
-  /** The repositories that did not get the task's changes. */
-  readonly unapplied: readonly string[];
+  readonly unapplied: readonly Unapplied[];
   /** The sources that changed during the run, if results were dated before it for that reason. */
   readonly edited: readonly string[];
   /** The number of existing entries that are not among the results. */
@@ -47,7 +49,7 @@ interface Merge extends MergeDeps {
   readonly byTask: ReadonlyMap<string, Change>;
   /** The sources that changed during the run. */
   readonly edited: readonly string[];
-  readonly unapplied: string[];
+  readonly unapplied: Unapplied[];
   readonly pace: () => Promise<void> | undefined;
   others: number;
 }
@@ -97,24 +99,27 @@ async function dropUntouched({ destination, copies, comparer }: MergeDeps) {
 async function mergeSentRepositories(
   { destination, origins, copies: { arrivals }, comparer, isWhole }: MergeDeps,
   byTask: ReadonlyMap<string, Change>,
-): Promise<string[]> {
+): Promise<Unapplied[]> {
   const { staging } = destination;
-  const unapplied: string[] = [];
+  const isUntouched = (one: string) =>
+    arrivals.has(one) && (byTask.get(one) ?? "untouched") === "untouched";
+
+  async function tryApply(repository: SentRepository): Promise<Unapplied["cause"] | undefined> {
+    if (!isWhole) return "incomplete";
+    if (!repository.sent.some(isUntouched)) return "replaced";
+    if (hasRewrittenObject(destination, repository.path)) return "rewritten";
+    return (await applyChanges(destination, comparer, repository)) ? undefined : "differs";
+  }
+
+  const unapplied: Unapplied[] = [];
   for (const [path, paths] of repositoriesIn(origins.inPlace)) {
     if (arrivals.get(path)?.kind !== "directory" || !lookAt(`${staging}/${path}`)) continue;
     const sent = paths.filter((one) => origins.inPlace.get(one)?.kind !== "directory");
     const removed = paths.filter((one) => !arrivals.has(one));
     const hasRemoved = removed.some((one) => origins.inPlace.get(one)?.kind !== "directory");
     if (hasRemoved || filesIn(staging, path).size > 0) {
-      // Otherwise the task has made another repository in its place.
-      const isRelated = sent.some(
-        (one) => arrivals.has(one) && (byTask.get(one) ?? "untouched") === "untouched",
-      );
-      const isApplied =
-        isWhole &&
-        isRelated &&
-        (await applyChanges(destination, comparer, { path, sent, removed }));
-      if (!isApplied) unapplied.push(path);
+      const cause = await tryApply({ path, sent, removed });
+      if (cause !== undefined) unapplied.push({ path, cause });
     }
     rmSync(bytesOf(`${staging}/${path}`), { recursive: true, force: true });
   }
@@ -150,7 +155,7 @@ async function mergeEntry(merge: Merge, path: string, fresh: Stats): Promise<voi
   if (repositoryOf(`${path}/`) === path) {
     const isInPlace = origins.inPlace.size > 0;
     if (!(await replaceRepository(destination, copies, path, isInPlace)))
-      merge.unapplied.push(path);
+      merge.unapplied.push({ path, cause: "replaced" });
     return;
   }
   await mergeDirectory(merge, `${path}/`);

@@ -42,6 +42,19 @@ export function filesIn(directory: string, path: string): Tree {
   return new Map([...listTree(directory, path)].filter(([, found]) => !found.isDirectory()));
 }
 
+/** A repository that did not get the task's changes. */
+export interface Unapplied {
+  readonly path: string;
+  readonly cause: "differs" | "incomplete" | "replaced" | "rewritten";
+}
+
+/** Whether the task has changed the size of an object. Git never does, so it is likely damaged. */
+export function hasRewrittenObject({ directory, staging }: Destination, path: string): boolean {
+  return [...filesIn(staging, path)].some(
+    ([one, { size }]) => isGitObject(one) && (lookAt(`${directory}/${one}`)?.size ?? size) !== size,
+  );
+}
+
 export interface SentRepository {
   readonly path: string;
   /** Its files and links that were sent. */
@@ -98,7 +111,7 @@ function withIndexLock(lock: string, act: () => boolean): boolean {
   }
 }
 
-/** In this order, each ref has its objects at every moment. No object is ever removed. */
+/** In this order, each ref has its objects at every moment. No object is removed or replaced. */
 function apply(
   directory: string,
   staging: string,
@@ -111,7 +124,7 @@ function apply(
     if (process.platform === "win32") orUndefined(() => chmodSync(`${directory}/${path}`, 0o666));
     renameSync(bytesOf(`${staging}/${path}`), bytesOf(`${directory}/${path}`));
   }
-  written.filter(isGitObject).forEach(put);
+  written.filter((path) => isGitObject(path) && !lookAt(`${directory}/${path}`)).forEach(put);
   written.filter(isPackedRefs).forEach(put);
   for (const path of removed.toSorted().toReversed()) {
     const place = `${directory}/${path}`;

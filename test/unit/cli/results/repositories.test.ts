@@ -35,6 +35,7 @@ async function repository(flags = "") {
 }
 
 const commit = "echo 2 > a; git commit -qam two; git branch -qD old";
+const writableObject = "object=$(find .git/objects -type f | head -n 1); chmod u+w $object";
 const committed = "two (HEAD -> main)\none\n";
 const ways = [{ node: "own" }, { node: "old" }, { changed: true }] as const;
 
@@ -57,16 +58,26 @@ test.each(ways)("applies the task's commit, also after the user's git status: %o
 });
 
 test.each([
-  ["both committed", commit, "git commit -qm mine --allow-empty"],
-  ["the task made a new one", "rm -rf .git; git init -q", "true"],
-])("leaves the repository alone if %s", async (_, byTask, byUser) => {
+  ["both committed", commit, "git commit -qm mine --allow-empty", "differs"],
+  ["the task made a new one", "rm -rf .git; git init -q", "true", "replaced"],
+  ["the task cut an object short", `${writableObject}; : >$object`, "true", "rewritten"],
+])("leaves the repository alone if %s", async (_, byTask, byUser, cause) => {
   const { root, at, start } = await repository();
   const { task, finish } = await start({});
   sh(task.root, byTask);
   sh(root, byUser);
   const before = treeOf(at(".git"));
-  expect((await finish()).unapplied).toEqual([".git"]);
+  expect((await finish()).unapplied).toEqual([{ path: ".git", cause }]);
   expect(treeOf(at(".git"))).toEqual(before);
+});
+
+test.each(ways)("never replaces an object with the task's copy: %o", async (way) => {
+  const { root, start } = await repository();
+  const { task, finish } = await start(way);
+  const damage = "printf damage | dd of=$object conv=notrunc; chmod +x $object";
+  sh(task.root, `${writableObject}; ${commit}; ${damage}`);
+  expect((await finish()).unapplied).toEqual([]);
+  expect(stateOf(root)).toBe(committed);
 });
 
 test("another directory gets the task's repository, and keeps one with other work", async () => {
