@@ -282,3 +282,12 @@ def test_a_repository_is_updated_whole_or_not_at_all(client, caplog):
         task.download(".")
     assert sh("git fsck && git log --all --format=%s && git diff HEAD") == "task\none\n"
     assert not caplog.text and not [*Path(".git").rglob("*~"), *Path().glob(".git.*")]
+
+
+def test_a_task_that_damages_a_git_object_leaves_the_repository_alone(client, caplog):
+    write({"a": "v1"})
+    sh(f"git init -q; git add .; {GIT} commit -qm one")
+    damage = "object=$(find .git/objects -type f | head -n 1); chmod u+w $object; : >$object"
+    client.run(damage, files=["."]).wait().download(".")
+    assert sh("git fsck && git log --format=%s") == "one\n"
+    assert ".git/objects" in caplog.text

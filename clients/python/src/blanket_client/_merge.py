@@ -8,6 +8,7 @@ import hashlib
 import itertools
 import math
 import os
+import re
 import shutil
 import stat
 import sys
@@ -23,6 +24,7 @@ from ._uploads import Entry, Upload
 from ._windows import make_writable, mode_of
 
 NAME_BYTES_MAX = 255
+GIT_OBJECT = re.compile(r"/objects/([\da-f]{2}/[\da-f]{38,62}|pack/pack-[\da-f]+\.(pack|idx))$")
 
 
 class Version(NamedTuple):
@@ -150,8 +152,14 @@ class Merge:
         objects = {path: ours[path] for path in ours.keys() - theirs if "objects" in path.parts}
         if ours == theirs | objects:
             return
-        if ours != sent or self.is_partial or not is_directory(new):
-            why = "this download lacks files" if ours == sent else "it is not what the task got"
+        why = None
+        if ours != sent:
+            why = "it is not what the task got"
+        elif self.is_partial or not is_directory(new):
+            why = "this download lacks files"
+        elif any(_is_rewritten_object(path, ours[path], theirs.get(path)) for path in ours):
+            why = "the task changed a file in .git/objects, which may damage it"
+        if why:
             message = "did not update %s, because %s; for the task's, download to a new directory"
             log.warning(message, old, why)
             return
@@ -168,6 +176,13 @@ class Merge:
 
 def _is_in_repository(name: str) -> bool:
     return "/.git/" in f"/{name.lower()}"
+
+
+def _is_rewritten_object(path: Path, ours: Version | None, theirs: Version | None) -> bool:
+    """An object is named after its content, so Git never changes one."""
+    if ours is None or theirs is None or ours.content == theirs.content:
+        return False
+    return GIT_OBJECT.search(f"/{path.as_posix()}") is not None
 
 
 def _version_of(entry: Entry) -> Version:
