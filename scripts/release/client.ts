@@ -15,7 +15,7 @@ const main = "dist/client/index.js";
 /** The bundles share one copy of the error class. */
 const errors = "dist/core/errors.js";
 
-/** The CLI recognizes this package by the absence of `dist/node/`. */
+/** The CLI recognizes this package by the absence of `dist/node/` and `src/node/`. */
 export async function writeClientTree(directory: string): Promise<void> {
   const { license } = JSON.parse(readFileSync("package.json", "utf8")) as { license: string };
   const manifest = {

@@ -22,8 +22,8 @@ export function assertLinux(): void {
 }
 
 /** @throws COMMAND_INVALID in the client package */
-export function assertHasNode(command: string): void {
-  if (existsSync(join(ownDirectory, "dist/node"))) return;
+export function assertHasNode(command: string, directory = ownDirectory): void {
+  if (["dist/node", "src/node"].some((path) => existsSync(join(directory, path)))) return;
   assertLinux();
   throw new BlanketError(
     "COMMAND_INVALID",

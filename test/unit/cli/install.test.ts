@@ -1,15 +1,24 @@
 /** Goal: the installer's decisions about units, hosts and ssh, without a host. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
+import { assertHasNode } from "../../../src/cli/install/node-support.ts";
 import { openSession } from "../../../src/cli/install/session.ts";
 import { planUpgrade } from "../../../src/cli/install/upgrade-plan.ts";
 import { refreshUnit, unitVariables } from "../../../src/cli/service/refresh-unit.ts";
 import { renderUnit } from "../../../src/cli/service/unit-file.ts";
 import { isOlder } from "../../../src/config/installed.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
+
+test.each(["dist/node", "src/node"])("a tree with %s is not the client package", async (path) => {
+  const tree = await tempDirectory();
+  expect(() => assertHasNode("dev", tree)).toThrow(/only the client package/);
+  mkdirSync(join(tree, path), { recursive: true });
+  expect(() => assertHasNode("dev", tree)).not.toThrow();
+});
 
 describe("refreshUnit", () => {
   const service = { launcher: "/p/current/bin/blanket", searchPath: ["/bin"], inherited: {} };
