@@ -18,7 +18,7 @@ import pytest
 
 import blanket_client.joblib
 from blanket_client import Executor
-from support import TOOLS
+from support import TOOLS, eventually
 
 with warnings.catch_warnings(action="ignore", category=pytest.PytestUnknownMarkWarning):
     from joblib.test import test_parallel as joblib_suite
@@ -104,6 +104,18 @@ else:
             yield
             self.executor.terminate()
             cloudpickle.unregister_pickle_by_value(cpython)
+
+        def test_cancel_futures(self):
+            """CPython assumes that a call starts within the milliseconds that 50 submits take."""
+
+            def submit_first(*args):
+                del self.executor.submit
+                future = self.executor.submit(*args)
+                eventually(lambda: future.running() or future.done())
+                return future
+
+            self.executor.submit = submit_first
+            super().test_cancel_futures()
 
 
 JOBLIB_INAPPLICABLE = {
