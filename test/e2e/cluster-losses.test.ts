@@ -39,6 +39,8 @@ beforeAll(async () => {
 beforeEach(async () => {
   [rabbit, otter, badger] = await Promise.all([back(rabbit), back(otter), back(badger)]);
   await Promise.all([rabbit, otter, badger].map(untilVoters));
+  // Each has just removed a task. If it is killed before the others know, they hold that task.
+  await listedByAll();
 });
 
 async function back(node: TestNode): Promise<TestNode> {
