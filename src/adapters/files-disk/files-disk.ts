@@ -1,8 +1,6 @@
-import { chmodSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
-import { orUndefined } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { logName } from "../../core/log/live.ts";
 import { resultFileName } from "../../core/output/result.ts";
@@ -21,6 +19,7 @@ import { createKeptTasks } from "./kept-tasks.ts";
 import { exists } from "./live-files.ts";
 import { readHole, trimLogs } from "./log-holes.ts";
 import { appendPart, logPlaces, logSize, readPart, readProgressLine } from "./logs.ts";
+import { createMakePrivate } from "./make-private.ts";
 import { createOrderNotes } from "./order-notes.ts";
 import { handOver, type TaskOwner } from "./other-user.ts";
 import { createPacking } from "./packing.ts";
@@ -77,8 +76,7 @@ export function createDiskFiles(
       if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);
       if (!isNew || !isEmpty(plan) || plan.manifest || taskOwner) await fill(plan, isNew);
     },
-    makePrivate: (id, attempt) =>
-      orUndefined(() => chmodSync(directories.pathOf(id, attempt), 0o700)),
+    makePrivate: createMakePrivate({ clock, log }, directories),
     remove: directories.remove,
     ids: directories.ids,
     usedBytes: directories.usedBytes,
