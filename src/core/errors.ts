@@ -141,7 +141,10 @@ export function undefinedIf(
   };
 }
 
-/** For a read whose failure, for any reason, only means that there is no answer. */
+/**
+ * For a read whose failure, for any reason, only means that there is no answer, and for a write
+ * that nothing depends on, such as that of a cache.
+ */
 export function orUndefined<T>(read: () => T): T | undefined {
   try {
     return read();

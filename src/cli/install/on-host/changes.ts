@@ -76,8 +76,8 @@ export function createChanges(): Changes {
       });
     },
     remove(path) {
-      const before = orUndefined(() => fs.readFileSync(path));
-      if (before === undefined) return;
+      if (!fs.statSync(path, { throwIfNoEntry: false })) return;
+      const before = fs.readFileSync(path);
       fs.rmSync(path);
       undos.push(() => replaceFile(path, (at) => fs.writeFileSync(at, before, { flush: true })));
     },
