@@ -1,5 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
-import { cancellingPrefix, describeCounts, withoutCounts } from "../../core/group/counts.ts";
+import { withoutCounts } from "../../core/group/counts.ts";
+import { describeStatus, statusOf } from "../../core/group/status.ts";
 import type { GroupView } from "../../core/group/view.ts";
 import { causeOf } from "../../core/task/causes.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
@@ -31,11 +32,18 @@ export function cancelledSentence(task: TaskView, now: number): string {
     return `${taskSentence(task, now)}, with all unfinished items of its pack; a retry of its group runs them`;
   const isPending = Boolean(task.group) && !isFinal(task.state);
   if (!isPending && task.state !== "HELD") return taskSentence(task, now);
-  const why = harmless(taskDetail(task, now).replace(new RegExp(`^${cancellingPrefix}`), ""));
+  const why = harmless(whyNotCancelled(task, now));
   const sentence = isPending
     ? `${shortId(task.id)} has not ended, so the cancel is pending: ${why}`
     : taskSentence(task, now);
   return `${sentence} (to give up on it now: blanket cancel --force ${shortId(task.id)})`;
+}
+
+function whyNotCancelled(task: TaskView, now: number): string {
+  const { group, reason } = task;
+  const status = group && statusOf(group, reason);
+  if (!group || status?.stopping !== "cancelled") return taskDetail(task, now);
+  return describeStatus(group, { ...status, stopping: null });
 }
 
 export function teardownSentence(task: TaskView, now: number): string {
@@ -92,11 +100,11 @@ function groupSentence(task: TaskView, group: GroupView, now: number): string {
   return `${verb} (${totalText(group)}${time})${why === "" ? "" : `: ${why}`}`;
 }
 
-/** Such as a full `max_runs`. Empty if the reason begins with the group's counts. */
+/** Such as a full `max_runs`. The obstacles of single members are left to `why`, except in a gang. */
 function whyWaiting({ reason }: TaskView, group: GroupView): string {
-  const counts = describeCounts(group);
-  const isCounts = group.gang ? reason === counts : reason?.startsWith(counts);
-  return isCounts ? "" : (reason ?? "");
+  const status = statusOf(group, reason);
+  if (status === null || status.stopping !== null) return reason ?? "";
+  return group.gang ? (status.obstacle ?? "") : "";
 }
 
 type Sentence = (task: TaskView, now: number) => string;

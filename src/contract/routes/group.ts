@@ -46,6 +46,24 @@ export const groupProperties = {
             description: "The variables that tell apart members with the same `item`.",
           }),
         ),
+        status: Type.Optional(
+          Type.Union(
+            [
+              Type.Object({
+                stopping: Type.Union(
+                  [Type.Literal("cancelled"), Type.Literal("timeout"), Type.Null()],
+                  { description: "Why it is being stopped." },
+                ),
+                obstacle: maybeText("Why it does not move, such as the reason of a member."),
+              }),
+              Type.Null(),
+            ],
+            {
+              description:
+                "What `reason` says besides the counts. Null if the group has ended, or its reason has no counts.",
+            },
+          ),
+        ),
         gang: Type.Union(
           [
             Type.Object({

@@ -139,7 +139,7 @@ export function privateTask(task: TaskView): TaskView {
   view.reason = publicReasons.get(task.cause) ?? null;
   if (task.group) {
     const { columns: _columns, ...counts } = task.group;
-    view.group = counts;
+    view.group = { ...counts, status: null };
   }
   view.attempts = task.attempts.map(privateAttempt);
   return view as TaskView;

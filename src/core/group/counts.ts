@@ -2,10 +2,9 @@ import { formatDuration } from "../duration.ts";
 import { countCodes, decodeCodes, failureCodes, itemCodes } from "../pack/pack.ts";
 import type { Outcome } from "../register/value.ts";
 import type { TaskCause } from "../task/causes.ts";
-import type { Decided } from "../task/record.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import { countEnds, isBad, isUnfinished } from "./advance.ts";
-import { describeAnswer, describeQuestions } from "./approval.ts";
+import { describeAnswer } from "./approval.ts";
 import type { StateOf } from "./member-state.ts";
 import type { Plan } from "./plan.ts";
 import { type Progress, stepCodes } from "./progress.ts";
@@ -107,20 +106,6 @@ export function describeCounts(counts: GroupCounts): string {
   return parts.length === 0 ? "no items" : parts.join(", ");
 }
 
-export const cancellingPrefix = "cancelling: ";
-
-/** The counts of an unfinished group, and whether it is stopping or waits for a person. */
-export function describeProgress(
-  { spec, value }: Pick<Decided, "spec" | "value">,
-  counts: GroupCounts,
-): string {
-  const { teardown } = spec.progress ?? {};
-  const isCancelled = spec.cancelledIn === value.n || teardown === "cancelled";
-  const stopping = isCancelled ? cancellingPrefix : teardown ? "stopping at its run_timeout: " : "";
-  const questions = describeQuestions(spec);
-  return `${stopping}${describeCounts(counts)}${questions && `; waiting for approval: ${questions}`}`;
-}
-
 const stepsNamedMax = 3;
 
 /** The outcome of a group whose steps have all ended. */
@@ -150,7 +135,10 @@ function failureCause(progress: Progress | undefined): TaskCause {
   return progress?.gang?.stop?.cause ?? "members-failed";
 }
 
-/** An ended group's reason without the counts at its end. Empty if it has nothing else. */
+/**
+ * An ended group's reason without the counts at its end. Empty if it has nothing else. The outcomes
+ * of every release store both in one text, so that form is fixed.
+ */
 export function withoutCounts(reason: string | null, counts: GroupCounts): string {
   const end = `: ${describeCounts(counts)}`;
   if (reason === null || `: ${reason}` === end) return "";

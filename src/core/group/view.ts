@@ -1,5 +1,6 @@
 import type { Changer } from "../access/owner.ts";
 import type { PackSize } from "../pack/pack.ts";
+import type { GroupStatus } from "../task/causes.ts";
 import type { TaskEdit } from "../task/edit.ts";
 import type { TaskState } from "../task/state.ts";
 import type { Condition, StepCondition } from "./dependency.ts";
@@ -17,6 +18,8 @@ export interface GroupCounts {
 }
 
 export interface GroupView extends GroupCounts {
+  /** Null if the task has ended, or its reason has no counts. Read it with `statusOf`. */
+  readonly status?: GroupStatus | null;
   readonly kind: "array" | "workflow";
   readonly maxParallel: number | null;
   readonly maxFailures: number | null;

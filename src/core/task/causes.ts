@@ -63,6 +63,15 @@ export type TaskCause = (typeof taskCauses)[number];
 export interface Reason {
   readonly cause: TaskCause;
   readonly text: string;
+  /** Set if `text` was made from it and the counts of a group. */
+  readonly status?: GroupStatus;
+}
+
+/** What the reason of an unfinished group says besides its counts. */
+export interface GroupStatus {
+  readonly stopping: "cancelled" | "timeout" | null;
+  /** Why it does not move, such as a question or a member's reason. */
+  readonly obstacle: string | null;
 }
 
 /** The fields that a task's view, an outcome and a skipped tick have in common. */

@@ -157,10 +157,17 @@ function scheduleFields({ decided: { spec } }: TaskRecord) {
   return { schedule: spec.schedule?.name ?? null, scheduledAt: timeText(spec.schedule?.at) };
 }
 
-function groupFields({ decided: { spec } }: TaskRecord, { group }: ViewFacts, shown: Masked) {
+function groupWithStatus({ group, reason }: ViewFacts, shown: Masked): TaskView["group"] {
+  if (group === undefined) return null;
+  if (reason?.status === undefined) return { ...group, status: null };
+  const { stopping, obstacle } = reason.status;
+  return { ...group, status: { stopping, obstacle: obstacle && shown.text(obstacle) } };
+}
+
+function groupFields({ decided: { spec } }: TaskRecord, context: ViewFacts, shown: Masked) {
   const { member, after = [] } = spec;
   return {
-    group: group ?? null,
+    group: groupWithStatus(context, shown),
     parent: member?.group ?? null,
     step: member?.step ?? null,
     index: member?.index ?? null,

@@ -7,6 +7,7 @@ export interface Stalls extends Resettable {
   has(id: TaskId): boolean;
   /** `reason`, followed by the cause if there is one. */
   explain(id: TaskId, reason: string): string;
+  causeOf(id: TaskId): string | undefined;
 }
 
 export function createStalls(): Stalls {
@@ -14,6 +15,7 @@ export function createStalls(): Stalls {
   return {
     note: (id, cause) => void (cause === undefined ? causes.delete(id) : causes.set(id, cause)),
     has: (id) => causes.has(id),
+    causeOf: (id) => causes.get(id),
     explain: (id, reason) => (causes.has(id) ? `${reason}; ${causes.get(id)}` : reason),
     reset: () => causes.clear(),
   };

@@ -4,10 +4,11 @@ import { jobStatusOf } from "../../core/driver/job.ts";
 import { describeFeatures } from "../../core/features.ts";
 import { canExpire, isGang } from "../../core/gang/gang.ts";
 import { openQuestions } from "../../core/group/approval.ts";
-import { describeProgress, groupView } from "../../core/group/counts.ts";
+import { groupView } from "../../core/group/counts.ts";
 import { describeDependencies, unended } from "../../core/group/dependency.ts";
 import { isGroup } from "../../core/group/plan.ts";
 import type { Restraint } from "../../core/group/restraint.ts";
+import { describeStatus, groupStatus } from "../../core/group/status.ts";
 import type { GroupView } from "../../core/group/view.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
@@ -281,31 +282,31 @@ function whyRestrained({ replica }: PresenterDeps, { member }: TaskSpec, why: Re
 /** The counts, and why the group does not move if none of its members is running. */
 function groupReason(
   deps: PresenterDeps,
-  { id, decided: { spec, value } }: TaskRecord,
+  { id, decided }: TaskRecord,
   state: TaskState,
   group: GroupView,
 ): Reason {
-  const counts = describeProgress({ spec, value }, group);
+  const { spec } = decided;
   const asks = openQuestions(spec).length > 0;
-  const reason = (cause: TaskCause, text: string): Reason => ({
-    cause: asks ? "approval" : cause,
-    text,
-  });
+  const reason = (cause: TaskCause, delay?: string): Reason => {
+    const status = groupStatus(decided, delay);
+    return { cause: asks ? "approval" : cause, text: describeStatus(group, status), status };
+  };
   const unfinished = state === "PAUSED" ? [] : unfinishedMembers(deps, spec);
   const held = unfinished.find((member) => isOrHasHeldAttempt(deps, member));
   const stalled = unfinished.find((member) => isStalled(deps, member));
   const stuck = held ?? stalled ?? (group.running === 0 ? unfinished[0] : undefined);
   if (stuck === undefined) {
     const isTypePaused = deps.named.get("pause", spec.type) !== undefined;
-    if (isTypePaused) return reason("type-paused", `${counts}; ${describePausedType(spec.type)}`);
-    return reason(deps.stalls.has(id) ? "files" : "members", deps.stalls.explain(id, counts));
+    if (isTypePaused) return reason("type-paused", describePausedType(spec.type));
+    return reason(deps.stalls.has(id) ? "files" : "members", deps.stalls.causeOf(id));
   }
   const stuckState = deps.startGate.stateOf(stuck);
   const why = reasonWithCleanup(deps, stuck, stuckState, groupOf(deps, stuck, stuckState));
-  if (!why) return reason("members", counts);
+  if (!why) return reason("members");
   const { step, index } = stuck.decided.spec.member ?? {};
   const name = [step ?? "member", index].filter((part) => part !== undefined).join(" ");
-  return reason(why.cause, `${counts}; ${name}: ${why.text}`);
+  return reason(why.cause, `${name}: ${why.text}`);
 }
 
 function unfinishedMembers(deps: PresenterDeps, { progress }: TaskSpec): readonly TaskRecord[] {

@@ -101,8 +101,14 @@ test("a HELD member is given up, and then retried through its group", () => {
 
 test("the cancel of a group that is still open is pending", () => {
   const group = { kind: "array", total: 1, running: 1 } as GroupView;
-  const task = shownTask({ group, state: "RUNNING", reason: "cancelling: vm is unreachable" });
-  expect(cancelledSentence(task, 0)).toMatch(/pending: vm is unreachable .*cancel --force/);
+  const task = shownTask({
+    group,
+    state: "RUNNING",
+    reason: "cancelling: 1 running; vm is unreachable",
+  });
+  expect(cancelledSentence(task, 0)).toMatch(
+    /pending: 1 running; vm is unreachable .*cancel --force/,
+  );
 });
 
 test("an item stays in its cell of items.tsv", () => {
