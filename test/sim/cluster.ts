@@ -23,8 +23,6 @@ export interface Cluster {
 export interface History {
   /** Power went, or a keeper was killed: ends of runs may have been lost. */
   hasLostRuns: boolean;
-  /** The nodes whose daemon was stopped together with what it ran. */
-  readonly stoppedTasksOn: Set<NodeId>;
   /** The operator has drained or evacuated a node, which cancels its `@always` runs. */
   hasDrained: boolean;
   /** Disks that were lost, with all that only they knew. */

@@ -91,7 +91,6 @@ export function createWorld(
   const machines: Machine[] = [];
   const history: History = {
     hasLostRuns: false,
-    stoppedTasksOn: new Set(),
     hasDrained: false,
     disksLost: 0,
     hasTwins: false,

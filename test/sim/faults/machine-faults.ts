@@ -18,9 +18,9 @@ export const machineFaults: readonly Fault[] = [
   {
     name: "daemon stopped",
     weight: 4,
-    strike({ chance, history }, machine, pass) {
+    strike({ chance, judge }, machine, pass) {
       const stopsTasks = chance.holds(0.2);
-      if (stopsTasks) history.stoppedTasksOn.add(machine.nodeId());
+      if (stopsTasks && machine.isServing()) judge.stopsTasks(machine);
       machine.stopDaemon(stopsTasks);
       pass(1_000, 20_000, machine.startDaemon);
     },

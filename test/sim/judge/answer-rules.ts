@@ -92,10 +92,7 @@ const reasons: Partial<Record<TaskState, (answer: Answer) => boolean>> = {
   ERROR: (answer) => (endOf(answer)?.exitCode ?? 0) !== 0 || lacksFile(answer),
   TIMEDOUT: (answer) => endOf(answer)?.cause === "timedout",
   STOPPED: (answer) =>
-    answer.facts.isStopAsked ||
-    answer.cluster.history.stoppedTasksOn.size > 0 ||
-    isPreemptedLate(answer) ||
-    isStoppedStray(answer),
+    answer.facts.isStopAsked || isPreemptedLate(answer) || isStoppedStray(answer),
   LOST: (answer) => answer.facts.isForceAsked || mayBeGivenUp(answer),
   SKIPPED: mayBeGivenUp,
   EXPIRED({ record, cluster }) {

@@ -2,7 +2,6 @@ import type { TaskId } from "../../../src/core/ids.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
 import type { TaskState } from "../../../src/core/task/state.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
-import type { History } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { createApprovalBook, type SentAnswer } from "./approval-rules.ts";
 import { gangStartFault } from "./gang-rules.ts";
@@ -50,7 +49,7 @@ export interface GroupJudge {
   hasMark(id: string, mark: string): boolean;
 }
 
-export function createGroupJudge(tasks: TaskBook, votes: Votes, history: History): GroupJudge {
+export function createGroupJudge(tasks: TaskBook, votes: Votes): GroupJudge {
   const book = createGroupBook();
   const approvals = createApprovalBook();
   const reruns = new Map<string, ReadonlySet<string>>();
@@ -66,10 +65,7 @@ export function createGroupJudge(tasks: TaskBook, votes: Votes, history: History
     newMemberFault(group, member, rerunsOf(orderOf(group))) ?? approvals.unapprovedFault(member);
 
   function changeFault(task: Stored, isNew: boolean): string | undefined {
-    const { value } = task.record.decided;
-    const isAsked =
-      lineOf(task).some((each) => tasks.of(each.record.id).isStopAsked) ||
-      (value.phase === "CLAIMED" && history.stoppedTasksOn.has(value.owner));
+    const isAsked = lineOf(task).some((each) => tasks.of(each.record.id).isStopAsked);
     return (
       (isNew && task.group ? launchFault(task.group, task) : undefined) ??
       (isAsked || mayBeCutShort(task) ? undefined : haltFault(task)) ??

@@ -25,6 +25,7 @@ import { createPoolJudge } from "./pool-rules.ts";
 import { createPreemptionRule } from "./preemption-rules.ts";
 import { createScheduleBook } from "./schedule-rules.ts";
 import { createShareRule } from "./share-rule.ts";
+import { createShutdowns } from "./shutdowns.ts";
 import { repeatFault, runsNow, startFault } from "./start-rules.ts";
 import { createTaskBook, type TaskBook, type TaskFacts } from "./task-facts.ts";
 import { createVotes } from "./votes.ts";
@@ -49,6 +50,8 @@ export interface Judge {
   started(machine: Machine, request: RunRequest): void;
   ended(machine: Machine, request: RunRequest, end: RunEnd | undefined): void;
   synced(machine: Machine, operations: readonly StoreOperation[]): void;
+  /** The daemon is told to stop together with its tasks. */
+  stopsTasks(machine: Machine): void;
   voterLost(node: NodeId): void;
   damaged(node: NodeId, table: "task" | "register" | "journal", id: TaskId): void;
   /** A machine that stood still goes on, and has caught up. */
@@ -89,7 +92,8 @@ export function createJudge(cluster: Cluster): Judge {
   const schedules = createScheduleBook(cluster, votes.isForgotten, isOver);
   const witnesses = createWitnesses(cluster);
   const shareFault = createShareRule(cluster);
-  const groups = createGroupJudge(tasks, votes, cluster.history);
+  const groups = createGroupJudge(tasks, votes);
+  const shutdowns = createShutdowns(tasks);
   const pools = createPoolJudge(cluster, tasks, votes);
   const cleanups = createCleanupJudge(tasks, votes);
   const amendments = createAmendJudge(votes);
@@ -170,6 +174,7 @@ export function createJudge(cluster: Cluster): Judge {
     },
     synced(machine, operations) {
       pools.readClocks();
+      shutdowns.synced(operations);
       for (const { table, key } of operations) {
         const pair = table === "member" && `${machine.nodeId()} ${key}`;
         if (pair && !metAt.has(pair)) metAt.set(pair, cluster.timeline.now());
@@ -198,6 +203,7 @@ export function createJudge(cluster: Cluster): Judge {
       hold(`${machine.name} writes`, () => preemptionFault(machine, records));
       hold(`${machine.name} writes`, () => isolationFault(machine, records));
     },
+    stopsTasks: shutdowns.begin,
     voterLost(node) {
       votes.voterLost(node);
       // Its disk may have had the last copy that was not damaged.

@@ -298,4 +298,14 @@ export const taskBugs: Bugs = {
       },
     ],
   },
+  "shutdown-stops-all": {
+    what: "a node that stops with its tasks also cancels those of other nodes",
+    changes: [
+      {
+        file: "src/engine/tasks/end-runs.ts",
+        text: "isClaimedBy(working.decided.value, options.nodeId)",
+        fault: 'working.decided.value.phase === "CLAIMED"',
+      },
+    ],
+  },
 };
