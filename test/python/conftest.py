@@ -4,6 +4,7 @@ import signal
 import subprocess
 import sys
 import venv
+from collections import defaultdict
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
@@ -102,19 +103,33 @@ def pytest_collection_modifyitems(items):
 
 
 def pytest_addoption(parser):
-    parser.addoption("--report", help="write the results to this file, for scripts/sum-reports.ts")
+    parser.addoption("--report", help="write the results to this file, for scripts/ci/reports.ts")
+
+
+STATUSES = {"passed": "passed", "failed": "failed", "error": "failed"}
 
 
 def pytest_terminal_summary(terminalreporter, config):
     if path := config.getoption("--report"):
-        files = [
-            {
-                "name": str(config.rootpath / report.fspath),
-                "status": status,
-                "message": "",
-                "assertionResults": [{"status": status, "fullName": report.head_line}],
-            }
-            for kind, status in {"passed": "passed", "failed": "failed", "error": "failed"}.items()
-            for report in terminalreporter.stats.get(kind, [])
-        ]
+        by_file = defaultdict(list)
+        # Setups and teardowns that passed are of the kind "". Only their time counts.
+        for kind in ("", *STATUSES):
+            for report in terminalreporter.stats.get(kind, []):
+                by_file[config.rootpath / report.fspath].append((kind, report))
+        files = [file_report(name, reports) for name, reports in by_file.items()]
         Path(path).write_text(json.dumps({"testResults": files}))
+
+
+def file_report(name, reports):
+    tests = [
+        {"status": STATUSES[kind], "fullName": report.head_line} for kind, report in reports if kind
+    ]
+    return {
+        "name": str(name),
+        "status": "failed" if any(report.failed for _, report in reports) else "passed",
+        "message": "",
+        "startTime": 0,
+        # The report of a file that cannot be imported has no duration.
+        "endTime": 1000 * sum(getattr(report, "duration", 0) for _, report in reports),
+        "assertionResults": tests,
+    }

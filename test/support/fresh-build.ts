@@ -46,3 +46,5 @@ export default function freshBuild(): void {
 function modifiedAt(path: string): number {
   return statSync(join(root, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }
+
+if (import.meta.main) freshBuild();
