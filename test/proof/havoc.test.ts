@@ -28,6 +28,7 @@ import { needs, needsMounts, needsNamespaces } from "../support/needs.ts";
 import type { TestNode } from "../support/node.ts";
 
 const rounds = Array.from({ length: Number(process.env["BLANKET_ROUNDS"] ?? 3) }, (_, n) => n + 1);
+const seed = Number(process.env["BLANKET_SEED"] ?? 0);
 const tasks = 200;
 const havocMsMin = 60_000;
 /** Where all nodes were there; with those that are away it takes about twice as long. */
@@ -60,7 +61,7 @@ describe("havoc among five hosts", () => {
       // Faults last until all tasks are in: what is submitted after them would pass for recovery.
       const enough = Promise.allSettled([submitted, pause(havocMsMin)]);
       const [{ counts, killed, healedAt }, accepted] = await Promise.all([
-        wreakHavoc(cluster, partsOf, createChance(round), enough),
+        wreakHavoc(cluster, partsOf, createChance(seed + round), enough),
         submitted,
       ]);
 

@@ -1,14 +1,16 @@
 /**
  * Goal: simulated clusters break no promise and come to rest; and the simulation finds each flaw
  * that it has found once.
- * Method: the command `npm run sim` over the first seeds, which are the same lives each time, then
- * with each planted bug, up to the first seed that shows it.
+ * Method: the command `npm run sim` over the seeds from BLANKET_SEED on, then with each planted
+ * bug, from seed 1 up to the first that shows it.
  */
 import { describe, expect, it } from "vitest";
 
 import { bugNames } from "../sim/planted/bugs.ts";
 import { missingCounts } from "../sim/required-counts.ts";
 import { runSimulator } from "../support/simulator.ts";
+
+const firstSeed = process.env["BLANKET_SEED"] ?? "1";
 
 describe("the simulator", () => {
   it.each([
@@ -20,8 +22,9 @@ describe("the simulator", () => {
     { mode: "cleanups", seeds: "100", often: /\d{3,} {2}command starts/ },
     { mode: "gangs", seeds: "100", often: /\d{3,} {2}command starts/ },
     { mode: "disasters", seeds: "200", often: /\d{3,} {2}recover/ },
-  ])("finds nothing in the first $seeds seeds of mode $mode", async ({ mode, seeds, often }) => {
-    const { code, output } = await runSimulator("--mode", mode, "--seeds", seeds);
+  ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, often }) => {
+    const flags = ["--mode", mode, "--seed", firstSeed, "--seeds", seeds];
+    const { code, output } = await runSimulator(...flags);
     if (code !== 0) expect.fail(output);
     console.log(`${mode}: ${output.match(/^.* virtual time$/gm)?.at(-1)}, nothing found`);
     expect(output).toMatch(often);

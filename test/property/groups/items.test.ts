@@ -10,7 +10,7 @@ import { inlineItems, parseRanges } from "../../../src/core/group/inline-items.t
 import { readChecksums, readItemFile } from "../../../src/core/group/item-file.ts";
 import type { Item, Items } from "../../../src/core/group/items.ts";
 
-const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300), seed: 1 };
+const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };
 
 const textOf = (...units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 6 });
 const plain = ["a", "é", "😀", " ", ",", ";", "\t", '"', "\\", "n"];

@@ -10,7 +10,7 @@ import { decodeCodes, encodeCodes, type PackSize } from "../../../src/core/pack/
 import { packOutcome, parseReport } from "../../../src/core/pack/report.ts";
 import { takePacks, withPackEnd } from "../../../src/core/pack/tally.ts";
 
-const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300), seed: 1 };
+const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };
 const anyCodes = fc.string({ unit: fc.constantFrom("s", "s", "s", "f", "t", "k"), maxLength: 40 });
 
 it("decodes what it has encoded", () => {

@@ -8,7 +8,7 @@ import { expect, it } from "vitest";
 import { parseTaskType, relaxTaskType } from "../../../src/contract/task-type/file.ts";
 import { stepSchema } from "../../../src/contract/task-type/step-schema.ts";
 
-const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 500), seed: 1 };
+const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 500) };
 const names = ["a", "b", "c", "d", "e", "f"];
 
 it("sorts steps after their needs, or names a cycle", () => {
