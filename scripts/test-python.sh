@@ -4,6 +4,7 @@
 set -eu
 cd "$(dirname "$0")/.."
 sh scripts/test-tools.sh pytest sshd
+node test/support/fresh-build.ts
 tools=$PWD/node_modules/.test-tools/pytest
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

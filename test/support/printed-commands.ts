@@ -38,6 +38,7 @@ const remote = "needs another machine; see test/e2e/access.test.ts";
 /** Commands that the page-by-page run in test/e2e/printed-commands.test.ts skips, and why. */
 export const exceptions: readonly (Selection & { readonly why: string })[] = [
   { start: "npm ", why: "installs, tests or measures the checkout that the tests run in" },
+  { start: ".ci/run ", why: "runs these tests" },
   { page: "README.md", start: "bin/blanket token |", why: inNamespaces },
   { page: "README.md", start: "blanket run -t node:otter", why: inNamespaces },
   { page: "docs/backup.md", section: "Restore a cluster", why: "see cluster-backup.test.ts" },
