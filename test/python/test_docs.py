@@ -14,8 +14,9 @@ def test_no_example_is_left_out():
 
 def test_command():
     write({"train.py": "import os; print(os.environ['CUDA_VISIBLE_DEVICES']); open('model', 'w')"})
-    assert run_script(example("Run a command")) == "0\n\n"
-    assert Path("out/model").exists()
+    for _ in range(4):
+        assert run_script(example("Run a command")) == "0\n\n"
+    assert Path("out/model").exists() and not Path("out/out").exists()
 
 
 def test_functions():

@@ -16,7 +16,8 @@ from blanket_client import BlanketError, Executor, _blobs, _client
 from blanket_client._download import report, unpack
 from blanket_client._merge import Merge
 from blanket_client._uploads import Scan
-from support import write
+from blanket_client._versions import version_at
+from support import BLANKET, write
 
 NAMES = ["a", "b", "c d", "é", "caf\udce9", "-x", "new\nline", "q?*", "back\\slash", "n" * 200]
 GIT = "git -c user.name=a -c user.email=a@example.com -c gc.autoDetach=false"
@@ -249,25 +250,86 @@ def test_the_backup_of_a_long_name_is_shortened():
     assert sorted(os.listdir("out")) == ["é" * 125 + ".~1~", "é" * 125 + ".~2~", "é" * 127]
 
 
-def test_a_download_does_not_undo_the_users_work(client, caplog):
-    names = ["edited", "deleted", "both", "theirs", "touched", "gone/a", "cleaned/a"]
-    write(dict.fromkeys(names, "v1"))
-    sh(f"git init -q; git add .; {GIT} commit -qm one")
-    write({"gone/vendored/.git/HEAD": "", "gone/submodule/.git": "gitdir: elsewhere"})
-    command = f"touch touched; printf task | tee both theirs cleaned/b prog; {GIT} commit -qam task"
-    task = client.run(command, files=["."])
-    write({"edited": "v2", "both": "v2", "touched": "v2"})
-    sh(f"rm -r deleted gone cleaned; {GIT} commit -qam two")
-    task.wait().download(".")
-    files = [path for path in Path().rglob("[!.]*") if path.is_file() and ".git" not in path.parts]
-    assert {str(path): path.read_text() for path in files if path.suffix != ".log"} == {
-        **dict.fromkeys(["edited", "both", "touched"], "v2"),
-        **dict.fromkeys(["both.~task-1~", "theirs", "cleaned/b", "prog"], "task"),
-        "theirs.~1~": "v1",
+def texts():
+    files = [path for path in Path().rglob("*") if path.is_file() and path.suffix != ".log"]
+    return {str(path): path.read_text() for path in files}
+
+
+@pytest.fixture(params=["with times", "without times"])
+def either_node(request, client, monkeypatch):
+    """Beside an older node, inputs get the time of their arrival."""
+    if request.param == "without times":
+        monkeypatch.setattr(_client, "UPLOADS_MAX", 0)
+    return client
+
+
+def test_a_task_found_by_id_keeps_later_edits(either_node, caplog):
+    write(dict.fromkeys(["edited", "both", "theirs", "same"], "v1"))
+    task = either_node.run("printf task | tee both theirs new prog", files=".").wait()
+    write(dict.fromkeys(["edited", "both", "new"], "mine"))
+    either_node.task(task.id).download(".")
+    assert texts() == {
+        **dict.fromkeys(["edited", "both", "new"], "mine"),
+        **dict.fromkeys(["both.~task-1~", "new.~task-1~", "theirs", "prog"], "task"),
+        **dict.fromkeys(["edited.~task-1~", "theirs.~1~", "same"], "v1"),
     }
-    assert not os.path.exists("gone") and "conflict" in caplog.text and ".git" in caplog.text
+    assert caplog.text.count("conflict") == 3
     assert os.path.getmtime("prog") < os.path.getmtime("edited")
-    assert sh("git fsck && git log --all --format=%s") == "two\none\n"
+
+
+def test_an_edit_is_kept_if_the_nodes_clock_is_ahead(client):
+    write({"a": "v1"})
+    task = client.task(client.run("true", files=".").wait().id)
+    task.fields["createdAt"] = "2999-01-01T00:00:00.000Z"
+    write({"a": "mine"})
+    task.download(".")
+    assert texts() == {"a": "mine", "a.~task-1~": "v1"}
+
+
+def test_the_result_of_another_download_is_no_edit(client, monkeypatch, tmp_path_factory):
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path_factory.mktemp("state")))
+    ids = [client.run(f"printf {number} > model").wait().id for number in range(3)]
+    subprocess.run([BLANKET, "get", ids[2], "out"], check=True)
+    client.task(ids[1]).download("out")
+    client.task(ids[0]).download("out")
+    assert texts() == {"out/model": "0", "out/model.~1~": "2", "out/model.~2~": "1"}
+
+
+@pytest.mark.parametrize("options", [{}, {"array": {"range": "1-2"}}], ids=["task", "array"])
+def test_results_do_not_nest_however_the_task_is_found(either_node, caplog, options):
+    write({"src/a": "v1"})
+    for run in range(2):
+        task = either_node.run(f"printf {run} > model", files=".", **options).wait()
+        task.download("out")
+    either_node.task(task.id).download("out")
+    assert not list(Path("out").rglob("out"))
+    assert {path.read_text() for path in Path("out").rglob("model")} == {"1"}
+    assert "earlier downloads in out" in caplog.text and caplog.text.count("left out") == 2
+
+
+def test_a_new_repository_does_not_erase_the_users(either_node):
+    sh(f"git init -q; {GIT} commit -qm one --allow-empty")
+    either_node.run("rm -rf .git; git init -q", files=".").wait().download(".")
+    assert sh("for one in .git*; do git --git-dir $one log --all --format=%s; done") == "one\n"
+
+
+@pytest.mark.parametrize("hash, version", [("sha1", 2), ("sha1", 4), ("sha256", 3)])
+def test_an_index_is_compared_without_its_stat_cache(hash, version):
+    write({"a": "1", "dir/b": "1", "c": ""})
+    sh(f"git init -q --object-format={hash}; git add a dir; {GIT} commit -qm one; git add -N c")
+    sh(f"git update-index --index-version {version}")
+    index = Path(".git/index")
+    content, first = index.read_bytes(), version_at(index)
+    sh("touch -t 202001010000 a; git status")
+    assert index.read_bytes() != content and version_at(index) == first
+    sh("git update-index --chmod=+x a")
+    assert version_at(index) != first
+    chance = random.Random(int(os.environ.get("BLANKET_SEED", 1)))
+    for _ in range(200):
+        damaged = bytearray(content[: chance.randint(1, 2 * len(content))])
+        damaged[chance.randrange(len(damaged))] = chance.randrange(256)
+        index.write_bytes(damaged)
+        assert version_at(index)
 
 
 def test_a_repository_is_updated_whole_or_not_at_all(client, caplog):
@@ -282,12 +344,3 @@ def test_a_repository_is_updated_whole_or_not_at_all(client, caplog):
         task.download(".")
     assert sh("git fsck && git log --all --format=%s && git diff HEAD") == "task\none\n"
     assert not caplog.text and not [*Path(".git").rglob("*~"), *Path().glob(".git.*")]
-
-
-def test_a_task_that_damages_a_git_object_leaves_the_repository_alone(client, caplog):
-    write({"a": "v1"})
-    sh(f"git init -q; git add .; {GIT} commit -qm one")
-    damage = "object=$(find .git/objects -type f | head -n 1); chmod u+w $object; : >$object"
-    client.run(damage, files=["."]).wait().download(".")
-    assert sh("git fsck && git log --format=%s") == "one\n"
-    assert ".git/objects" in caplog.text

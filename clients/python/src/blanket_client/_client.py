@@ -17,11 +17,11 @@ from ._blobs import Blob, send_missing, timeout_for
 from ._connection import Node
 from ._errors import BlanketError, Json, log, refusal
 from ._http import NODE_FAILURES, PATIENCE_SECONDS, Cluster, ask, request, with_query
-from ._merge import NOTHING_SENT, sent_of
 from ._options import TaskOptions, camel_case, fields_of, with_caller, word_of
 from ._settings import resolve
 from ._task import Task
-from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, sources_of, uploads_of
+from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, earlier_results, sources_of, uploads_of
+from ._versions import NOTHING_SENT, sent_of
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -112,6 +112,8 @@ class Client:
         fields = with_caller(fields_of({"type": type, **options}))
         started_at = time.time_ns() // 1_000_000
         uploads = uploads_of(sources_of(files))
+        for warning in earlier_results(uploads):
+            self._warn_once(warning)
         sent = self._last_sent = sent_of(uploads, started_at, self._last_sent)
         [result] = self._submit([Submission(fields, uploads)])
         if isinstance(result, BlanketError):

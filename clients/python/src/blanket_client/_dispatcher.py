@@ -22,9 +22,9 @@ from ._client import Client, Submission
 from ._echo import Echo
 from ._errors import BlanketError, Json, NodeLost, log
 from ._http import PATIENCE_SECONDS, PAUSE_SECONDS, Response, is_outage, patience
-from ._merge import NOTHING_SENT, Sent
 from ._results import fetch_result, value_of
 from ._task import Task
+from ._versions import NOTHING_SENT, Sent
 
 T = TypeVar("T")
 

@@ -109,7 +109,7 @@ class Stage:
                 self._links[name] = member.linkname
             else:
                 _write(path, mode, content)
-                if self._merge.is_unwanted(name, path):
+                if not self._merge.admit(name, path, _time_of(member)):
                     return path.unlink()
             self._times[name] = _time_of(member)
         except OSError as error:
@@ -128,10 +128,10 @@ class Stage:
                 # Wine reports success, and creates nothing.
                 if not os.path.lexists(path):
                     raise OSError(errno.EPERM, "no link was created")
-                if self._merge.is_unwanted(name, path):
-                    path.unlink()
-                else:
+                if self._merge.admit(name, path, self._times[name]):
                     made[name] = text
+                else:
+                    path.unlink()
             except OSError as error:
                 self._omit_for(name, error)
         # Removing a link can change where the others lead.
@@ -153,7 +153,7 @@ class Stage:
 
     def finish(self) -> None:
         for name in reversed(self._directories):
-            if self._merge.is_unwanted(name, self.root / name):
+            if not self._merge.admit(name, self.root / name):
                 # It stays if the task has written into it.
                 with suppress(OSError):
                     (self.root / name).rmdir()

@@ -4,84 +4,127 @@ An input has three versions: what was sent, what the task left, and what is ther
 """
 
 import errno
-import hashlib
 import itertools
 import math
 import os
-import re
 import shutil
 import stat
-import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterator
 from contextlib import suppress
+from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
-from typing import NamedTuple
 
 from ._errors import log
-from ._http import CHUNK_BYTES
-from ._links import inner_text, read_link
-from ._uploads import Entry, Upload
-from ._windows import make_writable, mode_of
+from ._git import is_in_repository, is_object
+from ._links import inner_text
+from ._uploads import RESERVED
+from ._versions import (
+    MS_NS,
+    NOTHING_SENT,
+    Sent,
+    Version,
+    edited_at,
+    is_directory,
+    version_at,
+    versions_below,
+)
+from ._windows import make_writable
 
 NAME_BYTES_MAX = 255
-GIT_OBJECT = re.compile(r"/objects/([\da-f]{2}/[\da-f]{38,62}|pack/pack-[\da-f]+\.(pack|idx))$")
 
 
-class Version(NamedTuple):
-    kind: int
-    content: str
-    is_executable: bool
+@dataclass
+class Download:
+    """What the archives of one `download` share. A group has one archive for each member."""
 
+    # The real path of the directory that the user named.
+    top: Path
+    sent: Sent = NOTHING_SENT
+    # A partial download lacks files that the task has.
+    is_partial: bool = False
+    # In Unix milliseconds. Set only if nothing else is known of the submission.
+    created_at: int | None = None
+    has_uploads: bool = False
+    # Whether the inputs reached the task with their modification times.
+    has_times: bool = False
+    # The number of files that were left out because they came from `top`.
+    returned: int = 0
 
-class Input(NamedTuple):
-    # The absolute local path.
-    origin: str
-    version: Version
-    size: int
-    mtime_ns: int
+    @cached_property
+    def sent_as(self) -> list[str]:
+        """Where the task has a copy of `top`, apart from its own directory."""
+        names = []
+        if self.created_at is None:
+            top = str(self.top)
+            names = [name for name, one in self.sent.inputs.items() if one.origin == top]
+        elif self.has_uploads:
+            # A guess, as for files=["."]. Each file is compared before it is left out.
+            with suppress(ValueError, FileNotFoundError):
+                names = [self.top.relative_to(Path().resolve()).as_posix()]
+        return [name for name in names if name != "."]
 
+    def is_rewritten(self, at: int | None, sent_ns: int) -> bool:
+        """Whether an input's time in the archive shows that the task wrote to it."""
+        return self.has_times and at is not None and at > max(0, sent_ns // MS_NS)
 
-class Sent(NamedTuple):
-    # By path in the task's directory.
-    inputs: Mapping[str, Input]
-    # In Unix milliseconds.
-    at: int
+    def is_returning(self, name: str, new: Path, at: int | None) -> bool:
+        """Whether this was sent from `top`, and would come back unchanged one level deeper."""
+        for folder in self.sent_as:
+            is_inside = name.startswith(f"{folder}/")
+            if is_directory(new):
+                is_above = f"{folder}/".startswith(f"{name}/")
+                if (is_inside or is_above) and self._was_directory_sent(name):
+                    return True
+            elif is_inside and self._is_as_sent(name, folder, new, at):
+                self.returned += 1
+                return True
+        return False
 
+    def _was_directory_sent(self, name: str) -> bool:
+        """Directories are judged after the files."""
+        if self.created_at is None:
+            return name in self.sent.inputs
+        return self.returned > 0 and os.path.isdir(name)
 
-NOTHING_SENT = Sent({}, 0)
-
-
-def sent_of(uploads: Iterable[Upload], at: int, earlier: Sent) -> Sent:
-    """Shares equal inputs with an earlier submission, so that a sweep takes little memory."""
-    inputs = {}
-    for upload in uploads:
-        local = Path(upload.local)
-        # If the user named a link, a download beside it must leave that link alone.
-        is_named = upload.path != "." and local.name != ".."
-        origin = local.parent.resolve() / local.name if is_named else local.resolve()
-        for entry in upload.entries:
-            name, seen = sys.intern(Path(upload.path, entry.path).as_posix()), entry.seen
-            one = Input(
-                str(origin / entry.path), _version_of(entry), seen.st_size, seen.st_mtime_ns
-            )
-            inputs[name] = earlier.inputs[name] if earlier.inputs.get(name) == one else one
-    return Sent(inputs, at)
+    def _is_as_sent(self, name: str, folder: str, new: Path, at: int | None) -> bool:
+        if self.created_at is None:
+            sent = self.sent.inputs.get(name)
+            if sent is None or (sent.is_dated and self.is_rewritten(at, sent.mtime_ns)):
+                return False
+            return sent.version == version_at(new)
+        # Since the upload, another download may have made it a backup.
+        origin = self.top / name.removeprefix(f"{folder}/")
+        copies = itertools.chain([origin], _backup_names(origin))
+        theirs = version_at(new)
+        return any(
+            not self.is_rewritten(at, path.lstat().st_mtime_ns) and version_at(path) == theirs
+            for path in itertools.takewhile(os.path.lexists, copies)
+        )
 
 
 class Merge:
-    def __init__(self, directory: Path, sent: Sent = NOTHING_SENT, is_partial: bool = False):
+    def __init__(self, directory: Path, download: Download | None = None):
         self.root = directory.resolve()
-        # A partial download lacks files that the task has.
-        self.is_partial = is_partial
+        self._download = download or Download(self.root)
+        self.is_partial = self._download.is_partial
+        sent = self._download.sent
         # Only those inputs that a download would put back where they came from.
         self._inputs = {
-            name: one for name, one in sent.inputs.items() if Path(one.origin) == self.root / name
+            name: one
+            for name, one in (sent.inputs.items() if self.root == self._download.top else ())
+            if Path(one.origin) == self.root / name
         }
+        self._edited = set(filter(self._is_edited, self._inputs))
         # A result must not look newer than an edit that the task has not seen.
-        self.latest = sent.at if any(map(self._is_edited, self._inputs)) else math.inf
+        self.latest = sent.at if self._edited else math.inf
+        # The times of the task's files and links, as the archive has them.
+        self._times: dict[str, int | None] = {}
+        # The inputs of which the task changed only the time.
+        self._touched: set[str] = set()
 
     def _is_edited(self, name: str) -> bool:
-        if _is_in_repository(f"{name}/"):
+        if is_in_repository(f"{name}/"):
             return False
         sent = self._inputs[name]
         try:
@@ -90,11 +133,42 @@ class Merge:
             return True
         return (now.st_size, now.st_mtime_ns) != (sent.size, sent.mtime_ns)
 
-    def is_unwanted(self, name: str, new: Path) -> bool:
-        """Whether this is an input that the task did not change. A repository stays whole."""
-        if name not in self._inputs or _is_in_repository(name):
+    def admit(self, name: str, new: Path, at: int | None = None) -> bool:
+        """Notes an entry of the archive and its time. Returns whether the merge needs it."""
+        self._times[name] = at
+        if self._download.is_returning(name, new, at):
             return False
-        return _version_at(new) == self._inputs[name].version
+        # A repository stays whole.
+        if is_in_repository(name):
+            return True
+        if name not in self._inputs:
+            if not is_directory(new) and (edit := self._later_edit(name)):
+                self.latest = min(self.latest, edit)
+            return True
+        if version_at(new) != self._inputs[name].version:
+            return True
+        if self._is_rewritten(name) and name not in self._edited and not new.is_symlink():
+            self._touched.add(name)
+        return name in self._touched
+
+    def _is_rewritten(self, name: str) -> bool:
+        sent = self._inputs[name]
+        return sent.is_dated and self._download.is_rewritten(self._times.get(name), sent.mtime_ns)
+
+    def _later_edit(self, name: str) -> int | None:
+        """When the user wrote to this path, which is no known input, if that was during the run."""
+        if (since := self._download.created_at) is not None:
+            # An unchanged input has a time from this machine's clock, and from before the upload.
+            since = min(since, self._times.get(name) or since)
+        elif self._inputs and any(one.as_posix() in self._inputs for one in Path(name).parents):
+            since = self._download.sent.at
+        else:
+            return None
+        old = self.root / name
+        if name in RESERVED or (at := edited_at(old)) is None or at <= since:
+            return None
+        # A file behind a link is not in this directory.
+        return at if old.parent.resolve() == old.parent else None
 
     def run(self, new: Path, name: str = ".") -> None:
         old = self.root / name
@@ -103,6 +177,9 @@ class Merge:
             self._repository(new, name)
         elif is_directory(new) and (is_directory(old) or self._is_deleted_directory(name)):
             self._directory(new, name)
+        elif name in self._touched:
+            if not self._is_edited(name) and not old.is_symlink():
+                _copy_times(new.stat(), old)
         elif self.is_conflict(new, name):
             kept = _backup_name(old, "task-")
             _move(new, kept)
@@ -120,21 +197,25 @@ class Merge:
         if was_deleted and not os.listdir(old):
             old.rmdir()
         elif name != "." and name not in self._inputs:
-            # Only a directory's owner may set its time, and not on every file system.
-            with suppress(OSError):
-                os.utime(old, ns=(seen.st_atime_ns, seen.st_mtime_ns))
+            _copy_times(seen, old)
 
     def _is_deleted_directory(self, name: str) -> bool:
         was_directory = name in self._inputs and self._inputs[name].version.kind == stat.S_IFDIR
         return was_directory and not os.path.lexists(self.root / name)
 
     def is_conflict(self, new: Path, name: str) -> bool:
-        if name not in self._inputs:
+        sent = self._inputs.get(name)
+        if sent is None and self._later_edit(name) is None:
             return False
-        ours = _version_at(self.root / name)
+        ours = version_at(self.root / name)
         if ours and ours.kind == stat.S_IFLNK:
             ours = ours._replace(content=inner_text(self.root, name, ours.content) or ours.content)
-        return ours not in (self._inputs[name].version, _version_at(new))
+        if ours == version_at(new):
+            return False
+        if sent is None or ours != sent.version:
+            return True
+        was_directory = sent.version.kind == stat.S_IFDIR
+        return was_directory and any(f"{one}/".startswith(f"{name}/") for one in self._edited)
 
     def _repository(self, new: Path, name: str) -> None:
         """Takes all of the task's `.git` or nothing, because a mixture of two is damaged."""
@@ -144,19 +225,28 @@ class Merge:
             for path, one in self._inputs.items()
             if f"{path}/".startswith(f"{name}/")
         }
-        theirs = _versions_below(new)
+        theirs = versions_below(new)
         if theirs == sent:
             return
-        ours = _versions_below(old)
+        ours = versions_below(old)
         # They keep the user's commits recoverable, whatever the task has deleted.
         objects = {path: ours[path] for path in ours.keys() - theirs if "objects" in path.parts}
         if ours == theirs | objects:
             return
+        untouched = [
+            path
+            for path, one in sent.items()
+            if one.kind != stat.S_IFDIR
+            and one == theirs.get(path)
+            and not self._is_rewritten(Path(name, path).as_posix())
+        ]
         why = None
         if ours != sent:
             why = "it is not what the task got"
         elif self.is_partial or not is_directory(new):
             why = "this download lacks files"
+        elif not untouched:
+            why = "the task replaced it"
         elif any(_is_rewritten_object(path, ours[path], theirs.get(path)) for path in ours):
             why = "the task changed a file in .git/objects, which may damage it"
         if why:
@@ -167,6 +257,10 @@ class Merge:
             if (old / path).is_file():
                 (new / path).parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy2(old / path, new / path)
+        # Without times, a new repository looks like one that `git gc` has packed.
+        if objects and not self._download.has_times and not any(map(is_object, untouched)):
+            _set_aside(old)
+            return _move(new, old)
         earlier = old.rename(_backup_name(old))
         _move(new, old)
         for path in ours:
@@ -174,51 +268,16 @@ class Merge:
         shutil.rmtree(earlier, ignore_errors=True)
 
 
-def _is_in_repository(name: str) -> bool:
-    return "/.git/" in f"/{name.lower()}"
-
-
 def _is_rewritten_object(path: Path, ours: Version | None, theirs: Version | None) -> bool:
-    """An object is named after its content, so Git never changes one."""
-    if ours is None or theirs is None or ours.content == theirs.content:
+    if ours is None or theirs is None:
         return False
-    return GIT_OBJECT.search(f"/{path.as_posix()}") is not None
+    return ours.content != theirs.content and is_object(path)
 
 
-def _version_of(entry: Entry) -> Version:
-    mode = entry.mode
-    is_executable = stat.S_ISREG(mode) and bool(mode & 0o100)
-    return Version(stat.S_IFMT(mode), entry.target or entry.sha256, is_executable)
-
-
-def _version_at(path: Path) -> Version | None:
-    """Reads the content, because a write through a memory map may change no time."""
-    try:
-        entry = Entry("", path.lstat())
-        if stat.S_ISREG(entry.seen.st_mode):
-            digest = hashlib.sha256()
-            with open(path, "rb") as file:
-                while chunk := file.read(CHUNK_BYTES):
-                    digest.update(chunk)
-            entry.sha256 = digest.hexdigest()
-            entry.file_mode = mode_of(str(path), entry.seen)
-        else:
-            entry.target = read_link(path) or ""
-    except (FileNotFoundError, NotADirectoryError, PermissionError):
-        return None
-    return _version_of(entry)
-
-
-def _versions_below(root: Path) -> dict[Path, Version | None]:
-    paths = [root]
-    for path in paths:
-        if is_directory(path):
-            paths += path.iterdir()
-    return {path.relative_to(root): _version_at(path) for path in paths}
-
-
-def is_directory(path: Path) -> bool:
-    return read_link(path) is None and path.is_dir()
+def _copy_times(seen: os.stat_result, path: Path) -> None:
+    # Only the owner may set them, and not on every file system.
+    with suppress(OSError):
+        os.utime(path, ns=(seen.st_atime_ns, seen.st_mtime_ns))
 
 
 def make_directory(path: Path) -> Path:
@@ -229,12 +288,10 @@ def make_directory(path: Path) -> Path:
 
 
 def replace(new: Path, old: Path) -> None:
-    """Keeps a backup of `old` unless it has the same content."""
-    if ours := _version_at(old):
-        theirs = _version_at(new)
-        if theirs and (ours.kind, ours.content) == (theirs.kind, theirs.content):
-            return _move(new, old)
-    _set_aside(old)
+    """Keeps a backup of `old` if it differs."""
+    ours = version_at(old)
+    if ours is None or ours != version_at(new):
+        _set_aside(old)
     _move(new, old)
 
 
@@ -257,10 +314,12 @@ def _set_aside(path: Path) -> None:
 
 
 def _backup_name(path: Path, mark: str = "") -> Path:
-    def numbered(number: int) -> Path:
+    return next(one for one in _backup_names(path, mark) if not os.path.lexists(one))
+
+
+def _backup_names(path: Path, mark: str = "") -> Iterator[Path]:
+    for number in itertools.count(1):
         stem, suffix = path.name, f".~{mark}{number}~"
         while len(os.fsencode(stem + suffix)) > NAME_BYTES_MAX:
             stem = stem[:-1]
-        return path.with_name(stem + suffix)
-
-    return next(one for one in map(numbered, itertools.count(1)) if not os.path.lexists(one))
+        yield path.with_name(stem + suffix)

@@ -8,13 +8,13 @@ import math
 import re
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ._download import save
 from ._errors import BlanketError, Json, log
-from ._merge import make_directory
+from ._merge import Download, make_directory
 
 if TYPE_CHECKING:
     from ._task import Task
@@ -73,14 +73,14 @@ def _missing_report(pack_id: str) -> BlanketError:
     return BlanketError(f"the report of the pack {pack_id} is missing", "FILES_GONE")
 
 
-def download_items(newest: Task, root: Path, changed: bool) -> Iterator[Json]:
+def download_items(newest: Task, root: Path, download: Download) -> Iterator[Json]:
     """Saves a folder for each item. Yields what was left out of each archive."""
     shared: dict[Task, list[Item]] = {}
     for item in items_of(newest):
         if item.needs_own_tarball:
             try:
                 folder = make_directory(root / str(item.index))
-                yield item.pack._unpack(folder, changed, item=item.index)
+                yield item.pack._unpack(folder, download, item=item.index)
                 continue
             except BlanketError as error:
                 # A 0.3.0 node holds the pack.
@@ -88,7 +88,9 @@ def download_items(newest: Task, root: Path, changed: bool) -> Iterator[Json]:
                     raise
         shared.setdefault(item.pack, []).append(item)
     for pack, items in shared.items():
-        yield pack._unpack(root, False, {str(item.index) for item in items})
+        yield pack._unpack(
+            root, replace(download, is_partial=False), {str(item.index) for item in items}
+        )
         for item in items:
             folder = make_directory(root / str(item.index))
             for stream in STREAMS:

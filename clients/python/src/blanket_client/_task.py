@@ -12,19 +12,21 @@ import time
 from collections.abc import Container, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
+from datetime import datetime
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 from urllib.parse import quote
 
 from ._download import report, unpack
-from ._errors import BlanketError, Json, TaskFailed, failure_of
+from ._errors import BlanketError, Json, TaskFailed, failure_of, log
 from ._http import PAUSE_SECONDS, ask, is_outage, patience, with_query
-from ._merge import NOTHING_SENT, Merge, Sent, make_directory
+from ._merge import Download, Merge, make_directory
 from ._packs import STREAMS, Piece, bytes_of, download_items, items_of
 from ._results import Trust, check_kind, result_of, results_of
 from ._resume import fetch_file, fetch_tarball
 from ._uploads import LocalPath
+from ._versions import NOTHING_SENT, Sent
 
 if TYPE_CHECKING:
     from ._client import Client
@@ -51,7 +53,8 @@ class Task:
         self.fields = fields
         self._client = client
         self._cluster = client._cluster
-        self._sent: Sent = NOTHING_SENT
+        # Only the object that a submission returned has it.
+        self._sent: Sent | None = None
 
     def __repr__(self) -> str:
         return f"<Task {self.id[:8]} {self.state}>"
@@ -170,17 +173,31 @@ class Task:
     def download(self, directory: LocalPath, *, changed: bool = False) -> Path:
         """Copies the task's directory. A local file that differs is kept as NAME.~1~.
 
-        If this object came from `run` or `submit`, your later changes to its inputs stay in place.
+        An input that you edited after the submission stays in place. If the task's version is
+        needed too, it becomes NAME.~task-1~.
         """
         root = Path(directory)
-        omissions = list(self._download(root, changed))
+        # Python 3.10 does not read the Z.
+        created = datetime.fromisoformat(self.fields["createdAt"].replace("Z", "+00:00"))
+        download = Download(
+            root.resolve(),
+            self._sent or NOTHING_SENT,
+            is_partial=changed,
+            created_at=None if self._sent else round(created.timestamp() * 1000),
+            has_uploads=bool(self.fields.get("files")),
+            has_times="file-times" in self.fields.get("requires", ()),
+        )
+        omissions = list(self._download(root, download))
+        if download.returned:
+            message = "left out %d of the task's files, which it got from %s and did not change"
+            log.warning(message, download.returned, root)
         report(omissions)
         return root
 
-    def _download(self, root: Path, changed: bool) -> Iterator[Json]:
+    def _download(self, root: Path, download: Download) -> Iterator[Json]:
         """Yields what was left out of each archive."""
         if not self.fields.get("group"):
-            yield self._unpack(root, changed)
+            yield self._unpack(root, download)
             return
         root.mkdir(parents=True, exist_ok=True)
         for member in self._started_members():
@@ -189,20 +206,21 @@ class Task:
                 if part not in (None, ""):
                     folder = make_directory(folder / re.sub(r"^\.|/", "_", str(part)))
             if is_pack:
-                yield from download_items(member, folder, changed)
+                yield from download_items(member, folder, download)
             else:
-                yield from member._download(folder, changed)
+                yield from member._download(folder, download)
 
     def _unpack(
         self,
         root: Path,
-        changed: bool,
+        download: Download,
         folders: Container[str] | None = None,
         item: int | None = None,
     ) -> Json:
         path = f"/task/{self.id}/archive.tar.gz"
-        use = partial(unpack, merge=Merge(root, self._sent, changed), folders=folders)
-        return fetch_tarball(self._cluster, path, {"changed": changed or None, "item": item}, use)
+        use = partial(unpack, merge=Merge(root, download), folders=folders)
+        query = {"changed": download.is_partial or None, "item": item}
+        return fetch_tarball(self._cluster, path, query, use)
 
     def _started_members(self) -> list[Task]:
         # A pack that has not started may have kept items.

@@ -23,11 +23,11 @@ from ._blobs import Blob, blob_of, send_missing
 from ._client import Client, Submission
 from ._errors import BlanketError, Json
 from ._ignore import parse_rules
-from ._merge import NOTHING_SENT, sent_of
 from ._options import with_caller
 from ._runner import CALLS_DIRECTORY, SPAWNED_MODULE
 from ._unpickle import VERSION
-from ._uploads import Files, LocalPath, Upload, sources_of, uploads_of
+from ._uploads import Files, LocalPath, Upload, earlier_results, sources_of, uploads_of
+from ._versions import NOTHING_SENT, sent_of
 from ._windows import with_slashes
 
 Requirements = Sequence[str] | LocalPath
@@ -94,6 +94,8 @@ class Template:
     def _upload(self) -> None:
         read_at = time.time_ns()
         files = uploads_of(self._dated, parse_rules("__pycache__/"), self._undated)
+        for warning in earlier_results(files):
+            self._client._warn_once(warning)
         uploads = [*files, Upload(RUNNER_FILE, _runner_zip())]
         blobs = Submission({}, uploads).blobs()
         # At once, because the files may change again before the call is submitted.

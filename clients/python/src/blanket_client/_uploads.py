@@ -126,6 +126,20 @@ def uploads_of(
     return [one if (one.local, one.path) in named else one.undated() for one in parts + singles]
 
 
+def earlier_results(uploads: Iterable[Upload]) -> Iterator[str]:
+    """A warning for each tree that takes along files from a directory with a task's log."""
+    for upload in uploads:
+        parents = {posixpath.dirname(entry.path) for entry in upload.entries if entry.file_mode}
+        holders = [Path(upload.local, parent) for parent in sorted(parents) if parent]
+        holders = [one for one in holders if os.path.lexists(one / "blanket.stdout.log")]
+        if holders:
+            more = f" and {len(holders) - 1} more" if len(holders) > 1 else ""
+            yield (
+                f"sending the results of earlier downloads in {holders[0]}{more}; "
+                f"to leave them out, add a pattern to {Path(upload.local, '.blanketignore')}."
+            )
+
+
 def _tree_uploads(root: str, path: str, entries: list[Entry], parts_max: int) -> list[Upload]:
     disks = Disks()
     *parts, last = (

@@ -1,0 +1,115 @@
+"""Describes what was sent and what is on disk, so that a download can compare them."""
+
+import hashlib
+import os
+import stat
+import sys
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import NamedTuple
+
+from ._git import comparable_hash
+from ._http import CHUNK_BYTES
+from ._links import read_link
+from ._uploads import Entry, Upload
+from ._windows import mode_of
+
+MS_NS = 1_000_000
+# The CLI sets a time this far into its millisecond, at most.
+ROUNDING_NS = 750
+
+
+class Version(NamedTuple):
+    kind: int
+    content: str
+    is_executable: bool
+
+
+class Input(NamedTuple):
+    # The absolute local path.
+    origin: str
+    version: Version
+    size: int
+    mtime_ns: int
+    # An executor sends its modules without their times.
+    is_dated: bool
+
+
+class Sent(NamedTuple):
+    # By path in the task's directory.
+    inputs: Mapping[str, Input]
+    # In Unix milliseconds.
+    at: int
+
+
+NOTHING_SENT = Sent({}, 0)
+
+
+def sent_of(uploads: Iterable[Upload], at: int, earlier: Sent) -> Sent:
+    """Shares equal inputs with an earlier submission, so that a sweep takes little memory."""
+    inputs = {}
+    for upload in uploads:
+        local = Path(upload.local)
+        # If the user named a link, a download beside it must leave that link alone.
+        is_named = upload.path != "." and local.name != ".."
+        origin = local.parent.resolve() / local.name if is_named else local.resolve()
+        for entry in upload.entries:
+            name, seen = sys.intern(Path(upload.path, entry.path).as_posix()), entry.seen
+            path = origin / entry.path
+            version = _version_of(entry, path)
+            one = Input(str(path), version, seen.st_size, seen.st_mtime_ns, upload.is_dated)
+            inputs[name] = earlier.inputs[name] if earlier.inputs.get(name) == one else one
+    return Sent(inputs, at)
+
+
+def _version_of(entry: Entry, path: Path) -> Version:
+    mode = entry.mode
+    is_executable = stat.S_ISREG(mode) and bool(mode & 0o100)
+    content = comparable_hash(path, entry.sha256) if stat.S_ISREG(mode) else entry.target
+    return Version(stat.S_IFMT(mode), content, is_executable)
+
+
+def version_at(path: Path) -> Version | None:
+    """Reads the content, because a write through a memory map may change no time."""
+    try:
+        entry = Entry("", path.lstat())
+        if stat.S_ISREG(entry.seen.st_mode):
+            digest = hashlib.sha256()
+            with open(path, "rb") as file:
+                while chunk := file.read(CHUNK_BYTES):
+                    digest.update(chunk)
+            entry.sha256 = digest.hexdigest()
+            entry.file_mode = mode_of(str(path), entry.seen)
+        else:
+            entry.target = read_link(path) or ""
+    except (FileNotFoundError, NotADirectoryError, PermissionError):
+        return None
+    return _version_of(entry, path)
+
+
+def versions_below(root: Path) -> dict[Path, Version | None]:
+    paths = [root]
+    for path in paths:
+        if is_directory(path):
+            paths += path.iterdir()
+    return {path.relative_to(root): version_at(path) for path in paths}
+
+
+def is_directory(path: Path) -> bool:
+    return read_link(path) is None and path.is_dir()
+
+
+def edited_at(path: Path) -> int | None:
+    """In Unix milliseconds. None if the path is absent, or has the time that a download gave it.
+
+    Downloads set whole milliseconds, while a write gets the file system's finer time. If it has
+    none, everything counts as an edit. This only decides which of two versions keeps the name.
+    """
+    try:
+        seen = os.lstat(path)
+    except (FileNotFoundError, NotADirectoryError, PermissionError):
+        return None
+    at, rest_ns = divmod(seen.st_mtime_ns, MS_NS)
+    was_set = rest_ns <= ROUNDING_NS and seen.st_mtime_ns != seen.st_ctime_ns
+    has_finer_times = seen.st_ctime_ns % MS_NS != 0
+    return None if was_set and has_finer_times else at
