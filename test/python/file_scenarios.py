@@ -1,0 +1,234 @@
+"""What a download does to the user's directory. test_same_as_cli.py runs each case both ways."""
+
+from dataclasses import dataclass, field
+
+# Each file's text by its path. An empty directory ends with "/", and a program with "*".
+# A `.git` is its commits, newest first. Logs are left out, and `.~task-ID~` is `.~task~`.
+Tree = dict[str, str]
+
+
+@dataclass
+class Difference:
+    reason: str
+    # What Python leaves instead. None means that the path is absent.
+    paths: dict[str, str | None]
+
+
+@dataclass
+class Scenario:
+    """The commands are for a shell. `put TEXT PATH…` writes files, and $RUN counts from 1."""
+
+    name: str
+    before: str
+    task: str
+    expected: Tree
+    # Runs between the submission and the download.
+    user: str = ""
+    files: list[str] = field(default_factory=lambda: ["."])
+    get: str = "."
+    changed: bool = False
+    runs: int = 1
+    # Must succeed at the end.
+    check: str = ""
+    # Words that the messages must have.
+    told: tuple[str, ...] = ()
+    in_python: Difference | None = None
+
+
+REPOSITORY = "put v1 a b; git init -q; git add .; git commit -qm one"
+COMMIT = "put task a; git commit -qam task"
+COMMITTED = {"a": "task", "a.~1~": "v1", "b": "v1", ".git": "task one"}
+UNCHANGED = {"a": "v1", "b": "v1", ".git": "one"}
+NO_RECORD = "Python keeps no record of what its downloads wrote"
+
+SCENARIOS = [
+    Scenario(
+        "only the task changes files",
+        before="put v1 a b deleted",
+        task="put task a d/new; rm deleted; mkdir empty",
+        expected={"a": "task", "a.~1~": "v1", "b": "v1", "deleted": "v1"}
+        | {"d/new": "task", "empty/": ""},
+        told=("a.~1~",),
+    ),
+    Scenario(
+        "only the user changes inputs",
+        before="put v1 a deleted gone/a gone/vendored/.git/HEAD gone/submodule/.git",
+        task="put task result",
+        user="put mine a new; rm -r deleted gone",
+        expected={"a": "mine", "new": "mine", "result": "task"},
+        check="test a -nt result",
+    ),
+    Scenario(
+        "both change a file",
+        before="put v1 a alike",
+        task="put task a; put v2 alike",
+        user="put mine a; put v2 alike",
+        expected={"a": "mine", "a.~task~": "task", "alike": "v2"},
+        told=("conflict",),
+    ),
+    Scenario(
+        "both create a file",
+        before="put v1 a",
+        task="put task new d/new",
+        user="put mine new d/new",
+        expected={"a": "v1", "new": "mine", "new.~task~": "task"}
+        | {"d/new": "mine", "d/new.~task~": "task"},
+        told=("conflict",),
+    ),
+    Scenario(
+        "the user deletes what the task writes to",
+        before="put v1 a d/old",
+        task="put task a d/new",
+        user="rm -r a d",
+        expected={"a.~task~": "task", "d/new": "task"},
+        told=("conflict",),
+    ),
+    Scenario(
+        "the task touches inputs",
+        before="put v1 stamp edited deleted other; touch -t 202001010000 *",
+        task="touch stamp edited deleted",
+        user="put mine edited; rm deleted",
+        expected={"stamp": "v1", "edited": "mine", "other": "v1"},
+        check="test stamp -nt other",
+    ),
+    Scenario(
+        "the task changes a mode and a link",
+        before="put v1 a b; ln -s a link",
+        task="chmod +x a; ln -sf b link",
+        expected={"a*": "v1", "a.~1~": "v1", "b": "v1", "link": "-> b", "link.~1~": "-> a"},
+    ),
+    Scenario(
+        "the task swaps files and directories",
+        before="put v1 a d/old edited/old",
+        task="rm -r a d edited; put task a/new d edited",
+        user="put mine edited/old",
+        expected={"a/new": "task", "a.~1~": "v1", "d": "task", "d.~1~/old": "v1"}
+        | {"edited/old": "mine", "edited.~task~": "task"},
+    ),
+    Scenario(
+        "the task writes files that were not sent",
+        before="put v1 src/a src/ignored outside; put ignored src/.blanketignore",
+        files=["src"],
+        task="put task src/ignored outside",
+        user="put mine outside",
+        expected={"src/a": "v1", "src/.blanketignore": "ignored"}
+        | {"src/ignored": "task", "src/ignored.~1~": "v1"}
+        | {"outside": "task", "outside.~1~": "mine"},
+    ),
+    Scenario(
+        "a second run in place",
+        before="put v1 a",
+        task="put $RUN model",
+        runs=2,
+        expected={"a": "v1", "model": "2"},
+        in_python=Difference(NO_RECORD, {"model.~1~": "1"}),
+    ),
+    Scenario(
+        "four runs to one directory",
+        before="put v1 a",
+        task="put $RUN model",
+        get="out",
+        runs=4,
+        expected={"a": "v1", "out/a": "v1", "out/model": "4"}
+        | {"out/model.~1~": "1", "out/model.~2~": "2", "out/model.~3~": "3"},
+    ),
+    Scenario(
+        "a deeper directory whose logs are ignored",
+        before="put '*.log' .blanketignore",
+        task="put task model",
+        get="runs/new",
+        runs=2,
+        expected={".blanketignore": "*.log", "runs/new/.blanketignore": "*.log"}
+        | {"runs/new/model": "task"},
+    ),
+    Scenario(
+        "the task writes to a directory with the name of the download",
+        before="put v1 a",
+        task="put 1 model; put $((3 - RUN)) out/model",
+        get="out",
+        runs=2,
+        expected={"a": "v1", "out/a": "v1", "out/model": "1"}
+        | {"out/out/model": "1", "out/out/model.~1~": "2"},
+    ),
+    Scenario(
+        "a task looks for earlier results",
+        before="put v1 a",
+        task="if test -e out/model; then put yes found; fi; put task model",
+        get="out",
+        changed=True,
+        runs=2,
+        expected={"a": "v1", "out/model": "task"},
+        in_python=Difference("`run` does not know where the results will go", {"out/found": "yes"}),
+    ),
+    Scenario(
+        "the user has a file in the download directory",
+        before="put mine out/notes",
+        task="cp out/notes copy",
+        get="out",
+        expected={"out/notes": "mine", "out/copy": "mine", "out/out/notes": "mine"},
+        in_python=Difference(NO_RECORD, {"out/out/notes": None}),
+    ),
+    Scenario(
+        "results in another directory are sent",
+        before="put v1 a",
+        task="true",
+        get="out$RUN",
+        runs=2,
+        expected={"a": "v1", "out1/a": "v1", "out2/a": "v1", "out2/out1/a": "v1"},
+        told=("earlier downloads in out1", ".blanketignore"),
+    ),
+    Scenario(
+        "the user commits",
+        before=REPOSITORY,
+        task="git status",
+        user="put mine a; git commit -qam mine; git gc -q",
+        expected={"a": "mine", "b": "v1", ".git": "mine one"},
+    ),
+    Scenario(
+        "the task commits while the user runs git status",
+        before=REPOSITORY,
+        task=f"{COMMIT}; git gc -q",
+        user="touch -t 202001010000 b; git status",
+        expected=COMMITTED,
+        check="git diff --quiet HEAD",
+    ),
+    Scenario(
+        "both commit",
+        before=REPOSITORY,
+        task=COMMIT,
+        user="git commit -qm mine --allow-empty",
+        expected=COMMITTED | {".git": "mine one"},
+        told=(".git",),
+    ),
+    Scenario(
+        "the task makes a new repository",
+        before=REPOSITORY,
+        task="rm -rf .git; git init -q",
+        expected=UNCHANGED,
+        told=(".git",),
+    ),
+    Scenario(
+        "the task damages a Git object",
+        before=REPOSITORY,
+        task="object=$(find .git/objects -type f | head -n 1); chmod u+w $object; : >$object",
+        expected=UNCHANGED,
+        told=(".git/objects",),
+    ),
+    Scenario(
+        "only the changes of a task that commits",
+        before=REPOSITORY,
+        task=COMMIT,
+        changed=True,
+        expected=COMMITTED,
+        in_python=Difference("Python warns, and makes no second download", {".git": "one"}),
+    ),
+    Scenario(
+        "a repository in the download directory",
+        before=REPOSITORY,
+        task="git commit -qm run$RUN --allow-empty",
+        get="out",
+        runs=2,
+        expected=UNCHANGED | {"out/a": "v1", "out/b": "v1", "out/.git": "run2 one"},
+        in_python=Difference(NO_RECORD, {"out/.git": "run1 one"}),
+    ),
+]
