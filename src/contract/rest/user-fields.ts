@@ -6,6 +6,7 @@ import { limits } from "../../core/limits.ts";
 import { outputPatternProblem } from "../../core/output/patterns.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
 import { describeBadPoolName, isPoolName } from "../../core/pool/rule.ts";
+import { readGpuMemory, readGpuModels } from "../../core/resources/gpu-options.ts";
 import { oomPolicies } from "../../core/resources/oom-policy.ts";
 import { readResources, resourceNameProblem } from "../../core/resources/parse-resources.ts";
 import {
@@ -19,7 +20,6 @@ import { Rfc3339 } from "../routes/shared.ts";
 import { notifySchema, readNotify } from "../schema/notify.ts";
 import { invalid } from "../schema/text-checks.ts";
 import { parseDriver, parseDriverOption, parseImage } from "./driver-fields.ts";
-import { gpuFields } from "./gpu-fields.ts";
 import { streamFields } from "./stream-fields.ts";
 
 /**
@@ -214,7 +214,41 @@ const restFields = {
     }),
     parse: (given) => given,
   }),
-  ...gpuFields,
+  gpuMemory: restField({
+    field: "gpuMemory",
+    body: Type.Union([Type.Number(), Type.String()], { examples: ["20GB"] }),
+    description:
+      'Run only on GPUs with at least this much memory: bytes, or a size such as "20GB". Implies one GPU. Overrides the type\'s; 0 accepts any size.',
+    onNull: "accepts any size",
+    view: Type.Union([Type.Number(), Type.Null()], {
+      description: "The least memory of each of its GPUs, in bytes.",
+    }),
+    parse: (given) => readGpuMemory(given, refusing("gpuMemory", given)),
+  }),
+  gpuModel: restField({
+    field: "gpuModel",
+    body: Type.Union([Type.Unsafe<readonly string[]>(Type.Array(Type.String())), Type.String()], {
+      examples: [["h100", "l40s"]],
+    }),
+    description:
+      "Run only on GPUs of one of these models: a list, or names separated by commas. Implies one GPU. Replaces the type's; an empty list accepts any model.",
+    onNull: "accepts any model",
+    view: Type.Unsafe<readonly string[]>(
+      Type.Array(Type.String(), {
+        description: "The GPU models that it accepts. Empty for any.",
+        examples: [[]],
+      }),
+    ),
+    parse: (given) => readGpuModels(given, refusing("gpuModel", given)),
+  }),
+  preemptible: restField({
+    field: "preemptible",
+    body: Type.Boolean(),
+    description:
+      "The task may be stopped for an ordinary task, and is safe to start again. It does not count toward `gpus_per_owner`. Overrides the type's.",
+    view: Type.Boolean({ description: "It may be stopped for an ordinary task, and start again." }),
+    parse: (given) => given,
+  }),
   pool: restField({
     field: "pool",
     body: Type.String({ examples: ["db"] }),
@@ -382,6 +416,12 @@ function parseLine(name: string, given: string, bytesMax: number): string {
   const isValid =
     given.trim() !== "" && !exceedsBytes(given, bytesMax) && !hasControlCharacter(given);
   return isValid ? given : refuse(name, given, `1 to ${bytesMax} bytes without control characters`);
+}
+
+function refusing(field: string, given: unknown) {
+  return (advice: string): never => {
+    throw invalid(field, `${field} is ${JSON.stringify(given).slice(0, 80)}; ${advice}.`);
+  };
 }
 
 function refuse(name: string, given: unknown, expected: string): never {
