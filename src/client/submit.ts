@@ -2,6 +2,7 @@ import type { UserFieldsBody } from "../contract/rest/user-fields.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { ArrayLimits } from "../core/group/array.ts";
 import type { TaskView } from "../core/task/task-view.ts";
+import { userFieldViewNames } from "../core/task/user-fields.ts";
 import { requestOf } from "./api/call.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
@@ -79,12 +80,21 @@ export async function submitTask(
   return readAnswer(http.url, answer);
 }
 
-/** A node without groups rejects their fields as unknown. */
+const knownFields: ReadonlySet<string> = new Set<keyof NewTask>([
+  ...userFieldViewNames,
+  "after",
+  "afterAny",
+  "afterFailure",
+  "array",
+  "gang",
+  "sealedEnvironment",
+]);
+
+/** An older node rejects the fields that came after it as unknown. */
 export function explainOldFields(error: BlanketError): BlanketError {
-  // The second wording is that of 0.1.0.
-  const unknownField =
-    /^(?:unknown|there is no) field "?(?:after|afterAny|afterFailure|array|outputs|pool|resources|driver|driverOptions|image|sealedEnvironment|gpuMemory|gpuModel|preemptible)\b/;
-  if (!unknownField.test(error.message)) return error;
+  // An invalid value has the same code and details. The second wording is that of 0.1.0.
+  const isUnknown = /^(?:unknown|there is no) field /.test(error.message);
+  if (!isUnknown || !knownFields.has(String(error.details["field"]))) return error;
   const message = `the node is too old for the field ${String(error.details["field"])}; upgrade every node of the cluster.`;
   return new BlanketError("FEATURE_UNSUPPORTED", message, error.details, error);
 }

@@ -6,7 +6,7 @@ import { limits } from "../../core/limits.ts";
 import { readGpuMemory, readGpuModels } from "../../core/resources/gpu-options.ts";
 import { oomPolicies, type OomPolicy } from "../../core/resources/oom-policy.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import type { OnLost } from "../../core/task/user-fields.ts";
+import type { OnLost, RestFieldName } from "../../core/task/user-fields.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
 import { invalidFlag, readList, readWholeNumber, refuseFlags, usage } from "./read-flag.ts";
 import { readDurationFlag, resolveTimeFlag } from "./read-time.ts";
@@ -150,10 +150,7 @@ type Flags = GivenFlags<typeof userFieldFlags>;
 
 /** Every option needs a reader, so none can be left without a flag. Undefined means not given. */
 const readers: {
-  readonly [Name in keyof Required<UserFieldsBody>]: (
-    flags: Flags,
-    now: number,
-  ) => UserFieldsBody[Name] | undefined;
+  readonly [Name in RestFieldName]: (flags: Flags, now: number) => UserFieldsBody[Name] | undefined;
 } = {
   name: ({ name }) => name,
   labels: ({ label }) => label && readPairs("--label", label),

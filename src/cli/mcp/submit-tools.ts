@@ -6,6 +6,7 @@ import { inputRulesOf, isPassed } from "../../core/access/restriction.ts";
 import type { Hook } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
+import type { RestFieldName } from "../../core/task/user-fields.ts";
 import {
   type Call,
   compact,
@@ -56,6 +57,47 @@ export function submitTools(caller: CallerView, all: readonly TaskTypeView[]): r
   return [submitTool(caller, valid.length - tools.length), ...tools];
 }
 
+/** False leaves an option out, because each argument takes room in the model's context. */
+function optionArguments(isRestricted: boolean): Readonly<Record<string, object>> {
+  const table: Readonly<Record<RestFieldName, object | false>> = {
+    name: text("A name for the task."),
+    timeout: text("Such as 90s or 2h."),
+    preemptible: { type: "boolean", description: "It may be stopped and started again." },
+    resources: !isRestricted && {
+      type: "object",
+      description: 'Such as {"cpus": 2, "memory": "4GB", "gpus": 1}.',
+    },
+    gpuMemory: !isRestricted && text("The least memory of its GPU, such as 20GB."),
+    gpuModel: !isRestricted && texts("The GPU models that it accepts, such as h100."),
+    cwd:
+      !isRestricted &&
+      text("An absolute path on the node. Default: an empty directory, or the type's."),
+    image: !isRestricted && text("A container image to run in, such as python:3.12."),
+    retries:
+      !isRestricted &&
+      whole("Further attempts after a failure. 0 keeps the type's.", limits.attemptsMax - 1),
+    labels: false,
+    priority: false,
+    notBefore: false,
+    expires: false,
+    onLost: false,
+    stdin: false,
+    tty: false,
+    interactive: false,
+    here: false,
+    ports: false,
+    notify: false,
+    outputs: false,
+    oomPolicy: false,
+    pool: false,
+    driver: false,
+    driverOptions: false,
+  };
+  return Object.fromEntries(
+    Object.entries(table).flatMap(([name, schema]) => (schema ? [[name, schema]] : [])),
+  );
+}
+
 function submitTool(
   { types: allowed }: CallerView,
   withoutTool: number,
@@ -65,20 +107,10 @@ function submitTool(
     ...(takesCommand && { command: text("A bash command line, instead of a type.") }),
     type: text("The task type."),
     variables: { type: "object", description: "Environment variables, by name." },
-    name: text("A name for the task."),
     key: text("An idempotency key: a repeated call returns the first task."),
     tags: texts("Tags that the node must have."),
-    timeout: text("Such as 90s or 2h."),
     after: texts("The ids of tasks that must succeed first."),
-    preemptible: { type: "boolean", description: "It may be stopped and started again." },
-    ...(!allowed && {
-      resources: {
-        type: "object",
-        description: 'Such as {"cpus": 2, "memory": "4GB", "gpus": 1}.',
-      },
-      gpuMemory: text("The least memory of its GPU, such as 20GB."),
-      gpuModel: texts("The GPU models that it accepts, such as h100."),
-    }),
+    ...optionArguments(Boolean(allowed)),
   };
   const others = ` Task types without a tool of their own: ${withoutTool}; call types to see all.`;
   return {

@@ -12,7 +12,7 @@ import { readResources, resourceNameProblem } from "../../core/resources/parse-r
 import {
   type UserFieldName,
   type UserFields,
-  type UserFieldsView,
+  type RestFieldName,
   type UserFieldChanges,
   changeUserFields,
 } from "../../core/task/user-fields.ts";
@@ -297,7 +297,7 @@ const restFields = {
     }),
     parse: (given) => Object.fromEntries(Object.entries(given).map(parseDriverOption)),
   }),
-} satisfies Record<keyof UserFieldsView, unknown>;
+} satisfies Record<RestFieldName, unknown>;
 
 type RestFields = typeof restFields;
 type RestName = keyof RestFields;

@@ -1,5 +1,4 @@
 import { withRightsOf } from "../access/rights.ts";
-import { pickTaskDriver } from "../driver/choice.ts";
 import { contextOf } from "../group/member-records.ts";
 import { type Hash, shortIdDigits, type TaskId, taskIdOf } from "../ids.ts";
 import { limits } from "../limits.ts";
@@ -10,7 +9,7 @@ import { memberVariables } from "../task-type/run-variables.ts";
 import { firstRecord, type TaskRecord } from "../task/record.ts";
 import { featuresOfFiles, noRetry, type TaskSpec, withRequirements } from "../task/spec.ts";
 import { outcomeState } from "../task/state.ts";
-import { featuresOfFields } from "../task/user-fields.ts";
+import { featuresOfFields, fieldsWhere, pickUserFields } from "../task/user-fields.ts";
 
 /** Leaves room for the rest of the cleanup's name. */
 const nameCharactersMax = 20;
@@ -31,21 +30,47 @@ export function cleanupRecord(hash: Hash, task: TaskRecord, order: CleanupOrder)
   return firstRecord(hash, { id, origin, boot, seq, createdAt, spec, voters, fast });
 }
 
-/** Lists what a cleanup inherits, so that it gets no retries, messages, outputs or limits. */
+/** A cleanup runs where its task ran, but gets no retries, messages, outputs or limits. */
+const inheritedFields = fieldsWhere({
+  name: false,
+  labels: true,
+  priority: false,
+  notBefore: false,
+  expires: false,
+  timeoutMs: false,
+  onLost: false,
+  retries: false,
+  cwd: true,
+  stdin: false,
+  tty: false,
+  interactive: false,
+  here: false,
+  ports: false,
+  notify: false,
+  outputs: false,
+  resources: false,
+  oomPolicy: false,
+  gpuMemory: false,
+  gpuModel: false,
+  preemptible: false,
+  pool: false,
+  driver: true,
+  image: true,
+  driverOptions: true,
+});
+
 function cleanupSpec(task: TaskRecord, order: CleanupOrder): TaskSpec {
   const { spec } = task.decided;
-  const { type, environment, tags, submittedBy, labels, cwd, step, retention } = spec;
+  const { type, environment, tags, submittedBy, step, retention } = spec;
   const files = [...spec.files, ...checkpointFiles(order.checkpoint)];
   const cleanup: TaskSpec = {
     type,
     environment,
     tags,
     submittedBy,
-    ...(labels && { labels }),
-    ...(cwd !== undefined && { cwd }),
     ...(step !== undefined && { step }),
     ...(retention && { retention }),
-    ...pickTaskDriver(spec),
+    ...pickUserFields(spec, inheritedFields),
     name: nameOf(task, order.attempt),
     // Ahead of the tasks that were submitted with its own, because that one waits for it.
     priority: Math.min(spec.priority + 1, priorityMax),

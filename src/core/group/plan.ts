@@ -1,9 +1,8 @@
-import { pickTaskDriver } from "../driver/choice.ts";
 import { BlanketError } from "../errors.ts";
-import { pickGpuOptions } from "../resources/gpu-options.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { type FileReference, type ListedUpload, listedUploads } from "../task/file-reference.ts";
 import { noRetry, type TaskSpec } from "../task/spec.ts";
+import { memberFields, pickUserFields } from "../task/user-fields.ts";
 import type { ArrayLimits, ArraySpec, StepItems } from "./array.ts";
 import type { StepCondition } from "./dependency.ts";
 import type { Renumbering } from "./moves.ts";
@@ -110,23 +109,16 @@ export function uploadsOf(spec: TaskSpec): readonly ListedUpload[] {
 
 /** An array is a plan of one step, whose members are copies of the group. */
 export function arrayPlan(group: TaskSpec, { total: _total, isGang, ...array }: ArraySpec): Plan {
-  const { type, priority, onLost, retry, retries, timeoutMs, cwd, stdin, outputs } = group;
-  const { retention, submittedBy, workflow, requires, resources, oomPolicy, tty, ports } = group;
-  const optional = { retries, timeoutMs, cwd, stdin, outputs, retention, workflow, requires };
+  const { type, priority, onLost, retry, retention, submittedBy, workflow, requires } = group;
   const spec = {
-    ...Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined)),
+    ...pickUserFields(group, memberFields),
     type,
     priority,
     onLost,
     retry,
-    ...(resources && { resources }),
-    ...(oomPolicy && { oomPolicy }),
-    ...pickGpuOptions(group),
-    ...(group.preemptible && { preemptible: true }),
-    ...(tty && { tty }),
-    ...(ports && { ports }),
-    ...pickTaskDriver(group),
-    ...(group.pool !== undefined && { pool: group.pool }),
+    ...(retention && { retention }),
+    ...(workflow && { workflow }),
+    ...(requires && { requires }),
     ...(group.concurrency && { concurrency: group.concurrency }),
     ...(group.cleanup && { cleanup: group.cleanup }),
     ...(group.step !== undefined && { step: group.step }),

@@ -1,9 +1,11 @@
 import { keeperDriverName } from "../driver/names.ts";
 import { userTags } from "../features.ts";
+import type { NotifyRule } from "../notify/rule.ts";
 import { builtInResources, toResourcesView } from "../resources/resources.ts";
 import { maskSecrets } from "../task-type/mask.ts";
 import { quoteWord } from "../task-type/template.ts";
 import type { TaskSpec } from "../task/spec.ts";
+import type { UserFieldName } from "../task/user-fields.ts";
 
 type Flag = readonly [name: string, value: string | number | undefined];
 
@@ -14,23 +16,11 @@ type Flag = readonly [name: string, value: string | number | undefined];
 export function runLine(spec: TaskSpec, typeTags: readonly string[] = []): string | undefined {
   const { DEFAULT_COMMAND: command, ...variables } = maskSecrets(spec.environment);
   if (spec.type !== "bash_task" || command === undefined) return undefined;
-  const { here, tty, cwd, files, driver, image, timeoutMs = 0 } = spec;
-  const isImplied = driver === (image === undefined ? keeperDriverName : "container");
+  const { here, tty, cwd, files } = spec;
   const tags = userTags(spec.tags).filter((tag) => !typeTags.includes(tag));
   const flags: readonly Flag[] = [
-    ["--name", spec.name],
-    ...pairs("--label", spec.labels),
     ...tags.map((tag): Flag => ["--tags", tag]),
-    ["--priority", spec.priority || undefined],
-    ["--timeout", timeoutMs / 1_000 || undefined],
-    ["--pool", spec.pool],
-    ...resourceFlags(spec),
-    ["--oom-policy", spec.oomPolicy],
-    ["--image", image],
-    ["--driver", isImplied ? undefined : driver],
-    ...pairs("--driver-option", maskSecrets(spec.driverOptions ?? {})),
-    ...(spec.ports ?? []).map((port): Flag => ["--expose", port]),
-    ["--cwd", here ? undefined : cwd],
+    ...Object.values(optionFlags(spec)).flat(),
     ...files.map(({ path }): Flag => ["-f", path]),
     ...pairs("-e", variables),
   ];
@@ -41,15 +31,52 @@ export function runLine(spec: TaskSpec, typeTags: readonly string[] = []): strin
   return [start, ...words, "--", word(command)].join(" ");
 }
 
+function optionFlags(spec: TaskSpec): Readonly<Record<UserFieldName, readonly Flag[]>> {
+  const { driver, image, onLost, ports = [], outputs = [], timeoutMs = 0 } = spec;
+  const isImplied = driver === (image === undefined ? keeperDriverName : "container");
+  const resources = Object.entries(toResourcesView(spec.resources));
+  return {
+    name: [["--name", spec.name]],
+    labels: pairs("--label", spec.labels),
+    priority: [["--priority", spec.priority || undefined]],
+    timeoutMs: [["--timeout", timeoutMs / 1_000 || undefined]],
+    onLost: [["--on-lost", onLost === "hold" ? undefined : onLost]],
+    pool: [["--pool", spec.pool]],
+    resources: resources.map(resourceFlag),
+    gpuMemory: [["--gpu-memory", spec.gpuMemory && exactSize(spec.gpuMemory)]],
+    gpuModel: [["--gpu-model", spec.gpuModel?.join()]],
+    oomPolicy: [["--oom-policy", spec.oomPolicy]],
+    image: [["--image", image]],
+    driver: [["--driver", isImplied ? undefined : driver]],
+    driverOptions: pairs("--driver-option", maskSecrets(spec.driverOptions ?? {})),
+    ports: ports.map((port) => ["--expose", port]),
+    cwd: [["--cwd", spec.here ? undefined : spec.cwd]],
+    outputs: outputs.map((glob) => ["--output", glob]),
+    notify: spec.notify ? notifyFlags(spec.notify) : [],
+    // The start of the line has these.
+    tty: [],
+    interactive: [],
+    here: [],
+    // A retry drops the times.
+    notBefore: [],
+    expires: [],
+    // An interactive task cannot have these.
+    retries: [],
+    stdin: [],
+    preemptible: [],
+  };
+}
+
 function pairs(flag: string, values: Readonly<Record<string, string>> = {}): readonly Flag[] {
   return Object.entries(values).map((pair) => [flag, pair.join("=")]);
 }
 
-function resourceFlags(spec: TaskSpec): readonly Flag[] {
+function notifyFlags({ to, on, overdueMs, afterFailures }: NotifyRule): readonly Flag[] {
   return [
-    ...Object.entries(toResourcesView(spec.resources)).map(resourceFlag),
-    ["--gpu-memory", spec.gpuMemory && exactSize(spec.gpuMemory)],
-    ["--gpu-model", spec.gpuModel?.join()],
+    ["--notify", to.join()],
+    ["--notify-on", on.join()],
+    ["--notify-overdue", overdueMs && overdueMs / 1_000],
+    ["--notify-after-failures", afterFailures],
   ];
 }
 

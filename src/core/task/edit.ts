@@ -15,6 +15,7 @@ import {
   changeUserFields,
   canNeverStart,
   featuresOfFields,
+  groupFields,
 } from "./user-fields.ts";
 
 /**
@@ -70,7 +71,7 @@ function assertNoneSealed(spec: TaskSpec, { environment = {} }: TaskEdit): void 
   throw new BlanketError("FIELD_INVALID", message, { field: "environment", name });
 }
 
-export const groupEditable = ["name", "labels", "notBefore", "expires", "notify"];
+export const groupEditable: readonly string[] = groupFields;
 
 export function changedFields(edit: TaskEdit): readonly string[] {
   return Object.entries(edit).flatMap(([name, value]) =>

@@ -6,7 +6,7 @@ import { BlanketError } from "../errors.ts";
 import { changedFields, type TaskEdit } from "./edit.ts";
 import { type FileReference, sealedEnvironmentOf } from "./file-reference.ts";
 import { featuresOfFiles, requiring, type TaskSpec, withOptionsApplied } from "./spec.ts";
-import { featuresOfFields } from "./user-fields.ts";
+import { featuresOfFields, fieldsWhere } from "./user-fields.ts";
 
 /** The content of the upload, as JSON. `key` is the name of a secret. */
 export interface Envelope {
@@ -62,21 +62,34 @@ export function takesFunctions(spec: TaskSpec): boolean {
 
 /** These change when and where a task runs, but not what runs. */
 const placementFields: ReadonlySet<string> = new Set<keyof TaskEdit>([
-  "name",
-  "labels",
-  "priority",
-  "notBefore",
-  "expires",
-  "timeoutMs",
-  "onLost",
-  "retries",
-  "notify",
-  "resources",
-  "gpuMemory",
-  "gpuModel",
-  "preemptible",
-  "pool",
   "tags",
+  ...fieldsWhere({
+    name: true,
+    labels: true,
+    priority: true,
+    notBefore: true,
+    expires: true,
+    timeoutMs: true,
+    onLost: true,
+    retries: true,
+    cwd: false,
+    stdin: false,
+    tty: false,
+    interactive: false,
+    here: false,
+    ports: false,
+    notify: true,
+    outputs: false,
+    resources: true,
+    oomPolicy: true,
+    gpuMemory: true,
+    gpuModel: true,
+    preemptible: true,
+    pool: true,
+    driver: false,
+    image: false,
+    driverOptions: false,
+  }),
 ]);
 
 /** Any other change could run that person's code with the credentials. @throws SCOPE_EXCEEDED */

@@ -18,7 +18,7 @@ import {
 import { rfc3339 } from "../rfc3339.ts";
 
 // The options that a user sets on a task. The spec, the submission, the edit and the view are all
-// derived from this file. docs/contributing.md lists the other places that a new option needs.
+// derived from this file. After you add one, the compiler names the other tables that need a row.
 
 /** The policy for a claimed task whose outcome cannot be determined (docs/protocol.md). */
 export type OnLost = "hold" | "rerun" | "skip";
@@ -84,12 +84,17 @@ type Patch<T> = T extends NotifyRule | readonly string[]
 
 interface FieldRule {
   /**
+   * In an array or a workflow run, the option describes the `group` itself, or each of its
+   * `members`. An option for a `client` that attaches is only for single tasks.
+   */
+  readonly scope: "group" | "members" | "client";
+  /** The feature that a task with this option requires. Null if an older node may ignore it. */
+  readonly feature: string | null;
+  /**
    * An absolute time. A manual retry drops it. It does not tell two submissions under one key
    * apart, because clients compute it anew from a delay each time.
    */
   readonly isTime?: true;
-  /** The feature that a task with this option requires. Set it if ignoring the option is wrong. */
-  readonly feature?: string;
   /** False, 0 or an empty list only switches off the type's value, and is not stored in a spec. */
   readonly canBeOff?: true;
   /** An object that an edit replaces as a whole, unlike a map. */
@@ -97,34 +102,47 @@ interface FieldRule {
 }
 
 const rules: Readonly<Record<UserFieldName, FieldRule>> = {
-  name: {},
-  labels: {},
-  priority: {},
-  notBefore: { isTime: true },
-  expires: { isTime: true },
-  timeoutMs: {},
-  onLost: {},
-  retries: {},
-  cwd: { feature: "cwd" },
-  stdin: { feature: "stdin" },
-  tty: { feature: streamsFeature },
-  interactive: { feature: streamsFeature },
-  here: { feature: streamsFeature },
-  ports: { feature: streamsFeature },
-  notify: { feature: "notify", isWhole: true },
-  outputs: { feature: "outputs" },
-  resources: { feature: "resources" },
-  oomPolicy: { feature: oomPolicyFeature },
-  gpuMemory: { feature: gpuCardsFeature, canBeOff: true },
-  gpuModel: { feature: gpuCardsFeature, canBeOff: true },
-  preemptible: { feature: preemptibleFeature, canBeOff: true },
-  pool: { feature: "pool" },
-  driver: { feature: "drivers" },
-  image: { feature: "drivers" },
-  driverOptions: { feature: "drivers" },
+  name: { scope: "group", feature: null },
+  labels: { scope: "group", feature: null },
+  priority: { scope: "members", feature: null },
+  notBefore: { scope: "group", feature: null, isTime: true },
+  expires: { scope: "group", feature: null, isTime: true },
+  timeoutMs: { scope: "members", feature: null },
+  onLost: { scope: "members", feature: null },
+  retries: { scope: "members", feature: null },
+  cwd: { scope: "members", feature: "cwd" },
+  stdin: { scope: "members", feature: "stdin" },
+  tty: { scope: "members", feature: streamsFeature },
+  interactive: { scope: "client", feature: streamsFeature },
+  here: { scope: "client", feature: streamsFeature },
+  ports: { scope: "members", feature: streamsFeature },
+  notify: { scope: "group", feature: "notify", isWhole: true },
+  outputs: { scope: "members", feature: "outputs" },
+  resources: { scope: "members", feature: "resources" },
+  oomPolicy: { scope: "members", feature: oomPolicyFeature },
+  gpuMemory: { scope: "members", feature: gpuCardsFeature, canBeOff: true },
+  gpuModel: { scope: "members", feature: gpuCardsFeature, canBeOff: true },
+  preemptible: { scope: "members", feature: preemptibleFeature, canBeOff: true },
+  pool: { scope: "members", feature: "pool" },
+  driver: { scope: "members", feature: "drivers" },
+  image: { scope: "members", feature: "drivers" },
+  driverOptions: { scope: "members", feature: "drivers" },
 };
 
 const names = Object.keys(rules) as readonly UserFieldName[];
+
+export const groupFields = names.filter((name) => rules[name].scope === "group");
+export const memberFields = names.filter((name) => rules[name].scope === "members");
+
+/** The options that are true in `table`. Unlike a list, a table cannot omit a new option. */
+export function fieldsWhere(
+  table: Readonly<Record<UserFieldName, boolean>>,
+): readonly UserFieldName[] {
+  return names.filter((name) => table[name]);
+}
+
+/** The name of an option in requests and responses. */
+export type RestFieldName = Exclude<UserFieldName, "timeoutMs"> | "timeout";
 
 /** The options as the REST API returns them. `inEffect` includes what the task's type says. */
 export function userFieldsView(
@@ -150,7 +168,7 @@ export function userFieldsView(
     driver: fields.driver ?? null,
     image: fields.image ?? null,
     driverOptions: fields.driverOptions ?? {},
-  };
+  } satisfies Record<RestFieldName, unknown>;
 }
 
 function resourceFieldsView({
@@ -180,8 +198,8 @@ export const userFieldViewNames = Object.keys(
 ) as readonly (keyof UserFieldsView)[];
 
 /** The options that are set in `source`, without its other properties. */
-export function pickUserFields(source: Partial<UserFields>): Partial<UserFields> {
-  const given = names.filter((name) => source[name] !== undefined);
+export function pickUserFields(source: Partial<UserFields>, among = names): Partial<UserFields> {
+  const given = among.filter((name) => source[name] !== undefined);
   return Object.fromEntries(given.map((name) => [name, source[name]]));
 }
 
@@ -258,6 +276,10 @@ function featuresOfResources({ resources }: Pick<UserFields, "resources">): read
 export function withoutTimes<T extends Partial<UserFields>>(source: T): T {
   const times = names.filter((name) => rules[name].isTime);
   return changeUserFields(source, Object.fromEntries(times.map((name) => [name, null])));
+}
+
+export function withoutGroupFields<T extends Partial<UserFields>>(source: T): T {
+  return changeUserFields(source, Object.fromEntries(groupFields.map((name) => [name, null])));
 }
 
 /** Whether the task would expire before it may start. */

@@ -14,7 +14,12 @@ import { pinnedNode } from "../../core/schedule/runs.ts";
 import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edit.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { type TaskSpec, withOptionsApplied, withRequirements } from "../../core/task/spec.ts";
-import { changeUserFields, featuresOfFields, pickUserFields } from "../../core/task/user-fields.ts";
+import {
+  changeUserFields,
+  featuresOfFields,
+  groupFields,
+  pickUserFields,
+} from "../../core/task/user-fields.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import { checkedSpec, type CheckedSpecDeps } from "../submission/checked-spec.ts";
@@ -84,13 +89,12 @@ async function replanned(
     ...(array ? itemVariables : []),
   ];
   const planned = await checkedSpec(deps, submission, submittedBy, { deferred });
-  const { name, labels, notify, notBefore, expires } = edited;
   // What the new plan does not set, such as a pool that the file no longer has, must go too.
   const { concurrency: _pool, ...rest } = changeUserFields(edited, cleared(before));
   const spec = withOptionsApplied({
     ...rest,
     ...planned,
-    ...pickUserFields({ name, labels, notify, notBefore, expires } as Partial<TaskSpec>),
+    ...pickUserFields(edited, groupFields),
     environment: edited.environment,
     // A schedule's run on one node keeps that node.
     tags: [...planned.tags, ...before.tags.filter((tag) => before.schedule && pinnedNode([tag]))],

@@ -24,7 +24,7 @@ import {
   notForSensors,
   pickUserFields,
   type UserFields,
-  withoutTimes,
+  withoutGroupFields,
 } from "../../core/task/user-fields.ts";
 
 /** A submission of a workflow, and its spec before it has a plan. */
@@ -167,8 +167,7 @@ function asSensor({ retries: _retries, ...spec }: TaskSpec, policy: RetryPolicy)
 
 /** The options of a run that apply to each of its steps. */
 export function optionsForSteps(submission: Partial<UserFields>): Partial<UserFields> {
-  const options = withoutTimes(pickUserFields(submission));
-  return changeUserFields(options, { name: null, labels: null, notify: null });
+  return withoutGroupFields(pickUserFields(submission));
 }
 
 /** A step that forbids retries takes no option that could start it again. */
