@@ -47,6 +47,9 @@ export const logSearchFeature = "log-search";
 /** The option `oomPolicy`, and the key `oom_policy` of a type. */
 export const oomPolicyFeature = "oom-policy";
 
+/** `cwd` and `labels` in types and steps, and the keys of `[[schedule]]` that came with them. */
+export const optionKeysFeature = "option-keys";
+
 /** Access tokens with a user, `own` or `maxPriority`. */
 export const ownersFeature = "owners";
 
@@ -142,6 +145,7 @@ export const supportedFeatures: readonly string[] = [
   gpuCardsFeature,
   preemptibleFeature,
   accountsFeature,
+  optionKeysFeature,
 ];
 
 /** A spec, or anything else that may require features. */

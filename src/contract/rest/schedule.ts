@@ -41,10 +41,15 @@ const shape = lazyValidator(ScheduleFields);
 const personShape = lazyValidator(SchedulePerson);
 const example = '{"when": "30 2 * * *", "task": {"type": "backup"}}';
 
-/** A run is named after its schedule, and `last` and `all` select tasks. @throws FIELD_INVALID */
-export function checkScheduleName(name: string): string {
+/** A run is named after its schedule, and `last` and `all` select tasks. */
+export function isScheduleName(name: string): boolean {
   const isValid = /^[A-Za-z0-9][\w.-]*$/.test(name) && name.length <= limits.nameBytesMax;
-  if (isValid && name !== "last" && name !== "all") return name;
+  return isValid && name !== "last" && name !== "all";
+}
+
+/** @throws FIELD_INVALID */
+export function checkScheduleName(name: string): string {
+  if (isScheduleName(name)) return name;
   throw invalid(
     "name",
     `${JSON.stringify(name.slice(0, 80))} is not a valid name for a schedule; use up to ${limits.nameBytesMax} letters, digits and _ . -, starting with a letter or digit, and not "last" or "all".`,

@@ -82,7 +82,7 @@ const restFields = {
     field: "labels",
     body: scalarMap({ team: "data" }),
     description:
-      "Key-value pairs for finding the task. Values are stored as strings. A null value removes the label.",
+      "Key-value pairs for finding the task, added to those of its type. Values are stored as strings. A null value removes the label.",
     onNull: "removes all labels",
     view: Type.Record(Type.String(), Type.String(), {
       description: "Key-value pairs for finding the task.",
@@ -129,7 +129,7 @@ const restFields = {
     field: "cwd",
     body: Type.String({ examples: ["/srv/shared"] }),
     description:
-      "Run the command in this directory, which must exist on the node. An absolute path.",
+      "Run the command in this directory, which must exist on the node. An absolute path. Overrides the type's.",
     onNull: "restores the task's own directory",
     view: Type.Union([Type.String(), Type.Null()], {
       description: "Where the command runs, if not in the task's own directory.",

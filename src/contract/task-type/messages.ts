@@ -25,7 +25,7 @@ function unknown(path: string): string | undefined {
   }
   if (path === "image") return 'image belongs in a table: write container = { image = "…" }.';
   if (path === "schedule.paused") {
-    return "a type file cannot pause a schedule: remove paused, and run `blanket schedule pause`.";
+    return "a type file cannot pause a schedule: run `blanket schedule pause`, or write start_paused to create it paused.";
   }
   if (path === "environment.required.value" || path === "environment.optional.value") {
     return "only variables in environment.default can have a value: move this variable there, or remove its value.";
@@ -42,6 +42,7 @@ const misfits: ReadonlyMap<string, string> = new Map([
   ],
   ["steps", "must be a table: start each step with [steps.NAME]."],
   ["resources", "must be a table: start it with [resources]."],
+  ["labels", 'must be a table, such as { team = "data" }.'],
   ["gpu_memory", 'must be a size, such as "20GB".'],
   ["gpu_model", 'must be names in quotes, such as ["h100", "4090"], or [] for any model.'],
   ["container", 'must be a table: start it with [container], and add image = "…".'],

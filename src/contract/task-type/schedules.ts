@@ -2,11 +2,12 @@ import Type, { type Static } from "typebox";
 
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { oomPolicies } from "../../core/resources/oom-policy.ts";
 import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
 import { scheduleSourceOf } from "../../core/task-type/applied.ts";
 import { checkSubmission } from "../../core/task-type/environment.ts";
 import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
-import { checkScheduleName, parseSchedule } from "../rest/schedule.ts";
+import { checkScheduleName, isScheduleName, parseSchedule } from "../rest/schedule.ts";
 import { fromNotifyTable, notifyTable } from "../schema/notify.ts";
 import { gpuKeys } from "./gpu-keys.ts";
 
@@ -37,7 +38,7 @@ const timingKeys = {
 const taskKeys = {
   environment: pairs("The variables of each run."),
   tags: Type.Optional(Type.Array(Type.String(), { description: "Added to the type's tags." })),
-  labels: pairs("The labels of each run."),
+  labels: pairs("Added to the type's labels."),
   priority: integer("Overrides the type's priority."),
   timeout: amount("Overrides the type's timeout."),
   retries: integer("Overrides the type's number of retries."),
@@ -50,7 +51,13 @@ const taskKeys = {
   driver_options: pairs("Each key replaces the one in the type's table for the driver."),
   pool: text("The pool that each run joins, if the type has no [concurrency]."),
   gang: integer("Runs each tick as a gang on this many nodes."),
-  cwd: text("The directory in which the command runs."),
+  cwd: text("Overrides the type's cwd."),
+  oom_policy: choice(oomPolicies, "Overrides the type's oom_policy."),
+  tty: Type.Optional(Type.Boolean({ description: "Overrides the type's tty." })),
+  ports: Type.Optional(Type.Array(Type.String(), { description: "Replaces the type's ports." })),
+  outputs: Type.Optional(
+    Type.Array(Type.String({ holds: "path" }), { description: "Replaces the type's outputs." }),
+  ),
 };
 
 export const scheduleTables = Type.Array(
@@ -58,6 +65,12 @@ export const scheduleTables = Type.Array(
     {
       name: text("The schedule's name. Default: the type's name, if there is one table."),
       tz: text("Short for timezone."),
+      task_name: text("The name of each run. Default: the schedule's name."),
+      start_paused: Type.Optional(
+        Type.Boolean({
+          description: "Create the schedule paused. An existing one keeps its state.",
+        }),
+      ),
       ...timingKeys,
       ...taskKeys,
     },
@@ -89,19 +102,32 @@ export function readSchedules(type: TaskType, tables: Tables, note: Note): reado
     }
     try {
       const schedule = readSchedule(type, name, table);
+      checkFitsType(type, schedule, noteAt);
       const problems = checkSubmission(type, schedule.definition.task.environment);
       for (const { message } of problems) noteAt("environment", message);
       return [schedule];
     } catch (error) {
       if (!(error instanceof BlanketError)) throw error;
       const { field } = error.details;
+      const key = typeof field === "string" ? snakeCase(field) : "environment";
       noteAt(
-        typeof field === "string" ? snakeCase(field) : "environment",
+        key === "name" && isScheduleName(name) ? "task_name" : key,
         error.message.replaceAll(restNames, snakeCase),
       );
       return [];
     }
   });
+}
+
+/** Otherwise, every tick would fail. */
+function checkFitsType(type: TaskType, { definition: { task } }: TypeSchedule, note: Note): void {
+  if (type.steps !== undefined && task.outputs?.length)
+    note("outputs", "a workflow has no files of its own: move outputs into a step.");
+  if (type.labels && Object.keys({ ...type.labels, ...task.labels }).length > limits.labelsMax)
+    note(
+      "labels",
+      `a task can have at most ${limits.labelsMax} labels, with those of its type: remove some.`,
+    );
 }
 
 const restNames = /\b(?:catchUpWindow|startAt|endAt|keepRuns|gpuMemory|gpuModel)\b/g;
@@ -114,12 +140,14 @@ function readSchedule(type: TaskType, name: string, table: Tables[number]): Type
     task: {
       type: type.name,
       ...restFieldsOf(table, taskKeys),
+      ...(table.task_name !== undefined && { name: table.task_name }),
       ...(table.notify && { notify: fromNotifyTable(table.notify) }),
     },
   });
   return {
     name: checkScheduleName(name),
     definition: { ...definition, task: { ...task, files: [] } },
+    ...(table.start_paused !== undefined && { startsPaused: table.start_paused }),
   };
 }
 

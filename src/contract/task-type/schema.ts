@@ -178,6 +178,18 @@ export const taskTypeSchema = Type.Object(
         description: "Ports that the command listens on: a name for any free one, or NAME=NUMBER.",
       }),
     ),
+    cwd: Type.Optional(
+      Type.String({
+        description:
+          "An absolute path on the node, in which the command runs. Default: the task's own directory.",
+      }),
+    ),
+    labels: Type.Optional(
+      Type.Unsafe<Readonly<Record<string, unknown>>>({
+        type: "object",
+        description: 'Labels to find its tasks by, such as { team = "data" }. Default: none.',
+      }),
+    ),
     executor: Type.Optional(
       Type.String({
         minLength: 1,

@@ -1,4 +1,5 @@
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { outputPatternProblem } from "../../core/output/patterns.ts";
 import { readGpuKeys } from "../../core/resources/gpu-options.ts";
@@ -8,6 +9,8 @@ import { portsProblem } from "../../core/stream/ports.ts";
 import { posixShellOf } from "../../core/task-type/executor.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import type { RetryPolicy } from "../../core/task/spec.ts";
+import type { UserFields } from "../../core/task/user-fields.ts";
+import { parseUserFields, type UserFieldsBody } from "../rest/user-fields.ts";
 import { fromNotifyTable, readNotify } from "../schema/notify.ts";
 import { readRetention } from "../schema/retention.ts";
 import { readConcurrency } from "./concurrency.ts";
@@ -32,6 +35,8 @@ export function readSettings(name: string, document: TaskTypeDocument, note: Not
     executor: readExecutor(document, note),
     ...readShell(document, note),
     ...readStreams(document, note),
+    ...readCwd(document, note),
+    ...readLabels(document, note),
     timeoutMs,
     killGraceMs,
     tags: readTags(document.tags ?? [], note),
@@ -111,6 +116,36 @@ function readStreams(
   const problem = portsProblem(ports ?? []);
   if (problem !== undefined) note("ports", `${problem}.`);
   return { ...(tty !== undefined && { tty }), ...(ports && { ports }) };
+}
+
+function readCwd({ cwd }: TaskTypeDocument, note: Note): Pick<Settings, "cwd"> {
+  return cwd === undefined ? {} : readAsSubmitted("cwd", { cwd }, note);
+}
+
+function readLabels({ labels }: TaskTypeDocument, note: Note): Pick<Settings, "labels"> {
+  if (labels === undefined) return {};
+  const entries = Object.entries(labels);
+  if (entries.length > limits.labelsMax)
+    note("labels", `a task can have at most ${limits.labelsMax} labels: remove some.`);
+  const texts = entries.flatMap(([key, value]) => {
+    if (typeof value !== "object") return [[key, value as string | number | boolean] as const];
+    note(
+      "labels",
+      `the label ${quoted(key)} must be a string, a number or a boolean: put its value in quotes, and also its name if that has a dot.`,
+    );
+    return [];
+  });
+  return { labels: {}, ...readAsSubmitted("labels", { labels: Object.fromEntries(texts) }, note) };
+}
+
+function readAsSubmitted(key: string, body: UserFieldsBody, note: Note): Partial<UserFields> {
+  try {
+    return parseUserFields(body);
+  } catch (error) {
+    if (!(error instanceof BlanketError)) throw error;
+    note(key, error.message);
+    return {};
+  }
 }
 
 function readTags(tags: readonly string[], note: Note): readonly string[] {

@@ -107,6 +107,8 @@ export const stepSchema = Type.Object(
     oom_policy: typeKeys.oom_policy,
     tty: typeKeys.tty,
     ports: typeKeys.ports,
+    cwd: typeKeys.cwd,
+    labels: typeKeys.labels,
     executor: typeKeys.executor,
     timeout: typeKeys.timeout,
     kill_grace: typeKeys.kill_grace,

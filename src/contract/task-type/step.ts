@@ -231,7 +231,13 @@ function checkCreates(path: string, note: Note): string {
 /** Only the run is strict, because a step also gets the variables of items and of other steps. */
 function withDefaults(workflow: Settings, source: StepSource): Settings {
   const { table, own } = source;
-  const { isStrict: _isStrict, notify: _notify, forbidsRetries: _once, ...defaults } = workflow;
+  const {
+    isStrict: _isStrict,
+    notify: _notify,
+    labels: _labels,
+    forbidsRetries: _once,
+    ...defaults
+  } = workflow;
   return {
     ...defaults,
     ...(own.forbidsRetries && defaults.preemptible && { preemptible: false }),
@@ -275,6 +281,8 @@ function givenSettings(
       retry: own.retry,
       forbidsRetries: own.forbidsRetries ?? false,
     }),
+    ...(own.cwd !== undefined && { cwd: own.cwd }),
+    ...(own.labels && { labels: own.labels }),
     ...(own.resources && { resources: own.resources }),
     ...gpuSettings(own),
   };

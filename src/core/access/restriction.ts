@@ -35,11 +35,14 @@ export interface InputRules extends StepRules, GpuOptions {
   readonly resources: Resources;
   /** The driver that a task gets if it sets none. */
   readonly driver?: string | undefined;
+  /** The directory that a task gets if it sets none. A workflow run gets none. */
+  readonly cwd?: string | undefined;
   /** The rules of the types that a workflow's steps run, at any depth. */
   readonly inner?: readonly InputRules[];
 }
 
 interface RuleKeys {
+  readonly cwd?: string;
   readonly environment?: Readonly<Record<string, InputRules["variables"]>>;
   readonly strict_environment?: boolean;
   readonly secrets?: readonly string[];
@@ -62,13 +65,14 @@ export function inputRulesOf(name: string, document: object): InputRules {
   const own = declaredIn(document);
   const ofSteps = Object.values(steps).flatMap(declaredIn);
   const stepOnly = ofSteps.filter((each) => !own.some((one) => one.name === each.name));
+  const isWorkflow = Object.keys(steps).length > 0;
   const listed = typeof uploads === "boolean" ? [] : uploads;
   return {
     ...stepRules,
     name,
     variables: [...own, ...ofSteps],
     stepOnly: stepRules.stepTypes.length === 0 ? [] : stepOnly.map((each) => each.name),
-    isWorkflow: Object.keys(steps).length > 0,
+    isWorkflow,
     hasSecrets: [document as RuleKeys, ...Object.values(steps)].some(
       ({ secrets = [] }) => secrets.length > 0,
     ),
@@ -83,6 +87,7 @@ export function inputRulesOf(name: string, document: object): InputRules {
       resources: readResources((document as RuleKeys).resources ?? {}, "task", () => undefined),
     }),
     driver: declaredDriver(document),
+    cwd: isWorkflow ? undefined : (document as RuleKeys).cwd,
   };
 }
 

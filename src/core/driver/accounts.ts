@@ -19,13 +19,14 @@ const fieldsForRoot = ["image", "driverOptions", "cwd"] as const;
 
 /** Set if the task would decide what root does. Only its type may, because admins write types. */
 export function rootRefusal(
-  type: TypeDriver & { readonly name: string; readonly isStrict?: boolean },
+  type: TypeDriver & { readonly name: string; readonly isStrict?: boolean; readonly cwd?: string },
   task: TaskDriver & { readonly cwd?: string },
 ): BlanketError | undefined {
   const { driver } = task;
   if (tableOf(driver) === undefined) return undefined;
   const because = `with accounts, the driver ${driver} runs as root`;
-  const field = fieldsForRoot.find((name) => task[name] !== undefined);
+  const chosen = { ...task, cwd: task.cwd === type.cwd ? undefined : task.cwd };
+  const field = fieldsForRoot.find((name) => chosen[name] !== undefined);
   if (field !== undefined) {
     return refusal(
       field,

@@ -12,7 +12,7 @@ import type { Resources } from "../resources/resources.ts";
 import type { ScheduleDefinition } from "../schedule/schedule.ts";
 import type { RetentionRule } from "../task/retention.ts";
 import type { RetryPolicy } from "../task/spec.ts";
-import type { OnLost } from "../task/user-fields.ts";
+import type { OnLost, UserFields } from "../task/user-fields.ts";
 import type { Template } from "./template.ts";
 
 /** The declared `type` of a variable. */
@@ -31,6 +31,8 @@ export interface Variable {
 export interface TypeSchedule {
   readonly name: string;
   readonly definition: ScheduleDefinition;
+  /** Applies only when the schedule is created. */
+  readonly startsPaused?: boolean;
 }
 
 /** The `[cleanup]` table. */
@@ -41,7 +43,7 @@ interface TypeCleanup extends CleanupRule {
 }
 
 /** The validated contents of one task type file (docs/task-type-keys.md). */
-export interface TaskType extends TypeDriver, GpuOptions {
+export interface TaskType extends TypeDriver, GpuOptions, Pick<UserFields, "cwd" | "labels"> {
   readonly name: string;
   readonly command: Template;
   /** `bash`, or any program that can be run as `X -c command`. */
@@ -97,7 +99,7 @@ export interface TaskType extends TypeDriver, GpuOptions {
 }
 
 /** The keys of a step that replace those of the type that it runs. */
-export interface StepOverrides extends GpuOptions {
+export interface StepOverrides extends GpuOptions, Pick<UserFields, "cwd" | "labels"> {
   readonly preemptible?: boolean;
   readonly timeoutMs?: number;
   readonly priority?: number;
@@ -142,6 +144,14 @@ export interface Step extends ArrayLimits, StepControls {
    * steps with the same `needs` and condition, and the sensor is named `NAME.wait`.
    */
   readonly sensor?: string;
+}
+
+/** Whether the type or one of its steps has `cwd` or `labels`. */
+export function hasOptionKeys(type: TaskType): boolean {
+  const steps = (type.steps ?? []).map(({ work }) =>
+    work.kind === "inline" ? work.type : work.overrides,
+  );
+  return [type, ...steps].some(({ cwd, labels }) => (cwd ?? labels) !== undefined);
 }
 
 /** A problem in a type file. Lines and columns count from 1. */

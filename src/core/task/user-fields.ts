@@ -203,6 +203,15 @@ export function pickUserFields(source: Partial<UserFields>, among = names): Part
   return Object.fromEntries(given.map((name) => [name, source[name]]));
 }
 
+/** The labels of `base`, with those of `own` on top. */
+export function mergeLabels(
+  base: UserFields["labels"],
+  own: UserFields["labels"],
+): Pick<UserFields, "labels"> {
+  const labels = { ...base, ...own };
+  return Object.keys(labels).length === 0 ? {} : { labels };
+}
+
 export function changeUserFields<T extends Partial<UserFields>>(
   before: T,
   changes: UserFieldChanges,

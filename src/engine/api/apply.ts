@@ -9,6 +9,7 @@ import {
   shmSizeFeature,
   streamsFeature,
   oomPolicyFeature,
+  optionKeysFeature,
   packsFeature,
   preciseRetriesFeature,
 } from "../../core/features.ts";
@@ -30,7 +31,7 @@ import {
   scheduleSourceOf,
 } from "../../core/task-type/applied.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
-import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
+import { hasOptionKeys, placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import { diffTypes } from "../../core/task-type/type-diff.ts";
 import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
 import { featuresOfGpus } from "../../core/task/user-fields.ts";
@@ -123,6 +124,15 @@ function featuresOfHooks({ hooks }: TaskType): readonly string[] {
   return hasNot ? [hooksFeature, preciseRetriesFeature] : [hooksFeature];
 }
 
+function featuresOfOptionKeys(type: TaskType): readonly string[] {
+  const isInSchedule = type.schedules?.some(({ startsPaused, definition: { task } }) =>
+    [startsPaused, task.name, task.oomPolicy, task.tty, task.ports, task.outputs].some(
+      (value) => value !== undefined,
+    ),
+  );
+  return isInSchedule || hasOptionKeys(type) ? [optionKeysFeature] : [];
+}
+
 /** An older node would find the file invalid. */
 function featuresOfKeys(type: TaskType): readonly string[] {
   const steps = (type.steps ?? []).flatMap(({ work }) => (work.kind === "inline" ? work.type : []));
@@ -139,6 +149,7 @@ function featuresOfKeys(type: TaskType): readonly string[] {
       ? [preciseRetriesFeature]
       : []),
     ...featuresOfHooks(type),
+    ...featuresOfOptionKeys(type),
     ...(type.schedules?.some(({ definition }) => isAlways(definition)) ? [alwaysFeature] : []),
     ...([type, ...steps].some((each) => (each.tty ?? each.ports) !== undefined)
       ? [streamsFeature]

@@ -81,7 +81,7 @@ function updatesFor(
 function nextOf(
   { ports, scheduleClock }: TypeSchedulesDeps,
   { type, by, owner, moving = [] }: Wanted,
-  { name, definition }: TypeSchedule,
+  { name, definition, startsPaused }: TypeSchedule,
   current: Schedule | undefined,
 ): Schedule {
   const source = current?.definition.source ?? null;
@@ -97,7 +97,8 @@ function nextOf(
   }
   try {
     const facts = { name, by, now: scheduleClock.now(), timetable: ports.calendar.timetable };
-    return withSettings(current, { definition, owner, person: {} }, facts);
+    const state = current === undefined && startsPaused ? { paused: true } : {};
+    return withSettings(current, { definition, owner, person: {}, ...state }, facts);
   } catch (error) {
     if (!(error instanceof BlanketError) || error.code !== "FIELD_INVALID") throw error;
     const message = `the schedule ${name} of the task type ${type} is invalid: ${error.message}`;

@@ -93,7 +93,8 @@ async function replanned(
   const { concurrency: _pool, ...rest } = changeUserFields(edited, cleared(before));
   const spec = withOptionsApplied({
     ...rest,
-    ...planned,
+    // The labels of the file would undo an edit that has removed them.
+    ...changeUserFields(planned, { labels: null }),
     ...pickUserFields(edited, groupFields),
     environment: edited.environment,
     // A schedule's run on one node keeps that node.

@@ -7,6 +7,7 @@ import type { CheckContext, PlainSubmission } from "../../core/task/submission.t
 import {
   changeUserFields,
   featuresOfGpus,
+  mergeLabels,
   pickUserFields,
   switchedOff,
 } from "../../core/task/user-fields.ts";
@@ -58,6 +59,7 @@ export async function specOfType(
   return withOptionsApplied({
     ...spec,
     ...pickUserFields(submission),
+    ...mergeLabels(spec.labels, submission.labels),
     ...mergeResources(spec.resources, submission.resources),
     ...pickTaskDriver(spec),
   });

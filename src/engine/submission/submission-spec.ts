@@ -3,14 +3,14 @@ import { rootRefusal } from "../../core/driver/accounts.ts";
 import { assertDriverFits } from "../../core/driver/check-choice.ts";
 import { chooseDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { pipelinesFeature } from "../../core/features.ts";
+import { optionKeysFeature, pipelinesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { ruleOf, withPool } from "../../core/pool/membership.ts";
 import { pickGpuOptions } from "../../core/resources/gpu-options.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
-import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
+import { hasOptionKeys, placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { noSuchType } from "../../core/task-type/type-name.ts";
 import { undated } from "../../core/task/file-reference.ts";
@@ -24,6 +24,7 @@ import {
 } from "../../core/task/spec.ts";
 import type { CheckContext, Submission } from "../../core/task/submission.ts";
 import {
+  mergeLabels,
   pickUserFields,
   type UserFields,
   withoutTimes,
@@ -57,6 +58,7 @@ export function specOf(
   const features = [
     ...requiredBy(submission),
     ...featuresOfFields(applied),
+    ...(hasOptionKeys(type) ? [optionKeysFeature] : []),
     ...(applied.cleanup ? ["cleanup"] : []),
     ...(type.hasPipelineKeys || applied.optionalOutputs || applied.retry.memoryPercent
       ? [pipelinesFeature]
@@ -165,6 +167,7 @@ function specFrom(
     ...commandOptionsOf(type),
     ...(type.optionalOutputs && { optionalOutputs: type.optionalOutputs }),
     ...pickUserFields(submission),
+    ...mergeLabels(type.labels, submission.labels),
     ...mergeResources(type.resources, submission.resources),
     ...(driver !== undefined && { driver }),
     retry: type.retry,
@@ -185,9 +188,10 @@ function specFrom(
 
 /** Those of a workflow are defaults for its steps. */
 function commandOptionsOf(type: TaskType): Partial<UserFields> {
-  const { steps, tty, ports, oomPolicy } = type;
+  const { steps, cwd, tty, ports, oomPolicy } = type;
   if (steps !== undefined) return {};
   return {
+    ...(cwd !== undefined && { cwd }),
     ...(tty && { tty }),
     ...(ports && { ports }),
     ...(oomPolicy && { oomPolicy }),

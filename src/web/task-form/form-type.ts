@@ -53,6 +53,7 @@ export function formType(view: TaskTypeView): FormType {
       timeout: durationText(parseDuration(textOf(view.timeout) ?? "1h") ?? 0),
       retries: String(Number(tableOf(file["retry"])["attempts"] ?? 1) - 1),
       onLost: textOf(file["on_lost"]) ?? "hold",
+      cwd: textOf(file["cwd"]) ?? "",
       pool: declaredPool(view),
       driver: textOf(declaredDriver(file)) ?? "",
       image: textOf(tableOf(file["container"])["image"]) ?? "",

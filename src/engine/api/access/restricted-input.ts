@@ -70,11 +70,12 @@ async function assertEditAllowed(deps: RestrictedInputDeps, rules: InputRules, e
 /** A spec also has the options that came from its type. */
 async function assertSpecAllowed(deps: RestrictedInputDeps, rules: InputRules, spec: TaskSpec) {
   const files = uploadsOf(spec);
-  const { driver, resources, ...options } = spec;
+  const { cwd, driver, resources, ...options } = spec;
   const chosen = spec.workflow?.given ? spec.workflow.given.resources : resources;
   assertInputAllowed(rules, {
     ...options,
     ...(driver !== undefined && driver !== driverWithin(spec.rights, rules.driver) && { driver }),
+    ...(cwd !== undefined && cwd !== rules.cwd && { cwd }),
     ...(chosen && { resources: chosen }),
     files,
   });

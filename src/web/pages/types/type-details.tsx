@@ -252,6 +252,7 @@ function About({ type }: TypeProps) {
           ],
           ["Executor", textOf(executor)],
           ["Timeout", typeof timeout === "number" && timeout > 0 ? `${timeout}s` : textOf(timeout)],
+          ["Runs in", "cwd" in type && textOf(type.cwd)],
           ["Driver", type.valid && declaredDriver(type)],
           ["Resources", resourcesText(declaredResources(type))],
           ["GPU choice", gpuChoiceText(readGpuKeys(type))],
