@@ -17,6 +17,8 @@ interface SchemaError {
 export interface KeyWords {
   /** A custom message for an unknown key. */
   unknown(path: string): string | undefined;
+  /** What to write instead of an unknown key of the table at `path`. */
+  advise?(path: string, key: string): string | undefined;
   /** A custom message for an invalid value. */
   misfit(path: string): string | undefined;
 }
@@ -129,15 +131,18 @@ function unknownKey(
 ): TypeProblem {
   const key = given.slice(0, limits.valueCharactersMax);
   const whole = join(path, key);
-  return { message: words.unknown(bare(whole)) ?? unknownMessage(path, key, known), key: whole };
+  const where = path === "" ? "" : ` in ${path}`;
+  const advice = words.advise?.(bare(path), key) ?? adviseOnTypo(key, known);
+  return {
+    message: words.unknown(bare(whole)) ?? `unknown key ${key}${where}: ${advice}`,
+    key: whole,
+  };
 }
 
-function unknownMessage(path: string, key: string, known: readonly string[]): string {
+function adviseOnTypo(key: string, known: readonly string[]): string {
   const close = didYouMean(key, known);
-  const where = path === "" ? "" : ` in ${path}`;
-  if (close !== undefined) return `unknown key ${key}${where}: did you mean ${close}?`;
-  if (known.length === 0) return `unknown key ${key}${where}: remove it.`;
-  return `unknown key ${key}${where}: remove it, or use one of ${known.join(", ")}.`;
+  if (close !== undefined) return `did you mean ${close}?`;
+  return known.length === 0 ? "remove it." : `remove it, or use one of ${known.join(", ")}.`;
 }
 
 /** The rest of the message after the key. Covers the keywords that Blanket's schemas use. */

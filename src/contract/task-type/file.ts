@@ -14,6 +14,7 @@ import { readSchedules } from "./schedules.ts";
 import { taskTypeSchema, type TaskTypeDocument } from "./schema.ts";
 import { checkExposure, checkSecrets } from "./secrets.ts";
 import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./settings.ts";
+import { adviseInType } from "./spellings.ts";
 import { relaxSteps, stepShapeProblems, type StepTable, type StepTables } from "./step-schema.ts";
 import type { Note } from "./variables.ts";
 import { readWorkflow } from "./workflow.ts";
@@ -23,6 +24,7 @@ export type TaskTypeReading =
   | { readonly kind: "problems"; readonly problems: readonly TypeProblem[] };
 
 const validator = Compile(taskTypeSchema);
+const words = { ...taskTypeWords, advise: adviseInType };
 
 type Table = Readonly<Record<string, unknown>>;
 
@@ -41,7 +43,7 @@ export function relaxTaskType(document: Table): Table {
 export function parseTaskType(name: string, document: unknown): TaskTypeReading {
   const problems = isTable(document) ? [...workProblems(document)] : [];
   if (!validator.Check(document)) {
-    return refused([...schemaProblems(validator, document, taskTypeWords), ...problems]);
+    return refused([...schemaProblems(validator, document, words), ...problems]);
   }
   if (problems.length > 0) return refused(problems);
   const note: Note = (key, message) => void problems.push({ key, message });

@@ -20,10 +20,6 @@ function unknown(path: string): string | undefined {
   if (path === "checkpoint") {
     return "checkpoints need no settings: remove checkpoint, and run `blanket checkpoint` in the command.";
   }
-  if (["cpus", "memory", "gpus", "pids"].includes(path)) {
-    return `${path} is a resource: put it in [resources].`;
-  }
-  if (path === "image") return 'image belongs in a table: write container = { image = "…" }.';
   if (path === "schedule.paused") {
     return "a type file cannot pause a schedule: run `blanket schedule pause`, or write start_paused to create it paused.";
   }

@@ -13,6 +13,7 @@ import { driverKeys } from "./drivers/keys.ts";
 import { gpuKeys } from "./gpu-keys.ts";
 import { quoted, taskTypeWords } from "./messages.ts";
 import { duration, taskTypeSchema } from "./schema.ts";
+import { adviseOnKey, keyMeant, type StepOptionKey } from "./spellings.ts";
 
 const typeKeys = taskTypeSchema.properties;
 
@@ -127,7 +128,7 @@ export const stepSchema = Type.Object(
     files_to_include: typeKeys.files_to_include,
   },
   { additionalProperties: false },
-);
+) satisfies { properties: Record<StepOptionKey, unknown> };
 
 export type StepTable = Static<typeof stepSchema>;
 export type StepTables = Readonly<Record<string, StepTable>>;
@@ -179,29 +180,17 @@ function nameFault(name: string, byPrefix: Map<string, string>): string | undefi
   return `the results of the steps ${other} and ${name} would both start with ${prefix}: rename one of them.`;
 }
 
-/** The words that Airflow, Slurm and GitHub Actions have for the same keys. */
-const otherNames: ReadonlyMap<string, string> = new Map([
-  ["after", "needs"],
-  ["continue_on_error", "allow_failure"],
-  ["depends_on", "needs"],
-  ["retries", "retry"],
-  ["run", "command"],
-  ["trigger_rule", "if"],
-  ["when", "only_if"],
-]);
-
 function stepWords(root: string): KeyWords {
   function unknown(key: string): string | undefined {
-    const name = otherNames.get(key);
-    if (name !== undefined) return `unknown key ${key} in ${root}: did you mean ${name}?`;
     if (key === "steps") return "a step cannot have steps: set its type to another workflow.";
-    if (Object.hasOwn(typeKeys, key)) {
-      return `${key} applies to the whole workflow: move it out of [${root}], above the first step.`;
+    const ofType = keyMeant(taskTypeSchema, key);
+    if (ofType !== undefined && keyMeant(stepSchema, key) === undefined) {
+      return `${ofType} applies to the whole workflow: move it out of [${root}], above the first step.`;
     }
     if (/^environment\.[A-Z_\d]+$/.test(key)) {
       return `a step declares variables as a type does: write environment.default = [{ name = "NAME", value = "…" }].`;
     }
-    return taskTypeWords.unknown(key)?.replace("[resources]", `[${root}.resources]`);
+    return taskTypeWords.unknown(key);
   }
   function misfit(key: string): string | undefined {
     if (key === "") return `${root} must be a table: start it with [${root}].`;
@@ -218,5 +207,9 @@ function stepWords(root: string): KeyWords {
     return taskTypeWords.misfit(key)?.replace(/with (\[\[?)(?=\w+[\].])/, `with $1${root}.`);
   }
   const below = (path: string) => path.slice(root.length + 1);
-  return { unknown: (path) => unknown(below(path)), misfit: (path) => misfit(below(path)) };
+  return {
+    unknown: (path) => unknown(below(path)),
+    advise: (path, key) => (path === root ? adviseOnKey(stepSchema, key) : undefined),
+    misfit: (path) => misfit(below(path)),
+  };
 }

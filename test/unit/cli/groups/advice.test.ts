@@ -88,7 +88,9 @@ test("a column may set PATH only if the type declares it", async () => {
 });
 
 test("a step's key from another tool gets a suggestion", () => {
-  expect(stepShapeProblems({ a: { retries: 2 } })[0]?.message).toContain("did you mean retry?");
+  expect(stepShapeProblems({ a: { retries: 2 } })[0]?.message).toContain(
+    "did you mean retry.attempts?",
+  );
 });
 
 test("a HELD member is given up, and then retried through its group", () => {

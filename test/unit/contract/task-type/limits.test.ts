@@ -15,7 +15,7 @@ it.each([
   [`${gang}command = "a"\nconcurrency.rate = "1/m"`, "steps.a.gang", "only 1"],
   [`${gang}type = "other"\nconcurrency.limit = 1`, "steps.a.gang", "only 1"],
   [`${customer}concurrency = { limit = 1, per = "CUSTOMR" }`, "concurrency.per", "CUSTOMER"],
-  ['command = "a"\nmemory = "1GB"', "memory", "[resources]"],
+  ['command = "a"\nmemory = "1GB"', "memory", "resources.memory"],
 ])("refuses %j", (toml, key, text) => {
   expect(load(toml).problems).toMatchObject([{ key, message: expect.stringContaining(text) }]);
 });
