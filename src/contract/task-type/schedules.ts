@@ -110,10 +110,9 @@ export function readSchedules(type: TaskType, tables: Tables, note: Note): reado
       if (!(error instanceof BlanketError)) throw error;
       const { field } = error.details;
       const key = typeof field === "string" ? snakeCase(field) : "environment";
-      noteAt(
-        key === "name" && isScheduleName(name) ? "task_name" : key,
-        error.message.replaceAll(restNames, snakeCase),
-      );
+      if (key === "name" && isScheduleName(name))
+        noteAt("task_name", `task_name: ${error.message}`);
+      else noteAt(key, error.message.replaceAll(restNames, snakeCase));
       return [];
     }
   });
