@@ -1,6 +1,7 @@
 // The rules for an access token that is restricted to some task types (docs/security.md). Such a
 // token must not be able to make a task run anything but its type's command.
 
+import { sameData } from "../compare.ts";
 import { declaredDriver } from "../driver/choice.ts";
 import { parseDuration } from "../duration.ts";
 import { BlanketError } from "../errors.ts";
@@ -12,7 +13,13 @@ import { readResources } from "../resources/parse-resources.ts";
 import { amountOf, gpuShareKey, type Resources } from "../resources/resources.ts";
 import { undeclaredVariables } from "../task-type/environment.ts";
 import { pathBelow } from "../task/spec.ts";
-import type { UserFieldChanges, UserFieldName } from "../task/user-fields.ts";
+import {
+  changeUserFields,
+  pickUserFields,
+  type UserFieldChanges,
+  type UserFieldName,
+  type UserFields,
+} from "../task/user-fields.ts";
 import { overlapsIncluded, type StepRules, stepRulesOf } from "./step-rules.ts";
 
 /** What a task type accepts from a restricted token. */
@@ -35,14 +42,13 @@ export interface InputRules extends StepRules, GpuOptions {
   readonly resources: Resources;
   /** The driver that a task gets if it sets none. */
   readonly driver?: string | undefined;
-  /** The directory that a task gets if it sets none. A workflow run gets none. */
-  readonly cwd?: string | undefined;
+  /** Options that only the type may give a task. A workflow run gets none of them. */
+  readonly fixed?: Partial<UserFields>;
   /** The rules of the types that a workflow's steps run, at any depth. */
   readonly inner?: readonly InputRules[];
 }
 
 interface RuleKeys {
-  readonly cwd?: string;
   readonly environment?: Readonly<Record<string, InputRules["variables"]>>;
   readonly strict_environment?: boolean;
   readonly secrets?: readonly string[];
@@ -87,8 +93,19 @@ export function inputRulesOf(name: string, document: object): InputRules {
       resources: readResources((document as RuleKeys).resources ?? {}, "task", () => undefined),
     }),
     driver: declaredDriver(document),
-    cwd: isWorkflow ? undefined : (document as RuleKeys).cwd,
+    fixed: isWorkflow ? {} : pickUserFields(document, ["cwd", "tty", "ports"]),
   };
+}
+
+/** Leaves out the `fixed` options that have the type's value, because no caller chose those. */
+export function withoutFixed<T extends Partial<UserFields>>(
+  { fixed = {} }: InputRules,
+  spec: T,
+): T {
+  const kept = Object.entries(fixed).filter(([name, value]) =>
+    sameData(value, spec[name as UserFieldName]),
+  );
+  return changeUserFields(spec, Object.fromEntries(kept.map(([name]) => [name, null])));
 }
 
 export function usesSecrets(rules: InputRules): boolean {

@@ -7,8 +7,10 @@ import {
   assertTagsKept,
   type InputRules,
   isPassed,
+  withoutFixed,
 } from "../../../core/access/restriction.ts";
 import { driverWithin } from "../../../core/access/rights.ts";
+import { keeperDriverName } from "../../../core/driver/names.ts";
 import { uploadsOf } from "../../../core/group/plan.ts";
 import type { RetryOptions } from "../../../core/group/view.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
@@ -70,12 +72,13 @@ async function assertEditAllowed(deps: RestrictedInputDeps, rules: InputRules, e
 /** A spec also has the options that came from its type. */
 async function assertSpecAllowed(deps: RestrictedInputDeps, rules: InputRules, spec: TaskSpec) {
   const files = uploadsOf(spec);
-  const { cwd, driver, resources, ...options } = spec;
+  const { driver, resources, ...options } = withoutFixed(rules, spec);
+  // A terminal and ports need the keeper.
+  const implied = rules.driver ?? ((spec.tty ?? spec.ports) ? keeperDriverName : undefined);
   const chosen = spec.workflow?.given ? spec.workflow.given.resources : resources;
   assertInputAllowed(rules, {
     ...options,
-    ...(driver !== undefined && driver !== driverWithin(spec.rights, rules.driver) && { driver }),
-    ...(cwd !== undefined && cwd !== rules.cwd && { cwd }),
+    ...(driver !== undefined && driver !== driverWithin(spec.rights, implied) && { driver }),
     ...(chosen && { resources: chosen }),
     files,
   });

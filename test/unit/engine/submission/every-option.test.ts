@@ -188,7 +188,7 @@ d = { type = "job", cwd = "/step", labels.team = "b" }`;
     expect((await launched(again)).filter(({ cwd }) => cwd === "/mine")).toHaveLength(4);
   });
 
-  it("let a restricted token keep the directory, but not choose one", async () => {
+  it("let a restricted token keep the type's directory, terminal and ports, but not choose any", async () => {
     const { apply, at, submit, cancelled } = await start();
     await apply("job", job);
     await apply("flow", `${keys}steps.a.command = "a"`);
@@ -204,6 +204,12 @@ d = { type = "job", cwd = "/step", labels.team = "b" }`;
     await expect(retried({ type: "job" }, { cwd: null })).rejects.toMatchObject(refusal);
     await expect(retried({ type: "job", cwd: "/other" })).rejects.toMatchObject(refusal);
     await expect(retried({ type: "flow", cwd: "/type" })).rejects.toMatchObject(refusal);
+
+    await apply("job", `${job}tty = true\nports = ["web"]`);
+    expect(await retried({ type: "job" })).toMatchObject({ tty: true, ports: ["web"] });
+    await expect(retried({ type: "job", ports: ["other"] })).rejects.toMatchObject({
+      details: { field: "ports" },
+    });
   });
 
   it("are the only way to choose a container's directory with accounts", () => {
