@@ -23,6 +23,15 @@ const table: readonly (readonly [changed: readonly string[], tests: readonly str
     ["src/cli/install/", "src/cli/service/"],
     ["unit/cli/", ...commands("service"), "faults/install.", "faults/machines"],
   ],
+  [
+    ["src/cli/results/", "src/client/files/", "src/client/uploads/"],
+    [
+      "unit/cli/",
+      "unit/client/",
+      ...commands("get", "trees", "odd-files", "file-times", "edit-and-run"),
+      "python/test_same_as_cli.py",
+    ],
+  ],
   [["src/cli/"], ["unit/cli/", "e2e/cli/"]],
   [["src/client/"], ["unit/client/", "unit/cli/", "e2e/client.", "e2e/cli/"]],
   [["src/web/"], ["unit/web/", "e2e/web/"]],

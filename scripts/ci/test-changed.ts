@@ -4,6 +4,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
+import { resolve } from "node:path";
 
 import { selectTests } from "./changed-tests.ts";
 
@@ -34,7 +35,8 @@ if (unmapped.length > 0) {
 }
 run("vitest", "run", "--config", "test/vitest.config.ts", "--project=!property-long", ...others);
 if (systems.length > 0) run("npm", "run", "-s", "test:systems", "--", ...systems);
-if (python.length > 0) run("npm", "run", "-s", "test:python");
+if (python.length > 0)
+  run("npm", "run", "-s", "test:python", "--", ...python.map((path) => resolve(path)));
 
 function gitPaths(...args: readonly string[]): readonly string[] {
   const { status, stdout, stderr, error } = spawnSync("git", args, { encoding: "utf8" });
