@@ -59,3 +59,14 @@ test("the diff of apply tells 3.10 from 3.1", () => {
   const [before, after] = ["[3.1]", "[3.10]"].map((list) => ({ ...withEach(list), includes: [] }));
   expect(JSON.stringify(diffTypes(before, after))).toContain("3.10");
 });
+
+test("a label keeps its text in a type, a step and a schedule", () => {
+  const label = "labels.python = 3.10";
+  const labels = { python: "3.10" };
+  expect(load(`command = "a"\n${label}`).type).toMatchObject({ labels });
+  const flow = `[steps.a]\ncommand = "a"\n${label}\n[[schedule]]\nwhen = "@daily"\n${label}`;
+  expect(load(flow).type).toMatchObject({
+    steps: [{ work: { type: { labels } } }],
+    schedules: [{ definition: { task: { labels } } }],
+  });
+});

@@ -10,26 +10,40 @@ const tokenPattern =
 const decimalPattern = /^[+-]?\d[\d_]*(?:\.[\d_]+)?(?:[eE][+-]?[\d_]+)?$/;
 
 /**
- * Turns the numbers in `each`, `matrix` and `only_if` into strings if they would otherwise lose
- * their text. `parse` reads the document's `text` a second time, with such numbers in quotes.
+ * Turns the numbers in `each`, `matrix`, `only_if` and `labels` into strings if they would otherwise
+ * lose their text. `parse` reads the document's `text` a second time, with such numbers in quotes.
  */
 export function withWrittenNumbers(
   document: Table,
   text: string,
   parse: (text: string) => unknown,
 ): Table {
-  const { steps } = document;
-  if (!isTable(steps)) return document;
+  const { steps, schedule, labels } = document;
+  if ((steps ?? schedule ?? labels) === undefined) return document;
   const quoted = text.replaceAll(tokenPattern, quoteNumber);
   if (quoted === text) return document;
-  const written = child(parse(quoted), "steps");
-  const entries = Object.entries(steps).map(([name, step]) => {
-    if (!isTable(step)) return [name, step];
-    const keys = ["each", "matrix", "only_if"].filter((key) => typeof step[key] === "object");
-    const values = keys.map((key) => [key, child(child(written, name), key) ?? step[key]]);
-    return [name, { ...step, ...Object.fromEntries(values) }];
-  });
-  return { ...document, steps: Object.fromEntries(entries) };
+  const written = parse(quoted);
+  const restore = (list: string, key: string | number, table: unknown) =>
+    isTable(table) ? withTexts(table, child(child(written, list), key)) : table;
+  const result = { ...withTexts(document, written) };
+  if (isTable(steps)) {
+    const entries = Object.entries(steps).map(([name, step]) => [
+      name,
+      restore("steps", name, step),
+    ]);
+    result["steps"] = Object.fromEntries(entries);
+  }
+  if (Array.isArray(schedule))
+    result["schedule"] = schedule.map((table, index) => restore("schedule", index, table));
+  return result;
+}
+
+function withTexts(table: Table, written: unknown): Table {
+  const keys = ["each", "matrix", "only_if", "labels"].filter(
+    (key) => typeof table[key] === "object",
+  );
+  const values = keys.map((key) => [key, child(written, key) ?? table[key]]);
+  return { ...table, ...Object.fromEntries(values) };
 }
 
 /** Few programs read TOML's `1_000` or `0o17`, so these stay the numbers that they stand for. */
@@ -38,6 +52,6 @@ function quoteNumber(token: string): string {
   return decimalPattern.test(token) && String(Number(digits)) !== digits ? `"${digits}"` : token;
 }
 
-function child(table: unknown, key: string): unknown {
-  return isTable(table) ? table[key] : undefined;
+function child(parent: unknown, key: string | number): unknown {
+  return isTable(parent) || Array.isArray(parent) ? Reflect.get(parent, key) : undefined;
 }
