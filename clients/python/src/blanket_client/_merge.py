@@ -183,7 +183,7 @@ class Merge:
         elif self.is_conflict(new, name):
             kept = _backup_name(old, "task-")
             _move(new, kept)
-            message = "conflict: %s is not what the task got, so the task's version is saved as %s"
+            message = "conflict: kept your changes to %s, and saved the task's version as %s"
             log.warning(message, old, kept.name)
         else:
             replace(new, old)
