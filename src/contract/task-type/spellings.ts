@@ -37,7 +37,11 @@ export const optionKeys = {
   timeoutMs: { type: "timeout", schedule: "timeout" },
   onLost: { type: "on_lost", schedule: "on_lost" },
   retries: { type: "retry.attempts", schedule: "retries", also: ["retry", "attempts"] },
-  cwd: { type: "cwd", schedule: "cwd", also: ["workdir", "working_dir", "working_directory"] },
+  cwd: {
+    type: "cwd",
+    schedule: "cwd",
+    also: ["dir", "workdir", "working_dir", "working_directory"],
+  },
   stdin: {
     type: null,
     schedule: null,
@@ -90,11 +94,12 @@ const settings: readonly Setting[] = [
     instead: "list the files in the type's files_to_include.",
   },
   // The words of Airflow, Slurm and GitHub Actions.
-  { names: ["needs", "after", "depends_on"] },
+  { names: ["needs", "after", "depends", "depends_on"] },
   { names: ["allow_failure", "continue_on_error"] },
   { names: ["command", "run"] },
   { names: ["if", "trigger_rule"] },
   { names: ["only_if", "when"] },
+  { names: ["when", "cron"] },
 ];
 
 /** For keys whose value differs from that of their other names. */
@@ -121,7 +126,10 @@ export function adviseOnKey(table: SchemaNode, given: string): string | undefine
 /** The same by the path of the table in the file, outside its steps. */
 export function adviseInType(path: string, given: string): string | undefined {
   if (path === "") return adviseOnKey(taskTypeSchema, given);
-  return path === "schedule" ? adviseOnKey(scheduleTables.items, given) : undefined;
+  if (path === "schedule") return adviseOnKey(scheduleTables.items, given);
+  // A line that is appended to a file becomes part of its last table.
+  const isOfType = propertyOf(taskTypeSchema, given) !== undefined;
+  return isOfType ? "if it is meant for the whole type, move it above the first table." : undefined;
 }
 
 function settingNamed(given: string): Setting | undefined {

@@ -222,7 +222,7 @@ function checkCreates(path: string, note: Note): string {
   for (const { message } of faults) note("creates", message);
   // A variable at the start may hold an absolute path, which is checked when the step starts.
   if (path.includes("\0") || !(path.startsWith("/") || parts[0]?.part.kind === "variable")) {
-    const message = `creates must be an absolute path, not ${quoted(path)}, because each task starts in a new directory.`;
+    const message = `creates must be an absolute path, not ${quoted(path)}: it does not depend on the directory in which the step runs.`;
     note("creates", message);
   }
   return path;
