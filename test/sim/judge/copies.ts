@@ -47,13 +47,18 @@ export function isBeyondRepair(cluster: Cluster, id: string): boolean {
   return hasDamagedVote && lacksQuorum(cluster, id);
 }
 
-/** The members of a group, and of the groups in it, that no node can read. */
+/**
+ * The members that no node can read: those of a group, of the groups in it, and of the nested runs
+ * that it resumes.
+ */
 export function unreadableMembers(cluster: Cluster, group: string): readonly string[] {
+  const { decided, retryOf } = recordOf(cluster, group) ?? {};
+  const resumed = decided?.spec.resumes && retryOf ? unreadableMembers(cluster, retryOf) : [];
   const isInside = (id: string): boolean => {
     const parent = recordOf(cluster, id)?.decided.spec.member?.group;
     return parent !== undefined && (parent === group || isInside(parent));
   };
-  return unreadable(cluster).filter(isInside);
+  return [...resumed, ...unreadable(cluster).filter(isInside)];
 }
 
 export function unreadableCleanups(cluster: Cluster, task: string): readonly string[] {
