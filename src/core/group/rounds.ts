@@ -180,12 +180,16 @@ function whyRun(steps: string, { was = -1, cause, redo, why }: StepChange): Step
   return isSettled(steps[was]) ? (cause ?? null) : "unfinished";
 }
 
-/** Begins a round. If no retry has planned it, the steps that did not succeed run again. */
-export function begun(progress: Progress, plan: Plan, round: number): Progress {
+/** Begins a round. `unplanned` gives its changes if no retry has planned it. */
+export function begun(
+  progress: Progress,
+  round: number,
+  unplanned: () => readonly StepChange[],
+): Progress {
   const isPlanned = progress.round === round || progress.plannedRound === round;
   const { plannedRound: _planned, ...next } = isPlanned
     ? progress
-    : plannedProgress(progress, withStaleSteps(progress, plan), round);
+    : plannedProgress(progress, unplanned(), round);
   return { ...next, round };
 }
 

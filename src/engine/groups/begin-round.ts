@@ -8,6 +8,7 @@ import { begun } from "../../core/group/rounds.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isTemporary, lagging } from "./availability.ts";
 import { type ContinuationDeps, continuing } from "./retry/continuation.ts";
+import { unplannedChanges } from "./step-changes.ts";
 
 /**
  * The progress with which a group starts, or starts again. `before` has no active members.
@@ -26,7 +27,8 @@ export async function beginRound(
     initialProgress(plan, value.n, deps.ports.clock.now());
   const timeoutMs = spec.array ? undefined : spec.workflow?.timeoutMs;
   const deadline = timeoutMs && { deadline: Math.round(deps.members.time()) + timeoutMs };
-  return { ...begun(start, plan, value.n), ...deadline };
+  const progress = begun(start, value.n, () => unplannedChanges(deps, group, start, plan));
+  return { ...progress, ...deadline };
 }
 
 /** What a nested run keeps of the run that it replaces. Undefined if it starts from nothing. */

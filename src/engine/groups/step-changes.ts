@@ -1,6 +1,11 @@
 import { canonicalText } from "../../core/canonical.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { itemsFeature, preciseRetriesFeature } from "../../core/features.ts";
+import {
+  itemsFeature,
+  packsFeature,
+  pipelinesFeature,
+  preciseRetriesFeature,
+} from "../../core/features.ts";
 import { indexesOf } from "../../core/group/inline-items.ts";
 import { accepted } from "../../core/group/member-records.ts";
 import { movedIndex } from "../../core/group/moves.ts";
@@ -79,6 +84,24 @@ export async function stepChanges(
         ...laterOf(deps, versions, number, change),
       }));
   }
+}
+
+/** For a round that no retry has planned: the steps that did not succeed run again. */
+export function unplannedChanges(
+  deps: InputsDeps,
+  last: TaskRecord,
+  progress: Progress,
+  plan: Plan,
+): readonly StepChange[] {
+  const changes = withStaleSteps(progress, plan);
+  const { requires = [] } = last.decided.spec;
+  // Otherwise a voter may be too old to follow the order of the members.
+  if (!requires.includes(pipelinesFeature) && !requires.includes(packsFeature)) return changes;
+  const versions = { last, progress, lastPlan: plan, plan };
+  return changes.map((change, number) => ({
+    ...change,
+    ...laterOf(deps, versions, number, change),
+  }));
 }
 
 async function compareSteps(
@@ -229,7 +252,7 @@ async function changedItems(
 /** With `maxFailures`, a member that fails again would stop those that have never run. */
 function laterOf(
   deps: InputsDeps,
-  { last, progress, lastPlan, plan }: Versions,
+  { last, progress, lastPlan, plan }: Pick<Versions, "last" | "progress" | "lastPlan" | "plan">,
   number: number,
   change: StepChange,
 ): Pick<StepChange, "later"> {

@@ -4,6 +4,9 @@
  */
 import { expect, test } from "vitest";
 
+import { reopened } from "../../../../src/core/group/reopen.ts";
+import { answer } from "../../../../src/core/register/acceptor.ts";
+import { createRequestOf } from "../../../../src/core/task/create-request.ts";
 import { after, range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const alone = ["rabbit"];
@@ -161,4 +164,24 @@ command = "load"
 environment.default = [{ name = "COUNT", value = "{{.PART_ROWS}}" }]`);
   expect((await ended(run)).state).toBe("SUCCESS");
   expect(runsOf("load")[0].environment["COUNT"]).toBe("3");
+});
+
+test("failed items go last in a retry whose node died before it stored the plan", async () => {
+  const { script, workflow, ended, labels, machines, start } = await startGroupCluster(["rabbit"]);
+  script["a/1"] = { exits: [1] };
+  const step = 'command = "a"\neach = [1, 2, 3]\nmax_parallel = 1\nmax_failures = 1';
+  const run = await ended(await workflow(`[steps.a]\n${step}`));
+
+  machines.rabbit.killDaemon();
+  const disk = machines.rabbit.disk();
+  const value = reopened(disk.get("task", run.id));
+  const vote = answer(undefined, createRequestOf(value), { goneHas: () => false }).state;
+  disk.apply([
+    { kind: "put", table: "task", key: run.id, value },
+    { kind: "put", table: "register", key: `${run.id}/1`, value: vote },
+  ]);
+  await start("rabbit");
+
+  await ended(run);
+  expect(labels()).toEqual(["a/1", "a/2", "a/3", "a/1"]);
 });
