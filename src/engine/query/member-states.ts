@@ -88,10 +88,10 @@ export function createMemberStates(deps: MemberStatesDeps, board: ProgressBoard)
       if (progress === undefined) return unseen;
       const state = stateOf(progress, member);
       if (state.kind !== "running") return state;
-      const live = livePack(replica, board, idOf(progress, member));
+      const live = livePack(deps, board, idOf(progress, member));
       return live ? { ...state, live } : state;
     },
-    livePack: (id) => livePack(replica, board, id),
+    livePack: (id) => livePack(deps, board, id),
     damagedMember(progress) {
       if (progress === undefined || replica.damaged.size === 0) return undefined;
       const active = progress.active.map((member) => idOf(progress, member));
@@ -112,12 +112,18 @@ export function createMemberStates(deps: MemberStatesDeps, board: ProgressBoard)
   };
 }
 
-function livePack({ rows }: Replica, board: ProgressBoard, id: TaskId): LivePack | undefined {
+/** Progress is not stored, so nodes agree on it only while the pack's node repeats it. */
+function livePack(
+  { replica, members }: MemberStatesDeps,
+  board: ProgressBoard,
+  id: TaskId,
+): LivePack | undefined {
   const live = board.get(id)?.pack;
-  const record = live && rows.get(id)?.record;
+  const record = live && replica.rows.get(id)?.record;
   if (record === undefined || record.forced) return undefined;
-  const { phase, n } = record.decided.value;
-  return phase === "CLAIMED" && n === live?.attempt ? live : undefined;
+  const { value } = record.decided;
+  const isCurrent = value.phase === "CLAIMED" && value.n === live?.attempt;
+  return isCurrent && members.isAlive(value.owner) ? live : undefined;
 }
 
 function numberOf({ sources }: Progress, [source, seq]: Active) {

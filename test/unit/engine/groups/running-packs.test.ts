@@ -57,3 +57,21 @@ test("a step counts an item before its retry as waiting, and stops for no live f
   });
   expect(await members(group)).toMatchObject([{ state: "RUNNING", progress: 75 }]);
 });
+
+test("nodes agree on a pack whose node is unreachable, whatever they last heard", async () => {
+  const { group, owner, note, states, find, machines, start, pass } = await startPack(({ job }) =>
+    job("work", range(4, { pack: 4 })),
+  );
+  await note(...untilThird);
+  const [stays, restarts] = trio.filter((name) => name !== owner);
+  machines[owner].killDaemon();
+  machines[restarts].killDaemon();
+  await start(restarts);
+  await pass(30_000);
+  expect(await states(stays)).toBe(await states(restarts));
+  expect((await find(group, stays)).group).toMatchObject({ succeeded: 0, failed: 0 });
+
+  await start(owner);
+  await pass(10_000);
+  expect(await states(stays)).toBe("SUCCESS ERROR RUNNING WAITING");
+});
