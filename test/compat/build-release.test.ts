@@ -1,5 +1,10 @@
+import { mkdirSync, readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+
 import { expect, test } from "vitest";
 
+import { tempDirectory } from "../support/temp-directory.ts";
+import { buildOnce, openCache } from "./support/build-cache.ts";
 import { droppedPackages, requireCommit } from "./support/build-release.ts";
 import { current, isAtLeast, releases } from "./support/builds.ts";
 import { releaseCommits } from "./support/releases.ts";
@@ -11,6 +16,32 @@ test("each commit has its row's version, and this checkout is newer than all of 
 
 test("a missing commit is an error that names the fix", () => {
   expect(() => requireCommit(current.directory, "1".repeat(40))).toThrow("git fetch --unshallow");
+});
+
+async function build(directory: string): Promise<void> {
+  mkdirSync(join(directory, "dist"), { recursive: true });
+}
+
+async function buildAndFail(directory: string): Promise<void> {
+  await build(directory);
+  throw new Error("interrupted");
+}
+
+test("the cache keeps only whole builds, until its key changes", async () => {
+  const root = await tempDirectory();
+  const target = () => join(openCache(root, "key"), "commit");
+  const entries = () => readdirSync(root, { recursive: true });
+  await expect(buildOnce(target(), buildAndFail)).rejects.toThrow("interrupted");
+  expect(entries()).toEqual(["key"]);
+
+  await Promise.all([buildOnce(target(), build), buildOnce(target(), build)]);
+  await buildOnce(target(), buildAndFail);
+  expect(entries()).toEqual(["key", "key/commit", "key/commit/dist"]);
+  // It is as open to other users as any new directory.
+  expect(statSync(target()).mode).toBe(statSync(join(root, "key")).mode);
+
+  openCache(root, "other");
+  expect(entries()).toEqual(["other"]);
 });
 
 const locked = {

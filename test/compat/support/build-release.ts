@@ -1,47 +1,43 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import {
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { createHash } from "node:crypto";
+import { globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { execa } from "execa";
 import type { TestProject } from "vitest/node";
 
+import { buildOnce, openCache } from "./build-cache.ts";
 import { releaseCommits } from "./releases.ts";
 
 declare module "vitest" {
   interface ProvidedContext {
-    /** Has one directory for each release, named after its version. */
+    /** Has one directory for each release, named after its commit. */
     releasesDirectory: string;
   }
 }
 
 const checkout = fileURLToPath(new URL("../../..", import.meta.url));
 
-/** Vitest's global setup: builds the releases from git history, once for all test files. */
-export default async function setup(project: TestProject): Promise<() => void> {
+/** Vitest's global setup: builds from git history the releases that the cache lacks. */
+export default async function setup(project: TestProject): Promise<void> {
   for (const { commit } of releaseCommits) requireCommit(checkout, commit);
-  const directory = mkdtempSync(join(tmpdir(), "blanket-releases-"));
-  const remove = () => rmSync(directory, { recursive: true, force: true });
-  const builds = releaseCommits.map(({ version, commit }) =>
-    buildCommit(join(directory, version), commit),
+  const cache = openCache(join(checkout, "node_modules/.cache/releases"), hashBuildInputs());
+  const builds = releaseCommits.map(({ commit }) =>
+    buildOnce(join(cache, commit), (directory) => buildCommit(directory, commit)),
   );
-  // All must have ended before their directory can be removed.
-  const failed = (await Promise.allSettled(builds)).find(({ status }) => status === "rejected");
-  if (failed?.status === "rejected") {
-    remove();
-    throw failed.reason;
-  }
-  project.provide("releasesDirectory", directory);
-  return remove;
+  // If one fails, the others still finish and clean up.
+  await Promise.allSettled(builds);
+  await Promise.all(builds);
+  project.provide("releasesDirectory", cache);
+}
+
+/** Everything but the commit. A build links to the checkout's packages by their absolute paths. */
+function hashBuildInputs(): string {
+  const recipe = readFileSync(import.meta.filename, "utf8");
+  const installed = readFileSync(join(checkout, "node_modules/.package-lock.json"), "utf8");
+  const inputs = [recipe, checkout, readLock(checkout), installed, process.version, process.arch];
+  return createHash("sha256").update(JSON.stringify(inputs)).digest("hex").slice(0, 16);
 }
 
 /** @throws if the commit is missing, so that a shallow clone cannot pass by skipping the tests */
@@ -61,6 +57,7 @@ export async function buildCommit(directory: string, commit: string): Promise<vo
   const archive = join(directory, "source.tar");
   await run("git", "-C", checkout, "archive", "--output", archive, commit);
   await run("tar", "-xf", archive);
+  rmSync(archive);
   // No test opens a release's web UI. Without it, the build needs none of the browser packages.
   writeFileSync(join(directory, "scripts/build-web.ts"), "");
   skipTypeCheck(join(directory, "src/tsconfig.json"));

@@ -15,8 +15,8 @@ export interface Build {
   readonly version: string;
 }
 
-export const releases = releaseCommits.map(({ version }) =>
-  buildAt(join(inject("releasesDirectory"), version)),
+export const releases = releaseCommits.map(({ commit }) =>
+  buildAt(join(inject("releasesDirectory"), commit)),
 );
 /** Version 0.1.0, for the tests of what happens if a node lacks a later feature. */
 export const firstRelease = releases[0] as Build;
