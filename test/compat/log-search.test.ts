@@ -2,9 +2,12 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { createCli, short } from "../support/cli.ts";
 import { joinTestCluster } from "../support/cluster.ts";
-import { releasesSince, startNode } from "./support/builds.ts";
+import { liveReleases, startNode } from "./support/builds.ts";
 
-test.each(releasesSince("0.2.0"))("--grep searches a log on a node of $version", async (build) => {
+// A node of 0.2.0 cannot search its own logs.
+const builds = liveReleases({ since: "0.2.0", always: ["0.2.0"] });
+
+test.each(builds)("--grep searches a log on a node of $version", async (build) => {
   const old = await startNode(build);
   onTestFinished(() => old.dispose());
   const environment = { DEFAULT_COMMAND: "seq 50000; printf 49999 >&2" };

@@ -1,4 +1,4 @@
-/** Each release's command line against a node of this version. */
+/** A release's command line against a node of this version. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -10,7 +10,7 @@ import { tempDirectory } from "../support/temp-directory.ts";
 import {
   current,
   firstRelease,
-  releases,
+  liveReleases,
   runCli,
   runCliJson,
   startNode,
@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => node?.dispose());
 
-describe.each(releases)("$version", (release) => {
+describe.each(liveReleases())("$version", (release) => {
   const blanket = (...args: string[]) => runCli(release, args, { BLANKET_URL: node.url });
   const json = <T>(...args: string[]) => runCliJson<T>(release, args, { BLANKET_URL: node.url });
 

@@ -11,14 +11,14 @@ import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import type { TestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import { current, firstRelease, releases, withinMs } from "./support/builds.ts";
+import { current, firstRelease, liveReleases, withinMs } from "./support/builds.ts";
 import { startLoad } from "./support/load.ts";
 import { listTasks, script, waitForFile } from "./support/requests.ts";
 import { expectNoRejectedData, names, startReleaseCluster } from "./support/upgrade.ts";
 
 const slots = 4;
 
-describe.each(releases)("$version", (release) => {
+describe.each(liveReleases())("$version", (release) => {
   /** The second step rolls the first node back, as an operator would after a bad upgrade. */
   const steps = [
     { index: 0, build: current, signal: "SIGTERM" },

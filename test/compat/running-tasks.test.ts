@@ -8,7 +8,14 @@ import { version } from "../../src/core/version.ts";
 import { eventually } from "../support/eventually.ts";
 import { keeperPid, killKeeper, type TestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import { current, firstRelease, releases, startNode, type Build } from "./support/builds.ts";
+import {
+  current,
+  firstRelease,
+  liveReleases,
+  releases,
+  startNode,
+  type Build,
+} from "./support/builds.ts";
 import { getText, sameTask, script, waitForFile } from "./support/requests.ts";
 
 /** Starts a task that prints a line, blocks until `finish()`, prints another line and exits. */
@@ -57,7 +64,7 @@ async function upgrade(node: TestNode): Promise<TestNode> {
   return upgraded;
 }
 
-describe.each(releases)("$version", (release) => {
+describe.each(liveReleases())("$version", (release) => {
   test.each(["SIGTERM", "SIGKILL"] as const)("the old keeper outlives a %s", async (signal) => {
     const old = await startRelease(release);
     const [endsDuring, succeeds, fails] = await Promise.all([
@@ -89,7 +96,9 @@ describe.each(releases)("$version", (release) => {
       return isAlone && keeperPid(node.dataDirectory) !== keeper;
     });
   });
+});
 
+describe.each(releases)("$version", (release) => {
   test("a new keeper reads the old keeper's journal", async () => {
     const old = await startRelease(release);
     const task = await startTask(old, 7);
@@ -100,7 +109,9 @@ describe.each(releases)("$version", (release) => {
 
     await task.expectEnded(await upgrade(old));
   });
+});
 
+describe.each(liveReleases({ always: ["0.1.0"] }))("$version", (release) => {
   test("a rollback does not start a task of the second keeper again", async () => {
     const old = await startRelease(release);
     const first = await startTask(old, 0);

@@ -10,7 +10,14 @@ import { joinTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import { firstRelease, importFrom, isAtLeast, releases, startNode } from "./support/builds.ts";
+import {
+  firstRelease,
+  importFrom,
+  isAtLeast,
+  liveReleases,
+  releases,
+  startNode,
+} from "./support/builds.ts";
 
 test("single files reach a node of 0.1.0, and a directory is refused", async () => {
   const old = await startTestNode({
@@ -66,7 +73,10 @@ test("a directory gets new times, with a warning, while a node of 0.3.0 is live"
   }
 });
 
-test.each(releases)("the client repeats a key of $version, and gets the results", async (build) => {
+// A node of 0.2.0 cannot keep a file private.
+const builds = liveReleases({ always: ["0.2.0"] });
+
+test.each(builds)("the client repeats a key of $version, and gets the results", async (build) => {
   const node = await startNode(build);
   onTestFinished(() => node.dispose());
   const create = await importFrom<typeof createClient>(build, "createClient");

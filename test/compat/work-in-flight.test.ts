@@ -18,7 +18,7 @@ import { eventually } from "../support/eventually.ts";
 import type { TestNode } from "../support/node.ts";
 import { witnessed } from "../support/schedule-witness.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import { current, releasesSince, runCliJson, withinMs, type Build } from "./support/builds.ts";
+import { current, liveReleases, runCliJson, withinMs, type Build } from "./support/builds.ts";
 import { readDefinitions } from "./support/definitions.ts";
 import { createGates, type Gates } from "./support/gates.ts";
 import { startLaterFeatures } from "./support/later-features.ts";
@@ -89,7 +89,9 @@ function writeTypes(directory: string, gates: Gates): string {
   return jobs;
 }
 
-test.each(releasesSince("0.2.0"))("the work of $version survives an upgrade", async (release) => {
+const upgraded = liveReleases({ since: "0.2.0" });
+
+test.each(upgraded)("the work of $version survives an upgrade", async (release) => {
   const directory = await tempDirectory();
   const gates = createGates(directory);
   const jobs = writeTypes(directory, gates);

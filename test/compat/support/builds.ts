@@ -34,6 +34,22 @@ export function releasesSince(version: string): readonly Build[] {
   return releases.filter((release) => isAtLeast(release, version));
 }
 
+/**
+ * The releases for tests that run two versions together: the newest, or all with
+ * BLANKET_SUITES=all. `always` names those for which the test checks a behaviour of their own.
+ * Tests of interfaces and stored data take every release instead.
+ */
+export function liveReleases({ since = "0.1.0", always = [] }: LiveChoice = {}): readonly Build[] {
+  const all = releasesSince(since);
+  if (process.env["BLANKET_SUITES"] === "all") return all;
+  return all.filter((release) => release === all.at(-1) || always.includes(release.version));
+}
+
+interface LiveChoice {
+  readonly since?: string;
+  readonly always?: readonly string[];
+}
+
 function buildAt(directory: string): Build {
   const { version } = JSON.parse(readFileSync(join(directory, "package.json"), "utf8"));
   return { directory, launcher: join(directory, "bin/blanket"), version };
