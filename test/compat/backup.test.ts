@@ -10,6 +10,7 @@ import type { TestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 import {
   current,
+  isAtLeast,
   releasesSince,
   runCli,
   runCliJson,
@@ -18,8 +19,11 @@ import {
 } from "./support/builds.ts";
 import { readDefinitions } from "./support/definitions.ts";
 import { fill, listAll, runSchedule, totalOf } from "./support/fill.ts";
-import { createGates } from "./support/gates.ts";
+import { createGates, type Gates } from "./support/gates.ts";
+import { startPreemptible, withLicense } from "./support/preemption.ts";
+import { usePython } from "./support/python.ts";
 import {
+  addWorker,
   call,
   callAs,
   createToken,
@@ -31,13 +35,17 @@ import {
   succeeds,
   untilEnded,
 } from "./support/requests.ts";
+import { storeOutput, storePythonCalls, storeUploads } from "./support/stored-work.ts";
 import { removed } from "./surface/compare.ts";
 import { describeOutput } from "./surface/json-output.ts";
+
+usePython();
 
 const passphrase = { BLANKET_BACKUP_PASSPHRASE: "correct horse" };
 
 async function start(build: Build): Promise<TestNode> {
-  const node = await startNode(build, { args: ["--name", "rabbit", "--slots", "6"] });
+  const args = ["--name", "rabbit", "--slots", "6", ...(await withLicense())];
+  const node = await startNode(build, { args });
   onTestFinished(() => node.dispose());
   return node;
 }
@@ -47,6 +55,26 @@ async function restore(cli: Build, { url }: TestNode, argument: string) {
   const ended = await runCli(cli, ["restore", argument, "--json", "--url", url], passphrase);
   expect(ended.code, ended.err).toBe(0);
   return describeOutput(ended.out);
+}
+
+/** Uses the features that came with 0.4.0, and returns their check for the restored node. */
+async function storeLaterWork(release: Build, source: TestNode, gates: Gates) {
+  if (!isAtLeast(release, "0.4.0")) return undefined;
+  const uploads = await storeUploads(release, source, "restored");
+  const output = await storeOutput(release, source);
+  const calls = await storePythonCalls(release, source);
+  const preemptible = await startPreemptible(source, gates, "rabbit", { onLost: "rerun" });
+
+  return async (target: TestNode) => {
+    await uploads.runOn(target);
+    await output.expectTime(target, "rabbit");
+    await calls.expectResults(target);
+    await calls.runOn(target);
+    // The restore has ended its second attempt.
+    await preemptible.preempt(target, 3);
+    // A backup leaves out the earlier attempts of an unfinished task.
+    expect(await preemptible.finish(target)).toEqual(["preempted"]);
+  };
 }
 
 test.each(releasesSince("0.3.0"))("a backup of $version restores whole", async (release) => {
@@ -87,6 +115,7 @@ test.each(releasesSince("0.3.0"))("a backup of $version restores whole", async (
     task: script(gates.hold("service")),
   });
   for (const kind of ["rerun", "once", "service"]) await gates.untilStarted(kind, 1);
+  const checkLaterWork = await storeLaterWork(release, source, gates);
   const read = async (node: TestNode) => ({
     definitions: await readDefinitions(node),
     tokens: await call(node, "GET", "/token/"),
@@ -136,7 +165,7 @@ test.each(releasesSince("0.3.0"))("a backup of $version restores whole", async (
   const { body: consumer } = await callAs(student, target, "POST", "/task/", dependent);
   expect(await untilEnded(target, consumer.id)).toMatchObject({ owner: "student" });
   expect(await getText(target, `/task/${consumer.id}/log/raw`)).toBe("kept\n");
-  await call(target, "POST", "/worker/", { tags: ["later", "bash", "unix"] });
+  await addWorker(target, "later");
   await succeeds(target, waiting.id);
   expect(await getText(target, `/task/${waiting.id}/log/raw`)).toBe("uploaded\n");
   writeFileSync(repaired, "");
@@ -152,6 +181,7 @@ test.each(releasesSince("0.3.0"))("a backup of $version restores whole", async (
   const runs = await call<TaskView[]>(target, "GET", "/task/?schedule=service");
   expect(runs.filter(({ finishedAt }) => finishedAt === null)).toHaveLength(1);
   expect(["rerun", "once", "service"].map((kind) => gates.starts(kind).length)).toEqual([2, 1, 2]);
+  await checkLaterWork?.(target);
 });
 
 test("a person's schedule keeps its account in an import, and 0.3.0 never runs it", async () => {

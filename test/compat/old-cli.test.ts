@@ -1,21 +1,26 @@
-/** A release's command line against a node of this version. */
-import { readFileSync, writeFileSync } from "node:fs";
+/** A release's command line and TypeScript client against a node of this version. */
+import { readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 
+import type { createClient } from "../../src/client/index.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { TestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 import {
   current,
   firstRelease,
+  importFrom,
+  isAtLeast,
   liveReleases,
+  releasesSince,
   runCli,
   runCliJson,
   startNode,
 } from "./support/builds.ts";
-import { script } from "./support/requests.ts";
+import { outputOf, script } from "./support/requests.ts";
+import { storeUploads } from "./support/stored-work.ts";
 
 const containing = (fields: object) => expect.arrayContaining([expect.objectContaining(fields)]);
 
@@ -102,6 +107,49 @@ describe.each(liveReleases())("$version", (release) => {
     // The exit code of doctor depends on this machine's disk and load.
     const { out } = await blanket("doctor", "--json");
     expect(out).toContain(current.version);
+  });
+});
+
+describe.each(releasesSince("0.4.0"))("$version", (release) => {
+  test("run seals an environment, and sends file times", async () => {
+    const uploads = await storeUploads(release, node, `for-${release.version}`);
+    await uploads.runOn(node);
+  });
+});
+
+describe.each(releasesSince("0.3.0"))("$version", (release) => {
+  test("the client uploads, edits, follows, downloads and reports errors", async () => {
+    const create = await importFrom<typeof createClient>(release, "createClient");
+    const client = create({ url: node.url });
+    onTestFinished(() => client.close());
+    const directory = await tempDirectory();
+    const path = join(directory, "in.txt");
+    writeFileSync(path, "uploaded\n");
+    utimesSync(path, 1_000, 1_000);
+    const environment = { DEFAULT_COMMAND: "cp -p in.txt out.txt; cat out.txt" };
+    const fields = { type: "bash_task", key: `client-${release.version}`, environment };
+    const files = [{ path, destination: "in.txt" }];
+
+    const { id } = (await client.submit({ ...fields, notBefore: "2100-01-01T00:00Z" }, files)).task;
+    await expect(client.submit(fields)).rejects.toMatchObject({ code: "KEY_REUSED" });
+    await client.editTask(id, { notBefore: null });
+    let output = "";
+    await client.follow(id, ({ bytes }) => (output += String(bytes)));
+    expect([output, (await client.wait(id)).state]).toEqual(["uploaded\n", "SUCCESS"]);
+    await client.download(id, join(directory, "got"));
+    expect(readFileSync(join(directory, "got/out.txt"), "utf8")).toBe("uploaded\n");
+
+    if (!isAtLeast(release, "0.4.0")) return;
+    expect(statSync(join(directory, "got/out.txt")).mtime.getTime()).toBe(1_000_000);
+    const { task } = await client.submit({
+      type: "bash_task",
+      environment: { DEFAULT_COMMAND: "echo $CREDENTIAL" },
+      cwd: "/",
+      sealedEnvironment: { CREDENTIAL: "carrot" },
+      preemptible: true,
+    });
+    expect(task).toMatchObject({ preemptible: true });
+    expect(await outputOf(node, task.id)).toBe("carrot\n");
   });
 });
 

@@ -31,7 +31,7 @@ describe.each(liveReleases())("$version", (release) => {
   test("a rolling upgrade with a rollback under load drops no task and runs none twice", async () => {
     const directory = await tempDirectory();
     const [runsFile, gate] = [join(directory, "runs"), join(directory, "gate")];
-    const { nodes, replace } = await startReleaseCluster(release, slots);
+    const { nodes, replace } = await startReleaseCluster(release, ["--slots", String(slots)]);
 
     // One task on each node runs through the whole upgrade.
     const longRuns = await Promise.all(

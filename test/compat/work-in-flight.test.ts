@@ -2,7 +2,7 @@
  * A cluster of a release is upgraded node by node while a schedule ticks, a pool is full, and
  * arrays and a workflow are under way. One wave of each is held across every restart, and the next
  * wave starts after it. So work passes through each mix of the two versions. The features that
- * came with 0.3.0 share this upgrade; see support/later-features.ts.
+ * came after 0.2.0 share this upgrade; see support/later-features.ts.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -22,8 +22,12 @@ import { current, liveReleases, runCliJson, withinMs, type Build } from "./suppo
 import { readDefinitions } from "./support/definitions.ts";
 import { createGates, type Gates } from "./support/gates.ts";
 import { startLaterFeatures } from "./support/later-features.ts";
+import { withLicense } from "./support/preemption.ts";
+import { usePython } from "./support/python.ts";
 import { call, getText, script, succeeds } from "./support/requests.ts";
 import { expectNoRejectedData, names, startReleaseCluster } from "./support/upgrade.ts";
+
+usePython();
 
 const poolLimit = 2;
 const maxParallel = 3;
@@ -95,7 +99,8 @@ test.each(upgraded)("the work of $version survives an upgrade", async (release) 
   const directory = await tempDirectory();
   const gates = createGates(directory);
   const jobs = writeTypes(directory, gates);
-  const { nodes, replace } = await startReleaseCluster(release, 16);
+  const flags = ["--slots", "18", ...(await withLicense())];
+  const { nodes, replace } = await startReleaseCluster(release, flags);
   // A node keeps its port when it restarts, so requests through this one stay valid.
   const rabbit = nodes[0] as TestNode;
   const cli = (build: Build, args: readonly string[], stdin?: string) =>

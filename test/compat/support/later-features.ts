@@ -1,6 +1,6 @@
 /**
- * Packs, owners, hooks, `@always` schedules and open shells, for work-in-flight.test.ts. Each
- * starts on the release, and is checked in four waves: after each node's upgrade, and once more.
+ * The features that came after 0.2.0, for work-in-flight.test.ts. Each starts on the release, and
+ * is checked in four waves: after each node's upgrade, and once more.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +15,9 @@ import type { TestNode } from "../../support/node.ts";
 import { startOnTerminal, type OnTerminal } from "../../support/terminal.ts";
 import { current, isAtLeast, runCli, runCliJson, withinMs, type Build } from "./builds.ts";
 import type { Gates } from "./gates.ts";
+import { startPreemptible } from "./preemption.ts";
 import { call, callAs, createToken, deliver, script, untilEnded } from "./requests.ts";
+import { storeOutput, storePythonCalls, storeUploads } from "./stored-work.ts";
 import { names } from "./upgrade.ts";
 
 interface Cluster {
@@ -33,9 +35,15 @@ interface Feature {
   finish(): Promise<void>;
 }
 
+const startersByVersion = {
+  "0.3.0": [startPacks, startOwners, startHook, startServices, startShells],
+  "0.4.0": [startStoredWork, startPreemption],
+};
+
 export async function startLaterFeatures(cluster: Cluster): Promise<readonly Feature[]> {
-  if (!isAtLeast(cluster.release, "0.3.0")) return [];
-  const starters = [startPacks, startOwners, startHook, startServices, startShells];
+  const starters = Object.entries(startersByVersion).flatMap(([version, added]) =>
+    isAtLeast(cluster.release, version) ? added : [],
+  );
   return Promise.all(starters.map((start) => start(cluster)));
 }
 
@@ -305,4 +313,46 @@ function askPid(terminal: OnTerminal, label: string): Promise<string> {
     throw new Error(terminal.out());
   };
   return eventually(`the shell answers to ${label}`, answered, withinMs);
+}
+
+/** Each upgraded node runs and serves the work that the release has stored through badger. */
+async function startStoredWork({ release, nodes }: Cluster): Promise<Feature> {
+  const [rabbit, , badger] = nodes as [TestNode, TestNode, TestNode];
+  const uploads = await Promise.all(
+    names.map((name) => storeUploads(release, badger, `for-${name}`)),
+  );
+  const output = await storeOutput(release, badger, ["node:badger"]);
+  const calls = await storePythonCalls(release, badger);
+
+  return {
+    async check(wave) {
+      const node = nodes[wave];
+      if (node === undefined) return;
+      await uploads[wave].runOn(node);
+      await output.expectTime(node, names[wave] as string);
+      await calls.expectResults(node);
+      // The other way round, while badger still runs the release.
+      if (wave === 0) await (await storeUploads(current, node, "for-release")).runOn(badger);
+    },
+    finish: () => calls.runOn(rabbit),
+  };
+}
+
+/**
+ * Each node has a preemptible task. After its upgrade, it stops the attempt under the release's
+ * keeper, for a task that the next node has accepted.
+ */
+async function startPreemption({ nodes, gates }: Cluster): Promise<Feature> {
+  const [rabbit] = nodes as [TestNode];
+  const tasks = await Promise.all(names.map((name) => startPreemptible(rabbit, gates, name)));
+
+  return {
+    async check(wave) {
+      await tasks[wave]?.preempt(nodes[(wave + 1) % nodes.length] as TestNode, 2);
+    },
+    async finish() {
+      for (const task of tasks)
+        expect(await task.finish(rabbit)).toEqual(["preempted", "preempted"]);
+    },
+  };
 }

@@ -60,6 +60,17 @@ export async function succeeds(node: TestNode, id: string): Promise<void> {
   expect(await untilEnded(node, id)).toMatchObject({ state: "SUCCESS" });
 }
 
+/** Waits for the task to succeed, and returns its stdout. */
+export async function outputOf(node: TestNode, id: string): Promise<string> {
+  await succeeds(node, id);
+  return getText(node, `/task/${id}/log/raw`);
+}
+
+/** Lets the node run the commands that wait for this tag. */
+export async function addWorker(node: TestNode, tag: string): Promise<void> {
+  await call(node, "POST", "/worker/", { tags: [tag, "bash", "unix"] });
+}
+
 export function listTasks(node: TestNode): Promise<readonly TaskView[]> {
   return call(node, "GET", "/task/?limit=10000");
 }

@@ -10,9 +10,12 @@ import { call, getText } from "./requests.ts";
 export const names = ["rabbit", "otter", "badger"];
 
 /** Starts a node of `release` for each of the `names`. `replace` keeps `nodes` current. */
-export async function startReleaseCluster(release: Build, slots: number) {
-  const args = ["--slots", String(slots)];
-  const members = names.map((name) => ({ name, args, program: [release.launcher] }));
+export async function startReleaseCluster(
+  release: Build,
+  args: readonly string[],
+  programOf = (build: Build): readonly string[] => [build.launcher],
+) {
+  const members = names.map((name) => ({ name, args, program: programOf(release) }));
   const nodes = [...(await startTestCluster(members))];
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
 
@@ -22,7 +25,7 @@ export async function startReleaseCluster(release: Build, slots: number) {
     // A restart resets the counters.
     await expectNoRejectedData(node);
     await node.kill(signal);
-    nodes[index] = await node.restart(args, [build.launcher]);
+    nodes[index] = await node.restart(args, programOf(build));
     await untilSeenRunning(nodes, names[index] as string, build);
   }
 

@@ -126,6 +126,15 @@ const stepsByVersion: Readonly<Record<string, readonly Step[]>> = {
     ["backup DIR/cluster.backup --json", 0],
     ["restore DIR/cluster.backup", 5],
   ],
+  "0.4.0": [
+    ["ls gpus --json", 0],
+    ["run --here --detach -t nobody --json -- true", 0],
+    ["run --preemptible --oom-policy continue -t nobody --json -- true", 0],
+    ["run --gpus 1 --gpu-memory 20GB --gpu-model A100 -t nobody --json -- true", 0],
+    ["submit workflow_example --dry-run --json", 0],
+    ["ps --group packed --json", 0],
+    ["run --follow=false -- true", 2],
+  ],
 };
 
 const notRun = [

@@ -130,7 +130,25 @@ async function sampleSettings(release: Build) {
     },
     allocations: { night: { ...allocations.night, grace: "20s" } },
   };
-  return { settings: { ...settings, ...since020, ...since030 }, file };
+  const upTo030 = { ...settings, ...since020, ...since030 };
+  if (!isAtLeast(release, "0.4.0")) return { settings: upTo030, file };
+
+  const tls = { url: "https://127.0.0.1:9009", ca: channels.mail.ca };
+  const since040 = {
+    accounts: ["ada", "@lab"],
+    visible_gpus: [0, 2],
+    gpu_busy_memory: "1GB",
+    hide_gpus: true,
+    gpus_per_owner: 2,
+    proxy: "http://127.0.0.1:9010",
+    no_proxy: ["lab.example"],
+    channels: {
+      ...since030.channels,
+      chat: { ...since030.channels.chat, ...tls },
+      monitor: { ...since030.channels.monitor, ...tls },
+    },
+  };
+  return { settings: { ...upTo030, ...since040 }, file };
 }
 
 /** Returns the keys that kept their default value. */

@@ -10,7 +10,9 @@ import { stringify } from "smol-toml";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { eventually } from "../../support/eventually.ts";
+import { hookSecret, hookTable } from "../../support/hooks.ts";
 import type { TestNode } from "../../support/node.ts";
+import { writeNvidiaSmi } from "../../support/nvidia-smi.ts";
 import {
   current,
   firstRelease,
@@ -20,7 +22,7 @@ import {
   withinMs,
   type Build,
 } from "../support/builds.ts";
-import { call, getText, script, waitForFile } from "../support/requests.ts";
+import { call, deliver, getText, script, waitForFile } from "../support/requests.ts";
 import { breakingChanges, removed, type Surface } from "./compare.ts";
 import { describeMetrics, metricsWithoutSamples } from "./metrics.ts";
 import { describeOpenApi } from "./openapi.ts";
@@ -31,6 +33,7 @@ describe.each(releases)("$version", (release) => {
 
   const releaseTypes = join(release.directory, "task-types");
   const has020 = isAtLeast(release, "0.2.0");
+  const has040 = isAtLeast(release, "0.4.0");
 
   function start(build: Build, name: string, ...more: readonly string[]): Promise<TestNode> {
     const dataDirectory = mkdtempSync(join(tmpdir(), "blanket-node-"));
@@ -44,7 +47,13 @@ describe.each(releases)("$version", (release) => {
     writeFileSync(join(dataDirectory, "node.conf"), has020 ? stringify(config) : "");
     // "." is the node's data directory, into which the tests write task types.
     const args = ["--config", "node.conf", "--types", ".", "--types", releaseTypes];
-    return startNode(build, { dataDirectory, args: [...args, "--name", name, ...more] });
+    if (has040) writeNvidiaSmi(dataDirectory, { cards: [{}] });
+    const environment = { PATH: `${dataDirectory}:${process.env["PATH"]}` };
+    return startNode(build, {
+      dataDirectory,
+      environment,
+      args: [...args, "--name", name, ...more],
+    });
   }
 
   beforeAll(async () => {
@@ -77,6 +86,7 @@ describe.each(releases)("$version", (release) => {
       await call(oldNode, "PUT", "/pool/db/limit", { limit: 1 });
       await call(oldNode, "PUT", "/schedule/hello", { when: "@yearly", task: script("true") });
     }
+    if (has040) await deliverToEach(oldNode, newNode);
     // Nodes send directly until their gossip streams are open, so each try needs a new broadcast.
     const read = async (node: TestNode) => {
       await node.submit(script("true", { tags: ["nobody"] }));
@@ -135,6 +145,16 @@ describe.each(releases)("$version", (release) => {
     expect(removed(before, after)).toEqual([]);
   });
 });
+
+/** Gives the counter of hook deliveries a sample on both nodes. */
+async function deliverToEach(first: TestNode, second: TestNode): Promise<void> {
+  await call(first, "PUT", "/secret/GIT_HOOK", { value: hookSecret });
+  await call(first, "PUT", "/task_type/build", { toml: `command = "true"${hookTable()}` });
+  for (const node of [first, second]) {
+    const isAccepted = async () => (await deliver(node, { to: node.url })).status < 300;
+    await eventually("the node accepts a delivery", isAccepted, withinMs);
+  }
+}
 
 /** Only this node has the type, so its tasks run there. */
 async function writeType(node: TestNode, type: string, keys: object): Promise<void> {
