@@ -11,7 +11,7 @@ const slowFiles = [
   /\/e2e\/(?:printed-commands|tutorial|home|cli\/(?:cluster|export-import|many|tasks))\./,
   /\/heavy\/(?:package|cluster-rotation|kill-keeper|kill-daemon)\./,
   /\/faults\/(?:install|machines|stuck-schedules)\./,
-  /\/compat\/(?:rolling-upgrade|work-in-flight|surface\/command-line)\./,
+  /\/compat\/(?:accounts|backup|rolling-upgrade|work-in-flight|surface\/command-line)\./,
 ];
 
 /** Starts the slow files first. Vitest knows no timings in a fresh clone, and goes by file size. */
