@@ -1,7 +1,6 @@
 // The rules for an access token that is restricted to some task types (docs/security.md). Such a
 // token must not be able to make a task run anything but its type's command.
 
-import { sameData } from "../compare.ts";
 import { declaredDriver } from "../driver/choice.ts";
 import { parseDuration } from "../duration.ts";
 import { BlanketError } from "../errors.ts";
@@ -14,7 +13,6 @@ import { amountOf, gpuShareKey, type Resources } from "../resources/resources.ts
 import { undeclaredVariables } from "../task-type/environment.ts";
 import { pathBelow } from "../task/spec.ts";
 import {
-  changeUserFields,
   pickUserFields,
   type UserFieldChanges,
   type UserFieldName,
@@ -95,17 +93,6 @@ export function inputRulesOf(name: string, document: object): InputRules {
     driver: declaredDriver(document),
     fixed: isWorkflow ? {} : pickUserFields(document, ["cwd", "tty", "ports"]),
   };
-}
-
-/** Leaves out the `fixed` options that have the type's value, because no caller chose those. */
-export function withoutFixed<T extends Partial<UserFields>>(
-  { fixed = {} }: InputRules,
-  spec: T,
-): T {
-  const kept = Object.entries(fixed).filter(([name, value]) =>
-    sameData(value, spec[name as UserFieldName]),
-  );
-  return changeUserFields(spec, Object.fromEntries(kept.map(([name]) => [name, null])));
 }
 
 export function usesSecrets(rules: InputRules): boolean {

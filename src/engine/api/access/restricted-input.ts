@@ -7,9 +7,9 @@ import {
   assertTagsKept,
   type InputRules,
   isPassed,
-  withoutFixed,
 } from "../../../core/access/restriction.ts";
 import { driverWithin } from "../../../core/access/rights.ts";
+import { sameData } from "../../../core/compare.ts";
 import { keeperDriverName } from "../../../core/driver/names.ts";
 import { uploadsOf } from "../../../core/group/plan.ts";
 import type { RetryOptions } from "../../../core/group/view.ts";
@@ -17,6 +17,7 @@ import type { TaskEdit } from "../../../core/task/edit.ts";
 import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { TaskSpec } from "../../../core/task/spec.ts";
 import type { QueuedSubmission, Submission } from "../../../core/task/submission.ts";
+import { changeUserFields, type UserFieldName } from "../../../core/task/user-fields.ts";
 import { requireBlob } from "../../groups/availability.ts";
 import type { PlansDeps } from "../../groups/plans.ts";
 import { arrayUploads, arrayVariables, storedArrayInput } from "../array-input.ts";
@@ -84,6 +85,14 @@ async function assertSpecAllowed(deps: RestrictedInputDeps, rules: InputRules, s
   });
   assertInputAllowed(rules, await storedArrayInput(deps, spec));
   await assertTreesAllowed(deps, files);
+}
+
+/** Leaves out the `fixed` options that have the type's value, because no caller chose those. */
+function withoutFixed({ fixed = {} }: InputRules, spec: TaskSpec): TaskSpec {
+  const kept = Object.entries(fixed).filter(([name, value]) =>
+    sameData(value, spec[name as UserFieldName]),
+  );
+  return changeUserFields(spec, Object.fromEntries(kept.map(([name]) => [name, null])));
 }
 
 /** A directory that is uploaded as `.` can contain a file that the token may not upload alone. */
