@@ -5,7 +5,7 @@ import { type TaskId, taskIdOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { LivePack } from "../../core/pack/pack.ts";
 import { claimableInMs } from "../../core/task/claimable-at.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { ProgressBoard } from "../execution/progress.ts";
 import type { Members } from "../membership/members.ts";
@@ -123,7 +123,9 @@ function livePack(
   if (record === undefined || record.forced) return undefined;
   const { value } = record.decided;
   const isCurrent = value.phase === "CLAIMED" && value.n === live?.attempt;
-  return isCurrent && members.isAlive(value.owner) ? live : undefined;
+  if (!isCurrent || !members.isAlive(value.owner)) return undefined;
+  // Without a quorum, the pack stays claimed after its end.
+  return members.whyUndecided(votersOf(record)) === undefined ? live : undefined;
 }
 
 function numberOf({ sources }: Progress, [source, seq]: Active) {

@@ -75,3 +75,13 @@ test("nodes agree on a pack whose node is unreachable, whatever they last heard"
   await pass(10_000);
   expect(await states(stays)).toBe("SUCCESS ERROR RUNNING WAITING");
 });
+
+test("a pack without a quorum shows no progress, which ends when its command does", async () => {
+  const { owner, note, states, machines, pass } = await startPack(({ job }) =>
+    job("work", range(4, { pack: 4 })),
+  );
+  await note(...untilThird);
+  for (const name of trio) if (name !== owner) machines[name].killDaemon();
+  await pass(30_000);
+  expect(await states(owner)).toBe("HELD HELD HELD HELD");
+});
