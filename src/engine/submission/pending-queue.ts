@@ -2,23 +2,20 @@ import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
-import type { KeySpace } from "../consensus/key-space.ts";
-import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import { orphanedDrafts, type OrphanedKeysDeps } from "./orphaned-keys.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
 
-interface PendingQueueDeps {
+interface PendingQueueDeps extends OrphanedKeysDeps {
   readonly ports: EnginePorts;
   readonly session: Session;
   readonly pendingSubmissions: PendingSubmissions;
-  readonly members: Members;
-  readonly keySpace: KeySpace;
   readonly keyedSubmitter: KeyedSubmitter;
 }
 
 /**
- * Retries pending keyed submissions. They run concurrently so that one stuck submission does not
- * block the rest: its task may be unreadable, or its files may be slow to copy.
+ * Retries pending keyed submissions, and those of removed nodes. They run concurrently so that one
+ * stuck submission does not block the rest: its task may be unreadable, or its files slow to copy.
  */
 export interface PendingQueue {
   /** Retries every pending submission that is not already in flight. */
@@ -29,7 +26,7 @@ const concurrencyMax = 8;
 
 export function createPendingQueue(deps: PendingQueueDeps): PendingQueue {
   const { members, pendingSubmissions, ports, session } = deps;
-  const due = new Map<TaskId, TaskRecord>();
+  const due = new Map<TaskId, () => Promise<void>>();
   const inFlight = new Set<TaskId>();
 
   function canDecide(): boolean {
@@ -40,28 +37,30 @@ export function createPendingQueue(deps: PendingQueueDeps): PendingQueue {
 
   function startNext(): void {
     if (!canDecide()) due.clear();
-    for (const draft of due.values()) {
+    for (const [id, work] of due) {
       if (inFlight.size >= concurrencyMax) return;
-      void settle(draft);
+      void settle(id, work);
     }
   }
 
-  async function settle(draft: TaskRecord): Promise<void> {
-    due.delete(draft.id);
-    inFlight.add(draft.id);
-    await deps.keyedSubmitter
-      .settlePending(draft)
-      .catch((error: unknown) =>
-        ports.log.warn("could not decide a pending submission", { reason: errorMessage(error) }),
-      );
-    inFlight.delete(draft.id);
+  async function settle(id: TaskId, work: () => Promise<void>): Promise<void> {
+    due.delete(id);
+    inFlight.add(id);
+    await work().catch((error: unknown) =>
+      ports.log.warn("could not decide a pending submission", { reason: errorMessage(error) }),
+    );
+    inFlight.delete(id);
     startNext();
+  }
+
+  function add(draft: TaskRecord, decide: (draft: TaskRecord) => Promise<void>): void {
+    if (!inFlight.has(draft.id)) due.set(draft.id, () => decide(draft));
   }
 
   return {
     tryAll() {
-      for (const draft of pendingSubmissions.all())
-        if (!inFlight.has(draft.id)) due.set(draft.id, draft);
+      for (const draft of pendingSubmissions.all()) add(draft, deps.keyedSubmitter.settlePending);
+      for (const draft of orphanedDrafts(deps)) add(draft, deps.keyedSubmitter.settleOrphan);
       if (due.size > 0) startNext();
     },
   };

@@ -2,7 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import type { Checkpoint } from "../../core/output/checkpoint.ts";
 import { sleep } from "../../core/sleep.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
@@ -59,6 +59,8 @@ export interface KeyedSubmitter {
   submitPaused(id: TaskId, spec: TaskSpec, checkpoint?: Checkpoint): Promise<KeyedTask>;
   /** Tries a pending submission again with the current voters; it may stay pending. */
   settlePending(pending: TaskRecord): Promise<void>;
+  /** Has the voters decide another node's draft, as that node would have. */
+  settleOrphan(draft: TaskRecord): Promise<void>;
   /** Runs `work` while no submission can create a task with this id. */
   withKeyLock<T>(id: TaskId, work: () => Promise<T>): Promise<T>;
   reset(): void;
@@ -77,6 +79,12 @@ export function createKeyedSubmitter(deps: KeyedSubmitterDeps): KeyedSubmitter {
     submitPaused: (id, spec, checkpoint) =>
       locks.run(id, () => decidePaused(deps, id, spec, checkpoint)),
     settlePending: (pending) => locks.run(pending.id, () => settle(deps, pending)),
+    settleOrphan: (draft) =>
+      locks.run(draft.id, async () => {
+        const keyVoters = deps.keySpace.voters();
+        if (keyVoters && deps.keySpace.isVoter(votersOf(draft)))
+          await deps.claimKey(keyVoters, draft);
+      }),
     withKeyLock: locks.run,
     reset: locks.clear,
   };
@@ -108,9 +116,12 @@ async function decideKey(
     const created = claim.record.decided.spec.nonce === spec.nonce;
     return { record: requireMatch(deps, claim.record, keyed), created };
   }
-  // The task may have arrived from another node in the meantime.
+  // The task may have arrived from another node, or be decided without a confirmed record.
   const arrived = await replica.fetch(id);
-  if (arrived !== undefined) return { record: requireMatch(deps, arrived, keyed), created: false };
+  if (arrived !== undefined) {
+    const created = arrived.decided.spec.nonce === spec.nonce;
+    return { record: requireMatch(deps, arrived, keyed), created };
+  }
   await pendingSubmissions.keep(draft, `its key cannot be decided now: ${claim.reason}`);
   // The key's task may have arrived from another node during that write.
   if (!pendingSubmissions.has(id)) return decideKey(deps, id, keyed);

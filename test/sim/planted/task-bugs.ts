@@ -32,6 +32,17 @@ export const taskBugs: Bugs = {
       },
     ],
   },
+  "key-orphaned": {
+    story: "orphaned-key",
+    what: "a voter never creates the keyed task that it accepted from a removed node (F89)",
+    changes: [
+      {
+        file: "src/engine/submission/orphaned-keys.ts",
+        text: "members.isRetired(draft.origin)",
+        fault: "false",
+      },
+    ],
+  },
   "keys-not-taught": {
     story: "new-key-voters",
     what: "the key space moves before its new voters know which keys were used (F37)",

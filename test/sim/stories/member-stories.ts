@@ -164,6 +164,38 @@ const unstoredNews: Story = {
   },
 };
 
+/** The only voter dies just after it has accepted a key's task, and the origin loses its disk. */
+const orphanedKey: Story = {
+  machines: 2,
+  async tell(scene) {
+    const { world, ask, pass, rest } = scene;
+    const [voter, origin] = (await begin(scene)) as [Machine, Machine];
+    const askedAt = world.timeline.now();
+    const submission = orderOf("plain", "order", { key: "key" });
+    const answer = origin.ask((control) => control.submit(submission, "user"));
+    const hasTask = () =>
+      origin
+        .disk()
+        .rows("task")
+        .some(([, { decided }]) => decided.spec.key);
+    await pass(5_000, hasTask);
+    voter.cutPower();
+    const { task, created } = await ask(origin, () => answer);
+    world.judge.accepted({ machine: origin, askedAt }, task, "order");
+    if (!created) world.judge.find(new Finding("safety", "a new task is reported as a duplicate"));
+
+    const lost = origin.nodeId();
+    world.judge.voterLost(lost);
+    origin.cutPower();
+    origin.loseDisk();
+    voter.restorePower();
+    voter.startDaemon();
+    await pass(60_000);
+    await ask(voter, (control) => control.removeNode(lost));
+    await rest();
+  },
+};
+
 /** A newer Blanket has put something into a record that this one does not know. */
 const newerRecord: Story = {
   machines: 3,
@@ -198,6 +230,7 @@ export const memberStories = {
   "new-address": newAddress,
   "moved-alone": movedAlone,
   "new-key-voters": newKeyVoters,
+  "orphaned-key": orphanedKey,
   newcomer,
   "late-votes": lateVotes([]),
   "late-votes-elsewhere": lateVotes(["n2"]),
