@@ -100,7 +100,7 @@ function groupSentence(task: TaskView, group: GroupView, now: number): string {
   return `${verb} (${totalText(group)}${time})${why === "" ? "" : `: ${why}`}`;
 }
 
-/** Such as a full `max_runs`. The obstacles of single members are left to `why`, except in a gang. */
+/** Such as a full `max_runs`. A member's obstacle is left to `why`, except in a gang. */
 function whyWaiting({ reason }: TaskView, group: GroupView): string {
   const status = statusOf(group, reason);
   if (status === null || status.stopping !== null) return reason ?? "";

@@ -10,8 +10,8 @@ const tokenPattern =
 const decimalPattern = /^[+-]?\d[\d_]*(?:\.[\d_]+)?(?:[eE][+-]?[\d_]+)?$/;
 
 /**
- * Turns the numbers in `each`, `matrix`, `only_if` and `labels` into strings if they would otherwise
- * lose their text. `parse` reads the document's `text` a second time, with such numbers in quotes.
+ * Turns the numbers in `each`, `matrix`, `only_if` and `labels` into strings if they would lose
+ * their text. `parse` reads the document's `text` a second time, with such numbers in quotes.
  */
 export function withWrittenNumbers(
   document: Table,

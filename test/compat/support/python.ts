@@ -13,7 +13,7 @@ let python: string;
 /** Call it at the top of a file whose tests reach `runPython`. */
 export function usePython(): void {
   needs("python3");
-  // That environment has the package's dependencies, but not the package. The first run installs it.
+  // That environment has only the package's dependencies. The first run installs it.
   beforeAll(async () => {
     python = join(await testTool("pytest"), "bin/python");
   }, 600_000);
