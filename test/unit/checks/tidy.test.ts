@@ -65,9 +65,8 @@ test("lines are at most 100 columns wide, not counting string literals", () => {
   expect(linesWhere(files.filter(isCode), isWide)).toEqual([]);
 });
 
-test("code files have at most 400 lines, and the two tables of options 600", () => {
-  const tables = ["src/contract/rest/user-fields.ts", "src/web/task-form/options.ts"];
-  const linesMax = (file: string) => (tables.includes(file) ? 600 : 400);
+test("code files have at most 400 lines, and the table of REST options 600", () => {
+  const linesMax = (file: string) => (file === "src/contract/rest/user-fields.ts" ? 600 : 400);
   const isLong = (file: string) => textOf(file).split("\n").length - 1 > linesMax(file);
   const long = files.filter((file) => isCode(file) && isLong(file));
   expect(long).toEqual([]);
