@@ -51,8 +51,8 @@ const ifRoot = (suite: string): string[] => (process.getuid?.() === 0 ? [suite] 
 const suitesByStep: Readonly<Record<string, readonly string[]>> = {
   test: ["unit", "property", "contract", "sim", "e2e"],
   compute: ["unit", "property", "sim", "proof"],
-  smoke: ["contract", "e2e"],
   web: ["e2e/web"],
+  smoke: ["contract", "e2e"],
   heavy: ["heavy", ...ifRoot("faults")],
   python: ["python"],
   systems: ifRoot("systems"),
