@@ -25,13 +25,17 @@ async function checkTask(chaos: ChaosWorld, id: string): Promise<void> {
   const shown = await unlessAway(chaos.control().find(id));
   if (shown === undefined || chaos.oracle.isRemoved(id)) return;
   chaos.oracle.told(shown);
-  const stored = await unlessAway(chaos.world().store.get("task", id));
+  const { store } = chaos.world();
+  const read = await unlessAway(store.get("task", id).then((stored) => ({ stored })));
+  // A read that fails says nothing about the record, even if the store is open again by now.
+  if (read === undefined) return;
+  const { stored } = read;
   // A removal that is in flight can delete the record between the two reads.
   const isBeingRemoved = stored === undefined && !chaos.oracle.isKept(id);
   if (isBeingRemoved && (await unlessAway(chaos.control().find(id))) === undefined) return;
   // Its write can also reach the disk and still fail. The node learns that only when it reloads.
   if (isBeingRemoved && !chaos.control().status().ready) return;
-  if (chaos.world().store.status().open) chaos.oracle.compared(shown, stored);
+  if (store.status().open) chaos.oracle.compared(shown, stored);
 }
 
 async function checkWorkers(chaos: ChaosWorld): Promise<void> {
