@@ -82,6 +82,9 @@ export const sealedFeature = "sealed-environment";
 /** The key `shm_size` of a type's `[container]` table. */
 export const shmSizeFeature = "shm-size";
 
+/** The node chooses no voter that has the setting `sleeps`. */
+export const sleepsFeature = "sleeps";
+
 /** Streams into tasks, and the options `tty`, `interactive`, `here` and `ports`. */
 export const streamsFeature = "streams";
 
@@ -146,6 +149,7 @@ export const supportedFeatures: readonly string[] = [
   preemptibleFeature,
   accountsFeature,
   optionKeysFeature,
+  sleepsFeature,
 ];
 
 /** A spec, or anything else that may require features. */

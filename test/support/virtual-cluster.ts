@@ -37,6 +37,7 @@ export interface VirtualMember extends Pick<
   | "transfers"
   | "confinesTasks"
   | "hasAccounts"
+  | "sleeps"
 > {
   /** The test starts it. */
   readonly isLate?: boolean;
@@ -138,6 +139,7 @@ export async function startVirtualCluster<Name extends string>(
           formerId: members[name].formerId,
           confinesTasks: members[name].confinesTasks,
           hasAccounts: members[name].hasAccounts,
+          sleeps: members[name].sleeps,
           transfers: members[name].transfers,
           seeds,
           aheadMs: 0,

@@ -53,6 +53,7 @@ export const settingOfKey: Readonly<
   enforcement: "enforcement",
   cgroup_delegated: "cgroupDelegated",
   strict_environment: "strictEnvironment",
+  sleeps: "sleeps",
   accept_cluster_types: "acceptClusterTypes",
   apply: "applyDirectory",
   read_only: "readOnly",

@@ -251,6 +251,11 @@ export const configFileSchema = Type.Object(
         "Reject variables that a task's type does not declare, in every submission, edit, retry and import through this node.",
       unset: "`false`",
     }),
+    sleeps: truth({
+      description:
+        "The machine [may be off at any time](clusters.md#machines-that-sleep). Only the tasks that it runs, and their files, depend on it.",
+      unset: "`false`",
+    }),
     accept_cluster_types: truth({
       description:
         "Run [cluster types](task-types.md#cluster-types). If false, the node runs only the types in its own files.",

@@ -92,6 +92,8 @@ export interface NodeConfig extends BatchConfigs {
   readonly readOnly: boolean;
   /** Tasks may set only the variables that their type declares. */
   readonly strictEnvironment: boolean;
+  /** The machine may be off at any time, so the node holds no votes. */
+  readonly sleeps: boolean;
   /** If false, the node runs only the types in its own files. */
   readonly acceptClusterTypes: boolean;
   /** Absolute path of a directory whose type files the node applies to the cluster. */

@@ -42,6 +42,7 @@ const member = Type.Object({
   invalidTypes: Type.Optional(namedTexts),
   cordoned: Type.Boolean(),
   leaving: Type.Optional(Type.Boolean()),
+  sleeps: Type.Optional(Type.Boolean()),
   temporary: Type.Optional(
     Type.Object({
       closesAt: Type.Optional(milliseconds),

@@ -93,6 +93,12 @@ export const Node = Type.Object(
     leaving: Type.Optional(
       Type.Literal(true, { description: "Present while the node is being evacuated." }),
     ),
+    sleeps: Type.Optional(
+      Type.Literal(true, {
+        description:
+          "Present if it has the setting `sleeps`: the states `dead` and `left` are then normal.",
+      }),
+    ),
     temporary: Type.Optional(
       Type.Object(
         {

@@ -52,6 +52,8 @@ export interface Member {
   readonly cordoned: boolean;
   /** The node hands over its votes and files: it is being evacuated, or is temporary. */
   readonly leaving?: boolean;
+  /** It has the setting `sleeps`. */
+  readonly sleeps?: boolean;
   readonly temporary?: Temporary;
   /** The state of each `[allocations.NAME]` in its config. Absent if there are none. */
   readonly allocations?: readonly AllocationStatus[];

@@ -24,6 +24,8 @@ export interface NodeView {
   readonly cordoned: boolean;
   /** Present while the node is being evacuated. */
   readonly leaving?: true;
+  /** Present if it has the setting `sleeps`. */
+  readonly sleeps?: true;
   /** Present for a temporary node. `endsAt` is the end of its wall time, in RFC 3339. */
   readonly temporary?: { readonly endsAt: string | null };
   /** Present if it has the setting `accounts`. */

@@ -8,6 +8,7 @@ import { accountsFact } from "../../core/membership/isolation.ts";
 import { type Member, roomOfMember } from "../../core/membership/member.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { EvacuationProgress } from "../../core/membership/removal.ts";
+import { sleepsFact } from "../../core/membership/sleep.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
@@ -237,6 +238,7 @@ function localView({ ports, options, session, workers }: NodeApiDeps): NodeView 
     syncing: session.isSyncing,
     cordoned: session.isCordoned,
     ...leavingField(session.isLeaving, session.isCordoned),
+    ...sleepsFact(options),
     ...borrowingFields(session),
     ...accountsFact(options),
     ...keeperField(workers.keeperProblem()),
@@ -319,6 +321,7 @@ function peerView(deps: NodeApiDeps, seen: SeenMember): NodeView {
     syncing: member.syncing,
     cordoned: member.cordoned,
     ...leavingField(member.leaving, member.cordoned),
+    ...sleepsFact(member),
     ...borrowingFields(member),
     ...accountsFact(member),
     ...keeperField(member.keeperProblem),

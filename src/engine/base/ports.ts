@@ -113,6 +113,8 @@ export interface EngineOptions {
   readonly logBytesMax: number;
   /** Tasks may set only the variables that their type declares. */
   readonly strictEnvironment?: boolean;
+  /** The machine may be off at any time, so the node holds no votes. */
+  readonly sleeps?: boolean | undefined;
   /** If false, the node runs only the types in its own files. */
   readonly acceptClusterTypes?: boolean;
   /** Applies to ended tasks whose type does not set its own retention. */

@@ -1,4 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
+import { staysOn } from "../../core/membership/sleep.ts";
 import type { Membership } from "../../core/membership/state.ts";
 import { seenChanges, type SeenMember } from "../../core/membership/view.ts";
 
@@ -8,11 +9,14 @@ export interface MemberView {
   byId(): ReadonlyMap<NodeId, SeenMember>;
   /** Without those that have left or were removed, of which there can be thousands. */
   present(): readonly SeenMember[];
+  /** Whether the member has the setting `sleeps`, and another one stays on. */
+  sleeps(id: NodeId): boolean;
 }
 
 export function createMemberView(membership: () => Membership | undefined): MemberView {
   const members = new Map<NodeId, SeenMember>();
   let present: readonly SeenMember[] | undefined;
+  let hasNodeThatStaysOn: boolean | undefined;
   let cachedFrom: Membership | undefined;
 
   function byId(): ReadonlyMap<NodeId, SeenMember> {
@@ -21,6 +25,7 @@ export function createMemberView(membership: () => Membership | undefined): Memb
     for (const seen of seenChanges(cachedFrom, now)) {
       members.set(seen.member.id, seen);
       present = undefined;
+      hasNodeThatStaysOn = undefined;
     }
     cachedFrom = now;
     return members;
@@ -32,6 +37,13 @@ export function createMemberView(membership: () => Membership | undefined): Memb
       const all = byId().values();
       present ??= [...all].filter(({ status }) => status !== "left" && status !== "retired");
       return present;
+    },
+    sleeps(id) {
+      if (byId().get(id)?.member.sleeps !== true) return false;
+      hasNodeThatStaysOn ??= [...members.values()].some(
+        ({ member, status }) => status !== "retired" && staysOn(member),
+      );
+      return hasNodeThatStaysOn;
     },
   };
 }

@@ -39,6 +39,8 @@ export interface Members {
   isRetired(id: NodeId): boolean;
   /** Whether the node, which may be this one, is being evacuated or is temporary. */
   isLeaving(id: NodeId): boolean;
+  /** Whether the node has the setting `sleeps`. It is ignored if no member stays on. */
+  sleeps(id: NodeId): boolean;
   /** Whether the node is leaving or was permanently removed, so that its votes must move. */
   isDeparting(id: NodeId): boolean;
   /**
@@ -152,6 +154,7 @@ export function createMembers(deps: MembersDeps): Members {
     awayMs: (id) => awayMs(state, id),
     isRetired: (id) => known(state).get(id)?.status === "retired",
     isLeaving: (id) => known(state).get(id)?.member.leaving === true,
+    sleeps: state.view.sleeps,
     isDeparting(id) {
       const seen = known(state).get(id);
       return seen?.status === "retired" || seen?.member.leaving === true;

@@ -2,6 +2,7 @@ import { limits } from "../../core/limits.ts";
 import { buildFields } from "../../core/membership/build.ts";
 import { accountsFact } from "../../core/membership/isolation.ts";
 import type { Vitals } from "../../core/membership/member.ts";
+import { sleepsFact } from "../../core/membership/sleep.ts";
 import type { MemberFacts } from "../../core/membership/state.ts";
 import { channelKinds } from "../../core/notify/channel.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
@@ -63,6 +64,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         invalidTypes: Object.fromEntries(invalid.map(({ name, digest }) => [name, digest])),
         cordoned: isCordoned,
         leaving: session.isLeaving,
+        ...sleepsFact(options),
         ...(session.temporary && { temporary: session.temporary }),
         ...(session.allocations && { allocations: session.allocations }),
         // Tasks cannot start until the REST API is listening.

@@ -61,6 +61,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     enforcement: "auto",
     cgroupDelegated: false,
     strictEnvironment: false,
+    sleeps: false,
     acceptClusterTypes: true,
     applyDirectory: undefined,
     readOnly: false,

@@ -17,6 +17,7 @@ export function engineSettings(config: NodeConfig) {
     uploadBytesMax: config.uploadBytesMax,
     logBytesMax: config.logBytesMax,
     strictEnvironment: config.strictEnvironment,
+    sleeps: config.sleeps,
     acceptClusterTypes: config.acceptClusterTypes,
     retention: config.retention,
   };

@@ -90,6 +90,7 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     enforcement: given(file.enforcement, (mode) => readEnforcement(mode, named("enforcement"))),
     cgroupDelegated: file.cgroup_delegated,
     strictEnvironment: file.strict_environment,
+    sleeps: file.sleeps,
     acceptClusterTypes: file.accept_cluster_types,
     applyDirectory: pathAt("apply"),
     readOnly: file.read_only,

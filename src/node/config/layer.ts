@@ -89,6 +89,7 @@ function pickSettings(pick: <K extends keyof Given>(key: K) => Given[K], layers:
     enforcement: pick("enforcement"),
     cgroupDelegated: pick("cgroupDelegated"),
     strictEnvironment: pick("strictEnvironment"),
+    sleeps: pick("sleeps"),
     acceptClusterTypes: pick("acceptClusterTypes"),
     applyDirectory: pick("applyDirectory"),
     readOnly: pick("readOnly"),

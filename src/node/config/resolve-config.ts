@@ -163,6 +163,7 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     enforcement: read("BLANKET_ENFORCEMENT", readEnforcement),
     cgroupDelegated: read("BLANKET_CGROUP_DELEGATED", readSwitch),
     strictEnvironment: read("BLANKET_STRICT_ENVIRONMENT", readSwitch),
+    sleeps: read("BLANKET_SLEEPS", readSwitch),
     acceptClusterTypes: read("BLANKET_ACCEPT_CLUSTER_TYPES", readSwitch),
     applyDirectory: read("BLANKET_APPLY", (path, named) => readPath(path, named, here)),
     readOnly: read("BLANKET_READ_ONLY", readSwitch),

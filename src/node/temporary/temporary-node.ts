@@ -40,6 +40,7 @@ export function asTemporary(config: NodeConfig): NodeConfig {
     sge: undefined,
     applyDirectory: undefined,
     storeModule: "level",
+    sleeps: false,
     stopTasks: false,
   };
 }

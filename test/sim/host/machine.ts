@@ -53,6 +53,8 @@ export interface Machine {
   hasOtherZoneData: boolean;
   /** Applies from the next start of its daemon. */
   hasAccounts: boolean;
+  /** Applies from the next start of its daemon. */
+  sleeps: boolean;
   readonly disk: () => SimDisk;
   /** Changes the free space that the machine reports. Writes still succeed. */
   setFreeBytes(freeBytes: number): void;
@@ -136,6 +138,7 @@ export interface MachineOptions {
   readonly formerId?: (() => NodeId | undefined) | undefined;
   readonly confinesTasks?: boolean;
   readonly hasAccounts?: boolean;
+  readonly sleeps?: boolean;
   readonly accounts?: Accounts;
   readonly capacity?: Capacity | undefined;
   readonly retention?: NodeRetention;
@@ -249,6 +252,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       gpusPerOwner: options.gpusPerOwner,
       confinesTasks: options.confinesTasks,
       hasAccounts: machine.hasAccounts,
+      sleeps: machine.sleeps,
       ...(options.transfers && { largeBytes }),
       ...options.borrowing,
       formerId: options.formerId?.(),
@@ -287,6 +291,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     name,
     hasOtherZoneData: false,
     hasAccounts: options.hasAccounts ?? false,
+    sleeps: options.sleeps ?? false,
     hasBeen: (node) => node.startsWith(`${name}.`),
     clock,
     types: options.types,
