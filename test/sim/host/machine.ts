@@ -383,9 +383,9 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   return machine;
 }
 
-/** Of one length, as real ones are: users may name a node by the beginning of its id. */
+/** As long as a real peer id, so that records and frames have their real sizes. */
 function idOf(name: string, identity: number): NodeId {
-  return `${name}.${identity.toString(36)}` as NodeId;
+  return `${name}.${identity.toString(36)}`.padEnd(52, "_") as NodeId;
 }
 
 function withDrivers(runner: Runner, clock: Clock, { drivers }: MachineOptions) {
