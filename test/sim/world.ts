@@ -114,7 +114,7 @@ export function createWorld(
   /** Who sets a machine up anew names all others: one of them may be new, too. */
   const seedsOf = (self: NodeId): readonly string[] => {
     const some = ["n1", chance.pick(names)];
-    return self.endsWith(".1") ? some : names;
+    return self.includes(".1_") ? some : names;
   };
   for (const name of names) {
     const machine: Machine = createMachine(
