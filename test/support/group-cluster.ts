@@ -122,8 +122,8 @@ export async function startGroupCluster(
     retryWith: ({ id }, options: RetryOptions) =>
       at((control) => control.retry(id, "test", false, undefined, options)),
     /** Stores a file as an upload. */
-    async upload(path: string, text: string) {
-      const blob = await at((control) => control.upload(Readable.from([Buffer.from(text)])));
+    async upload(path: string, text: string, name?: string) {
+      const blob = await at((control) => control.upload(Readable.from([Buffer.from(text)])), name);
       return { path, ...blob };
     },
     step: async ({ id }, name: string) =>

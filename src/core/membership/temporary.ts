@@ -77,9 +77,10 @@ export function goneTemporaries(
   all: readonly SeenMember[],
   { now, monotonic }: { readonly now: number; readonly monotonic: number },
 ): readonly Member[] {
-  const permanent = all.filter(
-    ({ member, status }) => !member.temporary && status !== "left" && status !== "retired",
-  );
+  const permanent = all.filter(({ member, status }) => {
+    const isAsleep = status === "dead" && member.sleeps === true;
+    return !member.temporary && !isAsleep && status !== "left" && status !== "retired";
+  });
   const hasMajority =
     2 * permanent.filter(({ status }) => status !== "dead").length > permanent.length;
   return all

@@ -1,28 +1,33 @@
 import type { NodeId } from "../ids.ts";
 import { isAlive } from "../membership/precedence.ts";
+import { staysOn } from "../membership/sleep.ts";
 import type { SeenMember } from "../membership/view.ts";
 import type { TaskView } from "../task/task-view.ts";
 
-const opening = "the task has 1 voter instead of 3";
+const opening = "the task has 1 voter";
 /** Keeps the warning on a line or two in a large cluster. */
 const namedMax = 3;
 
-/** Warns about a new task with one voter, `only`, if the cluster has enough members for three. */
+/** Warns about a new task with one voter, `only`, if that one sleeps or there could be three. */
 export function voterWarnings(only: NodeId, members: readonly SeenMember[]): readonly string[] {
-  const possible = members.filter(couldVote);
+  const voter = members.find(({ member }) => member.id === only)?.member;
+  const stayingOn = members.filter(({ member, status }) => status !== "retired" && staysOn(member));
+  if (voter?.sleeps === true && stayingOn.length > 0) {
+    const names = stayingOn.slice(0, namedMax).map(({ member }) => member.name);
+    return [
+      `${opening}, ${voter.name}, which sleeps; keep it on until it can hand the task over to ${names.join(" or ")}`,
+    ];
+  }
+  const possible = stayingOn.filter(({ status }) => status !== "left");
   if (possible.length < 3) return [];
-  const voter = members.find(({ member }) => member.id === only)?.member.name ?? "one node";
   const causes = possible.filter(({ member }) => member.id !== only).flatMap(causeOf);
   const why =
     causes.length > 0
       ? causes.slice(0, namedMax).join(", ")
       : "the others have just joined, responded too slowly or have different clocks";
-  return [`${opening} (${why}), so it depends on ${voter} until three nodes can vote`];
-}
-
-function couldVote({ status, member }: SeenMember): boolean {
-  const isGone = status === "left" || status === "retired";
-  return !isGone && member.temporary === undefined && member.leaving !== true;
+  return [
+    `${opening} instead of 3 (${why}), so it depends on ${voter?.name ?? "one node"} until three nodes can vote`,
+  ];
 }
 
 function causeOf(seen: SeenMember): readonly string[] {

@@ -139,5 +139,5 @@ function factsFor(deps: SendDeps, id: TaskId): CopyFacts {
 /** Every holder computes the same order, so two of them do not make two extra copies. */
 function stayingNodes({ members, ports }: SendDeps, key: string): readonly NodeId[] {
   const staying = members.others().filter((node) => !members.isLeaving(node));
-  return rendezvousOrder(ports.hash, key, staying);
+  return members.sleepersLast(rendezvousOrder(ports.hash, key, staying));
 }

@@ -6,7 +6,7 @@ import type { Needs } from "../../core/placement/eligible.ts";
 import { rankOf } from "../../core/placement/rank.ts";
 import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts";
 import { costOfGpus, fitOf } from "../../core/resources/room.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { isSensor } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Workers } from "../execution/workers.ts";
@@ -14,6 +14,7 @@ import type { Health } from "../health/health.ts";
 import { groupsFor } from "../membership/could-run.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
+import { rootTask } from "../replica/root-task.ts";
 import { sensorNodes } from "./sensor-nodes.ts";
 
 interface ClaimOrderDeps {
@@ -46,6 +47,11 @@ const fileRanksMax = 8;
 /** Time for a node with a better card to claim the task. */
 const betterCardWaitMs = 2_000;
 
+/** Time for a machine that stays on to claim a scheduled run. */
+const sleeperWaitMs = 5_000;
+/** Time for a machine that sleeps to hand over a new task. The move ends the wait. */
+const handoverWaitMs = 2_000;
+
 interface Turn {
   /** The monotonic time from which this node may claim the task. */
   readonly from: number;
@@ -65,8 +71,9 @@ export function createClaimOrder(deps: ClaimOrderDeps): ClaimOrder {
     const version = members.version();
     if (known?.version === version) return known;
     const seenAt = known?.seenAt ?? clock.monotonic();
-    const waitMs = sensorWaitMs(deps, task) ?? waitMsFor(deps, task, members.preferred(task.needs));
-    const totalMs = waitMs + (hasBetterCards(deps, task.needs) ? betterCardWaitMs : 0);
+    const waitMs = sensorWaitMs(deps, task) ?? rankedWaitMs(deps, task);
+    const cardWaitMs = hasBetterCards(deps, task.needs) ? betterCardWaitMs : 0;
+    const totalMs = waitMs + cardWaitMs + (awaitsHandover(deps, task) ? handoverWaitMs : 0);
     const from = totalMs === 0 ? 0 : seenAt + totalMs;
     const turn = { from, version, seenAt };
     turns.set(task.id, turn);
@@ -96,6 +103,32 @@ export function createClaimOrder(deps: ClaimOrderDeps): ClaimOrder {
 /** A node that lags hears of claims late. Without this, all would compete for every task. */
 function extraMs(waitMs: number, lagMs: number): number {
   return graceMs((lagMs * Math.min(waitMs, rankWaitMsMax)) / 1_000);
+}
+
+/** A claim would compete with the move, and a `rerun` attempt would get no lease during it. */
+function awaitsHandover({ replica, members, options }: ClaimOrderDeps, task: WaitingTask): boolean {
+  const record = replica.live(task.id)?.working;
+  const sleeps = (voter: NodeId): boolean => voter !== options.nodeId && members.sleeps(voter);
+  return record !== undefined && votersOf(record).every(sleeps);
+}
+
+/** A scheduled run must not depend on a machine that sleeps if another one has room for it. */
+function rankedWaitMs(deps: ClaimOrderDeps, task: WaitingTask): number {
+  const { members, options } = deps;
+  const nodes = members.preferred(task.needs);
+  if (!nodes.some(members.sleeps) || !isScheduled(deps, task)) return waitMsFor(deps, task, nodes);
+  if (!members.sleeps(options.nodeId)) {
+    const stayingOn = nodes.filter((node) => !members.sleeps(node));
+    return waitMsFor(deps, task, stayingOn);
+  }
+  // A server that is starting takes its run in a moment.
+  const hasChoice = !members.eligible(task.needs, "syncing").every(members.sleeps);
+  return waitMsFor(deps, task, nodes) + (hasChoice ? sleeperWaitMs : 0);
+}
+
+function isScheduled({ replica }: ClaimOrderDeps, { id }: WaitingTask): boolean {
+  const record = replica.live(id)?.working;
+  return record !== undefined && rootTask(replica, record).decided.spec.schedule !== undefined;
 }
 
 /**

@@ -165,7 +165,7 @@ function reset(state: State): void {
 function reconsider(state: State, id: TaskId): void {
   const { deps, waiting, queues } = state;
   const task = deps.replica.live(id);
-  if (task?.published === undefined) return;
+  if (task?.published === undefined || task.isHandingOver === true) return;
   const { working } = task;
   const blocker = deps.startGate.blocker(working);
   if (blocker !== undefined) return waitFor(state, task, blocker);

@@ -13,7 +13,6 @@ import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
-import type { Creator } from "../submission/create.ts";
 import { hasQuorum, openRecords } from "./held-votes.ts";
 
 export interface ProgressDeps {
@@ -25,7 +24,6 @@ export interface ProgressDeps {
   readonly votes: Votes;
   readonly keySpace: KeySpace;
   readonly runs: Runs;
-  readonly creator: Creator;
   readonly antiEntropy: AntiEntropy;
   readonly copies: Copies;
 }
@@ -76,11 +74,11 @@ function count(deps: ProgressDeps): EvacuationProgress {
 
 /** The voters of each record that this node votes on. A stranded record needs no node any more. */
 function heldVoterSets(deps: ProgressDeps): readonly (readonly NodeId[])[] {
-  const { members, creator, keySpace } = deps;
+  const { members, keySpace } = deps;
   const self = deps.options.nodeId;
   const keyVoters = keySpace.voters()?.voters ?? [];
   return openRecords(deps, new Set([self]))
-    .filter(({ id }) => !creator.isHandingOver(id))
+    .filter(({ isHandingOver }) => isHandingOver !== true)
     .map(({ working }) => votersOf(working))
     .filter((voters) => hasQuorum(voters, (id) => !members.isRetired(id)))
     .concat(keyVoters.includes(self) ? [keyVoters] : []);
@@ -109,6 +107,8 @@ function problemOf(
   voterSets: readonly (readonly NodeId[])[],
 ): string | undefined {
   if (stayers(members).length === 0) return "no node that stays is reachable and in sync";
+  if (voterSets.length > 0 && stayers(members).every(members.sleeps))
+    return "only machines that sleep are reachable, and they take no votes";
   const blocked = voterSets.find((voters) => !hasQuorum(voters, members.isAlive));
   return blocked && `a vote cannot move because ${members.whyUndecided(blocked) ?? ""}`;
 }

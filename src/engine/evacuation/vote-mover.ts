@@ -12,7 +12,6 @@ import type { Picker } from "../dispatch/picker.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { moveVoters } from "../replication/move-voters.ts";
-import type { Creator } from "../submission/create.ts";
 import type { KeySpaceRepair } from "../submission/key-space-repair.ts";
 import { movableRecords } from "./held-votes.ts";
 
@@ -25,7 +24,6 @@ interface VoteMoverDeps {
   readonly decisions: Decisions;
   readonly keySpace: KeySpace;
   readonly picker: Picker;
-  readonly creator: Creator;
   readonly keySpaceRepair: KeySpaceRepair;
 }
 
@@ -53,7 +51,7 @@ interface State {
 }
 
 /**
- * Moves the votes of leaving and removed nodes to the nodes that stay. It keeps no state on disk:
+ * Moves the votes of leaving, sleeping and removed nodes to the others. It keeps no state on disk:
  * the members' flags and the records say what is left to do.
  * @see docs/protocol.md#changing-voters
  */
@@ -126,8 +124,8 @@ function scan(state: State, now: number): void {
   if (movable.length !== state.backlog) state.progressAt = now;
   state.backlog = movable.length;
   const isStalled = now - state.progressAt >= stalledAfterMs;
-  const own = movable.filter(({ id, working }) => {
-    if (state.moving.has(id) || deps.creator.isHandingOver(id)) return false;
+  const own = movable.filter(({ id, working, isHandingOver }) => {
+    if (state.moving.has(id) || isHandingOver === true) return false;
     if (!supports(working.decided.spec, deps.options.features)) return false;
     const self = deps.options.nodeId;
     return (isStalled && votersOf(working).includes(self)) || proposerOf(deps, working) === self;
@@ -152,7 +150,7 @@ function proposerOf({ members, options }: VoteMoverDeps, record: TaskRecord): No
     id === options.nodeId ||
     (members.isAlive(id) && members.find(id)?.member.features?.includes(evacuateFeature) === true);
   const able = voters.filter(canMove);
-  const staying = able.filter((id) => !members.isLeaving(id));
+  const staying = able.filter((id) => !members.isDeparting(id));
   const choices =
     [staying, able].find(({ length }) => length > 0) ??
     [options.nodeId, ...members.others()].filter(canMove).toSorted();

@@ -176,5 +176,6 @@ function candidates({ members, ports }: CollectDeps, sha256: string): readonly N
   const canKeep = (node: NodeId): boolean =>
     !members.isLeaving(node) &&
     supports({ requires: ["outputs"] }, members.find(node)?.member.features);
-  return rendezvousOrder(ports.hash, sha256, members.others().filter(canKeep));
+  const nodes = members.others().filter(canKeep);
+  return members.sleepersLast(rendezvousOrder(ports.hash, sha256, nodes));
 }

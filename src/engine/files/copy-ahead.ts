@@ -66,8 +66,12 @@ function needsFor({ ports }: HoldersDeps, { task }: PlannedUploads): Needs | und
   return needsOf({ type: task.type, tags, ...withImpliedGpu(wanted) });
 }
 
-/** In a cluster of two, a task has one voter, and its files move only if it runs elsewhere. */
+/**
+ * In a cluster of two, a task has one voter. Its files move only if it runs elsewhere, or if this
+ * node sleeps and hands it over.
+ */
 function isCopyNeeded({ options, members }: HoldersDeps, needs?: Needs, canRun = false): boolean {
+  if (members.sleeps(options.nodeId)) return true;
   if (members.votersFor("", {}, new Set()).length > 1) return true;
   return needs !== undefined && canRun && !members.preferred(needs).includes(options.nodeId);
 }

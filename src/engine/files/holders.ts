@@ -89,7 +89,10 @@ export function likelyHolders(
   const runners = needs ? members.preferred(needs) : [];
   const runner = needs && members.runnerFor(key, needs);
   const rank = (node: NodeId): number => Number(node !== runner) + Number(!runners.includes(node));
-  const staying = members.others().filter((node) => !members.isLeaving(node));
+  // A node that sleeps is no voter, so it needs the files only if no other node can run the task.
+  const isNeeded = (node: NodeId): boolean =>
+    !members.sleeps(node) || (runners.includes(node) && runners.every(members.sleeps));
+  const staying = members.others().filter((node) => !members.isLeaving(node) && isNeeded(node));
   const nodes = rendezvousOrder(ports.hash, key, staying).toSorted((a, b) => rank(a) - rank(b));
   return byHolding(deps, nodes.slice(0, askedMax), blobs, runners);
 }

@@ -181,8 +181,9 @@ function queuedIn({ replica, memberStates }: DriverDeps, group: TaskId): number 
 
 function workInTurn(state: State, id: TaskId): AgainInMs | Promise<AgainInMs> {
   const { session, replica, members, options } = state.deps;
-  if (!isCaughtUp(session)) return retryMs;
-  const record = replica.live(id)?.published;
+  const task = replica.live(id);
+  if (!isCaughtUp(session) || task?.isHandingOver === true) return retryMs;
+  const record = task?.published;
   if (record !== undefined && !isOver(record)) {
     const voters = votersOf(record);
     if (!voters.includes(options.nodeId) || !hasWork(state.deps, record)) return undefined;

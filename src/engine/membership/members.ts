@@ -1,4 +1,3 @@
-import { type Requirements, supports } from "../../core/features.ts";
 import type { Hash, NodeId } from "../../core/ids.ts";
 import { agreesOnMembers } from "../../core/membership/contact.ts";
 import { shortNodeId } from "../../core/membership/member.ts";
@@ -7,21 +6,21 @@ import type { Membership } from "../../core/membership/state.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import { needsKey, type Needs } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
-import { directFirst, targetVoters, type Candidate } from "../../core/placement/target-voters.ts";
 import { describeNoQuorum } from "../../core/register/no-quorum.ts";
 import { quorum } from "../../core/register/value.ts";
 import { fitOf } from "../../core/resources/room.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
-import { clockOffsetMs, clusterTime } from "./cluster-time.ts";
+import { clusterTime } from "./cluster-time.ts";
 import { couldRun, groupsFor, isFenced } from "./could-run.ts";
 import { createMemberView, type MemberView } from "./member-view.ts";
 import { storeRecords } from "./record-rpc.ts";
 import type { Rpc } from "./rpc.ts";
+import { createVoterChoice, type VoterChoice } from "./voter-choice.ts";
 
 /** This node's view of the cluster: which members are alive, what they can run, and RPC to them. */
-export interface Members {
+export interface Members extends VoterChoice {
   readonly rpc: Rpc;
   /** All known members, including this node and those that are dead, have left or were removed. */
   all(): readonly SeenMember[];
@@ -41,8 +40,8 @@ export interface Members {
   isLeaving(id: NodeId): boolean;
   /** Whether the node has the setting `sleeps`. It is ignored if no member stays on. */
   sleeps(id: NodeId): boolean;
-  /** Whether the node is leaving or was permanently removed, so that its votes must move. */
-  isDeparting(id: NodeId): boolean;
+  /** Puts the nodes that sleep last, and otherwise keeps the order. */
+  sleepersLast(nodes: readonly NodeId[]): readonly NodeId[];
   /**
    * Whether another node reports that it cannot write to its store. Always false for this node,
    * whose own report may be out of date.
@@ -50,7 +49,7 @@ export interface Members {
   isStoreless(id: NodeId): boolean;
   /** Whether every permanent member is alive, ignoring those that have left or were removed. */
   areAllAlive(): boolean;
-  /** The number of members that make `areAllAlive` false. */
+  /** The number of members that make `areAllAlive` false, except those that sleep. */
   unreachableCount(): number;
   /**
    * Whether all members are alive and this node has the lowest id. Selects a single node to do work
@@ -84,24 +83,8 @@ export interface Members {
    * the `ahead` tasks that are being created will take those. Otherwise the first by rank.
    */
   runnerFor(id: string, needs: Needs, ahead?: number, holder?: NodeId): NodeId | undefined;
-  /**
-   * Chooses a task's voters: this node and two other fit nodes, or only this node if fewer than two
-   * others are fit or it is leaving. If `holder` is fit, it is the second.
-   * @see docs/protocol.md#choosing-voters
-   */
-  votersFor(
-    id: string,
-    required: Requirements,
-    without: ReadonlySet<NodeId>,
-    holder?: NodeId,
-  ): readonly NodeId[];
   /** Sorts nodes by expected response time, shortest first. */
   quickestFirst(nodes: readonly NodeId[]): readonly NodeId[];
-  /**
-   * New voters for a record that loses a voter: three or one, or none if no node can take it. A
-   * handoff excludes this node, and nodes whose clock differs from its own.
-   */
-  successors(record: TaskRecord, options?: { readonly isHandoff: boolean }): readonly NodeId[];
   /** A phrase that says why these voters have no quorum; undefined if a quorum is alive. */
   whyUndecided(voters: readonly NodeId[]): string | undefined;
   /**
@@ -111,10 +94,6 @@ export interface Members {
    */
   copy(record: TaskRecord): Promise<void>;
 }
-
-/** To be chosen as a voter, a node must have been alive this long and have a clock this close. */
-const fitAfterMs = 3_000;
-const clockOffsetMsMax = 2_000;
 
 export interface MembersDeps extends Pick<Members, "rpc" | "version" | "onChange"> {
   readonly self: NodeId;
@@ -144,6 +123,7 @@ export function createMembers(deps: MembersDeps): Members {
   const firstOfAll = (): NodeId | undefined =>
     areAllAlive(state) ? currentMembers(state).toSorted()[0] : undefined;
   return {
+    ...createVoterChoice({ ...deps, view: state.view }),
     rpc,
     all: () => all(state),
     find: (id) => known(state).get(id),
@@ -155,13 +135,12 @@ export function createMembers(deps: MembersDeps): Members {
     isRetired: (id) => known(state).get(id)?.status === "retired",
     isLeaving: (id) => known(state).get(id)?.member.leaving === true,
     sleeps: state.view.sleeps,
-    isDeparting(id) {
-      const seen = known(state).get(id);
-      return seen?.status === "retired" || seen?.member.leaving === true;
-    },
+    sleepersLast: (nodes) => sleepersLast(state, nodes),
     isStoreless: (id) => id !== self && known(state).get(id)?.member.storeless === true,
     areAllAlive: () => areAllAlive(state),
-    unreachableCount: () => currentMembers(state).filter((id) => !isNodeAlive(state, id)).length,
+    unreachableCount: () =>
+      currentMembers(state).filter((id) => !isNodeAlive(state, id) && !state.view.sleeps(id))
+        .length,
     isFirstOfAll: () => firstOfAll() === self,
     firstOfAll,
     isAnyStopped: () =>
@@ -188,10 +167,7 @@ export function createMembers(deps: MembersDeps): Members {
     eligible: (needs, also) => eligible(state, needs, also),
     preferred: (needs) => preferred(state, needs),
     runnerFor: (id, needs, ahead = 0, holder) => runnerFor(state, id, needs, ahead, holder),
-    votersFor: (id, required, without, holder) =>
-      votersFor(state, fitFor(state, id, required, without), holder),
     quickestFirst: (nodes) => quickestFirst(state, nodes),
-    successors: (record, options) => successors(state, record, options?.isHandoff === true),
     whyUndecided: (voters) => whyUndecided(state, voters),
     copy: (record) => copy(state, record),
   };
@@ -277,16 +253,8 @@ function runnerFor(
   return best.find((node) => node === holder) ?? rendezvousOrder(hash, id, best)[0];
 }
 
-function votersFor(
-  state: State,
-  fit: readonly NodeId[],
-  holder: NodeId | undefined,
-): readonly NodeId[] {
-  const { self } = state.deps;
-  // Its vote moves at once, and a lone voter needs no other node to agree to that.
-  if (known(state).get(self)?.member.leaving === true) return [self];
-  const [second, third] = fit.toSorted((a, b) => Number(b === holder) - Number(a === holder));
-  return second === undefined || third === undefined ? [self] : [self, second, third];
+function sleepersLast({ view }: State, nodes: readonly NodeId[]): readonly NodeId[] {
+  return nodes.toSorted((a, b) => Number(view.sleeps(a)) - Number(view.sleeps(b)));
 }
 
 /** Shorter round trips count as equal, so the number of outstanding requests decides the order. */
@@ -304,62 +272,6 @@ function quickestFirst(state: State, nodes: readonly NodeId[]): readonly NodeId[
     .map((node) => ({ node, waitMs: waitOf(node) }))
     .toSorted((a, b) => a.waitMs - b.waitMs)
     .map(({ node }) => node);
-}
-
-/** The other nodes that are fit to vote on the task, in order of preference. */
-function fitFor(
-  state: State,
-  id: string,
-  required: Requirements,
-  without: ReadonlySet<NodeId>,
-): readonly NodeId[] {
-  const { self, hash } = state.deps;
-  const fit = present(state)
-    .filter((seen) => isFit(state.deps, seen) && supports(required, seen.member.features))
-    .map(idOfSeen);
-  const chosen = fit.filter((node) => node !== self && !without.has(node));
-  return directFirst(rendezvousOrder(hash, id, chosen), state.deps.isRelayed);
-}
-
-function isFit({ self, clock }: MembersDeps, seen: SeenMember): boolean {
-  const { member, statusSince, isConnected } = seen;
-  if (member.id === self) return true;
-  const isStable = isAlive(seen) && clock.monotonic() - statusSince >= fitAfterMs;
-  const offsetMs = clockOffsetMs(clock, seen);
-  const isClockClose = offsetMs !== undefined && Math.abs(offsetMs) <= clockOffsetMsMax;
-  return isStable && isConnected && isClockClose && !member.syncing && member.leaving !== true;
-}
-
-/**
- * Unlike a voter for a new task, a successor may have joined a moment ago: an operator who replaces
- * a machine does not wait, and the move first checks that the node responds.
- */
-function successors(state: State, record: TaskRecord, isHandoff: boolean): readonly NodeId[] {
-  const { self, hash, clock } = state.deps;
-  const { value, spec } = record.decided;
-  const members = all(state);
-  const correctOffsetMs = isHandoff ? 0 : clusterTime(clock, members) - clock.now();
-  const able = members
-    .filter((seen) => canSucceed(self, seen) && supports(spec, seen.member.features))
-    .map(idOfSeen);
-  const ordered = directFirst(rendezvousOrder(hash, record.id, able), state.deps.isRelayed);
-  const candidates = ordered.map((id): Candidate => {
-    const seen = known(state).get(id);
-    const offsetMs = id === self ? 0 : ((seen && clockOffsetMs(clock, seen)) ?? Infinity);
-    const isClockClose = Math.abs(offsetMs - correctOffsetMs) <= clockOffsetMsMax;
-    return { id, isClockClose, isCordoned: seen?.member.cordoned === true };
-  });
-  return targetVoters(
-    candidates.filter(({ id, isClockClose }) => !isHandoff || (id !== self && isClockClose)),
-    // A running task depends on its owner anyway, and this node needs no copy of the record.
-    [...(value.phase === "CLAIMED" ? [value.owner] : []), self, ...votersOf(record)],
-  );
-}
-
-function canSucceed(self: NodeId, seen: SeenMember): boolean {
-  const { id, leaving, syncing, storeless } = seen.member;
-  if (leaving === true || syncing) return false;
-  return id === self || (isAlive(seen) && seen.isConnected && storeless !== true);
 }
 
 function whyUndecided(state: State, voters: readonly NodeId[]): string | undefined {
@@ -385,7 +297,7 @@ async function copy(state: State, record: TaskRecord): Promise<void> {
   };
   const keepers = (): readonly NodeId[] =>
     others(state).filter((node) => known(state).get(node)?.member.temporary === undefined);
-  const [first, ...rest] = keepers();
+  const [first, ...rest] = sleepersLast(state, keepers());
   if (first === undefined || (await store(first))) return;
   let targets: readonly NodeId[] = rest;
   for (let tries = 1; tries < copyTries; tries += 1) {

@@ -23,6 +23,11 @@ export interface LiveTask {
   committed: Promise<void>;
   /** Number of unfinished writes. They keep the task in memory even if it is closed. */
   pending: number;
+  /**
+   * The origin of a task is one of its first voters, so a node that leaves or sleeps moves that vote
+   * before it acknowledges the task. Meanwhile it neither claims the task nor launches its members.
+   */
+  isHandingOver?: boolean;
 }
 
 /** A record that has just been written to disk. */

@@ -151,8 +151,8 @@ export function absentNodes(
   const present = new Set(
     members.all().flatMap(({ member }) => (members.isAlive(member.id) ? member.name : [])),
   );
-  const absent = members.all().filter(({ member, status }) => {
-    const isExcused = status === "retired" || member.cordoned || member.temporary !== undefined;
+  const absent = members.all().filter(({ member }) => {
+    const isExcused = member.cordoned || members.isDeparting(member.id);
     if (isExcused || present.has(member.name) || member.types[needs.type] === undefined)
       return false;
     if (whyNotForPerson(member, needs) !== undefined) return false;
@@ -185,7 +185,7 @@ function nodesFor(
   const eligible = isEnough ? ready : members.eligible(needs, "syncing");
   const ranked = nodes === "all" ? eligible : rendezvousOrder(ports.hash, String(tick), eligible);
   // A machine that returns with a new identity shares its name until the old one is declared dead.
-  const names = [...new Set(ranked.map(members.nameOf))];
+  const names = [...new Set(members.sleepersLast(ranked).map(members.nameOf))];
   return (nodes === "all" ? names : names.slice(0, nodes)).toSorted();
 }
 
@@ -218,5 +218,6 @@ function runnerFor(
 ): NodeId | undefined {
   if (outbox.voters.length === 1) return undefined;
   const nodes = members.preferred(runNeeds(outbox.spec));
-  return rendezvousOrder(ports.hash, runId(ports.hash, outbox, run), nodes)[0];
+  const ranked = rendezvousOrder(ports.hash, runId(ports.hash, outbox, run), nodes);
+  return members.sleepersLast(ranked)[0];
 }

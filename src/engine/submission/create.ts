@@ -68,17 +68,11 @@ export interface Creator {
    * @throws STORE_UNAVAILABLE, TASK_UNDECIDED, NODE_STOPPING
    */
   create(spec: TaskSpec, retry?: RetryFacts): Promise<TaskRecord>;
-  /**
-   * The origin of a task is always one of its first voters, so a leaving node moves that vote
-   * before it acknowledges the task. True from the start of the create until the move has ended.
-   */
-  isHandingOver(id: TaskId): boolean;
 }
 
 interface State {
   readonly deps: CreatorDeps;
   readonly replicateCreate: ReplicateCreate;
-  readonly handingOver: Set<TaskId>;
   /** The number of creates in flight. */
   creating: number;
 }
@@ -96,13 +90,9 @@ export function createCreator(deps: CreatorDeps): Creator {
   const state: State = {
     deps,
     replicateCreate: createReplicateCreate(voting),
-    handingOver: new Set(),
     creating: 0,
   };
-  return {
-    create: (spec, retry) => create(state, spec, retry),
-    isHandingOver: (id) => state.handingOver.has(id),
-  };
+  return { create: (spec, retry) => create(state, spec, retry) };
 }
 
 async function create(state: State, spec: TaskSpec, retry?: RetryFacts): Promise<TaskRecord> {
@@ -123,7 +113,7 @@ async function create(state: State, spec: TaskSpec, retry?: RetryFacts): Promise
         : await votersWithFiles(state.deps, id, { ...spec, files }, unresponsive, holder);
     const tentative = begin(state, { id, seq, spec, voters, ...retry }, holder);
     state.creating += 1;
-    const persisted = (session.isLeaving ? persistAndHandOver : persist)(state, tentative);
+    const persisted = (handsOver(state.deps) ? persistAndHandOver : persist)(state, tentative);
     const result = await persisted.finally(() => (state.creating -= 1));
     if (result.kind === "counts") return tentative.task.published ?? tentative.task.working;
     // After a store failure, recovery has read the task back, and it may already be running.
@@ -175,7 +165,7 @@ function begin(
   const runner = isShared
     ? members.runnerFor(id, needsOf(spec), state.creating, holder)
     : undefined;
-  const worker = canClaimWithCreate(newTask) ? free : undefined;
+  const worker = canClaimWithCreate(newTask) && !wouldKeepVote(deps, spec) ? free : undefined;
   const created = newRecord(
     { hash: ports.hash, self: options.nodeId, boot: session.boot },
     {
@@ -201,6 +191,15 @@ function begin(
  */
 function canClaimWithCreate({ spec, voters }: Pick<NewTask, "spec" | "voters">): boolean {
   return spec.onLost !== "rerun" || voters.length === 1;
+}
+
+function handsOver({ session, members, options }: CreatorDeps): boolean {
+  return session.isLeaving || members.sleeps(options.nodeId);
+}
+
+/** The vote on a `rerun` task cannot move while its only voter runs it. */
+function wouldKeepVote(deps: CreatorDeps, spec: TaskSpec): boolean {
+  return spec.onLost === "rerun" && handsOver(deps);
 }
 
 /** Stores the task here and on the other voters, publishes it, and launches it if claimed. */
@@ -240,9 +239,9 @@ async function persist(
 }
 
 async function persistAndHandOver(state: State, tentative: TentativeCreate): Promise<CreateResult> {
-  const { deps, handingOver } = state;
+  const { deps } = state;
   const { task } = tentative;
-  handingOver.add(task.id);
+  task.isHandingOver = true;
   try {
     const result = await persist(state, tentative);
     if (result.kind !== "counts" || deps.replica.live(task.id) !== task) return result;
@@ -250,10 +249,10 @@ async function persistAndHandOver(state: State, tentative: TentativeCreate): Pro
     await moveVoters(deps, task, deps.members.successors(task.working)).catch((error: unknown) =>
       deps.ports.log.warn("could not move a vote", { task: task.id, error }),
     );
-    deps.picker.reconsider(task.id);
     return result;
   } finally {
-    handingOver.delete(task.id);
+    task.isHandingOver = false;
+    deps.picker.reconsider(task.id);
   }
 }
 

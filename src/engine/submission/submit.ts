@@ -242,7 +242,8 @@ const olderRules =
 
 function warningsOnNew(deps: SubmitterDeps, spec: TaskSpec, record: TaskRecord): readonly string[] {
   const [first, second] = votersOf(record);
-  const few = first && !second ? voterWarnings(first, deps.members.all()) : [];
+  const needsVoters = record.decided.value.phase !== "CLOSED";
+  const few = needsVoters && first && !second ? voterWarnings(first, deps.members.all()) : [];
   return [...warningsFor(deps, spec), ...few];
 }
 

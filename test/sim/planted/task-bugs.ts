@@ -112,7 +112,7 @@ export const taskBugs: Bugs = {
     what: "a task has two voters, so the loss of either one blocks it (F9)",
     changes: [
       {
-        file: "src/engine/membership/members.ts",
+        file: "src/engine/membership/voter-choice.ts",
         text: "return second === undefined || third === undefined ? [self] : [self, second, third];",
         fault: "void third;\n  return second === undefined ? [self] : [self, second];",
       },

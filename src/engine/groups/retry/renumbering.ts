@@ -7,7 +7,7 @@ import { keptIndex, renumbered } from "../../../core/group/moves.ts";
 import type { Plan } from "../../../core/group/plan.ts";
 import type { Progress } from "../../../core/group/progress.ts";
 import { plannedProgress, type StepChange } from "../../../core/group/rounds.ts";
-import type { TaskId } from "../../../core/ids.ts";
+import type { NodeId, TaskId } from "../../../core/ids.ts";
 import type { TaskRecord } from "../../../core/task/record.ts";
 import { requiring, type TaskSpec } from "../../../core/task/spec.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
@@ -39,10 +39,17 @@ export async function plannedRound(
   });
   const { sha256, sizeBytes } = await storeText(deps.ports, JSON.stringify(histories));
   const file = { path: "renumberings", sha256, sizeBytes };
-  const voters = deps.members.votersFor(last.id, { requires: [preciseRetriesFeature] }, new Set());
-  if (await replicateBlobs(deps, voters, [file])) return { ...planned, renumberings: file };
+  if (await replicateBlobs(deps, keepersOf(deps, last), [file]))
+    return { ...planned, renumberings: file };
   const message = "the new order of the items could not be copied to a quorum; try again.";
   throw new BlanketError("NODE_AWAY", message);
+}
+
+/** The group's own voters may be gone, so these are the ones that a new task would get. */
+function keepersOf({ members, options }: InputsDeps, group: TaskRecord): readonly NodeId[] {
+  const successors = members.isDeparting(options.nodeId) ? members.successors(group) : [];
+  if (successors.length > 0) return successors;
+  return members.votersFor(group.id, { requires: [preciseRetriesFeature] }, new Set());
 }
 
 /** An older node would count each member for the item that now has its old index. */
