@@ -16,7 +16,7 @@ export interface KindTraits {
   readonly emitsEvents: boolean;
   /** Failover replaces its lost voters and its lost owner. */
   readonly failsOver: boolean;
-  /** Its only voter hands it to another node at shutdown. */
+  /** Its only voter hands it to another node at every shutdown, not only after a drain. */
   readonly isHandedOff: boolean;
 }
 
@@ -38,7 +38,7 @@ const traits: Readonly<Record<RecordKind, KindTraits>> = {
   },
   // The key space changes voters by its own protocol, which seals the old ones first.
   "key-space": ignored,
-  named: { ...ignored, failsOver: true, isHandedOff: true },
+  named: { ...ignored, failsOver: true },
   unknown: ignored,
 };
 

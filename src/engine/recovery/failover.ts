@@ -1,5 +1,6 @@
 import { supports } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { traitsOf } from "../../core/task/kind.ts";
@@ -10,12 +11,14 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";
 import type { Decisions } from "../consensus/decisions.ts";
+import type { KeySpace } from "../consensus/key-space.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { DraftResolver } from "../replication/drafts.ts";
-import { isUnleased } from "../replication/move-voters.ts";
+import { homeToReturnTo } from "../replication/home-voter.ts";
+import { isUnleased, moveVoters } from "../replication/move-voters.ts";
 import { seedVoters } from "../replication/seed-voters.ts";
 import type { KeySpaceRepair } from "../submission/key-space-repair.ts";
 import { releaseOrphan } from "./orphans.ts";
@@ -27,6 +30,7 @@ interface FailoverDeps {
   readonly replica: Replica;
   readonly members: Members;
   readonly decisions: Decisions;
+  readonly keySpace: KeySpace;
   readonly runs: Runs;
   readonly picker: Picker;
   readonly draftResolver: DraftResolver;
@@ -35,7 +39,8 @@ interface FailoverDeps {
 
 /**
  * Handles tasks whose owner or voters are unreachable: applies `on_lost`, and replaces voters that
- * do not return. See "Lost nodes" and "Changing voters" in docs/protocol.md.
+ * do not return. It also gives a node that has returned its votes back. See "Lost nodes" and
+ * "Changing voters" in docs/protocol.md.
  */
 export type Failover = Loop;
 
@@ -43,6 +48,8 @@ const tickEveryMs = 2_000;
 const replaceVoterAfterMs = 60_000;
 /** Extra delay per voter rank, so that normally only one voter proposes a change. */
 const rankDelayMs = 5_000;
+/** Longer than a handoff, during which the node that stops still looks fit. */
+const returnAfterMs = limits.handoffMsMax + 1_500;
 /** Limits concurrent changes, so that recovery does not overload the cluster. */
 const changesMax = 100;
 /** How many of those may be moves. Moves can wait long for files and must not block lost tasks. */
@@ -56,12 +63,20 @@ interface State {
   /** Tasks with a change in flight. */
   readonly busy: Set<TaskId>;
   moves: number;
+  /** Since when each record could have returned to its home (monotonic). */
+  readonly returnableSince: WeakMap<LiveTask, number>;
   /** Position in the current pass over all live tasks. */
   cursor: Iterator<LiveTask>;
 }
 
 export function createFailover(deps: FailoverDeps): Failover {
-  const state: State = { deps, busy: new Set(), moves: 0, cursor: [].values() };
+  const state: State = {
+    deps,
+    busy: new Set(),
+    moves: 0,
+    returnableSince: new WeakMap(),
+    cursor: [].values(),
+  };
   return createPeriodic(deps.ports.clock, tickEveryMs, () => tick(state));
 }
 
@@ -100,17 +115,28 @@ function startRepair(state: State, task: LiveTask): Promise<unknown> | undefined
   const isOwn = isClaimedBy(value, deps.options.nodeId);
   if (isOwn && !deps.runs.has(task.id, value.n)) return releaseOrphan(deps, task);
   const command = commandFor(deps, task);
-  if (command === undefined) return undefined;
-  if (command.kind === "move") return startMove(state, task, command);
+  if (command === undefined) return startReturn(state, task);
+  if (command.kind === "move") return startMove(state, () => moveTo(deps, task, command));
   return value.phase === "CLAIMED"
     ? decideAfterClaim(deps, task, { command })
     : deps.decisions.decide(task, { command });
 }
 
-function startMove(state: State, task: LiveTask, command: Move): Promise<void> | undefined {
+function startReturn(state: State, task: LiveTask): Promise<unknown> | undefined {
+  const { deps, returnableSince } = state;
+  const home = homeToReturnTo(deps, task.working);
+  if (home === undefined) return void returnableSince.delete(task);
+  const now = deps.ports.clock.monotonic();
+  const since = returnableSince.get(task) ?? now;
+  returnableSince.set(task, since);
+  if (now - since < returnAfterMs) return undefined;
+  return startMove(state, () => moveVoters(deps, task, [home]));
+}
+
+function startMove(state: State, move: () => Promise<unknown>): Promise<unknown> | undefined {
   if (state.moves >= movesMax) return undefined;
   state.moves += 1;
-  return moveTo(state.deps, task, command).finally(() => {
+  return move().finally(() => {
     state.moves -= 1;
   });
 }

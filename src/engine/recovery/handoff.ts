@@ -1,6 +1,9 @@
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
+import { valueIn } from "../../core/named/named.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
+import { quorum } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import { votersOf, type TaskRecord, startingFiles } from "../../core/task/record.ts";
@@ -52,6 +55,23 @@ export async function handOff(deps: HandoffDeps): Promise<void> {
   const work = handOffAll(deps, deadline).finally(() => (isDone = true));
   const isOver = (): boolean => isDone || deadline.isPast();
   while (!isOver()) await Promise.race([work, sleep(ports.clock, pollEveryMs)]);
+  warnOfHeldSchedules(deps);
+}
+
+/** The owner of a desktop may not know that the schedules of another machine depend on it. */
+function warnOfHeldSchedules({ members, options, ports, replica }: HandoffDeps): void {
+  if (members.others().every(members.isDeparting)) return;
+  const needsThisNode = (voters: readonly NodeId[]): boolean =>
+    voters.includes(options.nodeId) &&
+    voters.filter(members.isAlive).length === quorum(voters.length);
+  const held = [...replica.liveTasks()].filter(
+    ({ working }) => valueIn(working, "schedule") && needsThisNode(votersOf(working)),
+  );
+  if (held.length === 0) return;
+  ports.log.warn(
+    "schedules stop until this node is back; if this machine is often off, set `sleeps = true` in its config",
+    { schedules: held.length },
+  );
 }
 
 function createDeadline({ ports: { clock }, session }: HandoffDeps): Deadline {
@@ -77,7 +97,7 @@ async function handOffAll(deps: HandoffDeps, deadline: Deadline): Promise<void> 
 
 /** An undrained node keeps the key space. If it never returns, its removal causes a takeover. */
 async function handOffKeys(deps: HandoffDeps): Promise<void> {
-  if (!deps.session.isCordoned) return;
+  if (!mayStayAway(deps)) return;
   const record = deps.replica.live(deps.keySpace.id)?.working;
   const to = record && dependsOnThisNode(deps, record) ? successorsOf(deps, record) : [];
   if (to.length > 0) await deps.keySpaceRepair.moveTo(to);
@@ -101,13 +121,26 @@ async function handOffRecords(deps: HandoffDeps, deadline: Deadline): Promise<bo
   return true;
 }
 
+/** A node that is drained or sleeps may be gone for long. Any other is probably restarting. */
+function mayStayAway({ session, members, options }: HandoffDeps): boolean {
+  return session.isCordoned || members.sleeps(options.nodeId);
+}
+
 function needsHandoff(deps: HandoffDeps, { id, working }: LiveTask): boolean {
+  if (working.removed || deps.pendingSubmissions.has(id)) return false;
+  if (!dependsOnThisNode(deps, working)) return false;
   const { value } = working.decided;
-  // A drained node may never return, so it also hands over the tasks that run elsewhere.
-  const isElsewhere = value.phase === "CLAIMED" && value.owner !== deps.options.nodeId;
-  if (value.phase !== "OPEN" && !(isElsewhere && deps.session.isCordoned)) return false;
-  if (!traitsOf(working).isHandedOff || working.removed) return false;
-  return !deps.pendingSubmissions.has(id) && dependsOnThisNode(deps, working);
+  const { failsOver, isHandedOff } = traitsOf(working);
+  if (!mayStayAway(deps))
+    return isHandedOff && value.phase === "OPEN" && !runsOnlyHere(deps, working);
+  const runsElsewhere = value.phase === "CLAIMED" && value.owner !== deps.options.nodeId;
+  return failsOver && (value.phase === "OPEN" || runsElsewhere);
+}
+
+/** A handoff would make such a task depend on two machines instead of one. */
+function runsOnlyHere({ members, options }: HandoffDeps, { decided }: TaskRecord): boolean {
+  const [first, second] = members.eligible(needsOf(decided.spec));
+  return first === options.nodeId && second === undefined;
 }
 
 /**

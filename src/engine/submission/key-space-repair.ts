@@ -10,6 +10,7 @@ import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
+import { homeToReturnTo } from "../replication/home-voter.ts";
 import type { Merger } from "../replication/merge-records.ts";
 import { moveKeySpace } from "./move-key-space.ts";
 import { createPendingQueue } from "./pending-queue.ts";
@@ -118,7 +119,13 @@ function targetVoters(state: State): readonly NodeId[] | undefined {
   if (isHealthy && !isStuck) return undefined;
   const to = members.votersFor(keySpace.id, {}, new Set(unreachable));
   if (to.length >= 3) return to;
-  return isStuck ? current.voters : undefined;
+  return isStuck ? current.voters : homeVoters(state.deps);
+}
+
+function homeVoters(deps: KeySpaceRepairDeps): readonly NodeId[] | undefined {
+  const record = deps.replica.live(deps.keySpace.id)?.working;
+  const home = record && homeToReturnTo(deps, record);
+  return home && [home];
 }
 
 /**
