@@ -383,9 +383,10 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   return machine;
 }
 
-/** As long as a real peer id, so that records and frames have their real sizes. */
+/** As long as a real peer id. Users type its start, and nodes show its end. */
 function idOf(name: string, identity: number): NodeId {
-  return `${name}.${identity.toString(36)}`.padEnd(52, "_") as NodeId;
+  const short = `${name}.${identity.toString(36)}`;
+  return (short.padEnd(52 - short.length, "_") + short) as NodeId;
 }
 
 function withDrivers(runner: Runner, clock: Clock, { drivers }: MachineOptions) {
