@@ -13,6 +13,8 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
     "machine lacks repeated-hold",
     "message that needs batches",
     "message that needs transfers",
+    "machine sleeps",
+    "sleeps changed",
     "large upload",
     "copied ahead",
     "piece forwarded",

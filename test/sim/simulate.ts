@@ -103,6 +103,7 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
     if (mode in variations) repeat(world, 1_500, () => tendGroups(world, users.client));
     if (variations[mode] === linked && world.hasApprovals) answerQuestions(world, users.client);
     if (world.isConverted) convert(world);
+    if (seed % 19 > 12) beginSleeping(world, untilMs);
     begin(world, users, untilMs, userPausesMs[mode]);
     // Only in some seeds, because a machine that misses a rotation is out until the faults end.
     if (seed % 4 === 3) {
@@ -146,6 +147,27 @@ function begin(world: World, users: Users, faultsMs: number, userPauseMs: number
   }
   repeat(world, userPauseMs * 10 ** chance.float(), users.act);
   repeat(world, 300 * 10 ** chance.float(), faults.strike);
+}
+
+/** Half of the machines have the setting `sleeps`, and their owners sometimes change it. */
+function beginSleeping(world: World, faultsMs: number): void {
+  const { chance, machines, timeline, trace } = world;
+  for (const machine of machines) {
+    machine.sleeps = chance.holds(0.5);
+    if (machine.sleeps) trace.count(machine.name, "machine sleeps");
+  }
+  repeat(world, faultsMs / 2, () => {
+    const machine = chance.pick(machines);
+    if (machine.isSuspended()) return;
+    trace.count(machine.name, "sleeps changed");
+    const endDisturbance = world.history.disturbances.begin([machine.name]);
+    machine.killDaemon();
+    machine.sleeps = !machine.sleeps;
+    timeline.after(1_000, () => {
+      machine.startDaemon();
+      endDisturbance();
+    });
+  });
 }
 
 function beginSchedules(world: World, { client }: Users): ScheduleUsers {

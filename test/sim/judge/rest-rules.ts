@@ -14,6 +14,7 @@ import {
   unreadableMembers,
 } from "./copies.ts";
 import { leakFault, mayAwaitPool } from "./pool-rules.ts";
+import { sleepingVoterFault } from "./sleep-rule.ts";
 import { runsNow } from "./start-rules.ts";
 import type { TaskBook } from "./task-facts.ts";
 
@@ -37,6 +38,7 @@ export function restFault(rest: Rest): string | undefined {
     missingCleanup,
     risenTask,
     leakedPermit,
+    () => sleepingVoterFault(rest.cluster),
   ]) {
     const fault = rule(rest);
     if (fault !== undefined) return fault;

@@ -3,6 +3,7 @@ import { changeBugs } from "./change-bugs.ts";
 import { cleanupBugs } from "./cleanup-bugs.ts";
 import { gangBugs } from "./gang-bugs.ts";
 import { groupBugs } from "./group-bugs.ts";
+import { homeBugs } from "./home-bugs.ts";
 import { isolationBugs } from "./isolation-bugs.ts";
 import { leaseBugs } from "./lease-bugs.ts";
 import { loadBugs } from "./load-bugs.ts";
@@ -30,6 +31,7 @@ export const bugs: Bugs = {
   ...isolationBugs,
   ...changeBugs,
   ...scheduleBugs,
+  ...homeBugs,
   ...groupBugs,
   ...poolBugs,
   ...resourceBugs,

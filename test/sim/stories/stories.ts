@@ -8,6 +8,7 @@ import { clockStories } from "./clock-stories.ts";
 import { diskStories } from "./disk-stories.ts";
 import { gangStories } from "./gang-stories.ts";
 import { groupStories } from "./group-stories.ts";
+import { homeStories } from "./home-stories.ts";
 import { isolationStories } from "./isolation-stories.ts";
 import { loadStories } from "./load-stories.ts";
 import { memberStories } from "./member-stories.ts";
@@ -35,6 +36,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...rotationStories,
   ...isolationStories,
   ...scheduleStories,
+  ...homeStories,
   ...groupStories,
   ...poolStories,
   ...resourceStories,
