@@ -1,4 +1,5 @@
 import { supports } from "../../core/features.ts";
+import type { NodeId } from "../../core/ids.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
 import { hasTags, type Needs, wantedDriver } from "../../core/placement/eligible.ts";
 import { type DriverNeeds, memberGroups } from "../../core/placement/node-groups.ts";
@@ -8,6 +9,7 @@ import { secretsOf } from "../../core/task-type/run-variables.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import { couldRunIfAlive } from "../membership/could-run.ts";
 import type { Members } from "../membership/members.ts";
 import { typeFault } from "./attempt-plan.ts";
 import type { Workers } from "./workers.ts";
@@ -90,4 +92,16 @@ export function clusterTypeFault({ ports, members }: WorkerGroupsDeps, type: str
 /** Whether some live worker could run the task if it were idle. */
 export function isRunnable(deps: WorkerGroupsDeps, needs: Needs): boolean {
   return !isUnrunnable(needs, clusterTypeFault(deps, needs.type), workerGroups(deps, needs));
+}
+
+/** Adds to the reason why no live node can run a task that a sleeping machine could. */
+export function withSleepers({ members }: WorkerGroupsDeps, needs: Needs, why: string): string {
+  const isAsleep = (id: NodeId): boolean =>
+    members.sleeps(id) && !members.isAlive(id) && !members.isRetired(id);
+  const names = members
+    .all()
+    .filter((seen) => isAsleep(seen.member.id) && couldRunIfAlive(seen, needs))
+    .map(({ member }) => member.name);
+  if (names.length === 0) return why;
+  return `${why}; it can run when ${names.toSorted().slice(0, 3).join(" or ")} wakes up`;
 }

@@ -9,9 +9,13 @@ import type { WorkerGroup } from "../../core/placement/why.ts";
 import { fitOf } from "../../core/resources/room.ts";
 
 export function couldRun(seen: SeenMember, needs: Needs, also?: "syncing"): boolean {
+  return isAlive(seen) && couldRunIfAlive(seen, needs, also);
+}
+
+export function couldRunIfAlive(seen: SeenMember, needs: Needs, also?: "syncing"): boolean {
   const { member } = seen;
   const { type } = needs;
-  if (!isAlive(seen) || member.cordoned || (member.syncing && !also)) return false;
+  if (member.cordoned || (member.syncing && !also)) return false;
   if (member.types[type] === undefined || !supports(needs, member.features)) return false;
   if (whyNotForPerson(member, needs) !== undefined) return false;
   return groupsFor(seen, needs).some(({ room }) => fitOf(needs, room) !== "never");

@@ -28,7 +28,12 @@ import { toTaskView } from "../../core/task/to-view.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
-import { clusterTypeFault, isRunnable, workerGroups } from "../execution/worker-groups.ts";
+import {
+  clusterTypeFault,
+  withSleepers,
+  isRunnable,
+  workerGroups,
+} from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { withHealth } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
@@ -346,6 +351,7 @@ function whyUnclaimed(deps: PresenterDeps, record: TaskRecord): Reason | null {
       cause,
       text: `${why} (counting only nodes that support ${describeFeatures(features)})`,
     };
+  if (cause === "no-node") return { cause, text: withSleepers(deps, needs, why) };
   return { cause, text: cause === "resources-busy" ? withPortHolders(deps, spec, all, why) : why };
 }
 

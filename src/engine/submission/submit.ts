@@ -25,7 +25,7 @@ import { withoutTimes } from "../../core/task/user-fields.ts";
 import { rightsWarnings, underRights } from "../access/task-rights.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
-import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
+import { clusterTypeFault, withSleepers, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { fetchUploads } from "../files/open-upload.ts";
@@ -273,7 +273,8 @@ function startWarnings(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
   const fault = clusterTypeFault(deps, spec.type);
   const reasons = needsByDriver(deps, spec).flatMap((needs) => {
     const groups = workerGroups(deps, needs);
-    return isUnrunnable(needs, fault, groups) ? whyWaiting(needs, fault, groups) : [];
+    if (!isUnrunnable(needs, fault, groups)) return [];
+    return withSleepers(deps, needs, whyWaiting(needs, fault, groups));
   });
   const unrunnable = reasons.length > 0 ? [...new Set(reasons)] : gangWarnings(deps, spec);
   const localDigest = ports.types.lookup(spec.type)?.digest;

@@ -40,6 +40,18 @@ describe("while the desktops are off", () => {
     expect(JSON.stringify(view)).not.toContain("desk1");
   });
 
+  it("a task that needs one of them names it, and runs when it is back", async () => {
+    const home = await startHomeCluster();
+    for (const desk of desks) await home.turnOff(desk, "shutdown");
+    const task = await home.job("render", { tags: ["desk2"] });
+    expect(task).toMatchObject({
+      cause: "no-node",
+      reason: expect.stringContaining("when desk2 wakes"),
+    });
+    await home.turnOn("desk2");
+    expect((await home.ended(task)).state).toBe("SUCCESS");
+  });
+
   it("the server has their outputs, their copies and the files submitted there", async () => {
     const home = await startHomeCluster({
       server: {},
