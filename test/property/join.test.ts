@@ -4,13 +4,16 @@
  *
  * @module-tag smoke
  */
-import { assert, integer, property, uniqueArray } from "fast-check";
+import { array, assert, integer, property, tuple, uniqueArray } from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { compareData } from "../../src/core/compare.ts";
+import { recordDigest } from "../../src/core/reconcile/digest.ts";
+import { epochOf, lastSingleVoterEpoch, shortened } from "../../src/core/task/chain.ts";
+import { createRequestOf } from "../../src/core/task/create-request.ts";
 import { joinRecords } from "../../src/core/task/join.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
-import { anyRecord, anyShares, anyValue } from "../support/arbitraries.ts";
+import { anyEpoch, anyRecord, anyShares, anyValue } from "../support/arbitraries.ts";
 
 /** Conflicts are rare in random records, so these properties get five times the usual runs. */
 const runs = { numRuns: 5 * Number(process.env["BLANKET_RUNS"] ?? 600) };
@@ -83,6 +86,62 @@ describe("joining records", () => {
         expect(joinRecords(join(a, b), c).alarms).toEqual([]);
       }),
       runs,
+    );
+  });
+});
+
+describe("shortened chains", () => {
+  const fewer = { numRuns: runs.numRuns / 10 };
+  const anyHistory = array(anyEpoch, { minLength: 1, maxLength: 6 });
+  const anyCount = integer({ min: 1, max: 6 });
+  const anyChain = tuple(anyHistory, anyCount).map(([epochs, kept]) => shortened(epochs, kept));
+
+  it("join as a semilattice, even if they conflict", () => {
+    assert(
+      property(anyRecord, tuple(anyChain, anyChain, anyChain), (record, chains) => {
+        const [a, b, c] = chains.map((chain) => ({ ...record, chain })) as Three;
+        const both = join(a, b);
+        expect(joinRecords(a, b)).toEqual(joinRecords(b, a));
+        expect(join(both, c)).toEqual(join(a, join(b, c)));
+        expect(join(join(both, a), b)).toBe(both);
+      }),
+      fewer,
+    );
+  });
+
+  it("keep the digest, the epoch and the last takeover, and replace the whole chain", () => {
+    assert(
+      property(anyRecord, anyHistory, anyCount, anyCount, (record, chain, first, second) => {
+        const whole = { ...record, chain };
+        const short = { ...record, chain: shortened(shortened(chain, first), second) };
+        expect(short.chain).toEqual(shortened(chain, Math.min(first, second)));
+        expect(recordDigest(short)).toEqual(recordDigest(whole));
+        expect(createRequestOf(short)).toEqual(createRequestOf(whole));
+        expect(epochOf(short)).toBe(chain.length - 1);
+        expect(lastSingleVoterEpoch(short.chain)).toBe(
+          chain.findLastIndex(({ voters }) => voters.length === 1),
+        );
+        expect(join(whole, short)).toEqual(short);
+      }),
+      fewer,
+    );
+  });
+
+  it("raise an alarm for another current epoch, and none for an earlier state", () => {
+    const anyCounts = tuple(anyCount, anyCount, anyCount);
+    assert(
+      property(anyRecord, anyHistory, anyCounts, (record, chain, [length, ours, theirs]) => {
+        const later = { ...record, chain: shortened(chain, ours) };
+        const earlier = { ...record, chain: shortened(chain.slice(0, length), theirs) };
+        expect(joinRecords(earlier, later).alarms).toEqual([]);
+        expect(epochOf(join(earlier, later))).toBe(chain.length - 1);
+        const other = { ...chain.at(-1), voters: ["other"] };
+        const fork = shortened([...chain.slice(0, -1), other], theirs);
+        expect(joinRecords(later, { ...record, chain: fork }).alarms).toMatchObject([
+          { part: "chain" },
+        ]);
+      }),
+      fewer,
     );
   });
 });

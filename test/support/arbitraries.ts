@@ -21,7 +21,8 @@ import type {
   Outcome,
   Value,
 } from "../../src/core/register/value.ts";
-import type { Decided, Epoch, Started, TaskRecord } from "../../src/core/task/record.ts";
+import type { Epoch } from "../../src/core/task/chain.ts";
+import type { Decided, Started, TaskRecord } from "../../src/core/task/record.ts";
 import type { TaskSpec } from "../../src/core/task/spec.ts";
 import { ada, ben, cyd, id, spec } from "./values.ts";
 
@@ -85,7 +86,7 @@ const anyMoved: Arbitrary<MovedValue> = record({
 
 export const anyValue: Arbitrary<Value> = oneof(anyOpen, anyClaimed, anyClosed, anyMoved);
 
-const anyEpoch: Arbitrary<Epoch> = record({
+export const anyEpoch: Arbitrary<Epoch> = record({
   voters: constantFrom([ada], [ada, ben, cyd]),
   init: anyValue,
 });

@@ -158,7 +158,15 @@ export const started = Type.Object({
 });
 
 /** Configuration history: the voters and the initial value of each epoch. */
-export const chain = Type.Immutable(Type.Array(Type.Object({ voters, init: value })));
+export const chain = Type.Immutable(
+  Type.Array(
+    Type.Union([
+      Type.Object({ voters, init: value }),
+      // A summary of the oldest epochs.
+      Type.Object({ epochs: count, voters, lastSingle: Type.Integer() }),
+    ]),
+  ),
+);
 
 export const taskRecord = compiledOnce(
   Type.Object({

@@ -5,6 +5,7 @@ import { exceedsBytes } from "../../core/input/text.ts";
 import { partBytesMax } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { describeBadPoolName, isPoolName } from "../../core/pool/rule.ts";
+import { withoutSummary } from "../../core/task/chain.ts";
 import {
   unfinishedFormat,
   type ImportedTaskBody,
@@ -26,7 +27,8 @@ const recordShape = lazyValidator(taskRecord);
  */
 export function parseImportedTaskBody(body: unknown, isAll = false): ImportedTaskBody {
   if (shape().Check(body) && recordShape().Check(body.record)) {
-    const { record, nodes, format = 1 } = body;
+    const { nodes, format = 1 } = body;
+    const record = withoutSummary(body.record);
     const { value, spec } = record.decided;
     const isValid = !record.removed && isTaskId(record.id) && spec.type !== "";
     checkLengths(spec);

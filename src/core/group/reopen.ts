@@ -1,5 +1,6 @@
 import { assert } from "../errors.ts";
 import type { OpenValue } from "../register/value.ts";
+import { epochOf } from "../task/chain.ts";
 import { type TaskRecord, votersOf } from "../task/record.ts";
 import type { Dependency } from "./dependency.ts";
 import { isGroup } from "./plan.ts";
@@ -17,7 +18,7 @@ export function reopened(record: TaskRecord): TaskRecord {
   return {
     ...record,
     chain: [...record.chain, { voters: votersOf(record), init }],
-    decided: { epoch: record.chain.length, value: init, spec: record.decided.spec },
+    decided: { epoch: epochOf(record) + 1, value: init, spec: record.decided.spec },
   };
 }
 

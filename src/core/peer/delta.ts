@@ -1,7 +1,8 @@
 import type { TaskId } from "../ids.ts";
 import type { LivePack } from "../pack/pack.ts";
 import type { Outcome, Value } from "../register/value.ts";
-import type { Epoch, Started, TaskRecord } from "../task/record.ts";
+import type { Chain } from "../task/chain.ts";
+import type { Started, TaskRecord } from "../task/record.ts";
 
 /**
  * An update to one task, broadcast by a node that has it on disk. Receivers join it with their own
@@ -15,7 +16,7 @@ export type Delta =
       readonly kind: "change";
       readonly id: TaskId;
       readonly decided?: { readonly epoch: number; readonly value: Value };
-      readonly chain?: readonly Epoch[];
+      readonly chain?: Chain;
       readonly started?: Readonly<Record<number, Started>>;
       readonly ended?: Readonly<Record<number, Outcome>>;
       readonly late?: Readonly<Record<number, Outcome>>;

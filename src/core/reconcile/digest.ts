@@ -1,3 +1,4 @@
+import { epochOf } from "../task/chain.ts";
 import { extensionFields } from "../task/extension-fields.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { murmur3 } from "./murmur.ts";
@@ -13,15 +14,15 @@ export interface Digest {
  * never do.
  *
  * It takes about a microsecond because facts are write-once and need not be hashed in full. A
- * decided value is identified by its (epoch, seq) and whether it is closed, a chain by its length,
+ * decided value is identified by its (epoch, seq) and whether it is closed, a chain by its epoch,
  * and an attempt's start or end by its number and time. Extension fields are hashed in full. All
  * versions must compute the same digest, or they would exchange equal records forever.
  */
 export function recordDigest(record: TaskRecord): Digest {
-  const { id, chain, decided, started, ended, late, removed, forced } = record;
+  const { id, decided, started, ended, late, removed, forced } = record;
   const isClosed = decided.value.phase === "CLOSED";
   const flags = (removed ? 1 : 0) + (forced ? 2 : 0) + (isClosed ? 4 : 0);
-  const words = [chain.length, decided.epoch, decided.value.seq, flags];
+  const words = [epochOf(record) + 1, decided.epoch, decided.value.seq, flags];
   addText(words, id);
   for (const facts of [started, ended, late]) addAttempts(words, facts);
   const extensions = extensionFields(record);

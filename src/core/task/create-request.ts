@@ -1,5 +1,6 @@
 import type { CreateRequest } from "../register/messages.ts";
 import type { Value } from "../register/value.ts";
+import { currentEpoch, epochOf } from "./chain.ts";
 import type { TaskRecord } from "./record.ts";
 
 /**
@@ -7,14 +8,14 @@ import type { TaskRecord } from "./record.ts";
  * task, sends it to that epoch's voters. `accept` is piggybacked if the origin claims immediately.
  */
 export function createRequestOf(record: TaskRecord, accept?: Value): CreateRequest | undefined {
-  const { id, origin, boot, seq, fast, chain, decided } = record;
-  const last = chain.at(-1);
+  const { id, origin, boot, seq, fast, decided } = record;
+  const last = currentEpoch(record);
   if (last === undefined) return undefined;
   const content = { hash: last.init.specHash, spec: decided.spec };
   return {
     kind: "create",
     id,
-    epoch: chain.length - 1,
+    epoch: epochOf(record),
     origin,
     boot,
     seq,

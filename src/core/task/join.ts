@@ -2,8 +2,9 @@ import { compareData } from "../compare.ts";
 import { assert } from "../errors.ts";
 import type { Outcome } from "../register/value.ts";
 import { firstKnownAttempt, newestAttempts } from "./attempts.ts";
+import { type Chain, compareChains, continues } from "./chain.ts";
 import { joinExtensionFields, extensionFields } from "./extension-fields.ts";
-import type { Decided, Epoch, Started, TaskRecord } from "./record.ts";
+import type { Decided, Started, TaskRecord } from "./record.ts";
 
 /** The fields that never change after a task is created. */
 export type CreationFacts = Pick<
@@ -18,7 +19,7 @@ export type CreationFacts = Pick<
 export type JoinAlarm =
   | { readonly part: "creation"; readonly kept: CreationFacts; readonly aside: CreationFacts }
   /** Neither chain is a prefix of the other. */
-  | { readonly part: "chain"; readonly kept: readonly Epoch[]; readonly aside: readonly Epoch[] }
+  | { readonly part: "chain"; readonly kept: Chain; readonly aside: Chain }
   /** Two different values or specs at the same (epoch, seq). */
   | { readonly part: "decided"; readonly kept: Decided; readonly aside: Decided }
   | {
@@ -92,15 +93,10 @@ function creationOf({ origin, boot, seq, createdAt, fast, retryOf }: TaskRecord)
   };
 }
 
-/** Picks the longer chain. Ties go to the greater one, which makes this a total order. */
-function joinChains(
-  a: readonly Epoch[],
-  b: readonly Epoch[],
-  alarms: JoinAlarm[],
-): readonly Epoch[] {
-  const order = a.length === b.length ? compareData(a, b) : a.length - b.length;
+function joinChains(a: Chain, b: Chain, alarms: JoinAlarm[]): Chain {
+  const order = compareChains(a, b);
   const [kept, aside] = order < 0 ? [b, a] : [a, b];
-  if (order !== 0 && compareData(kept.slice(0, aside.length), aside) !== 0) {
+  if (order !== 0 && !continues(kept, aside)) {
     alarms.push({ part: "chain", kept, aside });
   }
   return kept;

@@ -2,15 +2,10 @@ import type { Job } from "../driver/job.ts";
 import type { Hash, NodeId, TaskId } from "../ids.ts";
 import { type Checkpoint, checkpointFiles } from "../output/checkpoint.ts";
 import { initialValue, type Outcome, type Value } from "../register/value.ts";
+import type { Chain } from "./chain.ts";
 import type { FileReference } from "./file-reference.ts";
 import type { Imported } from "./imported.ts";
 import { specHash, type TaskSpec } from "./spec.ts";
-
-/** One configuration of a task's register: its voters and its initial value. */
-export interface Epoch {
-  readonly voters: readonly NodeId[];
-  readonly init: Value;
-}
 
 /** The start of an attempt, as reported by its owner. */
 export interface Started {
@@ -62,7 +57,7 @@ export interface TaskRecord {
   readonly createdAt: number;
   /** The node that may claim with the fast ballot, which skips the prepare phase. */
   readonly fast?: NodeId;
-  readonly chain: readonly Epoch[];
+  readonly chain: Chain;
   readonly decided: Decided;
   readonly started: Readonly<Record<number, Started>>;
   /** Outcomes of attempts that were followed by another, or will be once their lease expires. */

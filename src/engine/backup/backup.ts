@@ -11,6 +11,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import { hasNamedValue, valueIn } from "../../core/named/named.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
+import { withoutSummary } from "../../core/task/chain.ts";
 import { endedAttemptsOf } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Cipher } from "../../ports/cipher.ts";
@@ -134,7 +135,8 @@ function cancelled(record: TaskRecord, { at }: Snapshot): TaskRecord {
 async function* taskItems(run: Run, records: readonly TaskRecord[]): AsyncGenerator<BackupItem> {
   for (const record of records)
     if (referencedFiles(record).length > 0) yield* blobItems(run, record);
-  for (const record of records) yield { kind: "task", record, nodes: ownerNames(run.deps, record) };
+  for (const record of records)
+    yield { kind: "task", record: withoutSummary(record), nodes: ownerNames(run.deps, record) };
   if (run.request.results !== true) return;
   for (const record of records) {
     if (record.decided.value.phase === "CLOSED") yield* resultItems(run, record);

@@ -8,6 +8,7 @@ import type { PreparedBallot, ProposalResult, WholeChoice } from "../../core/reg
 import type { Content, MovedValue, Value } from "../../core/register/value.ts";
 import { backoffMs } from "../../core/retry.ts";
 import { sleep } from "../../core/sleep.ts";
+import { currentEpoch, epochOf } from "../../core/task/chain.ts";
 import { compareDecided, joinRecords } from "../../core/task/join.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -132,7 +133,7 @@ export function createDecisions(deps: DecisionsDeps): Decisions {
 function decideLocally(state: State, task: LiveTask, change: ChangeRequest): Promise<ChangeResult> {
   const { self, boot, votes } = state.deps;
   const { working } = task;
-  const register = votes.get(task.id, working.chain.length - 1);
+  const register = votes.get(task.id, epochOf(working));
   if (register === undefined) {
     return Promise.resolve({ kind: "held", reason: damagedVote });
   }
@@ -150,7 +151,7 @@ function decideLocally(state: State, task: LiveTask, change: ChangeRequest): Pro
     return state.queue.run(task.id, () => decideByQuorum(state, task, change));
   }
   const vote = result.applied ? [votes.cast(result.register)] : [];
-  const epoch = working.chain.length - 1;
+  const epoch = epochOf(working);
   return storeDecision(
     state,
     task,
@@ -189,7 +190,7 @@ async function tryBallots(
   for (let waits = 0; ; waits += 1) {
     const early = resultWithoutBallot(members, task, change);
     if (early !== undefined) return early;
-    const epoch = task.working.chain.length - 1;
+    const epoch = epochOf(task.working);
     const damaged = new Set<NodeId>();
     const result = await ballot(state, task, change, damaged);
     trackUncertainty(uncertainty, result);
@@ -238,7 +239,7 @@ function resultWithoutBallot(
   task: LiveTask,
   { epoch = Number.POSITIVE_INFINITY }: ChangeRequest,
 ): ChangeResult | undefined {
-  if (task.working.chain.length - 1 > epoch) return moved(task, false);
+  if (epochOf(task.working) > epoch) return moved(task, false);
   const reason = members.whyUndecided(votersOf(task.working));
   return reason === undefined ? undefined : { kind: "held", reason };
 }
@@ -278,9 +279,9 @@ function ballot(
   damaged: Set<NodeId>,
 ): Promise<ProposalResult> {
   const { self, boot, clock, votes, members } = state.deps;
-  const { id, chain, fast, decided } = task.working;
-  const epoch = chain.length - 1;
-  const { voters = [], init } = chain[epoch] ?? {};
+  const { id, fast, decided } = task.working;
+  const epoch = epochOf(task.working);
+  const { voters = [], init } = currentEpoch(task.working) ?? {};
   const own = votes.get(id, epoch);
   // A claim's votes carry a promise of round 1 or higher, even if this voter missed them.
   const claimRound = Number(decided.value.phase === "CLAIMED");
@@ -362,11 +363,11 @@ async function followMove(
   const { votes, replica, members, self } = state.deps;
   const { working } = task;
   // A remote update may already have advanced the epoch. Follow each move only once.
-  if (working.chain.length - 1 > epoch) return true;
+  if (epochOf(working) > epoch) return true;
   const next: TaskRecord = {
     ...working,
     chain: [...working.chain, { voters: to, init: carry }],
-    decided: { epoch: working.chain.length, value: carry, spec },
+    decided: { epoch: epochOf(working) + 1, value: carry, spec },
   };
   const { others, needed } = otherVoters(self, to);
   const holders = await awaitQuorum(others, needed, async (voter) => {

@@ -1,5 +1,6 @@
 import { sameData } from "../../core/compare.ts";
 import { taskIdOf, type Hash, type NodeId, type TaskId } from "../../core/ids.ts";
+import { epochOf, lastSingleVoterEpoch } from "../../core/task/chain.ts";
 import { noType } from "../../core/task/kind.ts";
 import { firstRecord, type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { noRetry, type TaskSpec } from "../../core/task/spec.ts";
@@ -78,9 +79,8 @@ export function createKeySpace(deps: KeySpaceDeps): KeySpace {
   function current(): KeyVoters | undefined {
     const record = replica.live(id)?.published;
     if (record === undefined) return undefined;
-    const { chain } = record;
-    const takeover = chain.findLastIndex(({ voters }) => voters.length === 1);
-    return { epoch: chain.length - 1, voters: votersOf(record), takeover };
+    const takeover = lastSingleVoterEpoch(record.chain);
+    return { epoch: epochOf(record), voters: votersOf(record), takeover };
   }
 
   return {

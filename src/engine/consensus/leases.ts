@@ -4,6 +4,7 @@ import { limits } from "../../core/limits.ts";
 import type { LeasedRun } from "../../core/peer/rpc.ts";
 import type { RegisterState } from "../../core/register/acceptor-state.ts";
 import { quorum } from "../../core/register/value.ts";
+import { currentEpoch, epochOf } from "../../core/task/chain.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Drivers } from "../drivers/drivers.ts";
@@ -128,7 +129,7 @@ function isLeased(self: NodeId, { working }: LiveTask): boolean {
 
 /** The keeper still times the lease that the attempt started with, so it must be renewed. */
 function wasMovedWhileRunning({ working }: LiveTask, attempt: number): boolean {
-  const init = working.chain.at(-1)?.init;
+  const init = currentEpoch(working)?.init;
   return working.decided.spec.onLost === "rerun" && init?.phase === "CLAIMED" && init.n === attempt;
 }
 
@@ -191,7 +192,7 @@ async function requestGrants(
   const { members, self, ports, repair } = state.deps;
   const sentAt = ports.clock.monotonic();
   const runs = held.map(({ task, attempt }) => {
-    return { id: task.id, epoch: task.working.chain.length - 1, attempt };
+    return { id: task.id, epoch: epochOf(task.working), attempt };
   });
   const response =
     voter === self

@@ -1,6 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { quorum } from "../../core/register/value.ts";
 import type { Reason } from "../../core/task/causes.ts";
+import { epochOf } from "../../core/task/chain.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
@@ -23,7 +24,7 @@ export async function takeOver(
 ): Promise<void> {
   const { value, spec } = before.decided;
   const chain = [...before.chain, { voters: [options.nodeId], init: value }];
-  const record = { ...before, chain, decided: { epoch: chain.length - 1, value, spec } };
+  const record = { ...before, chain, decided: { epoch: epochOf(before) + 1, value, spec } };
   const task = replica.live(record.id) ?? replica.begin(record);
   await votes.withMissingVote(record, (more) => replica.commit(task, record, { more }));
 }

@@ -11,6 +11,7 @@ import {
 } from "../../core/register/acceptor.ts";
 import type { CreateRequest, Reply, Request } from "../../core/register/messages.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
+import { epochOf } from "../../core/task/chain.ts";
 import { createRequestOf } from "../../core/task/create-request.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -283,7 +284,7 @@ function isOwnerAndOnlyVoter({ deps, votes }: State, id: TaskId): boolean {
   const { self, replica } = deps;
   const record = replica.live(id)?.working;
   if (record === undefined || !isOnlyVoter(self, record)) return false;
-  const vote = votes.get(id)?.get(record.chain.length - 1);
+  const vote = votes.get(id)?.get(epochOf(record));
   const value = vote === "damaged" ? undefined : vote?.accepted;
   return isClaimedBy(value, self);
 }

@@ -3,6 +3,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { isInputFile } from "../../core/group/plan.ts";
 import { uploadsOf } from "../../core/group/plan.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { isShortened } from "../../core/task/chain.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
@@ -105,6 +106,10 @@ export async function fetchUploads(
 /** Whether a node that had the uploads was removed, and no unreachable node could have them. */
 function isGoneForGood({ members }: OpenUploadDeps, record: TaskRecord): boolean {
   const hadThem = [record.origin, ...record.chain.flatMap(({ voters }) => voters)];
+  if (isShortened(record.chain)) {
+    // Any permanent node may have been one of the voters that the chain no longer lists.
+    hadThem.push(...members.all().flatMap(({ member }) => (member.temporary ? [] : member.id)));
+  }
   const isAccountedFor = (node: NodeId) => members.isAlive(node) || members.isRetired(node);
   return (
     hadThem.some(members.isRetired) &&

@@ -1,4 +1,5 @@
 import { limits } from "../../core/limits.ts";
+import { withoutSummary } from "../../core/task/chain.ts";
 import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
 import type { ExportFilter } from "../../core/task/filter.ts";
 import { withoutHoldings } from "../../core/task/holder.ts";
@@ -77,7 +78,7 @@ export async function exportedTask(
   const plan = await planOf(deps, record);
   return {
     ...deps.presenter.show(record),
-    record: withoutHoldings(record),
+    record: withoutSummary(withoutHoldings(record)),
     nodes: ownerNames(deps, record),
     ...(plan === undefined ? {} : { plan }),
   };

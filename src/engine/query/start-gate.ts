@@ -9,6 +9,7 @@ import { permitRule } from "../../core/pool/membership.ts";
 import { isPermitted } from "../../core/pool/pool.ts";
 import { type Value, initialValue } from "../../core/register/value.ts";
 import type { Reason } from "../../core/task/causes.ts";
+import { epochOf } from "../../core/task/chain.ts";
 import { whyLeased, whyOwnerAway, whyOwnerRemoved } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -133,8 +134,8 @@ function whyMemberHolds({ memberStates }: StartGateDeps, record: TaskRecord): Re
 }
 
 function lacksOnlyVote({ options, votes, replica }: StartGateDeps, record: TaskRecord): boolean {
-  const { id, chain } = record;
-  if (!isOnlyVoter(options.nodeId, record) || votes.get(id, chain.length - 1)) return false;
+  const { id } = record;
+  if (!isOnlyVoter(options.nodeId, record) || votes.get(id, epochOf(record))) return false;
   // The task may have ended since `record` was read. Its vote is then only on disk.
   return (replica.live(id)?.working.decided.value.phase ?? "CLOSED") !== "CLOSED";
 }

@@ -3,6 +3,7 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
+import { epochOf } from "../../core/task/chain.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import { givenUp, ownerAwayMs, whyOwnerRemoved } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
@@ -142,7 +143,7 @@ function startMove(state: State, move: () => Promise<unknown>): Promise<unknown>
 }
 
 async function moveTo(deps: FailoverDeps, task: LiveTask, command: Move): Promise<void> {
-  const epoch = task.working.chain.length - 1;
+  const epoch = epochOf(task.working);
   if (!(await seedVoters(deps, task, command.to))) return;
   // The task may have been claimed meanwhile, and be running without the lease that three voters
   // need.

@@ -3,6 +3,7 @@ import { attemptKey, type JournalEntry } from "../../core/journal.ts";
 import { recordDigest } from "../../core/reconcile/digest.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
+import { epochOf } from "../../core/task/chain.ts";
 import { comparePositions } from "../../core/task/filter.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -172,7 +173,7 @@ async function readVotes(
 ): Promise<void> {
   for (let start = 0; start < live.length; start += batchSize) {
     const records = live.slice(start, start + batchSize);
-    const keys = records.map((record) => `${record.id}/${record.chain.length - 1}`);
+    const keys = records.map((record) => `${record.id}/${epochOf(record)}`);
     for (const [index, vote] of (await ports.store.getMany("register", keys)).entries()) {
       if (vote !== undefined) votes.load({ ...vote, id: records[index]?.id ?? vote.id });
     }

@@ -1,5 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
+import { epochOf } from "../../core/task/chain.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
@@ -35,10 +36,10 @@ export async function moveVoters(
   to: readonly NodeId[],
 ): Promise<boolean> {
   const { decisions } = deps;
-  const epoch = task.working.chain.length - 1;
+  const epoch = epochOf(task.working);
   if (to.length === 0 || !(await seedVoters(deps, task, to))) return false;
   // The task may have been claimed meanwhile.
   if (decisions.isBusy(task.id) || isUnleased(task.working)) return false;
   await decisions.decide(task, { command: { kind: "move", to }, epoch });
-  return task.working.chain.length - 1 > epoch;
+  return epochOf(task.working) > epoch;
 }

@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
+import { epochOf } from "../../core/task/chain.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import { chunksOf } from "../base/chunks.ts";
@@ -177,8 +178,9 @@ async function removeAll(
   }
 }
 
-function deletions({ id, chain }: TaskRecord): readonly StoreOperation[] {
-  const registers = [...chain.keys()].map((epoch): StoreOperation => {
+function deletions(record: TaskRecord): readonly StoreOperation[] {
+  const { id } = record;
+  const registers = Array.from({ length: epochOf(record) + 1 }, (_, epoch): StoreOperation => {
     return { kind: "delete", table: "register", key: `${id}/${epoch}` };
   });
   return [{ kind: "delete", table: "task", key: id }, ...registers];

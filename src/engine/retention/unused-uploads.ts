@@ -3,6 +3,7 @@ import { limits } from "../../core/limits.ts";
 import { blobGraceMs } from "../../core/output/blob-uses.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
 import { outputsOf, referencedFiles } from "../../core/output/referenced-files.ts";
+import { epochOf } from "../../core/task/chain.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
@@ -134,7 +135,7 @@ function uploadsNeeded({ replica, votes }: UploadPrunerDeps) {
   const needed = new Set(rows.blobs());
   const lists = new Set(rows.fileLists());
   for (const { id, working } of replica.liveTasks()) {
-    const edited = votes.get(id, working.chain.length - 1)?.edited?.files ?? [];
+    const edited = votes.get(id, epochOf(working))?.edited?.files ?? [];
     for (const { sha256, isList } of [...referencedFiles(working), ...edited]) {
       needed.add(sha256);
       if (isList) lists.add(sha256);

@@ -1,6 +1,7 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
+import { epochOf } from "../../core/task/chain.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { createPeriodic, type Loop, type Resettable } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -131,10 +132,11 @@ function advanceInTurn(state: State, id: TaskId): AgainInMs | Promise<undefined>
 }
 
 /** A takeover ends an outage, although this node may not have been a voter during it. */
-function noteTakeover({ deps, epochs, quorumSince }: State, { id, chain }: TaskRecord): void {
+function noteTakeover({ deps, epochs, quorumSince }: State, record: TaskRecord): void {
+  const { id, chain } = record;
   const before = chain.at(-2);
-  if (before === undefined || epochs.get(id) === chain.length) return;
-  epochs.set(id, chain.length);
+  if (before === undefined || epochs.get(id) === epochOf(record)) return;
+  epochs.set(id, epochOf(record));
   if (deps.members.whyUndecided(before.voters)) quorumSince.set(id, deps.scheduleClock.now());
 }
 

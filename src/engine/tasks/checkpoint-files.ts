@@ -3,6 +3,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { checkpointFilesFeature, supports } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { checkpointFiles } from "../../core/output/checkpoint.ts";
+import { epochOf } from "../../core/task/chain.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
 import type { StoredBlob } from "../../ports/files.ts";
@@ -109,7 +110,7 @@ async function follow(
   // The blob of a closed task stays while its record refers to it.
   if (old && (isClosed || old.sha256 !== tree?.sha256)) await files.releaseBlob(old.sha256);
   // A move copies the files that its proposer knew, and the attempt may have saved others since.
-  const isMoved = before !== undefined && record.chain.length > before.chain.length;
+  const isMoved = before !== undefined && epochOf(record) > epochOf(before);
   if (tree && isMoved && !isClosed && (await files.hasBlob(tree.sha256))) {
     await replicateBlobs(deps, votersOf(record), checkpointFiles({ tree }));
   }

@@ -179,7 +179,7 @@ export const registerBugs: Bugs = {
       {
         file: "src/core/task/create-request.ts",
         text: "init: last.init,",
-        fault: "init: chain[0]?.init ?? last.init,",
+        fault: "init: record.chain[0]?.init ?? last.init,",
       },
     ],
   },
