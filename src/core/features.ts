@@ -82,6 +82,9 @@ export const sealedFeature = "sealed-environment";
 /** The key `shm_size` of a type's `[container]` table. */
 export const shmSizeFeature = "shm-size";
 
+/** The node reads records in which a summary replaces the oldest epochs. */
+export const shortChainsFeature = "short-chains";
+
 /** The node chooses no voter that has the setting `sleeps`. */
 export const sleepsFeature = "sleeps";
 
@@ -150,6 +153,7 @@ export const supportedFeatures: readonly string[] = [
   accountsFeature,
   optionKeysFeature,
   sleepsFeature,
+  shortChainsFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -55,6 +55,12 @@ export interface StoreTables {
 }
 export type TableName = keyof StoreTables;
 
+/**
+ * The store's schema from its first shortened chain on. Older releases refuse to open it. They
+ * would otherwise skip such records as damaged.
+ */
+export const shortChainsSchema = 3;
+
 /** @see src/engine/replica/summaries/summary.ts */
 export interface SummaryBlock {
   readonly ids: readonly TaskId[];

@@ -11,6 +11,7 @@ import { createFailover } from "./recovery/failover.ts";
 import { createAntiEntropy } from "./replication/anti-entropy.ts";
 import { createBroadcast } from "./replication/broadcast.ts";
 import { createDraftResolver } from "./replication/drafts.ts";
+import { createChainShortener } from "./replication/shorten-chains.ts";
 import { deleteFilesFirst } from "./retention/free-space.ts";
 import { createGpuWatch } from "./stats/gpu-watch.ts";
 import { createSampler } from "./stats/sampler.ts";
@@ -71,11 +72,12 @@ export function createClusterServices(tasks: TaskServices) {
   const services = { ...base, keySpaceRepair, usageMeter, taskTakeover: createTaskTakeover(base) };
   const failover = createFailover({ ...services, draftResolver: createDraftResolver(tasks) });
   const handleNodeRequest = createNodeRequestHandler(services);
+  const chainShortener = tasks.lifecycle.add(createChainShortener(tasks));
   const cluster = createCluster({
     ...services,
     failover,
     voteMover: createVoteMover(services),
-    handleRequest: createRequestHandler({ ...tasks, handleNodeRequest }),
+    handleRequest: createRequestHandler({ ...tasks, chainShortener, handleNodeRequest }),
     handleBulkRequest: createBulkHandler(base),
   });
   return { ...services, cluster };

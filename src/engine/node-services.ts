@@ -8,6 +8,7 @@ import { createTokens } from "./access/tokens.ts";
 import { createLifecycle, type Lifecycle } from "./base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "./base/ports.ts";
 import { createSession, gateWrites, type Session, assertWritable } from "./base/session.ts";
+import { withSchemaWrites } from "./base/store-schema.ts";
 import { withCleanupOrders } from "./consensus/cleanup-orders.ts";
 import { type Decisions, createDecisions } from "./consensus/decisions.ts";
 import { createKeySpace } from "./consensus/key-space.ts";
@@ -73,7 +74,7 @@ export function createNodeServices(
     ...rawPorts,
     network: peerGate.network,
     types: withMissingSecrets(types, secrets),
-    store: gateWrites(summaries.store, { session, options }),
+    store: gateWrites(withSchemaWrites(summaries.store, session), { session, options }),
   };
   const { replica, following } = createFollowedReplica(ports, options, (): void =>
     cluster.membership.step({ kind: "vitals" }),

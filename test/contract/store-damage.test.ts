@@ -322,12 +322,12 @@ describe("a repaired database", () => {
 describe("opening", () => {
   it("refuses a database of a newer version and names both", async () => {
     const directory = await madeWith(1);
-    const schema = seal("meta!schema", encodeRecord("meta", 3));
+    const schema = seal("meta!schema", encodeRecord("meta", 4));
     await behindItsBack(directory, (raw) => raw.put("meta!schema", schema));
     await expect(open(directory)).rejects.toMatchObject({
       code: "STORE_NEWER",
-      message: expect.stringMatching(/supports schema 2, and the database's is 3/),
-      details: { found: 3, known: 2 },
+      message: expect.stringMatching(/supports schema 3, and the database's is 4/),
+      details: { found: 4, known: 3 },
     });
   });
 

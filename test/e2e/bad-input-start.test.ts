@@ -136,7 +136,7 @@ describe("a data directory", () => {
   it("of a newer version is refused and left as it is", async () => {
     const data = await closedData();
     await changeStore(data, (store) =>
-      store.put("meta!schema", seal("meta!schema", encodeRecord("meta", 3))),
+      store.put("meta!schema", seal("meta!schema", encodeRecord("meta", 4))),
     );
     const before = ownFiles(data);
     expectFailed(

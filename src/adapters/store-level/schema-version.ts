@@ -1,6 +1,7 @@
 import { decodeRecord, encodeRecord } from "../../contract/records/records.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isolatedSchema } from "../../core/membership/isolation.ts";
+import { shortChainsSchema } from "../../core/stored-tables.ts";
 import type { Database } from "../../ports/database.ts";
 import { valueAt } from "./database.ts";
 import { seal, unseal } from "./envelope.ts";
@@ -24,7 +25,8 @@ export async function checkSchemaVersion(
   directory: string,
 ): Promise<SchemaFinding> {
   const found = await readSchemaVersion(database, directory);
-  if (found === schemaVersion || found === isolatedSchema) return "known";
+  if (found === schemaVersion || found === isolatedSchema || found === shortChainsSchema)
+    return "known";
   const first = await firstKey(database);
   if (first !== undefined && !isTableKey(first)) throw foreign(directory);
   // Mark first: once the schema record is back, nothing else shows that records were lost.
@@ -53,7 +55,7 @@ async function readSchemaVersion(
   const decoded = decodeRecord("meta", payload);
   if (decoded.kind === "newer") throw newer(directory, "later than that");
   if (decoded.kind === "malformed") return undefined;
-  if (Number(decoded.value) > isolatedSchema) throw newer(directory, decoded.value);
+  if (Number(decoded.value) > shortChainsSchema) throw newer(directory, decoded.value);
   return decoded.value;
 }
 
@@ -75,8 +77,8 @@ async function firstKey(database: Database): Promise<string | undefined> {
 function newer(directory: string, found: string | number): BlanketError {
   return new BlanketError(
     "STORE_NEWER",
-    `The database in ${directory} was written by a newer version of Blanket (this version supports schema ${isolatedSchema}, and the database's is ${found}); run the newer version, or choose another directory with --data.`,
-    { directory, found, known: isolatedSchema },
+    `The database in ${directory} was written by a newer version of Blanket (this version supports schema ${shortChainsSchema}, and the database's is ${found}); run the newer version, or choose another directory with --data.`,
+    { directory, found, known: shortChainsSchema },
   );
 }
 

@@ -50,6 +50,13 @@ export const clusterLimits = {
   removalWaitMsMax: 20_000,
   /** Stranded tasks that a removal preview names, so that it fits on a line or two. */
   strandedNamedMax: 10,
+  /**
+   * Epochs that a record lists, at about 0.4 kB each. A cluster that never exceeds this can still
+   * return to a release that cannot read shortened chains.
+   */
+  chainEpochsMax: 32,
+  /** Epochs that shortening leaves. Schedules read the last two, and the others show conflicts. */
+  chainEpochsKept: 8,
   /** Records in one peer frame, as JSON. A single larger record is sent alone. */
   frameItemsBytesMax: 40_000,
   /**

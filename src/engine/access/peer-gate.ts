@@ -1,12 +1,13 @@
 import { newestGeneration } from "../../core/access/keyring.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { isIsolating, isolatedSchema, keepsPeopleApart } from "../../core/membership/isolation.ts";
+import { isIsolating, keepsPeopleApart } from "../../core/membership/isolation.ts";
 import type { PeerMessage } from "../../core/peer/message.ts";
 import type { Network } from "../../ports/network.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertWritable, errorMessage, type Session } from "../base/session.ts";
+import { schemaWrite } from "../base/store-schema.ts";
 import { isIsolated } from "./isolation.ts";
 
 interface PeerGateDeps {
@@ -70,7 +71,7 @@ export function createPeerGate(deps: PeerGateDeps, shutOut: () => void): PeerGat
     assertWritable(deps);
     await ports.store.write([
       { kind: "put", table: "meta", key: "isolation", value: epoch },
-      { kind: "put", table: "meta", key: "schema", value: isIsolating(epoch) ? isolatedSchema : 1 },
+      schemaWrite({ ...session, isolationEpoch: epoch }),
     ]);
     session.isolationEpoch = epoch;
     ports.log.info(`people are ${isIsolating(epoch) ? "now" : "no longer"} isolated`);

@@ -109,6 +109,8 @@ export interface EngineOptions {
   readonly uploadBytesMax: number;
   /** Replaces `limits.largeBytes`, so that the simulator's large files can be small. */
   readonly largeBytes?: number;
+  /** Replaces `limits.chainEpochsMax`, so that a short simulation shortens chains. At least 2. */
+  readonly chainEpochsMax?: number | undefined;
   /** Size limit for an attempt's two logs together. Beyond it, their middle is cut out. */
   readonly logBytesMax: number;
   /** Tasks may set only the variables that their type declares. */

@@ -35,6 +35,8 @@ export interface Session {
   isRecovered: boolean;
   /** The epoch of `Isolation` that is on disk. */
   isolationEpoch: number;
+  /** The store has, or once had, a shortened chain. */
+  hasShortChains?: boolean;
   /** The node has learned that it must stop, for example because it was removed. */
   mustStop?: boolean;
   /** The node must stop, because it lacks accounts and its cluster requires them. */

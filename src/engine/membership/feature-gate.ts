@@ -39,6 +39,17 @@ export function featuresSomeNodeLacks(
   return [...new Set(liveNodes(deps).flatMap((node) => missingFeatures(required, node.features)))];
 }
 
+/** The names of the nodes that lack a feature, including those that are off and may return. */
+export function membersLacking({ members }: FeatureGateDeps, feature: string): readonly string[] {
+  return members
+    .all()
+    .filter(({ status }) => status !== "retired")
+    .filter(({ member }) => member.temporary === undefined || members.isAlive(member.id))
+    .filter(({ member }) => member.features?.includes(feature) !== true)
+    .map(({ member }) => member.name)
+    .toSorted();
+}
+
 function liveNodes({
   options,
   members,

@@ -20,6 +20,7 @@ import { readRecords } from "../replica/read-records.ts";
 import type { Replica } from "../replica/replica.ts";
 import { dropDraft } from "../replication/drafts.ts";
 import type { Merger } from "../replication/merge-records.ts";
+import type { ChainShortener } from "../replication/shorten-chains.ts";
 import type { Collector } from "../retention/collect.ts";
 import type { ExpiredKeys } from "../retention/expired-keys.ts";
 import { handleSeal } from "../submission/seal-keys.ts";
@@ -41,6 +42,7 @@ interface TaskRequestsDeps {
   readonly collector: Collector;
   readonly expiredKeys: ExpiredKeys;
   readonly merger: Merger;
+  readonly chainShortener: ChainShortener;
   readonly handleNodeRequest: NodeRequestHandler;
 }
 
@@ -205,6 +207,7 @@ async function readFrame(
   for (let next = 0; next < ids.length; next += readBatchSize) {
     const read = await readRecords(deps, ids.slice(next, next + readBatchSize));
     for (const record of read.map(fitToFrame)) {
+      deps.chainShortener.consider(record);
       if (!fits(record)) return records;
       records.push(record);
     }

@@ -1,5 +1,6 @@
 import { hexOf } from "../../core/ids.ts";
 import { temporaryFrom } from "../../core/membership/temporary.ts";
+import { shortChainsSchema } from "../../core/stored-tables.ts";
 import type { Store } from "../../ports/store.ts";
 import { checkStoredIsolation } from "../access/isolation.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -21,12 +22,21 @@ export async function loadSession(
   store: Store,
 ): Promise<void> {
   session.boot = Number((await store.get("meta", "boot")) ?? 0) + 1;
-  const keys = ["tokenKey", "workerNumber", "cordoned", "synced", "keysSealed", "isolation"];
-  const [tokenKey, workerNumber, cordoned, synced, sealed, epoch] = await store.getMany(
+  const keys = [
+    "tokenKey",
+    "workerNumber",
+    "cordoned",
+    "synced",
+    "keysSealed",
+    "isolation",
+    "schema",
+  ];
+  const [tokenKey, workerNumber, cordoned, synced, sealed, epoch, schema] = await store.getMany(
     "meta",
     keys,
   );
   session.isolationEpoch = checkStoredIsolation(epoch, options);
+  session.hasShortChains = schema === shortChainsSchema;
   keySpace.loadSealed(Number(sealed ?? -1));
   workers.numberFrom(Number(workerNumber ?? 0));
   session.tokenKey = typeof tokenKey === "string" ? tokenKey : hexOf(random.bytes(32));
