@@ -25,7 +25,7 @@ import { isOnlyVoter } from "./only-voter.ts";
 
 /** The acceptor: this node's promises and accepted values, including writes still in flight. */
 export interface Votes {
-  /** Returns a vote from memory. Votes on closed tasks are only on disk. */
+  /** Returns a vote from memory. Votes on closed tasks and of old epochs are only on disk. */
   get(id: TaskId, epoch: number): RegisterState | undefined;
   /** Caches a vote that was read from disk. */
   load(state: RegisterState): void;
@@ -54,7 +54,7 @@ export interface Votes {
   contextFor(id: TaskId): AcceptorContext;
   /** Records that arrived with a Create and are not committed yet. */
   readonly drafts: Map<TaskId, TaskRecord>;
-  /** Evicts a closed task's votes from memory. They are read from disk from then on. */
+  /** Evicts the votes of a closed task or an old epoch. They are read from disk from then on. */
   release(id: TaskId): void;
   /** Drops the in-memory votes and draft of a task that was never committed. */
   forget(id: TaskId): void;
@@ -234,10 +234,19 @@ function isKnown({ deps }: State, id: TaskId): boolean {
   return isNamed || (deps.replica.rows.get(id) !== undefined && !deps.isPending(id));
 }
 
-/** Evicts the votes on a closed or unknown task, but not while they are being written. */
+/**
+ * Evicts the votes on a closed or unknown task, and those of a live task's old epochs, but not
+ * while they are being written. They stay on disk, where they still answer delayed requests.
+ */
 function evict({ deps, votes, drafts, writing }: State, id: TaskId): void {
-  const isIdle = !writing.has(id) && deps.replica.live(id) === undefined && !drafts.has(id);
-  if (isIdle) votes.delete(id);
+  if (writing.has(id) || drafts.has(id)) return;
+  const task = deps.replica.live(id);
+  if (task === undefined) return void votes.delete(id);
+  const epochs = votes.get(id);
+  if (epochs === undefined || task.pending > 0) return;
+  // An owner that has not heard of the last move still asks for leases in the previous epoch.
+  const previous = epochOf(task.working) - 1;
+  for (const epoch of epochs.keys()) if (epoch < previous) epochs.delete(epoch);
 }
 
 function isCached({ votes }: State, id: TaskId, epoch: number): boolean {
