@@ -62,6 +62,7 @@ export const errorKinds = {
   API_READ_ONLY: "forbidden",
   HOST_FOREIGN: "misdirected",
   SPEC_TOO_LARGE: "too-large",
+  RECORD_TOO_LARGE: "too-large",
   BODY_TOO_LARGE: "too-large",
   UPLOAD_TOO_LARGE: "too-large",
   RANGE_OUTSIDE: "unsatisfiable",

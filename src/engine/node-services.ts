@@ -30,6 +30,7 @@ import { createLocalMember, type LocalMember } from "./peer-api/local-member.ts"
 import { createCleanupIndex, type CleanupIndex } from "./replica/cleanup-index.ts";
 import { withClusterTypes } from "./replica/cluster-types.ts";
 import { createGoneNumbers, type GoneNumbers } from "./replica/gone-numbers.ts";
+import { createLargeRecords, type LargeRecords } from "./replica/large-records.ts";
 import { createNamedIndex, type NamedIndex } from "./replica/named-index.ts";
 import { createNoticeIndex, type NoticeIndex } from "./replica/notice-index.ts";
 import {
@@ -107,6 +108,7 @@ export function createNodeServices(
     trie,
     gone,
     cleanupIndex: lifecycle.add(createCleanupIndex({ hash: ports.hash, replica, gone })),
+    largeRecords: lifecycle.add(createLargeRecords(replica)),
     quarantine: createQuarantine(ports),
     pendingSubmissions: lifecycle.add(createPendingSubmissions(ports.store, replica)),
     tokens: lifecycle.add(createTokens(ports)),
@@ -155,6 +157,7 @@ interface Followers {
   readonly named: NamedIndex;
   readonly noticeIndex: NoticeIndex;
   readonly cleanupIndex: CleanupIndex;
+  readonly largeRecords: LargeRecords;
   readonly statsHistory: StatsHistory;
   readonly votes: Votes;
   readonly feed: Feed;
@@ -169,6 +172,7 @@ function followRecords(local: Followers): void {
     named.put(record);
     local.noticeIndex.put(record);
     local.cleanupIndex.put(record);
+    local.largeRecords.put(record);
     feed.onPublished({ record, before });
     if (record.decided.value.phase === "CLOSED") local.votes.release(record.id);
   });

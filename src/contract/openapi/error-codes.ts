@@ -36,6 +36,7 @@ export function errorCodesOf(route: Route): readonly ErrorCode[] {
     ...(searches[subject] ?? []),
     ...(route.refusesAnybody ? (["CALLER_FOREIGN"] as const) : []),
     ...errors,
+    ...(errors.includes("TASK_UNDECIDED") ? (["RECORD_TOO_LARGE"] as const) : []),
     ...(isConditional(route, subject) ? (["TASK_CHANGED"] as const) : []),
     ...everywhere,
   ];

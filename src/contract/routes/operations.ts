@@ -129,6 +129,23 @@ const Status = Type.Object(
         { description: "Uploads and outputs on this node that no task refers to, if any." },
       ),
     ),
+    records: Type.Optional(
+      Type.Object(
+        {
+          largeCount: Type.Integer({ description: "The unfinished records over 64 KiB." }),
+          largest: Type.Immutable(
+            Type.Array(Type.Object({ name: Type.String(), bytes: Type.Integer() })),
+          ),
+          outdatedNodes: Type.Immutable(
+            Type.Array(Type.String(), {
+              description: "The nodes that cannot read shortened records.",
+            }),
+          ),
+          hasShortChains: Type.Boolean({ description: "This node has stored a shortened record." }),
+        },
+        { description: "Present if a record is large, or a node is too old to read one." },
+      ),
+    ),
     peers: Type.Array(Type.String({ examples: ["otter"] })),
     plugins: Type.Optional(Type.Array(Plugin, { description: "Absent if the node has none." })),
   },

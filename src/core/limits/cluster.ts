@@ -70,6 +70,12 @@ export const clusterLimits = {
    * larger frame is never sent, and receiving one closes the stream.
    */
   frameBytesMax: 128 * 1024,
+  /** One record. It leaves room in a frame for the other fields, and for one more epoch. */
+  recordBytesMax: 127 * 1024,
+  /** `doctor` names a larger record. A maximal spec with a full chain stays just below it. */
+  recordWarningBytes: 64 * 1024,
+  /** Large records that `doctor` names. Schedules of one age grow at the same rate. */
+  largeRecordsNamedMax: 5,
   /** The send buffer for one peer. Further messages are dropped, and that is reported. */
   peerUnsentBytesMax: 4 * 1024 * 1024,
   /** The same for gossip, whose stream is reset instead. A list of 10,000 new tasks must fit. */

@@ -1,3 +1,5 @@
+import { shortChainsFeature } from "../../core/features.ts";
+import { limits } from "../../core/limits.ts";
 import { pluginProblem } from "../../core/plugin/plugin.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import type { NodeStatus, StatusControl } from "../../ports/control/status.ts";
@@ -7,8 +9,10 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
+import { membersLacking } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
+import type { LargeRecords } from "../replica/large-records.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -24,6 +28,7 @@ interface StatusApiDeps {
   readonly replica: Replica;
   readonly named: NamedIndex;
   readonly quarantine: Quarantine;
+  readonly largeRecords: LargeRecords;
   readonly members: Members;
   readonly tokens: Tokens;
   readonly runs: Runs;
@@ -69,12 +74,23 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
     tasks: countsByState(deps),
     archiveBytes: deps.cleaner.archiveBytes(),
     ...(unusedUploads && { unusedUploads }),
+    ...recordWarnings(deps),
     peers: members.others().map(members.nameOf),
     ...(unconfined.length > 0 && { unconfined }),
     ...(isolation && { isolation }),
     ...(restore !== "resumed" && { restore }),
     ...(plugins.length > 0 && { plugins }),
   };
+}
+
+function recordWarnings(deps: StatusApiDeps): Pick<NodeStatus, "records"> {
+  const large = deps.largeRecords.list();
+  const { hasShortChains = false } = deps.session;
+  if (large.length === 0 && !hasShortChains) return {};
+  const outdatedNodes = membersLacking(deps, shortChainsFeature);
+  if (large.length === 0 && outdatedNodes.length === 0) return {};
+  const largest = large.slice(0, limits.largeRecordsNamedMax);
+  return { records: { largeCount: large.length, largest, outdatedNodes, hasShortChains } };
 }
 
 /** One phrase for each current problem. Empty if the node is healthy. */

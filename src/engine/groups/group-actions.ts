@@ -9,6 +9,7 @@ import { reopened } from "../../core/group/reopen.ts";
 import { retryViews, type StepChange } from "../../core/group/rounds.ts";
 import type { RetryOptions, StepRetryView } from "../../core/group/view.ts";
 import { shortIdDigits, type TaskId } from "../../core/ids.ts";
+import { assertSendable } from "../../core/peer/record-size.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { requiring, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
@@ -84,6 +85,7 @@ export async function retryGroup(
     (await storeOnQuorum(deps, [next], votersOf(next)));
   if (isStored && ((await storePlan(deps, next, spec)) || isPlain))
     return { record: (await replica.fetch(id)) ?? next, steps };
+  assertSendable(next, { isProposed: true });
   throw new BlanketError(
     "TASK_UNDECIDED",
     `too few nodes confirmed the retry of ${id}, but it may still run${isPlain ? "" : ", perhaps without your changes"}; check the group before you try again.`,

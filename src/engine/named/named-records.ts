@@ -3,7 +3,8 @@ import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import { namedId, namedSpec, valueIn } from "../../core/named/named.ts";
 import type { NamedKind, NamedValues } from "../../core/named/values.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { assertSendable } from "../../core/peer/record-size.ts";
+import { type TaskRecord, votersOf, withSpec } from "../../core/task/record.ts";
 import { specHash, type TaskSpec } from "../../core/task/spec.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -48,7 +49,7 @@ export interface NamedRecords {
    * Creates, changes or deletes a record, and resolves once the reachable nodes have the result.
    * `update` runs again if another change is decided first, and may throw to refuse the change.
    * So may `check`, which gets the revision that would be replaced, if the record exists.
-   * @throws TASK_UNDECIDED, FEATURE_UNSUPPORTED, SPEC_TOO_LARGE
+   * @throws TASK_UNDECIDED, FEATURE_UNSUPPORTED, SPEC_TOO_LARGE, RECORD_TOO_LARGE
    */
   update<K extends NamedKind>(
     kind: K,
@@ -126,7 +127,9 @@ async function refresh(deps: NamedRecordsDeps, target: Target<NamedKind>): Promi
   const task = replica.live(target.id);
   if (task === undefined) return;
   await task.committed;
-  assertDecided(target, await decisions.decide(task, { command: { kind: "read" } }));
+  const result = await decisions.decide(task, { command: { kind: "read" } });
+  if (result.kind === "undecided") assertSendable(task.working);
+  assertDecided(target, result);
 }
 
 /** Returns undefined if another node created the record first. */
@@ -151,6 +154,8 @@ async function edit(
   base: TaskRecord,
   spec: TaskSpec,
 ): Promise<TaskRecord | undefined> {
+  // The voters could decide it, but no other node would learn the new value.
+  assertSendable(withSpec(base, spec));
   const isSame = sameData(base.decided.spec.files, spec.files);
   if (!isSame && !(await replicateBlobs(deps, votersOf(base), spec.files))) {
     throw undecided(target, "its files could not be copied to a quorum of its voters");

@@ -23,6 +23,7 @@ import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { LargeRecords } from "../replica/large-records.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
@@ -40,6 +41,7 @@ interface RecoverDeps {
   readonly replica: Replica;
   readonly summaries: Summaries;
   readonly cleanupIndex: CleanupIndex;
+  readonly largeRecords: LargeRecords;
   readonly named: NamedIndex;
   readonly noticeIndex: NoticeIndex;
   readonly statsHistory: StatsHistory;
@@ -158,6 +160,7 @@ async function readTasks(deps: RecoverDeps): Promise<void> {
       if (traitsOf(record).isListed) replica.rows.load(id, own);
       if (record.decided.value.phase === "CLOSED") return;
       replica.begin(own).published = own;
+      deps.largeRecords.put(own);
       live.push(own);
     },
   });

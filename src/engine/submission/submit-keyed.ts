@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import type { Checkpoint } from "../../core/output/checkpoint.ts";
+import { assertSendable } from "../../core/peer/record-size.ts";
 import { sleep } from "../../core/sleep.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -149,7 +150,11 @@ async function decidePaused(
   const first = await claimAt(keyVoters);
   const moved = first.kind === "held" && first.mayBeMoving && (await nextVoters(deps, keyVoters));
   const claim = moved ? await claimAt(moved) : first;
-  if (claim.kind === "held") throw keyUndecided(spec, claim.reason);
+  if (claim.kind === "held") {
+    const keySpace = deps.replica.live(deps.keySpace.id);
+    if (keySpace && claim.mayBeMoving) assertSendable(keySpace.working, { isProposed: true });
+    throw keyUndecided(spec, claim.reason);
+  }
   return { record: claim.record, created: claim.record.decided.spec.nonce === spec.nonce };
 }
 

@@ -1,9 +1,10 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
+import { assertSendable } from "../../core/peer/record-size.ts";
 import { expiryOf } from "../../core/placement/expiry.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { assertRevision, type Revisions } from "../../core/register/revision.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { type TaskRecord, withSpec } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { ChangeResult, ChangeRequest, Decisions } from "../consensus/decisions.ts";
 import type { Picker } from "../dispatch/picker.ts";
@@ -82,7 +83,7 @@ function notBeforeOf(task: LiveTask, command: Command): number | undefined {
 
 /**
  * Returns whether the change was applied, and the task's record after the decision.
- * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED or TASK_UNKNOWN if no decision is known
+ * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED, RECORD_TOO_LARGE or TASK_UNKNOWN without a decision
  */
 export async function decide(
   { decisions }: ChangeTaskDeps,
@@ -90,6 +91,7 @@ export async function decide(
   change: ChangeRequest,
   action: Action,
 ): Promise<Extract<ChangeResult, { kind: "decided" }>> {
+  if (change.content) assertSendable(withSpec(task.working, change.content.spec));
   const result = await decisions.decide(task, change);
   switch (result.kind) {
     case "decided":
@@ -97,6 +99,7 @@ export async function decide(
     case "held":
       throw held(task.id, result.reason, action);
     case "undecided":
+      assertSendable(task.working, { isProposed: true });
       throw undecided(task.id);
     case "refused":
       throw illegal(task.working, action);

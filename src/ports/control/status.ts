@@ -1,5 +1,6 @@
 import type { UnusedUploads } from "../../core/health/disk.ts";
 import type { IsolationStatus } from "../../core/membership/isolation.ts";
+import type { RecordWarnings } from "../../core/peer/record-size.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { NetworkStatus } from "../network.ts";
@@ -40,6 +41,7 @@ export interface NodeStatus extends Omit<HostStatus, "diskUsedBytes"> {
   /** Disk space taken by this node's archived tasks. */
   readonly archiveBytes: number;
   readonly unusedUploads?: UnusedUploads;
+  readonly records?: RecordWarnings;
   readonly peers: readonly string[];
   /** The nodes on which a task can get around the limits of its token, if any token has limits. */
   readonly unconfined?: readonly string[];

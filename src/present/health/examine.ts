@@ -31,6 +31,7 @@ import { gpuFindings } from "./gpus.ts";
 import { isolationFindings } from "./isolation.ts";
 import { nodeFindings, peerFinding } from "./nodes.ts";
 import { type OwnFacts, ownFindings } from "./own-node.ts";
+import { recordFindings } from "./records.ts";
 
 /** One node's view of itself and its cluster. It may be unable to give the optional parts. */
 export interface Facts extends OwnFacts {
@@ -74,6 +75,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...live.map((node) => peerFinding(node, now)),
     ...typeFindings(facts.types, status.node, own?.tags ?? []),
     ...(facts.hooks ?? []).flatMap((hook) => hookFindings(hook, now)),
+    ...recordFindings(status.records),
     ...restoreFindings(status.restore),
     ...[own ?? [], live].flat().flatMap((node) => driverFindings(node, facts.unstarted ?? [])),
     ...approvalFindings(facts.runs ?? []),

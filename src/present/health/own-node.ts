@@ -2,6 +2,7 @@ import { networkDataText, type UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import type { IsolationStatus } from "../../core/membership/isolation.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import type { RecordWarnings } from "../../core/peer/record-size.ts";
 import { pluginProblem, type PluginStatus } from "../../core/plugin/plugin.ts";
 import {
   type AnnouncedEnforcement,
@@ -26,6 +27,7 @@ export interface OwnFacts {
     readonly networkFileSystem?: string;
     readonly archiveBytes: number;
     readonly unusedUploads?: UnusedUploads;
+    readonly records?: RecordWarnings;
     readonly unconfined?: readonly string[];
     readonly isolation?: IsolationStatus;
     readonly restore?: "loading" | "paused";
