@@ -20,6 +20,7 @@ import { sharedAccepted } from "./shared-accepted.ts";
 import { sharedLatency } from "./shared-latency.ts";
 import { sharedWork } from "./shared-work.ts";
 import { streams } from "./streams.ts";
+import { voterChanges } from "./voter-changes.ts";
 
 await runBench([
   sharedWork,
@@ -37,6 +38,7 @@ await runBench([
   taskCost,
   reconcile,
   evacuation,
+  voterChanges,
   badNode,
   machines,
   members,
