@@ -3,6 +3,7 @@ import type { NodeId } from "../../src/core/ids.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
 import { permitRule } from "../../src/core/pool/membership.ts";
 import { isAlwaysRun } from "../../src/core/schedule/always.ts";
+import { isShortened } from "../../src/core/task/chain.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
 import { createCrontabDriver } from "../../src/engine/drivers/crontab-driver.ts";
 import type { StoreOperation } from "../../src/ports/store.ts";
@@ -67,6 +68,7 @@ export interface Plan {
   readonly slots?: number;
   /** Whether they have the channel `ops`. */
   readonly hasChannel?: boolean;
+  readonly chainEpochsMax?: number;
 }
 
 const ops = { kind: "webhook", url: "http://127.0.0.1/", format: "json" } as const;
@@ -134,6 +136,7 @@ export function createWorld(
           ? createTransfers(chance, transferWatchOf(judge, trace, name))
           : undefined,
         channels: channelsOf(plan),
+        chainEpochsMax: (plan ?? additions).chainEpochsMax,
       },
     );
     installLacking(machine, additions.optionalFeatures, chance, trace);
@@ -175,6 +178,7 @@ export function additionsOf(seed: number | undefined) {
     hasPreemption,
     gpusPerOwner: hasPreemption ? [2, 3, undefined][seed % 17] : undefined,
     isConverted: isRandom && seed % 13 > 10,
+    chainEpochsMax: isRandom && seed % 19 < 10 ? 2 : undefined,
     hasLargeUploads: isRandom && seed % 5 < 2,
     types: isRandom && seed % 5 === 3 ? ["hooked" as const] : [],
     optionalFeatures: isRandom && seed % 7 < 2 ? peerFeatures : [],
@@ -303,6 +307,9 @@ function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWat
       count("batch synced", () =>
         operations.map(({ kind, table, key }) => `${kind} ${table}/${key}`).join(),
       );
+      for (const { table, key, value } of operations) {
+        if (table === "task" && value && isShortened(value.chain)) count("short chain", () => key);
+      }
       judge.synced(machine(), operations);
     },
     crashed(error) {

@@ -148,6 +148,7 @@ export interface MachineOptions {
   /** Opens the configured drivers, at each start of the daemon. */
   readonly drivers?: ((clock: Clock, runner: Runner) => readonly Driver[]) | undefined;
   readonly transfers?: Transfers | undefined;
+  readonly chainEpochsMax?: number | undefined;
   readonly borrowing?: Pick<EngineOptions, "temporary" | "allocations" | "name">;
   /** How wrong its wall clock is, and how fast its steady one. */
   readonly aheadMs: number;
@@ -254,6 +255,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       hasAccounts: machine.hasAccounts,
       sleeps: machine.sleeps,
       ...(options.transfers && { largeBytes }),
+      chainEpochsMax: options.chainEpochsMax,
       ...options.borrowing,
       formerId: options.formerId?.(),
     });
