@@ -28,6 +28,7 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
 
   liveness: [
     "came to rest",
+    "short chain",
     "task of another owner starts",
     "preempted",
     "start after a preemption",

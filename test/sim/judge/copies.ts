@@ -1,4 +1,5 @@
 import { quorum } from "../../../src/core/register/value.ts";
+import { epochOf } from "../../../src/core/task/chain.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { type Cluster, keySpace, votersOf } from "../cluster.ts";
 /**
@@ -10,7 +11,7 @@ import { type Cluster, keySpace, votersOf } from "../cluster.ts";
 export function recordOf({ machines }: Cluster, id: string): TaskRecord | undefined {
   return machines
     .flatMap(({ disk }) => disk().get("task", id) ?? [])
-    .toSorted((one, other) => other.chain.length - one.chain.length)[0];
+    .toSorted((one, other) => epochOf(other) - epochOf(one))[0];
 }
 
 export function hasKeyOrName(cluster: Cluster, id: string): boolean {
@@ -25,7 +26,8 @@ export function isUnreadable({ machines }: Cluster, id: string): boolean {
 }
 
 function voteKey(cluster: Cluster, id: string): string {
-  return `${id}/${(recordOf(cluster, id)?.chain.length ?? 1) - 1}`;
+  const record = recordOf(cluster, id);
+  return `${id}/${record === undefined ? 0 : epochOf(record)}`;
 }
 
 /** Whether a majority of its voters has lost its disk, or has a damaged vote. */

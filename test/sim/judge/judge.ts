@@ -13,6 +13,7 @@ import type { Machine } from "../host/machine.ts";
 import { acceptanceFault } from "./acceptance.ts";
 import { createAmendJudge } from "./amend-rules.ts";
 import { answerFault, saysNever } from "./answer-rules.ts";
+import { createChainJudge } from "./chain-rules.ts";
 import { createCleanupJudge } from "./cleanup-judge.ts";
 import { hasKeyOrName, isUnreadable, unreadable } from "./copies.ts";
 import { denialFault } from "./denial.ts";
@@ -90,6 +91,7 @@ export function createJudge(cluster: Cluster): Judge {
   const isOver = (id: TaskId): boolean =>
     votes.isClosed(id) || votes.isForgotten(id) || tasks.of(id).isForceAsked;
   const schedules = createScheduleBook(cluster, votes.isForgotten, isOver);
+  const chains = createChainJudge(cluster);
   const witnesses = createWitnesses(cluster);
   const shareFault = createShareRule(cluster);
   const groups = createGroupJudge(tasks, votes);
@@ -189,7 +191,8 @@ export function createJudge(cluster: Cluster): Judge {
         return operations
           .map((each) =>
             each.table === "task" && each.kind !== "delete"
-              ? (schedules.stored(each.value) ??
+              ? (chains.stored(machine, each.value) ??
+                schedules.stored(chains.whole(each.value)) ??
                 groups.stored(each.value) ??
                 cleanups.stored(each.value) ??
                 amendments.stored(each.value))

@@ -1,4 +1,5 @@
 import type { Bugs } from "./bug.ts";
+import { chainBugs } from "./chain-bugs.ts";
 import { changeBugs } from "./change-bugs.ts";
 import { cleanupBugs } from "./cleanup-bugs.ts";
 import { gangBugs } from "./gang-bugs.ts";
@@ -26,6 +27,7 @@ export const bugs: Bugs = {
   ...leaseBugs,
   ...taskBugs,
   ...recordBugs,
+  ...chainBugs,
   ...shownBugs,
   ...rotationBugs,
   ...isolationBugs,

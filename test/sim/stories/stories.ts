@@ -3,6 +3,7 @@ import { witness, type Life } from "../simulate.ts";
 import { amendStories } from "./amend-stories.ts";
 import { backlogStories } from "./backlog-stories.ts";
 import { backupStories } from "./backup-stories.ts";
+import { chainStories } from "./chain-stories.ts";
 import { changeStories } from "./change-stories.ts";
 import { clockStories } from "./clock-stories.ts";
 import { diskStories } from "./disk-stories.ts";
@@ -29,6 +30,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...ownerStories,
   ...memberStories,
   ...moveStories,
+  ...chainStories,
   ...changeStories,
   ...clockStories,
   ...diskStories,

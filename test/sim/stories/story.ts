@@ -1,4 +1,5 @@
 import type { RegisterState } from "../../../src/core/register/acceptor-state.ts";
+import { epochOf } from "../../../src/core/task/chain.ts";
 import type { Machine } from "../host/machine.ts";
 import { orderOf, type Scene } from "../scene.ts";
 import type { Plan } from "../world.ts";
@@ -50,5 +51,6 @@ export function voteOf(machine: Machine, id: string, epoch = 0): RegisterState |
 
 /** How many epochs of the task a machine knows. */
 export function epochsOf(machine: Machine, id: string): number {
-  return machine.disk().get("task", id)?.chain.length ?? 0;
+  const record = machine.disk().get("task", id);
+  return record === undefined ? 0 : epochOf(record) + 1;
 }
