@@ -23,9 +23,10 @@ it("grows only as documented if names are deleted and voters are replaced", asyn
   expect(code, output).toBe(0);
 });
 
-it("finds a planted leak in the store and one in memory", async () => {
+it("finds planted leaks in the store, in a record and in memory", async () => {
   const { code, output } = await runMonths(...month, "--leak");
   expect(code, output).toBe(1);
   expect(output).toContain("GROWS: register keys");
+  expect(output).toContain("GROWS: bytes of the largest record");
   expect(output).toMatch(/GROWS: \w+\.sources /);
 });

@@ -6,6 +6,8 @@ interface Allowance {
   readonly perShiftMax: number;
 }
 
+export const largestRecord = "bytes of the largest record";
+
 /** Each shift removes a temporary node and restarts a node. docs/limits.md has these rates. */
 const always: readonly Allowance[] = [
   { names: /^member keys$|\.(known|contacts|members|departing)$/, perShiftMax: 1 },
@@ -17,6 +19,8 @@ const always: readonly Allowance[] = [
     perShiftMax: 5,
   },
   { names: /^gone (keys|fields)$|createGoneNumbers/, perShiftMax: 15 },
+  // The key space and the definitions, 12 records in all, change their voters twice.
+  { names: /^former votes$/, perShiftMax: 24 },
 ];
 
 /** With `--tombstones`, each shift also leaves a token, two deleted names and a replaced voter. */
@@ -24,10 +28,11 @@ const withTombstones: readonly Allowance[] = [
   ...always.map(({ names, perShiftMax }) => ({ names, perShiftMax: 2 * perShiftMax })),
   { names: /^token keys$|\.(tokens|epochs|lastFiredBy)$/, perShiftMax: 1 },
   { names: /^token fields$|\.tokens\[\]$/, perShiftMax: 8 },
-  { names: /^task keys$|^changed |\.(tasks|votes|grantedAt|changed)$/, perShiftMax: 3 },
+  { names: /^task keys$|^changed |\.(tasks|votes|grantedAt|changed|suspects)$/, perShiftMax: 3 },
   { names: /\.tasks\[\]$/, perShiftMax: 20 },
+  { names: /^register |^task fields$|\.(votes|kinds)\[\]$/, perShiftMax: 400 },
   // These grow with the product of the names and the replaced voters.
-  { names: /^register |^task fields$|\.(votes|kinds)\[\]$/, perShiftMax: Infinity },
+  { names: /^former votes$/, perShiftMax: Infinity },
 ];
 
 /** Caches whose limits are constants of their modules, so that a run cannot lower them. */

@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 
 import { limits } from "../../../src/core/limits.ts";
 import { plant } from "../planted/plant.ts";
-import { findGrowth } from "./growth.ts";
+import { findGrowth, largestRecord } from "./growth.ts";
 
 const { values: flags } = parseArgs({
   options: {
@@ -25,6 +25,7 @@ const samplesMax = 8;
 
 // With these limits, the caches fill within days.
 Object.assign(limits, {
+  chainEpochsMax: flags.leak ? Infinity : 3,
   deliveriesKeptMax: 4,
   eventsMax: 100,
   membersMax: 4,
@@ -64,7 +65,7 @@ const row = (name: string, sizes: readonly number[]): string =>
 console.log(row("day", days));
 for (const name of samples.at(-1).keys()) {
   const sizes = samples.map((sample) => sample.get(name) ?? 0);
-  if (name.endsWith(" keys")) console.log(row(name, sizes));
+  if (name.endsWith(" keys") || name === largestRecord) console.log(row(name, sizes));
 }
 for (const { name, sizes, isAllowed } of growth)
   console.log(row(`${isAllowed ? "allowed" : "GROWS"}: ${name}`, sizes));

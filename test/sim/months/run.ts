@@ -1,5 +1,8 @@
+import { pack } from "../../../src/contract/records/message-pack.ts";
 import type { TableName } from "../../../src/core/stored-tables.ts";
+import { epochOf } from "../../../src/core/task/chain.ts";
 import { countEntries, type Sizes } from "./census.ts";
+import { largestRecord } from "./growth.ts";
 import { dayMs, startSite, work } from "./workload.ts";
 
 export interface Plan {
@@ -54,11 +57,25 @@ async function countStored(machine): Promise<Sizes> {
   const tables: TableName[] = [];
   machine.disk().backUp()({ fill: (all) => tables.push(...all.map(([name]) => name)) });
   for (const table of tables) {
-    const rows = machine.disk().rows(table);
+    const stored = machine.disk().rows(table);
+    const rows = stored.filter(
+      ([, value]) => table !== "register" || !isFormerVote(machine, value),
+    );
+    if (table === "register") sizes.set("former votes", stored.length - rows.length);
     sizes.set(`${table} keys`, rows.length);
     sizes.set(`${table} fields`, countFields(rows.map(([, value]) => value)));
   }
-  return sizes;
+  const bytes = machine
+    .disk()
+    .rows("task")
+    .map(([, record]) => pack(record).length);
+  return sizes.set(largestRecord, Math.max(...bytes));
+}
+
+/** A vote in an earlier epoch of a record that still exists. */
+function isFormerVote(machine, { id, epoch }): boolean {
+  const record = machine.disk().get("task", id);
+  return record !== undefined && epoch < epochOf(record);
 }
 
 function countFields(value: unknown): number {

@@ -3,6 +3,8 @@ import { Readable } from "node:stream";
 
 import { defaultEvents } from "../../../src/core/notify/rule.ts";
 import { scheduleDefaults } from "../../../src/core/schedule/schedule.ts";
+import { recordKindOf } from "../../../src/core/task/kind.ts";
+import { votersOf } from "../../../src/core/task/record.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
 import { after, range } from "../../support/group-cluster.ts";
 import { hookSecret, hookTable, signed } from "../../support/hooks.ts";
@@ -22,8 +24,8 @@ const types = {
 };
 
 /**
- * `rabbit` never restarts, so it is the node to measure. `otter` restarts, `badger` is replaced by
- * a new node if `leavesTombstones`, and `spot` is a new temporary node in each shift.
+ * `rabbit` never restarts, so it is the node to measure. `otter` restarts, `badger` is evacuated,
+ * or replaced if `leavesTombstones`, and `spot` is a new temporary node in each shift.
  */
 export async function startSite(leavesTombstones: boolean) {
   const messages = [];
@@ -98,7 +100,7 @@ export async function work(site, shift: number): Promise<void> {
   await changeDefinitions(site, shift, submit);
   await useExternalWorker(site, shift, submit);
   await borrowNode(site, shift, submit);
-  if (site.leavesTombstones) await replaceNode(site);
+  await (site.leavesTombstones ? replaceNode(site) : changeVoters(site));
   site.machines.otter.killDaemon();
   await site.start("otter");
   if (site.messages.length === messagesBefore) throw new Error("no notification was sent");
@@ -184,6 +186,23 @@ async function borrowNode(site, shift: number, submit): Promise<void> {
   await ends(site, (await submit({ tags: ["spot"] })).id);
   await site.until("spot departs", async () => !spot.hasDaemon());
   wipe(spot);
+}
+
+/** Every definition moves to one voter, and then back to three. */
+async function changeVoters({ at, until, machines }): Promise<void> {
+  const allHave = (count: number) =>
+    until(`each definition has ${count} voters`, async () =>
+      machines.rabbit
+        .disk()
+        .rows("task")
+        .every(
+          ([, record]) => recordKindOf(record) === "task" || votersOf(record).length === count,
+        ),
+    );
+  await at((control) => control.evacuate(["badger"]));
+  await allHave(1);
+  await at((control) => control.cordon("badger", false));
+  await allHave(3);
 }
 
 async function replaceNode(site): Promise<void> {
