@@ -3,12 +3,14 @@ import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
 
+import { limits } from "../../src/core/limits.ts";
 import { changeVoter } from "../support/change-voter.ts";
-import { startTestCluster } from "../support/cluster.ts";
+import { joinTestCluster, startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { setWitnessed, witnessed } from "../support/schedule-witness.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import { current, releasesSince, runCli, withinMs } from "./support/builds.ts";
+import { current, releasesSince, runCli, startNode, withinMs } from "./support/builds.ts";
+import { call } from "./support/requests.ts";
 
 const [release] = releasesSince("0.4.0");
 const isLong = process.env["BLANKET_SUITES"] === "all";
@@ -55,3 +57,28 @@ test.runIf(isLong)(
   { timeout: 900_000 },
   wearOutAndUpgrade,
 );
+
+test.runIf(isLong)("0.4.0 cannot sync with a cluster that has shortened a record", async () => {
+  const rabbit = await startNode(current);
+  onTestFinished(() => rabbit.dispose());
+  const blanket = (...args: string[]) => runCli(current, args, { BLANKET_URL: rabbit.url });
+  const id = (await blanket("run", "-q", "--array", "1-1", "--", "false {}")).out.trim();
+  for (let retries = 0; retries <= limits.chainEpochsMax; retries += 1) {
+    await rabbit.reaches(id, "ERROR");
+    await call(rabbit, "PUT", `/task/${id}/retry`);
+  }
+
+  const otter = await joinTestCluster(rabbit, {
+    name: "otter",
+    program: [release.launcher],
+    waitsFor: "live",
+  });
+  onTestFinished(() => otter.dispose());
+  await eventually(
+    "it rejects the record",
+    () => otter.output().includes("rejected a frame"),
+    withinMs,
+  );
+  expect((await blanket("doctor")).out).toContain("otter is too old");
+  expect(await call(otter, "GET", "/ops/status/")).toMatchObject({ syncing: true });
+});
