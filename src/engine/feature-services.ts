@@ -73,10 +73,11 @@ function createNamedServices(cluster: ReturnType<typeof createGroupServices>) {
 
 function createScheduleServices(named: ReturnType<typeof createNamedServices>) {
   const { lifecycle } = named;
-  const runHistory = createRunHistory(named);
+  const scheduleClock = lifecycle.add(createScheduleClock(named));
+  const runHistory = createRunHistory({ ...named, scheduleClock });
   const services = {
     ...named,
-    scheduleClock: lifecycle.add(createScheduleClock(named)),
+    scheduleClock,
     runHistory,
     runPlanner: createRunPlanner(named),
     delivery: createOutboxDelivery(named),

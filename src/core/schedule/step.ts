@@ -46,7 +46,6 @@ function withDueTicks(before: Schedule, facts: StepFacts): Schedule {
   const cursor = timetable.instant(before.cursor);
   const first = next(cursor);
   if (first === undefined || first > now) return before;
-  // `ableSince` is in the future if this node's clock was ahead of the cluster's.
   const interruptedUntil = Math.min(now, facts.ableSince - interruptionMsMax);
   const missedUntil = Math.max(cursor, interruptedUntil, now - latenessMsMax);
   const onTime = firstTicks(next, missedUntil, now, Infinity);

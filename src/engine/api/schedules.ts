@@ -125,7 +125,7 @@ async function backfill(
     const ran = new Set(
       deps.runHistory.runs(name).flatMap(({ details }) => details?.schedule?.at ?? []),
     );
-    const now = deps.scheduleClock.changeTime();
+    const now = deps.scheduleClock.changeTime(name);
     const { schedule, ...counted } = withBackfill(before, request, { now, timetable, ran });
     result = counted;
     return schedule === before ? before : withChanger(schedule, by);
@@ -219,7 +219,7 @@ async function save(
     const facts = {
       name,
       by,
-      now: scheduleClock.changeTime(),
+      now: scheduleClock.changeTime(name),
       timetable: ports.calendar.timetable,
     };
     const next = withSettings(current, settings, facts);
@@ -277,7 +277,7 @@ async function runNow(
   }
   const asked = await checkedSpec(deps, taskToSubmit(deps.members, schedule.definition), by);
   const spec = withPerson(underRights(deps, asked, narrowed(schedule.rights, rights)), schedule);
-  const scheduledAt = scheduleClock.now();
+  const scheduledAt = scheduleClock.changeTime(name);
   const nodes = runPlanner.nodesFor(schedule, spec, scheduledAt);
   if (nodes?.length === 0) {
     const message = `no live node can run the task of ${name}; check \`blanket ls nodes\`.`;

@@ -96,7 +96,8 @@ function nextOf(
     );
   }
   try {
-    const facts = { name, by, now: scheduleClock.now(), timetable: ports.calendar.timetable };
+    const now = scheduleClock.changeTime(name);
+    const facts = { name, by, now, timetable: ports.calendar.timetable };
     const state = current === undefined && startsPaused ? { paused: true } : {};
     return withSettings(current, { definition, owner, person: {}, ...state }, facts);
   } catch (error) {

@@ -277,7 +277,7 @@ async function restoreNamed(
     value = restoredSchedule(schedule, {
       name,
       by: "",
-      now: scheduleClock.changeTime(),
+      now: scheduleClock.changeTime(name),
       timetable,
     });
   }

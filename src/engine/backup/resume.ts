@@ -42,7 +42,7 @@ export async function resumeRestore(deps: ResumeDeps, by: string) {
       const facts = {
         name,
         by,
-        now: scheduleClock.changeTime(),
+        now: scheduleClock.changeTime(name),
         timetable: ports.calendar.timetable,
       };
       return withSettings(before, { definition: before.definition, paused: false }, facts);

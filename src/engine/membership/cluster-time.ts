@@ -1,3 +1,6 @@
+import type { NodeId } from "../../core/ids.ts";
+import { majorityOffset, medianOffset } from "../../core/membership/clocks.ts";
+import { isAlive } from "../../core/membership/precedence.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { Clock } from "../../ports/clock.ts";
 
@@ -10,13 +13,42 @@ export function clockOffsetMs(
   return vitals.clock - (clock.now() - (clock.monotonic() - lastHeardAt));
 }
 
+/** The offsets of the other members that this node has heard since it started, unless removed. */
+function peerOffsets(clock: Clock, members: readonly SeenMember[]): readonly number[] {
+  return members
+    .filter(({ status }) => status !== "retired")
+    .flatMap((seen) => clockOffsetMs(clock, seen) ?? []);
+}
+
 /**
  * The median of this node's clock and the members' known clocks, in Unix milliseconds, so a few
- * wrong clocks do not affect it. With an even number of clocks it uses the earlier of the middle
- * two, so that all nodes choose the same one.
+ * wrong clocks do not affect it. Absent members count.
  */
 export function clusterTime(clock: Clock, members: readonly SeenMember[]): number {
-  const offsets = [0, ...members.flatMap((seen) => clockOffsetMs(clock, seen) ?? [])];
-  const sorted = offsets.toSorted((a, b) => a - b);
-  return clock.now() + (sorted[Math.floor((sorted.length - 1) / 2)] ?? 0);
+  return clock.now() + medianOffset([0, ...peerOffsets(clock, members)]);
+}
+
+/**
+ * The time on which most live members agree, or else that of the schedule's voters. Absent members
+ * do not count, because nothing would correct their clocks.
+ */
+export function scheduleTime(
+  clock: Clock,
+  members: readonly SeenMember[],
+  voters: () => readonly NodeId[],
+): number {
+  const offsetMs = majorityOffset([0, ...peerOffsets(clock, members.filter(isAlive))]);
+  return offsetMs === undefined ? votersTime(clock, members, voters()) : clock.now() + offsetMs;
+}
+
+/** The median clock of the live voters, or this node's if it knows none. */
+export function votersTime(
+  clock: Clock,
+  members: readonly SeenMember[],
+  voters: readonly NodeId[],
+): number {
+  const offsetsMs = members
+    .filter((seen) => isAlive(seen) && voters.includes(seen.member.id))
+    .flatMap((seen) => (seen.evidence === "self" ? 0 : (clockOffsetMs(clock, seen) ?? [])));
+  return clock.now() + medianOffset(offsetsMs);
 }

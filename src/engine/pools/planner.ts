@@ -1,3 +1,4 @@
+import { correctedTime } from "../../core/membership/clocks.ts";
 import { type Needs, needsKey, needsOf } from "../../core/placement/eligible.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
 import { excessOf, type Permit, type Pool, type Starts } from "../../core/pool/pool.ts";
@@ -11,7 +12,6 @@ import type { Picker } from "../dispatch/picker.ts";
 import { clusterTypeFault, isRunnable, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { StartGate } from "../query/start-gate.ts";
-import type { ScheduleClock } from "../schedules/schedule-clock.ts";
 import { type Holder, holdersOf, type HoldersDeps } from "./holders.ts";
 import type { PoolQueues } from "./pool-queues.ts";
 
@@ -23,7 +23,6 @@ export interface PlannerDeps extends HoldersDeps {
   readonly picker: Picker;
   readonly gpuCap: GpuCap;
   readonly poolQueues: PoolQueues;
-  readonly scheduleClock: ScheduleClock;
 }
 
 /** What one node remembers about a pool. It only decides when to act, so it may be lost. */
@@ -78,7 +77,7 @@ export async function planPool(
       : holder;
   });
   const states = new Map(holders.map(({ permit, state }) => [permit, state]));
-  const now = deps.scheduleClock.changeTime();
+  const now = correctedTime(deps.ports.clock.now(), deps.members.time());
   const leftMs = timeLeft(deps, pool, memory, now);
   // Cluster time lags after the clocks were set forward, and would date a start in the past.
   const latest = Math.max(now, deps.ports.clock.now());

@@ -1,7 +1,8 @@
 import { type Notice, noticesOf } from "../../core/notify/notices.ts";
 import { type NotificationView, toNotificationView } from "../../core/notify/view.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { channelNodes, type ChannelNodesDeps, isHeartbeat } from "../membership/channel-nodes.ts";
+import { scheduleTime } from "../membership/cluster-time.ts";
 import { claimedMembers } from "../replica/claimed-members.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -15,13 +16,18 @@ export interface NoticesDeps extends ChannelNodesDeps {
 export function currentNotices(deps: NoticesDeps, record: TaskRecord): readonly Notice[] {
   const { notify, named, publishTo } = record.decided.spec;
   if (notify === undefined && named === undefined && publishTo === undefined) return [];
+  const { ports, members } = deps;
+  const now =
+    named?.kind === "schedule"
+      ? scheduleTime(ports.clock, members.all(), () => votersOf(record))
+      : members.time();
   return noticesOf(record, {
-    now: deps.members.time(),
+    now,
     followsFailure: deps.noticeIndex.failureBefore(record.id) !== undefined,
     claimedMembers: claimedMembers(deps.replica.rows, record),
     watch: deps.noticeIndex.watchOf(record.id),
     isHeartbeat: (name) => isHeartbeat(deps, name),
-    awayMs: deps.members.awayMs,
+    awayMs: members.awayMs,
   });
 }
 

@@ -47,7 +47,7 @@ interface AdvancerDeps extends UnrunnableDeps, RestartDeps {
 export interface Advancer {
   /** When this node may next have work for the schedule; undefined if only a change brings any. */
   dueInMs(record: TaskRecord): number | undefined;
-  /** Returns false if the work must be tried again. `ableSince` is as in `StepFacts`. */
+  /** Returns false if the work must be tried again. `ableSince` is monotonic. */
   advance(id: TaskId, ableSince: number): Promise<boolean>;
 }
 
@@ -90,8 +90,8 @@ function dueInMs(deps: AdvancerDeps, current: Current): number | undefined {
   if (isNewBoot(deps, schedule)) return 0;
   if (!votersOf(record).includes(options.nodeId)) return undefined;
   if (outbox !== undefined && !delivery.hasArrived(outbox)) return 0;
-  if (isAlways(definition)) return restartDueInMs(deps, schedule);
-  if (schedule.gap && isClockCorrected(schedule, deps.scheduleClock.changeTime())) return 0;
+  if (isAlways(definition)) return restartDueInMs(deps, name, schedule);
+  if (schedule.gap && isClockCorrected(schedule, deps.scheduleClock.changeTime(name))) return 0;
   const canDequeue = (): boolean =>
     definition.overlap === "allow" || runHistory.unfinished(name).length === 0;
   if (queue.length > 0 && canDequeue()) return 0;
@@ -105,7 +105,7 @@ function nextTickInMs({ ports, scheduleClock }: AdvancerDeps, { name, schedule }
   if (schedule.paused) return Infinity;
   const timetable = ports.calendar.timetable(timingOf(name, schedule));
   const tick = ticksOf(schedule, timetable)(timetable.instant(schedule.cursor));
-  return tick === undefined ? Infinity : Math.max(0, tick - scheduleClock.now());
+  return tick === undefined ? Infinity : Math.max(0, tick - scheduleClock.now(name));
 }
 
 async function advance(deps: AdvancerDeps, current: Current, ableSince: number): Promise<boolean> {
@@ -114,11 +114,13 @@ async function advance(deps: AdvancerDeps, current: Current, ableSince: number):
   // The next change replaces the outbox, so its runs must exist first.
   if (!(await delivery.deliver(record))) return false;
   await runHistory.fetchMissing(schedule.lastRuns);
-  const now = scheduleClock.now();
+  const now = scheduleClock.now(name);
   const unfinished = runHistory.unfinished(name);
   cancelReplaced(deps, schedule, unfinished);
   const tidy = tidied(deps, current);
-  const next = await nextOf(deps, { ...current, schedule: tidy }, { now, ableSince, unfinished });
+  const ableForMs = Math.round(deps.ports.clock.monotonic() - ableSince);
+  const facts = { now, ableSince: now - ableForMs, unfinished };
+  const next = await nextOf(deps, { ...current, schedule: tidy }, facts);
   if (next === schedule) return true;
   // A timer may fire early. Bookkeeping alone is not worth a change just before a tick.
   if (next === tidy && nextTickInMs(deps, current) < tidyAfterMs / 2) return true;
@@ -166,7 +168,7 @@ async function afterTicks(deps: AdvancerDeps, current: Current, facts: Facts): P
   const isBusy = unfinished.length > 0 && !isPerNode;
   const [waiting] = unfinished.filter(({ decided }) => decided.value.phase === "OPEN");
   const stuck = waiting && whyUnrunnable(deps, needsOf(waiting.decided.spec));
-  const corrected = withClockCorrected(schedule, deps.scheduleClock.changeTime(), timetable);
+  const corrected = withClockCorrected(schedule, deps.scheduleClock.changeTime(name), timetable);
   const stepped = stepSchedule(corrected, { ...facts, timetable, isBusy, stuck });
   const step = {
     ...stepped,

@@ -39,7 +39,7 @@ export function declareScheduleGauges(deps: ScheduleGaugesDeps): void {
 
   /** Infinity if there is none. */
   function nextTickAt(name: string, schedule: Schedule): number {
-    const now = scheduleClock.now();
+    const now = scheduleClock.now(name);
     const cached = schedule.paused ? Infinity : (nextTicks.get(schedule) ?? 0);
     if (cached > now) return cached;
     let at = Infinity;

@@ -27,11 +27,15 @@ export interface RestartDeps {
 const pollMs = 3_000;
 
 /** When the schedule must be looked at again; undefined while it is paused. */
-export function restartDueInMs(deps: RestartDeps, schedule: Schedule): number | undefined {
+export function restartDueInMs(
+  deps: RestartDeps,
+  name: string,
+  schedule: Schedule,
+): number | undefined {
   const { paused, instances = [] } = schedule;
   if (paused) return undefined;
   if (instances.some(({ run }) => run && lastedMs(deps, run) !== undefined)) return 0;
-  const now = deps.scheduleClock.now();
+  const now = deps.scheduleClock.now(name);
   return Math.min(pollMs, ...instances.map((each) => restartInMs(each, now)));
 }
 

@@ -10,12 +10,14 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
 import type { Merger } from "../replication/merge-records.ts";
+import type { ScheduleClock } from "./schedule-clock.ts";
 
 interface RunHistoryDeps {
   readonly replica: Replica;
   readonly named: NamedIndex;
   readonly members: Members;
   readonly merger: Merger;
+  readonly scheduleClock: ScheduleClock;
 }
 
 /** The runs of each schedule, from their own records. No lock is stored, so none can get stuck. */
@@ -47,7 +49,7 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
       .filter((record) => !record.forced && !isPausedImport(record));
   return {
     runs(schedule) {
-      const horizon = members.time() + cursorAheadMsMax;
+      const horizon = deps.scheduleClock.changeTime(schedule) + cursorAheadMsMax;
       const rank = ({ createdAt }: Row): number => Number(createdAt > horizon);
       return rows
         .bySchedule(schedule)
@@ -70,10 +72,10 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
   };
 }
 
-function lastSuccessAt({ replica, named, members }: RunHistoryDeps, name: string): number {
+function lastSuccessAt({ replica, named, scheduleClock }: RunHistoryDeps, name: string): number {
   const runs = replica.rows.bySchedule(name);
   const schedule = named.get("schedule", name);
-  const horizon = members.time() + cursorAheadMsMax;
+  const horizon = scheduleClock.changeTime(name) + cursorAheadMsMax;
   let successes = runs.filter((run) => run.bucket === "SUCCESS" && run.finishedAt < horizon);
   if (schedule?.definition.nodes !== undefined) {
     // A tick for several nodes succeeds only if all of them ran it.

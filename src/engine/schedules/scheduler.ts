@@ -40,7 +40,7 @@ interface State {
   readonly turns: Turns;
   /** When a tick that each node had decided last arrived here (monotonic). */
   readonly lastFiredBy: Map<NodeId, number>;
-  /** Schedules with work to do and no quorum, and when others last regained theirs. */
+  /** Schedules with work to do and no quorum, and when others last regained theirs (monotonic). */
   readonly held: Set<TaskId>;
   readonly quorumSince: Map<TaskId, number>;
   /** The number of epochs of each schedule that has had more than one. */
@@ -116,7 +116,8 @@ function arm({ deps, queue, advancing, turns }: State, id: TaskId, delayMs = 0):
   // Time spent waiting for work that is now done must not count towards the turn at the next tick.
   if (inMs !== 0) turns.forget(id);
   if (inMs === undefined) return;
-  queue.addIn(id, Math.max(Math.min(inMs, deps.scheduleClock.waitMsMax()), delayMs));
+  const waitMsMax = deps.scheduleClock.waitMsMax(record?.decided.spec.named?.name);
+  queue.addIn(id, Math.max(Math.min(inMs, waitMsMax), delayMs));
 }
 
 function advanceInTurn(state: State, id: TaskId): AgainInMs | Promise<undefined> {
@@ -137,7 +138,7 @@ function noteTakeover({ deps, epochs, quorumSince }: State, record: TaskRecord):
   const before = chain.at(-2);
   if (before === undefined || epochs.get(id) === epochOf(record)) return;
   epochs.set(id, epochOf(record));
-  if (deps.members.whyUndecided(before.voters)) quorumSince.set(id, deps.scheduleClock.now());
+  if (deps.members.whyUndecided(before.voters)) quorumSince.set(id, deps.ports.clock.monotonic());
 }
 
 function releaseHeld(state: State): void {
@@ -146,7 +147,7 @@ function releaseHeld(state: State): void {
     const record = deps.replica.live(id)?.published;
     if (record !== undefined && deps.members.whyUndecided(votersOf(record)) !== undefined) continue;
     held.delete(id);
-    quorumSince.set(id, deps.scheduleClock.now());
+    quorumSince.set(id, deps.ports.clock.monotonic());
     arm(state, id);
   }
 }

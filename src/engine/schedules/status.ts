@@ -44,7 +44,7 @@ export async function scheduleStatus(
 ): Promise<ScheduleStatus> {
   const { ports, replica, members, scheduleClock, runHistory } = deps;
   const timetable = ports.calendar.timetable(timingOf(name, schedule));
-  const now = scheduleClock.now();
+  const now = scheduleClock.now(name);
   const cursor = timetable.instant(schedule.cursor);
   const ticks = ticksOf(schedule, timetable);
   const isKeptRunning = isAlways(schedule.definition);

@@ -45,7 +45,7 @@ export function troubleOf(deps: TroubleDeps, schedule: NamedSchedule): Trouble |
     undecidable(deps, schedule) ??
     runs
       .slice(0, runsCheckedMax)
-      .map((run) => waiting(deps, schedule.value, run))
+      .map((run) => waiting(deps, schedule, run))
       .find(Boolean) ??
     (isAlways(schedule.value.definition)
       ? held(deps, schedule)
@@ -60,7 +60,8 @@ function undecidable(deps: TroubleDeps, { id, name, value }: NamedSchedule): Tro
   const cursor = timetable.instant(value.cursor);
   const record = replica.live(id)?.published;
   const why = record && members.whyUndecided(votersOf(record));
-  const isAhead = !isAlways(value.definition) && cursor - scheduleClock.now() > cursorAheadMsMax;
+  const isAhead =
+    !isAlways(value.definition) && cursor - scheduleClock.dueUntil(name) > cursorAheadMsMax;
   if (why === undefined && !isAhead) return undefined;
   const tick = ticksOf(value, timetable)(cursor) ?? value.queue[0] ?? Infinity;
   if (why !== undefined)
@@ -70,9 +71,13 @@ function undecidable(deps: TroubleDeps, { id, name, value }: NamedSchedule): Tro
 }
 
 /** A run that has not started, or a group that waits between its steps and so holds up a tick. */
-function waiting(deps: TroubleDeps, schedule: Schedule, run: TaskRecord): Trouble | undefined {
+function waiting(
+  deps: TroubleDeps,
+  { name, value: schedule }: NamedSchedule,
+  run: TaskRecord,
+): Trouble | undefined {
   const { presenter, replica, scheduleClock } = deps;
-  const now = scheduleClock.now();
+  const now = scheduleClock.now(name);
   const hasLostTick = schedule.skipped.some(
     ({ kind, cause, to }) => kind === "missed" && cause === "overlap" && to > run.createdAt,
   );
@@ -122,7 +127,7 @@ function hung(
     .slice(0, limits.recentRunsShown)
     .map((row) => row.finishedAt - row.createdAt);
   const limitMs = hungAfterMs(durations);
-  if (deps.scheduleClock.now() - run.createdAt < limitMs) return undefined;
+  if (deps.scheduleClock.now(name) - run.createdAt < limitMs) return undefined;
   const limit = formatDuration(Math.round(limitMs / 1_000) * 1_000);
   const reason = `its run ${run.id.slice(0, shortIdDigits)} has run for more than ${limit}, and keeps later ticks from starting`;
   return { cause: "overlap", tick, reason };

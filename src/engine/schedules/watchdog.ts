@@ -41,7 +41,8 @@ export function createWatchdog(deps: WatchdogDeps): Watchdog {
     const [id, value] = [namedId(ports.hash, "schedule", name), named.get("schedule", name)];
     const found = value && troubleOf(deps, { id, name, value });
     // A quorum may well be back before the next tick.
-    const isEarly = found?.cause === "quorum" && scheduleClock.now() < found.tick + startGraceMs;
+    const isEarly =
+      found?.cause === "quorum" && scheduleClock.now(name) < found.tick + startGraceMs;
     const trouble = isEarly ? undefined : found;
     deps.noticeIndex.setWatch(
       id,
@@ -107,11 +108,11 @@ function watchOf(
 }
 
 function alarmOf(
-  { runHistory, members }: WatchdogDeps,
+  { runHistory, scheduleClock }: WatchdogDeps,
   { name, value }: NamedSchedule,
   trouble: Trouble,
 ): Watch["alarm"] {
-  const now = Math.round(members.time());
+  const now = scheduleClock.changeTime(name);
   // The runs on its other nodes do not show that a schedule for several nodes works.
   const ends = value.definition.nodes
     ? [runHistory.lastSuccessAt(name), value.lastSuccessAt ?? 0]
