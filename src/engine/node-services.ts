@@ -22,6 +22,7 @@ import { createStartHooks } from "./execution/start-hooks.ts";
 import { createWorkers } from "./execution/workers.ts";
 import { createAppliedHooks } from "./hooks/applied-hooks.ts";
 import { createDeliveryLog } from "./hooks/delivery-log.ts";
+import { createExpiryTime } from "./membership/cluster-time.ts";
 import { createFollowing, type Following } from "./membership/following.ts";
 import { createMembers, type Members } from "./membership/members.ts";
 import { createMembershipLoop, type Announce } from "./membership/membership-loop.ts";
@@ -205,7 +206,7 @@ function createMembershipServices(
     isRelayed: (id) => network.relayOf(id) !== undefined,
   });
   const announce: Announce = () => membership.step({ kind: "describe", facts: facts() });
-  return { membership, members, announce };
+  return { membership, members, announce, expiryTime: createExpiryTime(clock, members.all) };
 }
 
 interface ConsensusDeps {

@@ -17,6 +17,8 @@ export function leavesAt(record: TaskRecord): number {
   const { retention = {}, key } = record.decided.spec;
   const wanted = ownState(record) === "SUCCESS" ? retention.successMs : retention.errorMs;
   const least = key === undefined ? 0 : limits.retentionMs;
-  const from = record.imported && endedElsewhere(record) ? record.imported.at : finishedAt(record);
+  // The node that ran it may have had a date in the past.
+  const endedAt = Math.max(finishedAt(record), record.createdAt);
+  const from = record.imported && endedElsewhere(record) ? record.imported.at : endedAt;
   return from + Math.max(wanted ?? limits.retentionMs, least);
 }

@@ -13,8 +13,8 @@ export interface Tokens {
   where(matches: (token: AccessToken) => boolean): readonly AccessToken[];
   /** Resolves once the merged tokens are on disk. @throws STORE_UNAVAILABLE */
   merge(tokens: readonly AccessToken[]): Promise<void>;
-  /** Deletes tokens that expired more than a day ago. */
-  forget(): Promise<void>;
+  /** Deletes tokens that expired more than a day ago, both at `time` and by this node's clock. */
+  forget(time: number): Promise<void>;
   /** Equal on nodes that have the same tokens. Undefined if there are none. */
   digest(): string | undefined;
   /** Restores a token that was read from disk. */
@@ -36,7 +36,10 @@ export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
   }
 
   async function merge(received: readonly AccessToken[]): Promise<void> {
-    const wanted = received.filter((token) => !isForgettable(token, clock.now()));
+    // A token that is kept must learn of its revocation, because this clock may be wrong.
+    const wanted = received.filter(
+      (token) => tokens.has(token.id) || !isForgettable(token, clock.now()),
+    );
     const joined = wanted.map((token) => joinTokens(tokens.get(token.id) ?? token, token));
     const changed = joined.filter((token) => token !== tokens.get(token.id));
     if (changed.length === 0) return;
@@ -52,8 +55,9 @@ export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
     where: (matches) => [...tokens.values()].filter(matches),
     // Serialized: each merge must start from the stored state, or it could undo a revocation.
     merge: (received) => queue.run("merge", () => merge(received)),
-    async forget() {
-      const expired = all().filter((token) => isForgettable(token, clock.now()));
+    async forget(time) {
+      const now = Math.min(time, clock.now());
+      const expired = all().filter((token) => isForgettable(token, now));
       if (expired.length === 0) return;
       await store.write(expired.map(({ id }) => ({ kind: "delete", table: "token", key: id })));
       for (const { id } of expired) tokens.delete(id);

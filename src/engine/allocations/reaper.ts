@@ -2,12 +2,14 @@ import type { Member } from "../../core/membership/member.ts";
 import { goneTemporaries } from "../../core/membership/temporary.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
+import type { ExpiryTime } from "../membership/cluster-time.ts";
 import type { Members } from "../membership/members.ts";
 import type { MembershipLoop } from "../membership/membership-loop.ts";
 
 export interface ReaperDeps {
   readonly ports: EnginePorts;
   readonly members: Members;
+  readonly expiryTime: ExpiryTime;
   readonly membership: MembershipLoop;
 }
 
@@ -28,7 +30,7 @@ export function createReaper(deps: ReaperDeps): Loop {
   }
 
   function check(): void {
-    const clocks = { now: members.time(), monotonic: clock.monotonic() };
+    const clocks = { now: deps.expiryTime(), monotonic: clock.monotonic() };
     for (const member of goneTemporaries(members.all(), clocks)) removeTemporary(deps, member);
     cancel = undefined;
     watch();

@@ -22,6 +22,7 @@ import { assertLoaded, assertReady, type Session } from "../base/session.ts";
 import type { AppliedHook, AppliedHooks } from "../hooks/applied-hooks.ts";
 import type { DeliveryLog } from "../hooks/delivery-log.ts";
 import { callNode } from "../membership/call-node.ts";
+import type { ExpiryTime } from "../membership/cluster-time.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -30,6 +31,7 @@ import { settable } from "./access/restricted-input.ts";
 import { fetchAllRules, type InputRulesDeps } from "./input-rules.ts";
 
 interface HookApiDeps extends InputRulesDeps {
+  readonly expiryTime: ExpiryTime;
   readonly session: Session;
   readonly replica: Replica;
   readonly named: NamedIndex;
@@ -121,13 +123,13 @@ async function findEarlier(
   deps: HookApiDeps,
   { hook, key, body }: HookEvent,
 ): Promise<DeliveryResult | undefined> {
-  const { ports, replica, members } = deps;
+  const { ports, replica, expiryTime } = deps;
   if (key === undefined) return undefined;
   const id = idOfKey(ports.hash, key);
   // A delivery in progress has a record before enough nodes have stored it.
   const record = await deps.keyedSubmitter.withKeyLock(id, async () => {
     await replica.live(id)?.committed;
-    return replica.isOver(id, members.time()) ? undefined : replica.fetch(id);
+    return replica.isOver(id, expiryTime()) ? undefined : replica.fetch(id);
   });
   // A user's task with this key is a conflict, which the submission reports.
   if (record?.decided.spec.owner !== hookSubmitter(hook.name)) return undefined;

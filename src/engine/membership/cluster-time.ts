@@ -52,3 +52,37 @@ export function votersTime(
     .flatMap((seen) => (seen.evidence === "self" ? 0 : (clockOffsetMs(clock, seen) ?? [])));
   return clock.now() + medianOffset(offsetsMs);
 }
+
+/** Long enough to notice a wrong date, and short enough that a node left alone frees its disk. */
+const unconfirmedMsMax = 24 * 3_600_000;
+
+/** The time by which anything is deleted or given up for its age. */
+export type ExpiryTime = () => number;
+
+/**
+ * Deletions spread to all nodes, so one node that starts with a future date could empty the
+ * cluster. Until a member has heard a peer or has run for a day, its time is -Infinity, at which
+ * nothing is old. After that it is cluster time.
+ */
+export function createExpiryTime(clock: Clock, all: () => readonly SeenMember[]): ExpiryTime {
+  const startedAt = clock.monotonic();
+  return () => {
+    const members = all();
+    const isUnconfirmed =
+      clock.monotonic() - startedAt < unconfirmedMsMax &&
+      hasPermanentPeer(members) &&
+      peerOffsets(clock, members).length === 0;
+    return isUnconfirmed ? -Infinity : clusterTime(clock, members);
+  };
+}
+
+/**
+ * A member that has shut down counts, because it is expected back. One with this node's name does
+ * not: it is this machine before it lost its key.
+ */
+function hasPermanentPeer(members: readonly SeenMember[]): boolean {
+  const ownName = members.find(({ evidence }) => evidence === "self")?.member.name;
+  return members.some(
+    ({ member, status }) => member.name !== ownName && status !== "retired" && !member.temporary,
+  );
+}

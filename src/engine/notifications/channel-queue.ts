@@ -8,13 +8,17 @@ import { backoffMs } from "../../core/retry.ts";
 import { Refusal } from "../../ports/courier.ts";
 import { errorMessage } from "../base/session.ts";
 import { channelNodes, type ChannelNodesDeps, isHeartbeat } from "../membership/channel-nodes.ts";
+import type { ExpiryTime } from "../membership/cluster-time.ts";
 import { compose, type Owed } from "./compose.ts";
 import { publishOutcomes } from "./publish.ts";
 import { type ReceiptDeps, storeReceipts } from "./receipts.ts";
 import { recipientHash, type SendDeps, sendMessage } from "./send.ts";
 import { judgedAfter, needsVerdict, type VerdictDeps, verdictOn } from "./verdicts.ts";
 
-export type ChannelQueueDeps = ChannelNodesDeps & VerdictDeps & ReceiptDeps & SendDeps;
+export type ChannelQueueDeps = ChannelNodesDeps &
+  VerdictDeps &
+  ReceiptDeps &
+  SendDeps & { readonly expiryTime: ExpiryTime };
 
 /**
  * The undelivered messages of one channel. Every node keeps one, and sends from it when its turn
@@ -282,7 +286,7 @@ function giveUpUnknown(state: State): Promise<void> {
 
 function isTooOld({ deps, name }: State): (owed: Owed) => boolean {
   const ageMsMax = isHeartbeat(deps, name) ? limits.heartbeatAgeMsMax : limits.messageAgeMsMax;
-  const oldest = deps.members.time() - ageMsMax;
+  const oldest = deps.expiryTime() - ageMsMax;
   return ({ notice }) => notice.since < oldest;
 }
 

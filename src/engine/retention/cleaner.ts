@@ -6,7 +6,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
 import { removeFiles } from "../files/remove-files.ts";
-import type { Members } from "../membership/members.ts";
+import type { ExpiryTime } from "../membership/cluster-time.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import { isKeptRun } from "../replica/kept-runs.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -25,7 +25,7 @@ interface CleanerDeps {
   readonly cleanupIndex: CleanupIndex;
   readonly noticeIndex: NoticeIndex;
   readonly named: NamedIndex;
-  readonly members: Members;
+  readonly expiryTime: ExpiryTime;
   readonly tokens: Tokens;
   readonly runs: Runs;
   readonly collector: Collector;
@@ -71,10 +71,9 @@ export function createCleaner(deps: CleanerDeps, onQuota: (id: TaskId) => void):
 }
 
 async function deleteExpired(deps: CleanerDeps): Promise<void> {
-  const { replica, session, members } = deps;
-  if (session.phase === "ready") await deps.tokens.forget();
-  // Use cluster time: deletions spread to all nodes, so one fast clock could empty the cluster.
-  const now = members.time();
+  const { replica, session } = deps;
+  const now = deps.expiryTime();
+  if (session.phase === "ready") await deps.tokens.forget(now);
   const isExpired = (id: TaskId): boolean =>
     replica.isOver(id, now) &&
     !deps.noticeIndex.isNeeded(id) &&
@@ -96,7 +95,7 @@ async function deleteExpired(deps: CleanerDeps): Promise<void> {
  * store needs. Tasks whose type may ask for archiving are left for the next normal round.
  */
 async function deleteExpiredFiles(deps: CleanerDeps): Promise<void> {
-  const { ports, session, replica, members, runs, collector } = deps;
+  const { ports, session, replica, expiryTime, runs, collector } = deps;
   if (session.phase !== "storeless") return;
   const deletable = new Set<string>();
   for (const { name, type } of ports.types.all()) {
@@ -106,7 +105,7 @@ async function deleteExpiredFiles(deps: CleanerDeps): Promise<void> {
     await collector.withDeletionLock(id, async () => {
       const type = replica.rows.get(id)?.type;
       const isExpired =
-        type !== undefined && deletable.has(type) && replica.isOver(id, members.time());
+        type !== undefined && deletable.has(type) && replica.isOver(id, expiryTime());
       if ((isExpired || replica.removed.has(id)) && runs.ofTask(id).length === 0)
         await removeFiles(deps, id);
     });

@@ -3,6 +3,7 @@ import { leavesAt } from "../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
+import type { ExpiryTime } from "../membership/cluster-time.ts";
 import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -14,6 +15,7 @@ interface ExpiredKeysDeps {
   readonly options: EngineOptions;
   readonly replica: Replica;
   readonly members: Members;
+  readonly expiryTime: ExpiryTime;
   readonly presenter: TaskPresenter;
   readonly collector: Collector;
 }
@@ -58,8 +60,11 @@ async function dropIfExpired(
 ): Promise<void> {
   const { replica, members, collector } = deps;
   const now = members.time();
+  // A task that another node has replaced has expired by that node's clock too.
   const isExpired: IsStillSelected = (_, stored) =>
-    replica.isOver(id, now, stored && isReplaced?.(stored));
+    stored && isReplaced?.(stored)
+      ? replica.isOver(id, now, true)
+      : replica.isOver(id, deps.expiryTime());
   // Wait for a deletion in progress, or it would also delete a vote on the key's next task.
   if (!replica.isOver(id, now, isReplaced !== undefined) && !collector.isDeleting(id)) return;
   await collector.collect([id], isExpired, isBlocking);
