@@ -8,6 +8,11 @@ export function dependsOnZone({ when }: Pick<ScheduleView, "when">): boolean {
   return hasTicks({ when }) && !/^@every\b/i.test(when);
 }
 
+/** The next ticks, or none if the schedule is not expected to handle them. */
+export function expectedTicks({ state, cause, next }: ScheduleView): readonly string[] {
+  return state === "HELD" || cause === "overdue" ? [] : next;
+}
+
 /** The task of a schedule in one line. */
 export function templateText(task: TemplateView): string {
   const imported = importedCommand(task);

@@ -4,7 +4,7 @@ import { formatDuration } from "../../core/duration.ts";
 import type { RunSummary, ScheduleView, SkippedView } from "../../core/schedule/view.ts";
 import { hasFailed } from "../../core/task/state.ts";
 import { counted, countText } from "../../present/count.ts";
-import { dependsOnZone } from "../../present/schedule.ts";
+import { dependsOnZone, expectedTicks } from "../../present/schedule.ts";
 import { age } from "../../present/times.ts";
 import { shortId } from "../present/short-id.ts";
 import { wallText } from "./ticks.ts";
@@ -26,7 +26,7 @@ export function timeUntil(at: string, now: number): string {
 }
 
 export function nextTicks(schedule: ScheduleView, now: number): readonly string[] {
-  return schedule.next.map((at) => `${timeIn(schedule, at)}  ${timeUntil(at, now)}`);
+  return expectedTicks(schedule).map((at) => `${timeIn(schedule, at)}  ${timeUntil(at, now)}`);
 }
 
 /** The newest run. Of a tick's runs on several nodes, a failed one, so that it is not hidden. */

@@ -1,6 +1,6 @@
 import type { RunSummary, ScheduleView } from "../../core/schedule/view.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
-import { dependsOnZone, scheduledText } from "../../present/schedule.ts";
+import { dependsOnZone, expectedTicks, scheduledText } from "../../present/schedule.ts";
 import { age, shortDuration } from "../../present/times.ts";
 import { colourOf } from "../present/colour.ts";
 import { renderTable, type Cell, type ListScreen } from "../present/table.ts";
@@ -18,8 +18,8 @@ export function renderSchedules(schedules: readonly ScheduleView[], screen: List
 }
 
 export function scheduleCells(schedule: ScheduleView, now: number): readonly (Cell | string)[] {
-  const { name, when, timezone, next, recentRuns, typicalDuration } = schedule;
-  const [tick] = next;
+  const { name, when, timezone, recentRuns, typicalDuration } = schedule;
+  const [tick] = expectedTicks(schedule);
   const untilMs = Math.ceil((Date.parse(tick ?? "") - now) / 1_000) * 1_000;
   return [
     name,

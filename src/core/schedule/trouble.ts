@@ -1,5 +1,8 @@
 // Whether a schedule's ticks start. @see docs/schedules.md#when-a-tick-does-not-start
 
+import { formatDuration } from "../duration.ts";
+import { rfc3339 } from "../rfc3339.ts";
+
 export const troubleCauses = [
   "quorum",
   "clock",
@@ -7,6 +10,7 @@ export const troubleCauses = [
   "overlap",
   "refused",
   "missed",
+  "overdue",
 ] as const;
 
 /** Why a schedule's ticks do not start. */
@@ -15,10 +19,39 @@ export interface Trouble {
   readonly reason: string;
   /** The first tick that it affects. */
   readonly tick: number;
+  /** The tick is late only by this node's clock, which may be the one that is wrong. */
+  readonly isDisputed?: true;
 }
 
 /** How long a tick may wait before that is reported. */
 export const startGraceMs = 30_000;
+/** A tick that was neither run nor recorded for this long is trouble, whatever the cause. */
+export const overdueAfterMs = 60_000;
+/** After an interruption, a node gets this long to find its peers and to catch up. */
+export const settleMs = 30_000;
+
+interface OverdueFacts {
+  /** This node's name, and its own clock. */
+  readonly node: string;
+  readonly now: number;
+  /** The time up to which the schedule's voters handle ticks. */
+  readonly dueUntil: number;
+  readonly voters: readonly string[];
+}
+
+export function overdueTrouble(
+  tick: number,
+  { node, now, dueUntil, voters }: OverdueFacts,
+): Trouble {
+  const overdue = `its tick of ${rfc3339(tick)} is overdue`;
+  if (tick + startGraceMs <= dueUntil) {
+    const reason = `${overdue}, and was neither run nor skipped; read the node log on ${voters.join(", ")}`;
+    return { cause: "overdue", tick, reason };
+  }
+  const offset = formatDuration(Math.round((now - dueUntil) / 1_000) * 1_000);
+  const reason = `${overdue}: the clock of ${node} is ${offset} ahead of the one that the schedule follows; sync all clocks with NTP`;
+  return { cause: "overdue", tick, reason, isDisputed: true };
+}
 
 /** A run that keeps ticks from starting is hung once it is older than this. */
 export function hungAfterMs(successDurationsMs: readonly number[]): number {

@@ -92,7 +92,8 @@ function stateOf(
   const { cause = null, reason = null } = trouble ?? {};
   if (cause === "quorum") return { state: "HELD", reason, cause };
   // What keeps the next tick from starting matters more than what became of the last one.
-  const next = cause === "clock" || cause === "refused" ? null : whyRunsFail(deps, definition);
+  const comesFirst = cause === "clock" || cause === "overdue" || cause === "refused";
+  const next = comesFirst ? null : whyRunsFail(deps, definition);
   return { state: "ACTIVE", reason: next ?? reason, cause: next === null ? cause : "waiting" };
 }
 

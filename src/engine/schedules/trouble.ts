@@ -1,17 +1,27 @@
 import { formatDuration } from "../../core/duration.ts";
-import { shortIdDigits, type TaskId } from "../../core/ids.ts";
+import { type NodeId, shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
+import { quorum } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { isAlways, type Schedule } from "../../core/schedule/schedule.ts";
+import { hasTicks, isAlways, type Schedule } from "../../core/schedule/schedule.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
-import { hungAfterMs, startGraceMs, type Trouble } from "../../core/schedule/trouble.ts";
+import {
+  hungAfterMs,
+  overdueAfterMs,
+  overdueTrouble,
+  settleMs,
+  startGraceMs,
+  type Trouble,
+} from "../../core/schedule/trouble.ts";
 import { olderCause } from "../../core/task/causes.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { isCaughtUp } from "../base/session.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import { claimedMembers } from "../replica/claimed-members.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { OutboxDelivery } from "./deliver.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
 import { type UnrunnableDeps, whyUnrunnable } from "./why-unrunnable.ts";
@@ -21,6 +31,7 @@ export interface TroubleDeps extends UnrunnableDeps {
   readonly presenter: TaskPresenter;
   readonly scheduleClock: ScheduleClock;
   readonly runHistory: RunHistory;
+  readonly delivery: OutboxDelivery;
 }
 
 export interface NamedSchedule {
@@ -41,8 +52,11 @@ export function troubleOf(deps: TroubleDeps, schedule: NamedSchedule): Trouble |
   const runs = deps.runHistory
     .unfinished(schedule.name)
     .toSorted((a, b) => a.createdAt - b.createdAt);
+  const late = overdue(deps, schedule);
   return (
     undecidable(deps, schedule) ??
+    // A disputed tick comes last, or a fast clock would hide all other trouble.
+    (late?.isDisputed ? undefined : late) ??
     runs
       .slice(0, runsCheckedMax)
       .map((run) => waiting(deps, schedule, run))
@@ -50,7 +64,58 @@ export function troubleOf(deps: TroubleDeps, schedule: NamedSchedule): Trouble |
     (isAlways(schedule.value.definition)
       ? held(deps, schedule)
       : runs[0] && hung(deps, schedule, runs[0])) ??
-    lastTick(deps, schedule)
+    lastTick(deps, schedule) ??
+    late
+  );
+}
+
+/** The first tick that was neither run nor recorded. It may be in the future, or Infinity. */
+export function unhandledTick(
+  { ports, delivery }: TroubleDeps,
+  { name, value }: NamedSchedule,
+): number {
+  const { paused, definition, cursor, outbox } = value;
+  if (paused || !hasTicks(definition)) return Infinity;
+  // These ticks are decided, but their runs do not exist yet.
+  if (outbox && !delivery.hasArrived(outbox)) return outbox.createdAt;
+  const timetable = ports.calendar.timetable(timingOf(name, value));
+  return ticksOf(value, timetable)(timetable.instant(cursor)) ?? Infinity;
+}
+
+export function votersOfSchedule({ replica }: TroubleDeps, id: TaskId): readonly NodeId[] {
+  const record = replica.live(id)?.published;
+  return record === undefined ? [] : votersOf(record);
+}
+
+/** Looks only at the outcome, and by this node's own clock, so it also finds unforeseen causes. */
+function overdue(deps: TroubleDeps, schedule: NamedSchedule): Trouble | undefined {
+  const { ports, options, members, scheduleClock } = deps;
+  const now = ports.clock.now();
+  const tick = unhandledTick(deps, schedule);
+  const voters = votersOfSchedule(deps, schedule.id);
+  if (now < tick + overdueAfterMs || !hasSettled(deps, voters)) return undefined;
+  const dueUntil = scheduleClock.dueUntil(schedule.name);
+  return overdueTrouble(tick, {
+    node: options.name,
+    now,
+    dueUntil,
+    voters: voters.map(members.nameOf),
+  });
+}
+
+/** Whether the voters have had the time to handle a late tick, and this node to hear of that. */
+function hasSettled(deps: TroubleDeps, voters: readonly NodeId[]): boolean {
+  const { ports, options, session, members, scheduleClock } = deps;
+  // Without a store it hears of nothing, but it knows what it has not done itself.
+  if (session.phase === "storeless") return voters.every((voter) => voter === options.nodeId);
+  const since = ports.clock.monotonic() - settleMs;
+  const steady = voters.filter(
+    (voter) => members.isAlive(voter) && (members.find(voter)?.statusSince ?? since) <= since,
+  );
+  return (
+    isCaughtUp(session) &&
+    scheduleClock.runningSince() <= since &&
+    steady.length >= quorum(voters.length)
   );
 }
 

@@ -3,7 +3,7 @@ import { isAlways } from "../../../core/schedule/schedule.ts";
 import type { ScheduleView, SkippedView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
 import { privateText } from "../../../present/owners.ts";
-import { dependsOnZone, templateText } from "../../../present/schedule.ts";
+import { dependsOnZone, expectedTicks, templateText } from "../../../present/schedule.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { Badge } from "../../ui/badge.tsx";
@@ -142,9 +142,9 @@ function Skipped({ skipped }: { readonly skipped: readonly SkippedView[] }) {
 }
 
 function Timing({ schedule }: { readonly schedule: ScheduleView }) {
-  const { when, next, queued, startAt, endAt, lastSuccessAt, updatedAt, updatedBy } = schedule;
+  const { when, queued, startAt, endAt, lastSuccessAt, updatedAt, updatedBy } = schedule;
   const { lastFailure } = schedule;
-  const ticks = next.map((at) => (
+  const ticks = expectedTicks(schedule).map((at) => (
     <div key={at}>
       {tickText(at)}{" "}
       <span class="muted">

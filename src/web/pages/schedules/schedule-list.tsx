@@ -1,6 +1,6 @@
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { hasSeveralOwners } from "../../../present/owners.ts";
-import { dependsOnZone, scheduledText } from "../../../present/schedule.ts";
+import { dependsOnZone, expectedTicks, scheduledText } from "../../../present/schedule.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { link } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
@@ -68,7 +68,8 @@ export function ScheduleList() {
 
 function Row(props: { readonly schedule: ScheduleView; readonly showsOwner: boolean }) {
   const { schedule, showsOwner } = props;
-  const { name, when, timezone, next, reason, recentRuns, typicalDuration } = schedule;
+  const { name, when, timezone, reason, recentRuns, typicalDuration } = schedule;
+  const [next] = expectedTicks(schedule);
   const [words, task] = [capitalized(schedule.description), scheduledText(schedule)];
   return (
     <tr>
@@ -103,7 +104,7 @@ function Row(props: { readonly schedule: ScheduleView; readonly showsOwner: bool
       <td class="number muted wide-only">
         {typicalDuration === null ? "–" : shortDuration(typicalDuration * 1_000)}
       </td>
-      <td class="number">{next[0] === undefined ? "–" : <RelativeTime at={next[0]} />}</td>
+      <td class="number">{next === undefined ? "–" : <RelativeTime at={next} />}</td>
     </tr>
   );
 }

@@ -25,7 +25,8 @@ test.each([
       },
     },
     replica: { onPublished() {} },
-    members: { others: () => [] },
+    options: {},
+    members: { others: () => [], sleeps: () => false },
     scheduleClock: { runningSince: () => 0 },
   });
   watchdog.start();
