@@ -13,6 +13,17 @@ export function expectedTicks({ state, cause, next }: ScheduleView): readonly st
   return state === "HELD" || cause === "overdue" ? [] : next;
 }
 
+/** What to do about a HELD schedule. An older node sends no advice. */
+export function adviceFor({ state, advice, voters }: ScheduleView): readonly string[] {
+  if (state !== "HELD") return [];
+  return (
+    advice ?? [
+      `It needs a quorum of its voters: ${voters.join(", ")}. Start those that are off.`,
+      "If they will not return: blanket recover NODE...",
+    ]
+  );
+}
+
 /** The task of a schedule in one line. */
 export function templateText(task: TemplateView): string {
   const imported = importedCommand(task);

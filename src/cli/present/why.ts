@@ -1,4 +1,5 @@
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
+import { sleepsAdvice } from "../../core/register/no-quorum.ts";
 import { causeOf } from "../../core/task/causes.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -34,7 +35,7 @@ export function renderWhy(
   const willStart = isStuck && causeOf(task) !== "held-by-submitters";
   const hope = place + (willStart ? "The task will start as soon as a node can run it.\n" : "");
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
-  const waysOut = waysOutOf(task, group);
+  const waysOut = firstRemedy(task) + waysOutOf(task, group);
   return `${harmless(sentence)}\n${why.holders ? renderHolders(why.holders, screen) + place : renderRows(rows, screen) + hope}${advice}${waysOut}${moreMemory(task)}${cleanupLines(task)}${undelivered(task)}`;
 }
 
@@ -83,6 +84,15 @@ function undelivered({ notifications = [] }: Partial<TaskView>): string {
 function adviceFor(id: string, tags: readonly string[]): string {
   const command = shellLine(["blanket", "edit", shortId(id), "--tags", tags.join(",")]);
   return `To change its tags: ${harmless(command)}`;
+}
+
+/** Comes before the ways out, which cannot be undone. */
+function firstRemedy(task: TaskView): string {
+  if (task.state !== "HELD") return "";
+  const cause = causeOf(task);
+  if (cause === "node-unreachable") return "First try to start its node.\n";
+  if (cause !== "no-quorum") return "";
+  return `First start a voter that is off. The task continues once it has a quorum.\n${sleepsAdvice}\n`;
 }
 
 function waysOutOf(task: TaskView, group: string | null): string {

@@ -3,6 +3,7 @@ import { atBoot, isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
 import { counted } from "../../present/count.ts";
+import { adviceFor } from "../../present/schedule.ts";
 import { shortId } from "../present/short-id.ts";
 import { lastRunOf, runText, skippedText, timeIn, timeUntil } from "./describe.ts";
 
@@ -21,7 +22,7 @@ const whileBusy = {
 
 /** Explains when a schedule will next run, or why it will not. */
 export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWhy {
-  const { name, state, recentRuns, skipped, overlap, voters } = schedule;
+  const { name, state, recentRuns, skipped, overlap } = schedule;
   const last = lastRunOf(schedule);
   const [notRun] = skipped;
   const open = recentRuns.find((run) => !isFinal(run.state));
@@ -41,12 +42,7 @@ export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWh
   }
   if (schedule.reason === restoredReason) details.push("To resume it: blanket restore --resume");
   else if (state === "PAUSED") details.push(`To resume it: blanket schedule resume ${name}`);
-  if (state === "HELD") {
-    details.push(
-      `It needs a quorum of its voters: ${voters.join(", ")}. If the others can reach each other, it runs there.`,
-      "If they will not return: blanket recover NODE...",
-    );
-  }
+  details.push(...adviceFor(schedule));
   return { schedule, summary: `schedule ${name} ${summaryOf(schedule, now)}`, details };
 }
 

@@ -17,12 +17,12 @@ export function alarmNotices(
   now: number,
 ) {
   const receipt = receiptOf(record, alarmReceipt, channel);
-  const { reason = "its ticks did not start in time", tick } = alarm ?? {};
+  const { reason = "its ticks did not start in time", tick, advice = [] } = alarm ?? {};
   const message = {
     event: "missed",
     channel,
     receiptName: alarmReceipt,
-    alarm: { reason, tick },
+    alarm: { reason, tick, advice },
   } as const;
   if (alarm && isUntold(alarm, receipt, now)) {
     const about = Math.max(alarm.tick, (receipt?.about ?? 0) + 1);

@@ -186,7 +186,7 @@ export function alarmMessage(
     ...heading(id, event, since, `${schedule} is stuck: ${reason}`),
     schedule,
     scheduledAt: rfc3339(alarm.tick ?? since),
-    reason,
+    reason: alarm.advice.length === 0 ? reason : `${reason}. ${alarm.advice.join(" ")}`,
     count: 1,
   };
 }

@@ -31,7 +31,11 @@ export interface Notice {
   /** Set if the receipt is not named after the event. */
   readonly receiptName?: string;
   readonly missed?: SkippedTicks;
-  readonly alarm?: { readonly reason: string; readonly tick: number | undefined };
+  readonly alarm?: {
+    readonly reason: string;
+    readonly tick: number | undefined;
+    readonly advice: readonly string[];
+  };
 }
 
 /** What a node knows beyond the record. */

@@ -6,6 +6,10 @@ interface AbsentVoters {
   readonly unreachable: readonly string[];
 }
 
+/** Keeps a machine from costing the quorum again. */
+export const sleepsAdvice =
+  "If a machine is often off, run `blanket add --sleeps HOST` while it is on, or set `sleeps = true` in its config.";
+
 /** A phrase that says why a record with `total` voters has no quorum. */
 export function describeNoQuorum(total: number, { removed, unreachable }: AbsentVoters): string {
   const some = (names: readonly string[], verb: string): string => {

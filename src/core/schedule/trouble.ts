@@ -1,6 +1,10 @@
 // Whether a schedule's ticks start. @see docs/schedules.md#when-a-tick-does-not-start
 
 import { formatDuration } from "../duration.ts";
+import { isAlive } from "../membership/precedence.ts";
+import type { SeenMember } from "../membership/view.ts";
+import { sleepsAdvice } from "../register/no-quorum.ts";
+import { quorum } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
 
 export const troubleCauses = [
@@ -17,6 +21,8 @@ export const troubleCauses = [
 export interface Trouble {
   readonly cause: (typeof troubleCauses)[number];
   readonly reason: string;
+  /** Sentences that say what to do, the most harmless remedy first. */
+  readonly advice?: readonly string[];
   /** The first tick that it affects. */
   readonly tick: number;
   /** The tick is late only by this node's clock, which may be the one that is wrong. */
@@ -51,6 +57,29 @@ export function overdueTrouble(
   const offset = formatDuration(Math.round((now - dueUntil) / 1_000) * 1_000);
   const reason = `${overdue}: the clock of ${node} is ${offset} ahead of the one that the schedule follows; sync all clocks with NTP`;
   return { cause: "overdue", tick, reason, isDisputed: true };
+}
+
+/**
+ * What to do about a schedule whose voters have no quorum. A node that itself `sleeps` does not
+ * suggest that setting, because some machine has to stay on.
+ */
+export function quorumAdvice(voters: readonly SeenMember[], sleeps: boolean): readonly string[] {
+  const needed = quorum(voters.length);
+  const remaining = voters.filter(({ status }) => status !== "retired");
+  if (remaining.length < needed)
+    return ["Another node takes it over once all members are running. Start those that are off."];
+  const absent = remaining.filter((seen) => !isAlive(seen));
+  const names = absent.map(({ member }) => member.name);
+  const lacking = needed - remaining.filter(isAlive).length;
+  const some = lacking === 1 ? names.join(" or ") : `${lacking} of ${names.join(", ")}`;
+  const maySleep = !sleeps && absent.some(({ member }) => member.sleeps !== true);
+  const mayRun = absent.filter(({ evidence }) => evidence === "unanswered").length >= needed;
+  return [
+    `Start ${some} to restore its quorum.`,
+    mayRun && "If only the network is down, it may still run there.",
+    maySleep && sleepsAdvice,
+    "Only if a machine is gone for good, remove it with `blanket recover NODE...`.",
+  ].filter((sentence) => sentence !== false);
 }
 
 /** A run that keeps ticks from starting is hung once it is older than this. */

@@ -61,6 +61,8 @@ export interface ScheduleStatus {
   readonly reason: string | null;
   /** The kind of that reason, unless it is paused or finished. Nodes before 0.3.0 leave it out. */
   readonly cause: Trouble["cause"] | null;
+  /** What to do about a HELD schedule, in sentences. */
+  readonly advice?: readonly string[];
   readonly description: string;
   /** Up to three times. */
   readonly next: readonly string[];

@@ -84,13 +84,13 @@ function stateOf(
   { paused, isRestored, queue, definition }: Schedule,
   trouble: Trouble | undefined,
   isOver: boolean,
-): Pick<ScheduleStatus, "state" | "reason" | "cause"> {
+): Pick<ScheduleStatus, "state" | "reason" | "cause" | "advice"> {
   if (paused)
     return { state: "PAUSED", reason: isRestored ? restoredReason : "it is paused", cause: null };
   if (isOver && queue.length === 0)
     return { state: "FINISHED", reason: "it has no more ticks", cause: null };
-  const { cause = null, reason = null } = trouble ?? {};
-  if (cause === "quorum") return { state: "HELD", reason, cause };
+  const { cause = null, reason = null, advice } = trouble ?? {};
+  if (cause === "quorum") return { state: "HELD", reason, cause, ...(advice && { advice }) };
   // What keeps the next tick from starting matters more than what became of the last one.
   const comesFirst = cause === "clock" || cause === "overdue" || cause === "refused";
   const next = comesFirst ? null : whyRunsFail(deps, definition);

@@ -11,6 +11,7 @@ import {
   hungAfterMs,
   overdueAfterMs,
   overdueTrouble,
+  quorumAdvice,
   settleMs,
   startGraceMs,
   type Trouble,
@@ -120,7 +121,7 @@ function hasSettled(deps: TroubleDeps, voters: readonly NodeId[]): boolean {
 }
 
 function undecidable(deps: TroubleDeps, { id, name, value }: NamedSchedule): Trouble | undefined {
-  const { ports, replica, members, scheduleClock } = deps;
+  const { ports, options, replica, members, scheduleClock } = deps;
   const timetable = ports.calendar.timetable(timingOf(name, value));
   const cursor = timetable.instant(value.cursor);
   const record = replica.live(id)?.published;
@@ -129,8 +130,13 @@ function undecidable(deps: TroubleDeps, { id, name, value }: NamedSchedule): Tro
     !isAlways(value.definition) && cursor - scheduleClock.dueUntil(name) > cursorAheadMsMax;
   if (why === undefined && !isAhead) return undefined;
   const tick = ticksOf(value, timetable)(cursor) ?? value.queue[0] ?? Infinity;
-  if (why !== undefined)
-    return { cause: "quorum", tick, reason: `this node cannot start its runs, because ${why}` };
+  if (why !== undefined) {
+    const voters = votersOfSchedule(deps, id).map((voter) => members.find(voter));
+    const areKnown = voters.every((seen) => seen !== undefined);
+    const advice = areKnown && { advice: quorumAdvice(voters, members.sleeps(options.nodeId)) };
+    const reason = `this node cannot start its runs, because ${why}`;
+    return { cause: "quorum", tick, reason, ...advice };
+  }
   const reason = `it has already run up to ${rfc3339(cursor)}, so a clock is or was wrong; correct it, or pause and resume the schedule to continue from now`;
   return { cause: "clock", tick: cursor, reason };
 }

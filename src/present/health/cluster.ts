@@ -58,7 +58,11 @@ const schedulesNamedMax = 10;
 
 export function scheduleFindings(schedules: readonly ScheduleView[]): readonly Finding[] {
   if (schedules.length === 0) return [];
-  const findings = schedules.flatMap((schedule) => scheduleFinding(schedule) ?? []);
+  // One outage usually holds them all, so the advice is given once.
+  const firstHeld = schedules.find(({ state }) => state === "HELD");
+  const findings = schedules.flatMap(
+    (schedule) => scheduleFinding(schedule, schedule === firstHeld ? schedule.advice : []) ?? [],
+  );
   const fine = `${counted(schedules.length, "schedule")}, none held or failing`;
   if (findings.length === 0) return [onCluster("ok", "schedules", fine)];
   return [...Map.groupBy(findings, ({ severity }) => severity)].flatMap(([severity, all]) => {
@@ -70,7 +74,10 @@ export function scheduleFindings(schedules: readonly ScheduleView[]): readonly F
 }
 
 /** A failed run is never bad, because it need not be the cluster's fault. */
-function scheduleFinding(schedule: ScheduleView): Finding | undefined {
+function scheduleFinding(
+  schedule: ScheduleView,
+  advice: readonly string[] = [],
+): Finding | undefined {
   const { name, state, reason, cause } = schedule;
   const finding = findingOn("schedule", name);
   // A long run may be intended, and the next tick may do better than the last.
@@ -83,7 +90,8 @@ function scheduleFinding(schedule: ScheduleView): Finding | undefined {
     );
   if (state === "HELD" || (state === "ACTIVE" && reason !== null)) {
     const text = `the schedule ${name} ${state === "HELD" ? "is held" : "is stuck"}: ${reason}`;
-    return finding("bad", "schedules", text, `blanket why ${name}`);
+    const advised = advice.length === 0 ? text : `${text}. ${advice.join(" ")}`;
+    return finding("bad", "schedules", advised, `blanket why ${name}`);
   }
   const count = failedTicks(schedule);
   // An @always schedule has recovered once no restart is pending, although no run has succeeded.

@@ -26,7 +26,11 @@ test("why and doctor name the missing quorum", async () => {
   const held = await show();
   expect(explainSchedule(held, 0)).toMatchObject({
     summary: expect.stringMatching(/^schedule job is held: .*2 of its 3/),
-    details: [expect.stringContaining("quorum"), expect.stringContaining("blanket recover")],
+    details: [
+      expect.stringContaining("quorum"),
+      expect.stringContaining("--sleeps"),
+      expect.stringContaining("blanket recover"),
+    ],
   });
   expect(scheduleFindings([held])).toMatchObject([{ severity: "bad", command: "blanket why job" }]);
 });

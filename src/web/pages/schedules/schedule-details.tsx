@@ -3,7 +3,12 @@ import { isAlways } from "../../../core/schedule/schedule.ts";
 import type { ScheduleView, SkippedView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
 import { privateText } from "../../../present/owners.ts";
-import { dependsOnZone, expectedTicks, templateText } from "../../../present/schedule.ts";
+import {
+  adviceFor,
+  dependsOnZone,
+  expectedTicks,
+  templateText,
+} from "../../../present/schedule.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { Badge } from "../../ui/badge.tsx";
@@ -76,6 +81,7 @@ function Problems({ schedule }: { readonly schedule: ScheduleView }) {
           {problem}
         </p>
       ))}
+      {state === "HELD" && <p class="muted">{adviceFor(schedule).join(" ").replaceAll("`", "")}</p>}
     </>
   );
 }

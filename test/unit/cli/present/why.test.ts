@@ -85,6 +85,14 @@ If the nodes will not return, you can:
     );
   });
 
+  test.each([
+    ["no-quorum", /First start a voter.*--sleeps HOST.*blanket recover/s],
+    ["node-unreachable", /start its node\.\nIf the nodes will not return/],
+  ])("offers the harmless remedy for %s first", (cause, advice) => {
+    const task = shownTask({ state: "HELD", reason: "held", cause });
+    expect(renderWhy({ task, summary: "held", nodes: [], tagsToRun: null }, pipe)).toMatch(advice);
+  });
+
   test("says how a task stands that does not wait, or is about to start", () => {
     const running = shownTask({ ...started, state: "RUNNING" });
     expect(renderWhy({ task: running, summary: "", nodes: [], tagsToRun: null }, pipe)).toBe(

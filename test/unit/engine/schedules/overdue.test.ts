@@ -132,3 +132,21 @@ test("a tick that its schedule does not want to start yet is not overdue", async
   const all = await ask("server", (control) => control.schedules());
   expect(all.filter(({ cause }) => cause !== null)).toEqual([]);
 });
+
+test.each([
+  ["stopDaemon", false],
+  ["cutPower", true],
+])("after %s on two voters, the advice begins with the harmless remedy", async (stop, mayRun) => {
+  const cluster = await start({ server: {}, desk1: {}, desk2: {} }, "server");
+  const { add, machines, until, sent, show } = cluster;
+  await add({ when: "@every 10s" });
+  for (const machine of [machines.desk1, machines.desk2]) machine[stop](false);
+  const message = await until("it is reported", async () => sent[0]);
+  const held = await show();
+  const why = explainSchedule(held, 0).details.join(" ");
+  for (const text of [why, scheduleFindings([held])[0].text, message.reason]) {
+    expect(text).toMatch(/Start desk. or desk.*add --sleeps HOST.*sleeps = true.*blanket recover/);
+    expect(text.includes("run there")).toBe(mayRun);
+  }
+  expect(scheduleCells(held, 0).slice(2, 5)).toMatchObject([{ text: "HELD" }, {}, "-"]);
+});
