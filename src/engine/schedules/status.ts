@@ -1,5 +1,6 @@
 import { restoredReason } from "../../core/backup/backup.ts";
 import { limits } from "../../core/limits.ts";
+import { hasTags } from "../../core/placement/eligible.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { restartTimes } from "../../core/schedule/always.ts";
 import {
@@ -101,8 +102,18 @@ function whyRunsFail(deps: ScheduleStatusDeps, { when, task }: ScheduleDefinitio
   // Such a schedule expects its machine to be down at times.
   if (when === atBoot) return null;
   const typeTags = deps.ports.types.lookup(task.type)?.type?.tags ?? [];
-  const why = whyUnrunnable(deps, { type: task.type, tags: [...task.tags, ...typeTags] });
-  return why === undefined ? null : `its runs cannot start: ${why}`;
+  const tags = [...task.tags, ...typeTags];
+  const why = whyUnrunnable(deps, { type: task.type, tags });
+  if (why === undefined || hasSleepingNode(deps.members, tags)) return null;
+  return `its runs cannot start: ${why}`;
+}
+
+/** Whether a machine with these tags is asleep. It may well be back before the next tick. */
+function hasSleepingNode(members: Members, tags: readonly string[]): boolean {
+  return members.all().some(({ member: { id, groups } }) => {
+    const isAsleep = members.sleeps(id) && !members.isAlive(id) && !members.isRetired(id);
+    return isAsleep && groups.some((group) => hasTags(tags, new Set(group.tags)));
+  });
 }
 
 function summaryOf(deps: ScheduleStatusDeps, record: TaskRecord): RunSummary {

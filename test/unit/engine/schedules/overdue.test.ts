@@ -150,3 +150,15 @@ test.each([
   }
   expect(scheduleCells(held, 0).slice(2, 5)).toMatchObject([{ text: "HELD" }, {}, "-"]);
 });
+
+test("a schedule for a sleeping machine is not stuck until a tick waits for it", async () => {
+  const cluster = await start({ server: {}, desk: { sleeps: true, tags: ["gpu"] } }, "server");
+  const plain = definitionOf("a", { when: "@every 30s" });
+  const definition = { ...plain, task: { ...plain.task, tags: ["gpu"] } };
+  await cluster.ask("server", (control) => control.setSchedule("job", { definition }, "test"));
+  cluster.machines.desk.stopDaemon(false);
+  await cluster.sees("server", "desk", "left");
+  expect((await cluster.show()).cause).toBeNull();
+  await cluster.pass(70 * second);
+  expect((await cluster.show()).cause).toBe("waiting");
+});
