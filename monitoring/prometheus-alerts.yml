@@ -106,6 +106,20 @@ groups:
           summary: "The clock of {{ $labels.node }} differs from another node's."
           description: "Synchronize the clocks, for example with NTP."
 
+      # To a node whose clock is ahead of all others, every tick looks late. That is BlanketClockSkew.
+      - alert: BlanketScheduleStuck
+        expr: |
+          max by (job, schedule) (
+            blanket_schedule_stuck
+            unless on (job, instance) max by (job, instance) (blanket_peer_clock_offset_seconds) < -30
+          ) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The ticks of the schedule {{ $labels.schedule }} do not start."
+          description: "Run `blanket why {{ $labels.schedule }}`."
+
       - alert: BlanketNodeOverloaded
         expr: blanket_loop_delay_seconds > 0.5
         for: 10m

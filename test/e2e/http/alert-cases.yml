@@ -163,6 +163,24 @@ tests:
               description: "Synchronize the clocks, for example with NTP."
 
   - input_series:
+      - series: 'blanket_schedule_stuck{job="blanket", instance="rabbit:8773", schedule="backup"}'
+        values: 0x29 1x90
+      - series: 'blanket_schedule_stuck{job="blanket", instance="otter:8773", schedule="report"}'
+        values: 1x120
+      - series: 'blanket_peer_clock_offset_seconds{job="blanket", instance="otter:8773", node="rabbit"}'
+        values: -3600x120
+    interval: 1m
+    alert_rule_test:
+      - { alertname: BlanketScheduleStuck, eval_time: 29m }
+      - alertname: BlanketScheduleStuck
+        eval_time: 36m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "blanket", schedule: "backup" }
+            exp_annotations:
+              summary: "The ticks of the schedule backup do not start."
+              description: "Run `blanket why backup`."
+
+  - input_series:
       - series: 'blanket_loop_delay_seconds{job="blanket", instance="rabbit:8773"}'
         values: 0x29 1x90
     interval: 1m
