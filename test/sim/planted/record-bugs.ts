@@ -2,6 +2,17 @@ import type { Bugs } from "./bug.ts";
 
 /** Flaws that keep nodes from coming to the same records. */
 export const recordBugs: Bugs = {
+  "lone-clock-deletes": {
+    what: "a member that has heard no peer deletes by its own clock (F94)",
+    story: "alone-in-future",
+    changes: [
+      {
+        file: "src/engine/membership/cluster-time.ts",
+        text: "isUnconfirmed ? -Infinity : ",
+        fault: "",
+      },
+    ],
+  },
   "joined-by-clock": {
     story: "edit-from-future",
     what: "a merge keeps the record with the later wall-clock time (F15)",

@@ -70,6 +70,28 @@ export const scheduleBugs: Bugs = {
       },
     ],
   },
+  "slower-clock-wins": {
+    what: "of two clocks that disagree, a schedule follows the earlier one (F92)",
+    story: "slow-neighbour",
+    changes: [
+      {
+        file: "src/core/membership/clocks.ts",
+        text: "2 * agreeing.length > offsetsMs.length",
+        fault: "2 * agreeing.length >= offsetsMs.length",
+      },
+    ],
+  },
+  "change-by-own-clock": {
+    what: "a new schedule begins at the time of the node that was asked (F93)",
+    story: "slow-neighbour",
+    changes: [
+      {
+        file: "src/engine/schedules/schedule-clock.ts",
+        text: "keySpace.voters()?.voters ?? []",
+        fault: "[]",
+      },
+    ],
+  },
   "outbox-evicts": {
     what: "the next change replaces an outbox whose runs do not exist yet (F38)",
     story: "lost-after-tick",

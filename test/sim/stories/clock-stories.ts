@@ -1,6 +1,8 @@
 import { beginning } from "../host/host-clock.ts";
 import type { Machine } from "../host/machine.ts";
-import { orderOf } from "../scene.ts";
+import { Finding } from "../judge/finding.ts";
+import { orderOf, type Scene } from "../scene.ts";
+import { definitionOf } from "../users/schedules.ts";
 import { begin, lookClosely, submitWaiting, type Story } from "./story.ts";
 
 const anHourMs = 3_600_000;
@@ -49,7 +51,58 @@ const editFromFuture: Story = {
   },
 };
 
+const aMonthMs = 30 * 24 * anHourMs;
+
+function findHarm({ world }: Scene, harm: string): void {
+  world.judge.find(new Finding("safety", `another node's clock has ${harm} (I48)`));
+}
+
+/** Of two machines, the one that does not vote is slow. A schedule is created through it. */
+const slowNeighbour: Story = {
+  machines: 2,
+  async tell(scene) {
+    const [server, pi] = (await begin(scene)) as [Machine, Machine];
+    pi.clock.set(-scene.world.chance.pick([anHourMs, aMonthMs]));
+    await scene.pass(3_000);
+    const earliest = server.clock.now() - 2_000;
+    const definition = definitionOf("a", { when: "@every 4s", overlap: "allow" });
+    await scene.ask(pi, (control) => control.setSchedule("job", { definition }, "a"));
+    const show = () => scene.ask(server, (control) => control.schedule("job"));
+    if (Date.parse((await show()).createdAt) < earliest)
+      return findHarm(scene, "backdated a schedule");
+    await scene.pass(15_000);
+    if ((await show()).recentRuns.length < 3) return findHarm(scene, "stopped a schedule");
+    pi.clock.set(0);
+    await scene.ask(server, (control) => control.removeSchedule("job"));
+    await scene.rest();
+  },
+};
+
+/** Both machines stop, and one boots alone with a future date. */
+const aloneInFuture: Story = {
+  machines: 2,
+  async tell(scene) {
+    const [server, desk] = (await begin(scene)) as [Machine, Machine];
+    const order = orderOf("plain", "order");
+    const { task } = await scene.ask(server, (control) => control.submit(order, "user"));
+    await scene.pass(5_000);
+    server.stopDaemon(false);
+    await scene.pass(30_000, () => !server.hasDaemon());
+    desk.killDaemon();
+    desk.clock.set(aMonthMs);
+    desk.startDaemon();
+    await scene.pass(70_000);
+    desk.clock.set(0);
+    server.startDaemon();
+    await scene.pass(15_000);
+    if (server.disk().get("task", task.id) === undefined) return findHarm(scene, "deleted a task");
+    await scene.rest();
+  },
+};
+
 export const clockStories = {
+  "slow-neighbour": slowNeighbour,
+  "alone-in-future": aloneInFuture,
   "fast-clock": fastClock,
   "early-expiry": earlyExpiry,
   "edit-from-future": editFromFuture,
