@@ -17,7 +17,7 @@ import {
 } from "./ping.ts";
 import { isAlive } from "./precedence.ts";
 import { pingSoon } from "./probe-order.ts";
-import { endSearch, restore, resumeSearch } from "./restore.ts";
+import { briefSearch, endSearch, restore, resumeSearch, searchBriefly } from "./restore.ts";
 import type { Membership, MembershipEffect, MembershipInput, MembershipStep } from "./state.ts";
 import { endSuspicions, nextSuspicionEnd, prolongSuspicions } from "./suspicion.ts";
 import { takeMessage } from "./take-message.ts";
@@ -48,6 +48,7 @@ export function startMembership({ member, nonce, seed }: MembershipStart, now: n
     period: { number: 0, endsAt: now + periodMs },
     indirectProbes: new Map(),
     searchEndsAt: Number.POSITIVE_INFINITY,
+    nextSearchAt: now + briefSearch.pauseMs,
     localHealth: 0,
     graceMs: 0,
   };
@@ -164,6 +165,7 @@ function tick(state: Membership, graceMs: number, now: number): MembershipStep {
     endSuspicions,
     renewStale,
     endSearch,
+    searchBriefly,
   ]) {
     const [after, wanted] = act(next, now);
     next = after;

@@ -2,10 +2,13 @@ import { isConnected } from "./contact.ts";
 import { withKnown } from "./known.ts";
 import type { Member } from "./member.ts";
 import type { MemberUpdate } from "./messages.ts";
+import { sampleOf } from "./shuffled.ts";
 import type { Known, Membership, MembershipStep } from "./state.ts";
 
-/** How long to dial members that had left. One that returns later dials in or is gossiped. */
+/** How long to dial members that had left. One that returns later usually dials in. */
 const searchMs = 10 * 60_000;
+/** `lastsMs` covers a direct dial that times out, and then a relay or the host's name. */
+export const briefSearch = { pauseMs: 2 * 60_000, lastsMs: 12_000, membersMax: 4 };
 
 /**
  * Loads the address book. Its members count as dead until they are seen, but that is not gossiped.
@@ -43,8 +46,23 @@ export function resumeSearch(state: Membership, now: number): MembershipStep {
 export function endSearch(state: Membership, now: number): MembershipStep {
   if (now < state.searchEndsAt || isIsolated(state)) return [state, []];
   return [
-    { ...state, searchEndsAt: Number.POSITIVE_INFINITY },
+    { ...state, searchEndsAt: Number.POSITIVE_INFINITY, nextSearchAt: now + briefSearch.pauseMs },
     departedMembers(state).map(({ id }) => ({ kind: "abandon", id })),
+  ];
+}
+
+/**
+ * Now and then, dials a few permanent members that left. One that has returned may be unable to
+ * dial any running node, for example because they are all behind one NAT.
+ */
+export function searchBriefly(state: Membership, now: number): MembershipStep {
+  const isSearching = Number.isFinite(state.searchEndsAt);
+  if (now < state.nextSearchAt || isSearching || isIsolated(state)) return [state, []];
+  const permanent = departedMembers(state).filter(({ temporary }) => temporary === undefined);
+  const chosen = sampleOf(permanent, briefSearch.membersMax, state.seed + state.period.number);
+  return [
+    { ...state, searchEndsAt: now + briefSearch.lastsMs },
+    chosen.map(({ id, addresses }) => ({ kind: "seek", id, addresses })),
   ];
 }
 

@@ -139,6 +139,8 @@ export interface Membership {
   readonly indirectProbes: ReadonlyMap<NodeId, IndirectProbe>;
   /** When to stop dialling members that have left; infinity afterwards. */
   readonly searchEndsAt: number;
+  /** When to dial some of them again. */
+  readonly nextSearchAt: number;
   /**
    * The local health multiplier; 0 is healthy. Probe timeouts are scaled by `1 + strain`.
    * @see Dadgar, Phillips, Currey, "Lifeguard", 2018: Local Health Multiplier

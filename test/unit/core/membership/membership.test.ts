@@ -102,6 +102,22 @@ describe("a member", () => {
     expect(connections(ada)).toEqual([{ kind: "abandon", id: "cyd" }]);
   });
 
+  it("is dialled briefly every few minutes after it has left, unless it is temporary or removed", () => {
+    const ada = createLoneMember();
+    ada.meet(ben, [
+      { status: "left", member: cyd },
+      { status: "left", member: { ...memberOf("spot"), temporary: {} } },
+      { status: "retired", member: memberOf("dan") },
+    ]);
+    ada.clear();
+    ada.wait(5 * minute, pong(ada));
+    const ofKind = (wanted: string) => ada.effects.filter(({ kind }) => kind === wanted);
+    expect(ofKind("seek")).toMatchObject([{ id: "cyd" }, { id: "cyd" }]);
+    expect(connections(ada).slice(-2)).toContainEqual({ kind: "abandon", id: "cyd" });
+    // A change would be written to the disk.
+    expect(ofKind("changed")).toEqual([]);
+  });
+
   it("is told that it is retired before its stream is closed", () => {
     const ada = createLoneMember();
     ada.meet(ben);
