@@ -75,9 +75,12 @@ export async function syncWithAll({
 function unsyncedNodes({ members }: SnapshotDeps, nodes: ReadonlySet<NodeId>): LeftOut[] {
   const names = Array.from(nodes, members.nameOf);
   if (names.length === 0) return [];
-  const count = members.all().filter(({ status }) => status !== "retired").length;
+  const voters = members
+    .all()
+    .filter(({ member, status }) => status !== "retired" && !members.sleeps(member.id));
+  const synced = voters.filter(({ member }) => !nodes.has(member.id));
   const what = `any changes that are only on ${names.join(", ")}, which could not be reached`;
-  return [count - names.length < quorum(count) ? missing(what) : omitted(what)];
+  return [synced.length < quorum(voters.length) ? missing(what) : omitted(what)];
 }
 
 /** Chooses the tasks of the moment, and a later version of those that others know to have ended. */

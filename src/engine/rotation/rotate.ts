@@ -82,8 +82,10 @@ function assertMayRotate(deps: RotateDeps): void {
   }
   assertClusterSupports(deps, { requires: ["rotation"] }, "rotating the secret");
   // Otherwise the small side of a partition would lock out the large one.
-  const nodes = namesOf(otherMembers(deps).filter(({ status }) => status === "dead"));
-  if (nodes.length <= members.others().length + 1) return;
+  const dead = otherMembers(deps).filter(({ status }) => status === "dead");
+  const nodes = namesOf(dead.filter(({ member }) => !members.sleeps(member.id)));
+  const reached = [options.nodeId, ...members.others()].filter((id) => !members.sleeps(id));
+  if (nodes.length <= reached.length) return;
   throw new BlanketError(
     "NODE_AWAY",
     `most members are unreachable from ${options.name} (${nodes.join(", ")}); start them, remove them with \`blanket rm node\`, or rotate the secret on a node that reaches them.`,

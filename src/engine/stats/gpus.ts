@@ -29,6 +29,7 @@ export async function gatherGpus(deps: GpusDeps): Promise<GpusView> {
   const asked = deps.members
     .all()
     .filter(({ status }) => status !== "left" && status !== "retired")
+    .filter(({ member, status }) => status !== "dead" || !deps.members.sleeps(member.id))
     .map(({ member }) => member)
     .filter(({ capacity, gpus }) => amountOf(capacity, "gpus") > 0 || gpus?.problem !== undefined)
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
