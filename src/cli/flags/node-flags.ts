@@ -117,6 +117,11 @@ export const nodeFlags = {
     summary: "Accept requests from other machines without an access token.",
     environment: "BLANKET_INSECURE",
   },
+  sleeps: {
+    kind: "switch",
+    summary: "The machine may be off at any time, so only its own tasks depend on it.",
+    environment: "BLANKET_SLEEPS",
+  },
   "stop-tasks": {
     kind: "switch",
     summary: "Stop running tasks when the node stops. By default they keep running.",

@@ -175,6 +175,7 @@ export interface NodeFlags {
   /** Paths. */
   readonly tlsCert?: string | undefined;
   readonly tlsKey?: string | undefined;
+  readonly sleeps?: boolean | undefined;
   readonly stopTasks?: boolean | undefined;
 }
 

@@ -106,6 +106,7 @@ function flagLayer(flags: NodeFlags, here: string, note: Note): Layer {
     readOnly: flags.readOnly,
     tlsCertificate: given(flags.tlsCert, (path) => readPath(path, "--tls-cert", here)),
     tlsKey: given(flags.tlsKey, (path) => readPath(path, "--tls-key", here)),
+    sleeps: flags.sleeps,
     stopTasks: flags.stopTasks,
   });
 }
