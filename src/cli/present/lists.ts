@@ -15,6 +15,7 @@ import { driverProblems, driversText } from "../../present/drivers.ts";
 import { harmless } from "../../present/harmless.ts";
 import { isOutOfSync } from "../../present/health/nodes.ts";
 import { addedText } from "../../present/installation.ts";
+import { isAsleep } from "../../present/sleep.ts";
 import { taskName } from "../../present/task-name.ts";
 import { age } from "../../present/times.ts";
 import { typeDifference } from "../../present/type-difference.ts";
@@ -181,10 +182,7 @@ export function renderNodes(nodes: readonly NodeView[], screen: ListScreen): str
   const ifRelays = (cell: string) => (hasRelays ? [cell] : []);
   const rows = nodes.map((node) => [
     node.name,
-    {
-      text: nodeState(node) + lagText(node),
-      colour: node.state === "alive" ? undefined : ("red" as const),
-    },
+    { text: nodeState(node) + lagText(node), colour: nodeColour(node) },
     `${node.slots.free} of ${node.slots.total}`,
     ...ifResources(reservedText(node)),
     ...ifDrivers(driversText(node) || "-"),
@@ -245,7 +243,8 @@ export function nodeState(node: NodeView): string {
   const { state, temporary, cordoned, leaving, syncing, fences } = node;
   const fenced = state === "alive" && fences?.some((fence) => fence.state === "fenced") && "fenced";
   return [
-    state,
+    isAsleep(node) ? "asleep" : state,
+    state === "alive" && node.sleeps && "sleeps",
     temporary && "temporary",
     cordoned && "cordoned",
     leaving && "leaving",
@@ -254,6 +253,10 @@ export function nodeState(node: NodeView): string {
   ]
     .filter(Boolean)
     .join(",");
+}
+
+export function nodeColour(node: NodeView): "red" | undefined {
+  return node.state === "alive" || isAsleep(node) ? undefined : "red";
 }
 
 function tagText(tags: readonly unknown[]): string {

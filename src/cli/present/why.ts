@@ -112,7 +112,8 @@ ${task.interactive ? "" : retry}  blanket cancel --force ${id}  give up on the t
 `;
 }
 
-function stateText({ state, lastSeenAt }: NodeWhy, now: number): string {
+function stateText({ state, sleeps, lastSeenAt }: NodeWhy, now: number): string {
   if (state === "alive") return state;
+  if (sleeps) return `asleep ${age(lastSeenAt, now)}`;
   return `${state === "left" ? "left" : "unreachable"} ${age(lastSeenAt, now)}`;
 }

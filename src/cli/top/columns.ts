@@ -16,7 +16,7 @@ import {
 } from "../../present/usage.ts";
 import { stepDetail } from "../groups/steps.ts";
 import { colourOf } from "../present/colour.ts";
-import { nodeState } from "../present/lists.ts";
+import { nodeColour, nodeState } from "../present/lists.ts";
 import { reservedText } from "../present/node-resources.ts";
 import { shortId } from "../present/short-id.ts";
 import { taskDetail } from "../present/task-detail.ts";
@@ -181,14 +181,10 @@ function usageCells(task: TaskView, readings: UsageView | undefined): Cells {
 function nodeCells(node: NodeView, now: number): Cells {
   const { total, free } = node.slots;
   const isAlive = node.state === "alive";
+  const aliveColour = node.cordoned || node.fences ? "yellow" : "green";
   return [
     node.name,
-    [
-      span(
-        nodeState(node),
-        styles[isAlive ? (node.cordoned || node.fences ? "yellow" : "green") : "red"],
-      ),
-    ],
+    [span(nodeState(node), styles[isAlive ? aliveColour : (nodeColour(node) ?? "plain")])],
     isAlive ? [...meter(total - free, total), span(` ${total - free}/${total}`)] : "-",
     isAlive ? reservedText(node) : "-",
     node.load[0]?.toFixed(2) ?? "-",

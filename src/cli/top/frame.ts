@@ -79,7 +79,9 @@ function overviewLine(overview: Overview | undefined, columns: number): Line {
     if (count === 0 && word !== "running" && word !== "waiting") return [];
     return [span(` ${countText(count)}`, count === 0 ? styles.plain : style), span(` ${word} `)];
   });
-  const lost = nodes.filter(({ state }) => state === "dead" || state === "suspect").length;
+  const lost = nodes.filter(
+    ({ state, sleeps }) => !sleeps && (state === "dead" || state === "suspect"),
+  ).length;
   const down = lost === 0 ? [] : [span(`${lost} down `, styles.red)];
   const long = [span(`${sumSlots(nodes)} `), ...down];
   const short = [span(`${free}/${total} free `), ...down];

@@ -1,7 +1,7 @@
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { countText } from "../../present/count.ts";
 import { age } from "../../present/times.ts";
-import { nodeState } from "../present/lists.ts";
+import { nodeColour, nodeState } from "../present/lists.ts";
 import { renderTable, type Screen } from "../present/table.ts";
 import { fit } from "../present/width.ts";
 import { renderTaskRows, sumSlots } from "../ps/ps-table.ts";
@@ -33,7 +33,7 @@ function renderTopNodes(
 ): string {
   const rows = nodes.map((node) => [
     node.name,
-    { text: nodeState(node), colour: node.state === "alive" ? undefined : ("red" as const) },
+    { text: nodeState(node), colour: nodeColour(node) },
     `${node.slots.free} of ${node.slots.total}`,
     node.load.map((average) => average.toFixed(2)).join(" "),
     age(node.lastSeenAt, screen.now),

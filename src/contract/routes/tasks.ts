@@ -190,6 +190,9 @@ export const WhyAnswer = Type.Object({
     Type.Object({
       node: Type.String({ description: "The node's name." }),
       state: Node.properties.state,
+      sleeps: Type.Optional(
+        Type.Literal(true, { description: "Present if it has the setting `sleeps`." }),
+      ),
       lastSeenAt: Rfc3339,
       reason: Type.String({ description: "Why this node is not running the task." }),
     }),

@@ -8,6 +8,8 @@ export interface NodeWhy {
   /** The node's name. */
   readonly node: string;
   readonly state: NodeView["state"];
+  /** Present if it has the setting `sleeps`. */
+  readonly sleeps?: true;
   /** RFC 3339. */
   readonly lastSeenAt: string;
   /** A phrase such as `lacks gpu` or `both slots are busy`; empty if nothing blocks the task. */

@@ -4,6 +4,7 @@ import { describeLowered } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Member } from "../../core/membership/member.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { sleepsFact } from "../../core/membership/sleep.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
@@ -139,6 +140,7 @@ function nodeWhy(deps: ExplainDeps, record: TaskRecord, node: NodeView): NodeWhy
   return {
     node: name,
     state,
+    ...sleepsFact(node),
     lastSeenAt,
     reason:
       reasonOfOwner(deps, record, node) ??

@@ -14,6 +14,7 @@ import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { unfinishedStates } from "../approvals.ts";
 import { counted } from "../count.ts";
+import { isAsleep, withEffectiveSleep } from "../sleep.ts";
 import { buildFindings } from "./builds.ts";
 import {
   approvalFindings,
@@ -32,6 +33,7 @@ import { isolationFindings } from "./isolation.ts";
 import { nodeFindings, peerFinding } from "./nodes.ts";
 import { type OwnFacts, ownFindings } from "./own-node.ts";
 import { recordFindings } from "./records.ts";
+import { onlyVoterFindings, quorumFindings, sleepFindings } from "./sleep.ts";
 
 /** One node's view of itself and its cluster. It may be unable to give the optional parts. */
 export interface Facts extends OwnFacts {
@@ -52,7 +54,8 @@ export interface Facts extends OwnFacts {
 
 /** Runs all checks, and returns the findings in display order. `now` is in Unix milliseconds. */
 export function examine(facts: Facts, now: number): readonly Finding[] {
-  const { nodes, status, quorums, schedules = [], pools = [], channels = [] } = facts;
+  const { status, quorums, schedules = [], pools = [], channels = [] } = facts;
+  const nodes = withEffectiveSleep(facts.nodes);
   // A dead node may have the same name.
   const own = nodes.find(({ name, state, rttMs }) => {
     return name === status.node && state === "alive" && rttMs === null;
@@ -70,7 +73,8 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
       ({ about }) => about !== "keeper" && about !== "disk",
     ),
     ...others.flatMap((node) => nodeFindings(node, status.node, now)),
-    ...buildFindings(nodes),
+    // A machine cannot be upgraded while it is off.
+    ...buildFindings(nodes.filter((node) => !isAsleep(node))),
     ...gpuFindings(facts.gpus),
     ...live.map((node) => peerFinding(node, now)),
     ...typeFindings(facts.types, status.node, own?.tags ?? []),
@@ -83,10 +87,14 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...scheduleFindings(schedules),
     ...channels.flatMap(channelFindings),
     ...(quorums ? voteFindings(quorums) : []),
+    ...sleepFindings(facts.nodes, now),
+    ...onlyVoterFindings(nodes, schedules),
   ];
-  const passed = agreement(others.length, live).filter(
-    ({ about }) => !findings.some((finding) => finding.about === about),
-  );
+  const awake = others.filter((node) => !isAsleep(node));
+  const passed = [
+    ...agreement(awake.length, live, nodes.some(isAsleep)),
+    ...quorumFindings(nodes),
+  ].filter(({ about }) => !findings.some((finding) => finding.about === about));
   return [...withRecovery(findings, facts), ...passed].toSorted(
     (a, b) => checks.indexOf(a.about) - checks.indexOf(b.about),
   );
@@ -97,7 +105,9 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
  * removing the nodes would strand it.
  */
 function withRecovery(findings: readonly Finding[], { nodes, quorums }: Facts): readonly Finding[] {
-  const dead = nodes.flatMap(({ name, state }) => (state === "dead" ? name : []));
+  const dead = withEffectiveSleep(nodes).flatMap(({ name, state, sleeps }) =>
+    state === "dead" && !sleeps ? name : [],
+  );
   if (!quorums?.blocked || dead.length === 0) return findings;
   const command = `blanket recover ${dead.join(" ")}`;
   return findings.map((finding) =>
@@ -108,14 +118,21 @@ function withRecovery(findings: readonly Finding[], { nodes, quorums }: Facts): 
 }
 
 /** The results of comparing the nodes, if none of them is at fault. */
-function agreement(others: number, live: readonly NodeView[]): readonly Finding[] {
+function agreement(
+  others: number,
+  live: readonly NodeView[],
+  isAnyAsleep: boolean,
+): readonly Finding[] {
   const finding = findingOn("cluster");
   const offsets = live.flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []).map(Math.abs);
   const clocks = `within ${formatDuration(Math.max(0, ...offsets))} of the other nodes`;
   const inSync = `in sync with ${counted(others, "other node")}`;
+  const alone = isAnyAsleep
+    ? "changes are stored only on this node until another wakes"
+    : "stored only on this node";
   return [
     ...(offsets.length === 0 ? [] : [finding("ok", "clocks", clocks)]),
-    finding("ok", "records", others === 0 ? "stored only on this node" : inSync),
+    finding("ok", "records", others === 0 ? alone : inSync),
   ];
 }
 

@@ -6,6 +6,7 @@ import { describeFence, describeLowered } from "../../core/health/status.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { connectionText } from "../connection.ts";
 import { counted } from "../count.ts";
+import { isAsleep } from "../sleep.ts";
 import { age } from "../times.ts";
 import { findingOn } from "./finding.ts";
 
@@ -25,7 +26,7 @@ export function isOutOfSync({ lag }: NodeView): boolean {
 export function nodeFindings(node: NodeView, observer: string, now: number): readonly Finding[] {
   const absence = absenceOf(node, observer, now);
   if (absence !== undefined) return [absence];
-  if (node.state === "left") return [];
+  if (node.state === "left" || isAsleep(node)) return [];
   const { name, keeperProblem, disk, lag } = node;
   const finding = findingOn("node", name);
   const offsetMs = node.clockOffsetMs ?? 0;
@@ -52,9 +53,10 @@ function absenceOf(node: NodeView, observer: string, now: number): Finding | und
     const text = `${name} missed a rotation of the cluster secret; restart it with --join and the output of blanket token, or remove it`;
     return finding("bad", "records", text, `blanket rm node ${name}`);
   }
+  if (isAsleep(node)) return undefined;
   if (state === "suspect") return finding("warning", "peers", `${name} has stopped responding`);
   if (state !== "dead") return undefined;
-  const text = `${name} has been unreachable for ${age(node.lastSeenAt, now)}; if it is stopped or has a new address, run blanket add ${name}; if it is permanently gone, remove it`;
+  const text = `${name} has been unreachable for ${age(node.lastSeenAt, now)}; if it is stopped or has a new address, run blanket add ${name}; if it is often off, add it with --sleeps; if it is permanently gone, remove it`;
   return finding("bad", "records", text, `blanket rm node ${name}`);
 }
 

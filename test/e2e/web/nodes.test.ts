@@ -1,7 +1,7 @@
 import { expect, onTestFinished } from "vitest";
 
 import { expectAccessible, test } from "../../support/browser.ts";
-import { startTestCluster } from "../../support/cluster.ts";
+import { joinTestCluster, startTestCluster } from "../../support/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { installWebOn } from "../../support/web-cluster.ts";
 
@@ -75,4 +75,13 @@ test("a dead node's task is recovered", { tags: ["smoke"] }, async ({ open }) =>
   await dialog.getByRole("button", { name: "Recover" }).click();
   await page.getByText("The lost nodes were removed.").waitFor();
   expect((await stays.task(id)).state).toBe("LOST");
+
+  // The absence of a machine that sleeps calls for no recovery.
+  const desk = await joinTestCluster(stays, { name: "desk", args: ["--sleeps"] });
+  onTestFinished(() => desk.dispose());
+  await page.goto(`${stays.url}/ui/nodes/desk`);
+  await page.getByText("Sleeps", { exact: true }).waitFor();
+  await desk.kill("SIGKILL");
+  await page.getByText("Asleep", { exact: true }).waitFor();
+  expect(await page.getByRole("button", { name: "Recover" }).count()).toBe(0);
 });

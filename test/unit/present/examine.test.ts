@@ -176,7 +176,7 @@ function schedule(state: string, ...ticks: readonly string[]) {
       .split("+")
       .map((run) => ({ state: run, scheduledAt: new Date(now - index * 60_000).toISOString() })),
   );
-  return { name: "backup", state, reason: null, recentRuns };
+  return { name: "backup", state, reason: null, recentRuns, voters: [] };
 }
 
 it.each([

@@ -5,6 +5,7 @@ import type { WorkerView } from "../../../core/worker.ts";
 import { findingText, needsAttention } from "../../../present/health/finding.ts";
 import { isOutOfSync, nodeFindings } from "../../../present/health/nodes.ts";
 import { autoSlotsText } from "../../../present/node-limits.ts";
+import { isAsleep } from "../../../present/sleep.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { caller } from "../../app/caller.ts";
 import { Badge, Meter } from "../../ui/badge.tsx";
@@ -27,14 +28,22 @@ function problemsOf(node: NodeView, at: number) {
 export function HealthBadge({ node }: { readonly node: NodeView }) {
   const [tone, icon, label] = badgeOf(node);
   return (
-    <Badge tone={tone} icon={icon}>
-      {label}
-    </Badge>
+    <>
+      {node.sleeps && !isAsleep(node) && (
+        <Badge tone="neutral" icon="moon">
+          Sleeps
+        </Badge>
+      )}
+      <Badge tone={tone} icon={icon}>
+        {label}
+      </Badge>
+    </>
   );
 }
 
 function badgeOf(node: NodeView) {
   const severities = problemsOf(node, 0).map(({ severity }) => severity);
+  if (isAsleep(node)) return ["neutral", "moon", "Asleep"] as const;
   if (node.state === "left") return ["neutral", "stop", "Shut down"] as const;
   if (node.state === "dead") return ["danger", "alert", "Unreachable"] as const;
   if (node.state === "suspect") return ["warning", "alert", "Not responding"] as const;

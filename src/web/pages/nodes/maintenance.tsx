@@ -23,7 +23,7 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
   const [asked, setAsked] = useState<"Drain" | "Evacuate">();
   const { id, name, cordoned, leaving } = node;
   if (!can("admin")) return null;
-  if (!isPresent(node)) return node.state === "dead" ? <Recover /> : null;
+  if (!isPresent(node)) return node.state === "dead" && !node.sleeps ? <Recover /> : null;
   // A cordoned node is draining already, so only the evacuation is left to offer.
   const verb = cordoned ? "Evacuate" : "Drain";
 

@@ -3,6 +3,7 @@ import { useRoute } from "preact-iso";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
 import { connectionText } from "../../../present/connection.ts";
+import { isAsleep } from "../../../present/sleep.ts";
 import { link } from "../../api/urls.ts";
 import { onNodes, onTasks, useQuery } from "../../api/use-query.ts";
 import { Page } from "../../ui/page.tsx";
@@ -13,9 +14,9 @@ import { Gauges, HealthBadge, isPresent, Problems, syncText, Tags, clockText } f
 import { DrainProgress, NodeActions } from "./maintenance.tsx";
 import { NodePage } from "./node-page.tsx";
 import { Reserved } from "./reserved.tsx";
-import { Workers } from "./workers.tsx";
 
 import "./nodes.css";
+import { Workers } from "./workers.tsx";
 
 export function NodesPage() {
   const { name } = useRoute().params;
@@ -47,7 +48,8 @@ export function NodesPage() {
 
 function summaryOf(nodes: readonly NodeView[]): string {
   const online = nodes.filter(({ state }) => state === "alive").length;
-  return `${online} of ${nodes.length} online`;
+  const asleep = nodes.filter(isAsleep).length;
+  return `${online} of ${nodes.length} online${asleep === 0 ? "" : `, ${asleep} asleep`}`;
 }
 
 function NodeCard(props: {

@@ -15,8 +15,8 @@ export function Recover() {
   }>();
 
   async function ask(): Promise<undefined> {
-    const nodes = (await api("GET /node/")).flatMap(({ id, state }) =>
-      state === "dead" ? id : [],
+    const nodes = (await api("GET /node/")).flatMap(({ id, state, sleeps }) =>
+      state === "dead" && !sleeps ? id : [],
     );
     setAsked({ nodes, plan: await api("POST /cluster/recovery", { nodes, dryRun: true }) });
   }

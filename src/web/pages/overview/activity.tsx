@@ -1,4 +1,5 @@
 import type { NodeView } from "../../../core/membership/node-view.ts";
+import { isAsleep } from "../../../present/sleep.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
 import { Meter, type Tone } from "../../ui/badge.tsx";
@@ -72,7 +73,9 @@ export function NodeSlots({ nodes }: { readonly nodes: readonly NodeView[] }) {
   );
 }
 
-function conditionOf({ state, cordoned, slots }: NodeView): readonly [Tone, string] {
+function conditionOf(node: NodeView): readonly [Tone, string] {
+  const { state, cordoned, slots } = node;
+  if (isAsleep(node)) return ["neutral", "asleep"];
   if (state === "left") return ["neutral", "stopped"];
   if (state === "dead") return ["danger", "unreachable"];
   if (state === "suspect") return ["warning", "suspect"];

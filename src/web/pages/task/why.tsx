@@ -112,8 +112,9 @@ function Nodes({ why: { nodes } }: { readonly why: Why }) {
   );
 }
 
-function NodeReason({ node, state, lastSeenAt, reason }: NodeWhy) {
-  const tone = state === "alive" ? (reason === "" ? "success" : "neutral") : "danger";
+function NodeReason({ node, state, sleeps, lastSeenAt, reason }: NodeWhy) {
+  const absentTone = sleeps ? "neutral" : "danger";
+  const tone = state === "alive" ? (reason === "" ? "success" : "neutral") : absentTone;
   return (
     <li data-tone={tone}>
       <span class="dot" />
@@ -123,7 +124,7 @@ function NodeReason({ node, state, lastSeenAt, reason }: NodeWhy) {
         {state !== "alive" && (
           <>
             {" "}
-            (last seen <RelativeTime at={lastSeenAt} />)
+            ({sleeps && "asleep, "}last seen <RelativeTime at={lastSeenAt} />)
           </>
         )}
       </span>
