@@ -4,8 +4,12 @@ groups:
   - name: blanket
     rules:
       # The second part selects the jobs that scrape Blanket, whatever their names.
+      # A machine that sleeps is known by its last scrape, or by a label on its target.
       - alert: BlanketNodeDown
-        expr: up == 0 and on (job) max by (job) (max_over_time(blanket_slots[1d]))
+        expr: |
+          up{sleeps!="true"} == 0
+          and on (job) max by (job) (max_over_time(blanket_slots[1d]))
+          unless on (job, instance) last_over_time(blanket_node_sleeps[15d]) == 1
         for: 5m
         labels:
           severity: critical

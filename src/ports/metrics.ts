@@ -100,6 +100,7 @@ export const gauges = {
   tasks_unrunnable: "Waiting tasks in the cluster that no live node could run.",
   nodes_unreachable: "Members that this node cannot reach, except those that left or were removed.",
   tasks_voted_on: "Tasks for which this node holds voter state in memory.",
+  node_sleeps: "1 if this node has the setting sleeps and another one stays on, otherwise 0.",
   slots: "Task slots on this node.",
   slots_free: "Free task slots on this node.",
   slots_withheld: "Slots that this node does not offer, because other programs need the machine.",

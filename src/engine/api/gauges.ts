@@ -4,7 +4,7 @@ import type { SeenMember } from "../../core/membership/view.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import { toRoomView } from "../../core/resources/room.ts";
 import type { NamedGaugeName, PeerGaugeName } from "../../ports/metrics.ts";
-import type { EnginePorts } from "../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { Runs } from "../execution/runs.ts";
@@ -20,6 +20,7 @@ import type { StatsHistory } from "../stats/history.ts";
 
 interface GaugesDeps {
   readonly ports: EnginePorts;
+  readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
   readonly members: Members;
@@ -62,7 +63,8 @@ export function declareGauges({ ports, session, replica, votes, workers, runs }:
 
 /** Declares the gauges that describe the whole cluster, as this node sees it. */
 export function declareClusterGauges(deps: GaugesDeps): void {
-  const { ports, members, statsHistory, currentStats } = deps;
+  const { ports, options, members, statsHistory, currentStats } = deps;
+  ports.metrics.gauge("node_sleeps", () => Number(members.sleeps(options.nodeId)));
   ports.metrics.gauge("tasks_queued", () => statsHistory.read({}).total.queued);
   ports.metrics.gauge("tasks_held", () => currentStats().held);
   ports.metrics.gauge("tasks_unrunnable", () => currentStats().unrunnable);

@@ -20,6 +20,30 @@ tests:
               summary: "Prometheus cannot scrape rabbit:8773."
               description: "Check that the node runs, and that the access token is valid."
 
+  # Three machines are off for two days. Only otter, which has given up the setting, is missed.
+  - input_series:
+      - series: 'blanket_slots{job="blanket", instance="rabbit:8773"}'
+        values: 4x600
+      - series: 'up{job="blanket", instance="desk:8773"}'
+        values: 1x5 0x594
+      - series: 'blanket_node_sleeps{job="blanket", instance="desk:8773"}'
+        values: 0 1x4 stale
+      - series: 'up{job="blanket", instance="attic:8773", sleeps="true"}'
+        values: 0x600
+      - series: 'up{job="blanket", instance="otter:8773"}'
+        values: 1x5 0x594
+      - series: 'blanket_node_sleeps{job="blanket", instance="otter:8773"}'
+        values: 1x4 0 stale
+    interval: 5m
+    alert_rule_test:
+      - alertname: BlanketNodeDown
+        eval_time: 48h
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "blanket", instance: "otter:8773" }
+            exp_annotations:
+              summary: "Prometheus cannot scrape otter:8773."
+              description: "Check that the node runs, and that the access token is valid."
+
   - input_series:
       - series: 'blanket_nodes_unreachable{job="blanket", instance="rabbit:8773"}'
         values: 0x29 1x90
