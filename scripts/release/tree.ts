@@ -7,6 +7,7 @@ import { resolve } from "node:path";
 import { schemaVersion as schema } from "../../src/adapters/store-level/schema-version.ts";
 import type { Outlines } from "../../src/cli/outline/outline.ts";
 import type { Release } from "../../src/config/installed.ts";
+import { supportedFeatures as features } from "../../src/core/features.ts";
 import type * as Version from "../../src/core/version.ts";
 import { code } from "./code.ts";
 import { type Files, isExecutable, pathsIn, writeFiles } from "./files.ts";
@@ -30,7 +31,15 @@ export async function writeTree(directory: string, arch: string): Promise<void> 
     ["THIRD-PARTY-LICENSES.md", licenses],
     ["share/man/man1/blanket.1", manPage(outlines, version, day)],
   ];
-  const facts = { version, commit, arch, build: hashOf(files), time: commitTimeS(), schema };
+  const facts = {
+    version,
+    commit,
+    arch,
+    build: hashOf(files),
+    time: commitTimeS(),
+    schema,
+    features,
+  };
   const release = `${JSON.stringify(facts satisfies Release)}\n`;
   // Last, so that a tree with this file is complete.
   writeFiles(directory, [...files, ["release.json", release]]);

@@ -6,6 +6,7 @@ import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { orUndefined } from "../core/errors.ts";
+import { sleepsFeature } from "../core/features.ts";
 
 /** The version that runs this code. */
 export const ownDirectory = resolve(fileURLToPath(new URL("../..", import.meta.url)));
@@ -21,6 +22,8 @@ export interface Release {
   readonly time?: number;
   /** The store schema that it writes. Older releases omit it, and write 1. */
   readonly schema?: number;
+  /** The features that its node announces. Older releases omit them. */
+  readonly features?: readonly string[];
 }
 
 /** `installation.json`, which is beside the versions. Version 0.3.0 writes none. */
@@ -43,6 +46,11 @@ export interface InstallationRecord {
 /** Older releases know only the default paths, and cannot try an `add` or go to another version. */
 export function knowsRecords(release: Release | undefined): boolean {
   return release?.time !== undefined;
+}
+
+/** Older releases refuse a config file with the key `sleeps`, even if it is false. */
+export function knowsSleeps(release: Release | undefined): boolean {
+  return release?.features?.includes(sleepsFeature) === true;
 }
 
 /** Of two builds of one version, the one with the earlier commit is older. */

@@ -50,7 +50,9 @@ describe("three machines that share a home", () => {
     expect(await run("blanket add --self otter badger")).toMatchObject({
       code: 0,
       out: saying(/rabbit is now managed.*\n.*has joined.*\n.*has joined/),
-      err: saying(/otter: its unit is blanket-otter.*share\/blanket-otter\./),
+      err: saying(
+        /otter: its unit is blanket-otter.*share\/blanket-otter\.[^]*two of them must be on.*--sleeps/,
+      ),
     });
     await node.ended;
     await output("touch added");

@@ -13,7 +13,7 @@ import { nodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readList, refuseFlags, usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { addWork, type Wish } from "../install/add-hosts.ts";
+import { addWork, withVoterAdvice, type Wish } from "../install/add-hosts.ts";
 import { type Archives, openArchives } from "../install/archive.ts";
 import { archiveFlags, forEachHost, hostFlags, readHosts } from "../install/hosts.ts";
 import { failure } from "../install/request.ts";
@@ -31,6 +31,8 @@ const addFlags = {
   name: withoutVariable(nodeFlags.name),
   tags: withoutVariable(nodeFlags.tags),
   slots: withoutVariable(nodeFlags.slots),
+  sleeps: withoutVariable(nodeFlags.sleeps),
+  "no-sleeps": { kind: "switch", summary: "Undo --sleeps: the machine stays on, and votes." },
   accounts: {
     kind: "text",
     value: "NAMES",
@@ -61,6 +63,7 @@ export class Add extends Command {
   static override examples = [
     "blanket add --self otter badger",
     "blanket add --new otter badger mole",
+    "blanket add --sleeps desktop",
     "blanket add root@gpu1 --system --tags gpu --slots 2",
     "blanket add --new --system --accounts @lab root@otter root@badger",
     "blanket add pi@shed --archive release/blanket-0.5.0-linux-arm64.tar.gz",
@@ -77,10 +80,12 @@ export class Add extends Command {
     const archives = await openArchives(flags.archive);
     if (flags.new) return found(archives, hosts, flags);
     const client = connect(flags);
-    const isUp = !flags.self || (await addSelf(archives, client, flags));
-    if (hosts.length === 0) return;
-    const work = await addWork(archives, isUp ? client : undefined, wishOf(flags));
-    await forEachHost(hosts, flags, "together", work);
+    await withVoterAdvice(client, async () => {
+      const isUp = !flags.self || (await addSelf(archives, client, flags));
+      if (hosts.length === 0) return;
+      const work = await addWork(archives, isUp ? client : undefined, wishOf(flags));
+      await forEachHost(hosts, flags, "together", work);
+    });
     if (!flags.self) await suggestSelf(client).catch(() => undefined);
   }
 }
@@ -93,6 +98,7 @@ function checkFlags(flags: Flags, hosts: Hosts): void {
     throw usage("name a host, as in `blanket add otter`, or pass --self for this machine.");
   if (hosts.length > (self ? 0 : 1))
     refuseFlags(flags, ["name"], "names one node; add each on its own");
+  if (flags.sleeps) refuseFlags(flags, ["no-sleeps"], "does not go together with --sleeps");
   if (!flags.system)
     refuseFlags(flags, ["accounts"], "needs --system, because the node runs as root");
   if (flags.accounts !== undefined && readList(flags.accounts).length === 0)
@@ -109,6 +115,8 @@ function wishOf(flags: Flags): Wish {
     ...(tags !== undefined && { tags: readList(tags) }),
     ...(accounts !== undefined && { accounts: readList(accounts) }),
     ...(slots !== undefined && { slots: /^\d+$/.test(slots) ? Number(slots) : slots }),
+    ...(flags.sleeps && { sleeps: true }),
+    ...(flags["no-sleeps"] && { sleeps: null }),
   };
   return { settings, isPrefixChosen: prefix !== undefined, isDryRun };
 }
@@ -153,7 +161,8 @@ async function found(archives: Archives, hosts: Hosts, flags: Flags): Promise<vo
   if (flags["dry-run"]) return addAll(hosts, undefined);
   if (flags.ssh !== undefined) process.env["BLANKET_SSH"] = flags.ssh;
   await addAll(hosts.slice(0, 1), undefined);
-  const others = addAll(hosts.slice(1), connect({ ...flags, url: urls[0] }));
+  const founder = connect({ ...flags, url: urls[0] });
+  const others = withVoterAdvice(founder, () => addAll(hosts.slice(1), founder));
   // Also if a host has failed, because the cluster exists.
   await others.catch(() => undefined);
   const addresses = urls.join(",");

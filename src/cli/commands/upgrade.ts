@@ -55,7 +55,7 @@ export class Upgrade extends Command {
   static override summary = "Bring machines to this version over SSH, one at a time.";
   static override description = [
     "Restarts the node of each host with this version, while its tasks keep running. It goes on to the next host when the node is in sync, has run a test task and has stayed up for a while, so a cluster of three or more keeps working. The hosts must have been set up with `blanket add`.",
-    "Without hosts, it shows a plan for the whole cluster of the node that you call, and asks. It exits with code 1 if a node remains on another build.",
+    "Without hosts, it shows a plan for the whole cluster of the node that you call, and asks. It exits with code 1 if a node remains on another build, except for a machine that sleeps and is off, which it skips.",
     "If the new version fails, the old one is put back and the command stops with exit code 1. See docs/install.md#upgrade.",
   ].join("\n\n");
   static override usage = "upgrade [[USER@]HOST…]";
@@ -80,8 +80,14 @@ export class Upgrade extends Command {
     const [named, archives] = [readHosts(args.host), await openArchives(flags.archive)];
     const hosts = named.length > 0 ? named : await agreeOnPlan(archives, flags);
     const outcomes = await upgradeAll(hosts, archives, flags, watchMs);
-    refuse(outcomes.length === 0 && `no host was upgraded; ${aboutUnmanaged}.`);
-    const { others = [] } = outcomes.at(-1) ?? {};
+    refuse(
+      hosts.every((each: Host) => each.isAsleep) && "no host was changed, because all are asleep.",
+      outcomes.length === 0 && `no host was upgraded; ${aboutUnmanaged}.`,
+    );
+    const { others: all = [], asleep = [] } = outcomes.at(-1) ?? {};
+    if (asleep.length > 0)
+      say(harmless(`Asleep, and still on another build: ${asleep.join(", ")}.`));
+    const others = all.filter((each) => !asleep.includes(each));
     if (others.length === 0) return;
     const text = harmless(`on another build: ${others.join(", ")}`);
     if (named.length === 0) throw failure(`still ${text}. Upgrade by hand what is not managed.`);
@@ -103,7 +109,7 @@ async function agreeOnPlan(archives: Archives, flags: Flags): Promise<readonly P
     : `no node was installed by \`blanket add\`; ${aboutUnmanaged}.`;
   refuse(visits.length === 0 && none);
   const rows: string[][] = [];
-  for (const each of visits) {
+  for (const each of visits.filter(({ isAsleep }) => !isAsleep)) {
     const { name, build, installation } = each.node;
     const goal = flags.rollback
       ? installation?.previous
@@ -111,6 +117,8 @@ async function agreeOnPlan(archives: Archives, flags: Flags): Promise<readonly P
     rows.push([name, labelOf(each), buildName(each.node), goal ?? ""]);
   }
   const count = rows.filter(([, , from, to]) => from !== to).length;
+  for (const each of visits.filter(({ isAsleep }) => isAsleep))
+    rows.push([each.node.name, labelOf(each), buildName(each.node), "(asleep)"]);
   rows.push(...unmanaged.map((node) => [node.name, "(not managed)", buildName(node), "-"]));
   say(renderTable(["NODE", "HOST", "FROM", "TO"], rows, readScreen(process.env)).trimEnd());
   if (unmanaged.length > 0) say(`${aboutUnmanaged}.`);

@@ -2,12 +2,21 @@
 
 import type { Client } from "../../client/client.ts";
 import { until } from "../../client/retry.ts";
-import { knowsRecords } from "../../config/installed.ts";
+import { knowsRecords, knowsSleeps, type Release } from "../../config/installed.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
+import { harmless } from "../../present/harmless.ts";
+import {
+  isSleepIgnored,
+  olderNodesText,
+  quorumText,
+  sleepIgnoredText,
+} from "../../present/sleep.ts";
+import { say } from "../terminal/terminal.ts";
 import type { Archives } from "./archive.ts";
 import { type HostFacts, whyClockWrong, whyUnfit } from "./host-facts.ts";
 import { type Host, refuse, type Work } from "./hosts.ts";
 import { unreachable } from "./reach.ts";
-import type { Addition, Note, Outcome } from "./request.ts";
+import type { Addition, Note, Outcome, Settings } from "./request.ts";
 
 export type Wish = Pick<Addition, "settings" | "called" | "isPrefixChosen" | "isDryRun">;
 
@@ -33,15 +42,63 @@ export async function addWork(
     const keepsVersion = facts.current !== "" && facts.current !== archive.version;
     if (keepsVersion)
       note(`it keeps ${facts.current}; \`blanket upgrade\` installs ${archive.version}.`);
-    if (!knowsRecords(keepsVersion ? facts.release : archive.release)) {
+    const release = keepsVersion ? facts.release : archive.release;
+    const settings = settingsFor(release, wish.settings);
+    if (!knowsRecords(release)) {
       if (wish.isDryRun) return unchecked(facts);
       refuse(!join && "that version cannot found a cluster; use a newer one.");
     }
-    const outcome = await session.run(request, facts, keepsVersion ? undefined : archive);
+    const outcome = await session.run(
+      { ...request, settings },
+      facts,
+      keepsVersion ? undefined : archive,
+    );
     if (client && !wish.isDryRun) await untilCounted(client, outcome.node);
     await noteIfBlocked(outcome, note);
     return outcome;
   };
+}
+
+/** @throws INSTALL_FAILED if that release cannot do what the settings ask for */
+export function settingsFor(release: Release | undefined, settings: Settings): Settings {
+  if (knowsSleeps(release)) return settings;
+  const { sleeps, ...known } = settings;
+  refuse(
+    sleeps === true &&
+      "that version does not know --sleeps; use a newer one, which `blanket upgrade` installs on a member, and try again.",
+  );
+  return known;
+}
+
+/** Says how `add` has changed which machines must be on, also if one of its hosts has failed. */
+export async function withVoterAdvice(client: Client, add: () => Promise<void>): Promise<void> {
+  // There may be no node yet, and `add` itself reports one that does not answer.
+  const readNodes = () => client.nodes().catch(() => []);
+  const before = await readNodes();
+  try {
+    await add();
+  } finally {
+    for (const line of voterAdvice(before, await readNodes())) say(harmless(line));
+  }
+}
+
+export function voterAdvice(
+  before: readonly NodeView[],
+  after: readonly NodeView[],
+): readonly string[] {
+  if (isSleepIgnored(after))
+    return [`Note: ${sleepIgnoredText}. Choose one with \`blanket add --no-sleeps HOST\`.`];
+  const lines = after
+    .filter(({ id, sleeps }) => sleeps && !before.some((node) => node.id === id && node.sleeps))
+    .map(({ name }) => `${name} may now be off at any time.`);
+  const older = olderNodesText(after);
+  if (lines.length > 0 && older !== undefined) return [`Run \`blanket upgrade\`: ${older}.`];
+  const quorum = quorumText(after);
+  if (quorum === undefined || quorumText(before) !== undefined) return lines;
+  return [
+    ...lines,
+    `Now ${quorum}, or schedules and tasks stop. If one is often off, run \`blanket add --sleeps HOST\`.`,
+  ];
 }
 
 /** An older version would take a dry run for a real one. */

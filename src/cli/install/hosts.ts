@@ -42,11 +42,18 @@ export interface Host {
   readonly host: string | undefined;
   /** It is skipped if it cannot be reached, or has no installation. */
   readonly isOptional?: boolean;
+  /** It is skipped without a login, which could only time out. */
+  readonly isAsleep?: boolean;
 }
 
 export type Work<H> = (session: Session, facts: HostFacts, note: Note, of: H) => Promise<Outcome>;
 
 type Report = Pick<Outcome, "text" | "node"> & { readonly result: string };
+
+const asleepReport = {
+  result: "skipped",
+  text: "it is asleep; repeat this command when it is on.",
+};
 
 /** sshd refuses more than 10 logins at once, and a jump host sees them all. */
 const hostsAtOnce = 8;
@@ -78,7 +85,8 @@ export async function forEachHost<H extends Host>(
   };
   let login: Promise<unknown> = Promise.resolve();
 
-  async function visit(each: H): Promise<Outcome> {
+  async function visit(each: H): Promise<Report> {
+    if (each.isAsleep) return asleepReport;
     const note = (text: string): void => say(harmless(`${labelOf(each)}: ${text}`));
     // ssh may ask for a password, and must not do so for two hosts at once.
     const turn = login.then(() => openSession({ ...connection, host: each.host }, note));

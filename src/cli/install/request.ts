@@ -8,7 +8,7 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 /** Starts each line of the exchange, because a login shell may print lines of its own. */
 export const marker = "@blanket";
 
-/** Keys of a config file, with their values. */
+/** Keys of a config file, with their values. Null removes a key. */
 export type Settings = Readonly<Record<string, unknown>>;
 
 export interface Addition {
@@ -70,6 +70,8 @@ export interface Outcome {
   readonly upgraded?: Upgraded;
   /** The permanent nodes that run another build than this one, each with its build. */
   readonly others?: readonly string[];
+  /** Those of `others` that are asleep. */
+  readonly asleep?: readonly string[];
 }
 
 /** Tells the user something at once. */

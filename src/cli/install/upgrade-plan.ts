@@ -2,6 +2,7 @@
 
 import { buildName, isSameBuild } from "../../core/membership/build.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { isAsleep, withEffectiveSleep } from "../../present/sleep.ts";
 import type { Host } from "./hosts.ts";
 
 export interface Planned extends Host {
@@ -23,23 +24,27 @@ export function planUpgrade(
   here: { readonly key: string; readonly name: string },
   isRollback: boolean,
 ): UpgradePlan {
-  const permanent = nodes.filter(({ temporary }) => !temporary);
+  const permanent = withEffectiveSleep(nodes).filter(({ temporary }) => !temporary);
   const planned = permanent.flatMap((node): Planned[] => {
-    const { installation, name, state } = node;
+    const { installation, name } = node;
     // An older node does not say how it was added, so its name is tried.
     if (!installation && node.build) return [];
     const isHere = installation ? installation.machine === here.key : name === here.name;
     const host = [installation?.destination, name].find((each) => safeDestination.test(each ?? ""));
     if (!isHere && host === undefined) return [];
-    return [
-      { node, host: isHere ? undefined : host, isOptional: !installation || state !== "alive" },
-    ];
+    return [visitOf(node, isHere ? undefined : host)];
   });
   const visits = isRollback ? planned.filter(({ node }) => mayGoBack(node, permanent)) : planned;
   return {
     visits: visits.toSorted((a, b) => turnOf(a) - turnOf(b)),
     unmanaged: permanent.filter((node) => !planned.some((each) => each.node === node)),
   };
+}
+
+function visitOf(node: NodeView, host: string | undefined): Planned {
+  // A machine that sleeps may go off before its turn.
+  const isOptional = !node.installation || node.state !== "alive" || node.sleeps === true;
+  return { node, host, isOptional, isAsleep: host !== undefined && isAsleep(node) };
 }
 
 /** After an upgrade that stopped halfway, the hosts that it did not reach stay where they are. */
@@ -49,8 +54,12 @@ function mayGoBack(node: NodeView, all: readonly NodeView[]): boolean {
   return node.installation?.previous !== undefined && !isAtGoal;
 }
 
-/** Stopped nodes go first, because the others need them. A bad build should not start here. */
+/**
+ * Stopped nodes go first, because the others need them. A bad build does the least harm on a
+ * machine that sleeps, and should not start here.
+ */
 function turnOf({ node, host }: Planned): number {
   if (node.state !== "alive") return 0;
-  return host === undefined ? 2 : 1;
+  if (host === undefined) return 3;
+  return node.sleeps ? 1 : 2;
 }

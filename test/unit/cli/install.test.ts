@@ -84,6 +84,19 @@ describe("planUpgrade", () => {
     (destination) => expect(hostsOf([node("otter", "a", { destination })])).toEqual(["otter"]),
   );
 
+  test("skips a machine that is asleep, unless every machine sleeps", () => {
+    const desks = [
+      node("on", "a", {}, { sleeps: true }),
+      node("off", "a", {}, { sleeps: true, state: "left" }),
+    ];
+    expect(planUpgrade([node("server", "a", {}), ...desks], here, false).visits).toMatchObject([
+      { host: "off", isAsleep: true },
+      { host: "on", isAsleep: false, isOptional: true },
+      { host: "server", isOptional: false },
+    ]);
+    expect(planUpgrade(desks, here, false).visits.some(({ isAsleep }) => isAsleep)).toBe(false);
+  });
+
   test("rolls back only the hosts that the last upgrade has reached", () => {
     const nodes = [node("otter", "c", { previous: "1-b" }), node("mole", "b", { previous: "1-a" })];
     expect(hostsOf([...nodes, node("new", "c", {})], true)).toEqual(["otter"]);

@@ -88,6 +88,15 @@ async function joined(site: Installation, word: string): Promise<string | undefi
   throw failure(`it cannot connect to the cluster's peer port at ${blocked}; ${advice}.`);
 }
 
+/** A variable in the unit wins over the config file. */
+export function assertSleepsApplies(
+  { config, unitPath }: Installation,
+  { settings }: Addition,
+): void {
+  if ("sleeps" in settings && config.sleeps !== (settings["sleeps"] === true))
+    throw failure(`BLANKET_SLEEPS in ${unitPath} overrides its config file; remove it there.`);
+}
+
 export function assertNameFree({ config: { name } }: Installation, names: readonly string[]): void {
   if (names.includes(name))
     throw failure(`the cluster already has a node named ${name}; choose another name with --name.`);

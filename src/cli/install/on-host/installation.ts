@@ -50,6 +50,7 @@ export interface Installation extends Place, ServicePlan {
     | "dataDirectory"
     | "http"
     | "listen"
+    | "sleeps"
     | "stopTasks"
     | "localAccess"
     | "tlsCertificate"

@@ -8,6 +8,7 @@ import { until } from "../../../client/retry.ts";
 import { localUrl } from "../../../config/configured-url.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
+import { isAsleep, withEffectiveSleep } from "../../../present/sleep.ts";
 import { failure } from "../request.ts";
 import type { Installation } from "./installation.ts";
 import { daemonOf } from "./processes.ts";
@@ -28,12 +29,13 @@ export function clientOf({ config }: Installation): Client {
 }
 
 export async function selfOf(site: Installation): Promise<NodeView> {
-  return (await clientOf(site).nodes()).find(({ evidence }) => evidence === "self") as NodeView;
+  const nodes = withEffectiveSleep(await clientOf(site).nodes());
+  return nodes.find(({ evidence }) => evidence === "self") as NodeView;
 }
 
 /** The other permanent nodes. */
 export async function peersOf(site: Installation): Promise<readonly NodeView[]> {
-  const nodes = await clientOf(site).nodes();
+  const nodes = withEffectiveSleep(await clientOf(site).nodes());
   return nodes.filter(({ evidence, temporary }) => evidence !== "self" && !temporary);
 }
 
@@ -88,7 +90,7 @@ async function whyNotReady(site: Installation, wanted: Peers): Promise<string | 
     peers.some((peer) => peer.id === id && peer.state === "alive" && peer.equalAt !== null);
   // Only a peer can tell a node that it was removed, after which it exits.
   if (wanted === "any")
-    return peers.length === 0 || peers.some(isInSync)
+    return peers.every(isAsleep) || peers.some(isInSync)
       ? undefined
       : "it is in sync with no other node";
   const behind = wanted.filter((peer) => !isInSync(peer)).map(({ name }) => name);

@@ -4,10 +4,11 @@ import { existsSync, readlinkSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import { until } from "../../../client/retry.ts";
-import { knowsRecords, ownDirectory, readRelease } from "../../../config/installed.ts";
+import { knowsRecords, knowsSleeps, ownDirectory, readRelease } from "../../../config/installed.ts";
 import { formatDuration } from "../../../core/duration.ts";
 import { buildName, isSameBuild } from "../../../core/membership/build.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
+import { isAsleep } from "../../../present/sleep.ts";
 import { failure, type Note, type Outcome, type Upgrade, type Visit } from "../request.ts";
 import type { Changes } from "./changes.ts";
 import { configFileOf, configOf, type Installation, writeRecord } from "./installation.ts";
@@ -33,13 +34,16 @@ export async function upgrade(
   const [from, to, daemon] = [readlinkSync(site.current), basename(target), daemonOf(site)];
   const isDone = from === to && daemon?.program.startsWith(`${site.prefix}/${to}/`) === true;
   const peers = daemon ? await checkNode(site, request, isDone) : [];
-  const alive = peers.filter(({ state }) => state === "alive");
+  // A machine that sleeps holds no votes, and may go off while this node waits for it.
+  const voters = peers.filter(({ sleeps }) => !sleeps);
+  const alive = voters.filter(({ state }) => state === "alive");
   if (isDone) return leaveRunning(site, request, alive, { changes, note });
+  checkSleepers(site, target, peers, note);
   await checkTarget(site, target, note);
   if (daemon === undefined) note(`${node} is not running, and will be started.`);
-  else if (peers.length < 2)
+  else if (voters.length < 2 && !site.config.sleeps)
     note(
-      "the cluster has fewer than three nodes, so tasks that depend on this one pause while it restarts.",
+      "the cluster has fewer than three nodes that stay on, so tasks that depend on this one pause while it restarts.",
     );
   if (request.isDryRun)
     return { result: "planned", node, text: `would upgrade ${node} from ${from} to ${to}` };
@@ -114,7 +118,7 @@ async function checkNode(site: Installation, request: UpgradeRequest, isDone: bo
   await checkEarlier(site, request);
   const peers = await peersOf(site);
   if (isDone || isForced) return peers;
-  if (!isRollback) assertQuorums(peers);
+  if (!isRollback && !self.sleeps) assertQuorums(peers.filter(({ sleeps }) => !sleeps));
   await assertKeepsTasks(site, "drain it, or pass --force");
   return peers;
 }
@@ -125,6 +129,23 @@ function assertQuorums(peers: readonly NodeView[]): void {
   throw failure(
     `${away.join(", ")} cannot be reached, so some tasks would have no quorum during the restart; start or remove that node first, or pass --force.`,
   );
+}
+
+/** Dropping the setting unasked would make the cluster depend on a machine that is often off. */
+function checkSleepers(
+  { config, layout }: Installation,
+  target: string,
+  peers: readonly NodeView[],
+  note: Note,
+): void {
+  if (knowsSleeps(readRelease(target))) return;
+  const unknown = `${basename(target)} does not know the setting sleeps`;
+  if (config.sleeps)
+    throw failure(
+      `${unknown}; run \`blanket add --no-sleeps ${layout.destination ?? "--self"}\` first, and keep that machine on.`,
+    );
+  const sleepers = peers.flatMap(({ name, sleeps }) => (sleeps ? name : []));
+  if (sleepers.length > 0) note(`${unknown}, so it will choose ${sleepers.join(", ")} to vote.`);
 }
 
 /** @throws INSTALL_FAILED if that version could not run this node */
@@ -175,8 +196,10 @@ async function watch(site: Installation, request: UpgradeRequest, whyExited: Why
 async function checkEarlier(site: Installation, { earlier = [] }: UpgradeRequest): Promise<void> {
   let failed: readonly NodeView[] = [];
   async function areUp(): Promise<boolean> {
-    failed = (await peersOf(site)).filter(({ id, state, boot }) =>
-      earlier.some((each) => each.id === id && (state !== "alive" || boot > each.boot)),
+    failed = (await peersOf(site)).filter(({ id, state, boot, sleeps }) =>
+      earlier.some(
+        (each) => each.id === id && ((state !== "alive" && !sleeps) || boot > each.boot),
+      ),
     );
     return failed.length === 0;
   }
@@ -187,11 +210,18 @@ async function checkEarlier(site: Installation, { earlier = [] }: UpgradeRequest
   );
 }
 
-async function viewOf(site: Installation): Promise<Pick<Outcome, "upgraded" | "others">> {
+async function viewOf(
+  site: Installation,
+): Promise<Pick<Outcome, "upgraded" | "others" | "asleep">> {
   const self = await selfOf(site);
   const others = (await peersOf(site)).filter((peer) => !isSameBuild(peer, self));
   return {
     upgraded: { id: self.id, boot: self.boot },
-    others: others.map((peer) => `${peer.name} (${buildName(peer)})`),
+    others: others.map(withBuild),
+    asleep: others.filter(isAsleep).map(withBuild),
   };
+}
+
+function withBuild(node: NodeView): string {
+  return `${node.name} (${buildName(node)})`;
 }
