@@ -43,6 +43,10 @@ export interface SystemdMachine {
   journal(): string;
   /** Silences the network and kills every process. Unlike a real one, it loses no written data. */
   powerCut(): Promise<void>;
+  /** Lets systemd stop every unit, and then cuts the power. */
+  shutDown(): Promise<void>;
+  /** Like a suspend, but its monotonic clock goes on. Returns the function that resumes it. */
+  freeze(): () => void;
   /** Starts it with the same disk and addresses, and waits until a login works. */
   boot(): Promise<void>;
 }
@@ -159,6 +163,7 @@ function createMachine(site: Site, host: Host, hangs: HangWatch): SystemdMachine
   const root = createLogin(site, host, "root", hangs);
   const journal = () => journalOf(paths.journal);
   let power: ChildProcess | undefined;
+  let group = "";
   return {
     name: host.name,
     address: host.address,
@@ -180,12 +185,27 @@ function createMachine(site: Site, host: Host, hangs: HangWatch): SystemdMachine
         if (cut.exitCode === null && cut.signalCode === null) await once(cut, "exit");
       }
     },
+    async shutDown() {
+      // The login may end before the command does.
+      await root.run("systemctl --no-block poweroff");
+      const isOff = () =>
+        readFileSync(join(group, "cgroup.events"), "utf8").includes("populated 0");
+      await eventually(`${host.name} has shut down`, isOff, bootMsMax);
+      await this.powerCut();
+    },
+    freeze() {
+      writeFileSync(join(group, "cgroup.freeze"), "1");
+      host.run("ip link set eth0 down");
+      return () => {
+        plugIn(host, address6);
+        writeFileSync(join(group, "cgroup.freeze"), "0");
+      };
+    },
     async boot() {
       if (power !== undefined) throw new Error(`${host.name} is running; cut its power first`);
-      host.run("ip link set eth0 up");
-      // An interface loses its IPv6 addresses when it goes down.
-      if (hasIpv6(host)) host.run(`ip address replace ${address6}/64 dev eth0 nodad`);
-      power = powerOn(site, host);
+      plugIn(host, address6);
+      group = nextCgroup(host);
+      power = powerOn(site, host, group);
       try {
         await eventually(`${host.name} has sshd`, () => root.output("echo up"), bootMsMax);
       } catch (cause) {
@@ -196,16 +216,25 @@ function createMachine(site: Site, host: Host, hangs: HangWatch): SystemdMachine
   };
 }
 
+function plugIn(host: Host, address6: string): void {
+  host.run("ip link set eth0 up");
+  // An interface loses its IPv6 addresses when it goes down.
+  if (hasIpv6(host)) host.run(`ip address replace ${address6}/64 dev eth0 nodad`);
+}
+
 /** A test may turn it off before a boot. */
 function hasIpv6(host: Host): boolean {
   return host.run("sysctl --values --ignore net.ipv6.conf.eth0.disable_ipv6").trim() === "0";
 }
 
-/** The machine runs until the stdin of the returned process closes. */
-function powerOn(site: Site, host: Host): ChildProcess {
+function nextCgroup(host: Host): string {
   const parent = ownCgroup();
   if (parent === undefined) throw new Error("a machine with systemd needs cgroup v2 mounted");
-  const group = join(parent, `machine-${host.name}-${process.pid}-${boots++}`);
+  return join(parent, `machine-${host.name}-${process.pid}-${boots++}`);
+}
+
+/** The machine runs until the stdin of the returned process closes. */
+function powerOn(site: Site, host: Host, group: string): ChildProcess {
   const paths = pathsOf(site, host);
   const env = {
     PATH: "/usr/sbin:/usr/bin:/sbin:/bin",
