@@ -8,6 +8,8 @@ import { definitionOf } from "./users/schedules.ts";
 
 test.each([5, 2_000])("a tick's run of %i ms is sent to one other voter, once", async (runMs) => {
   const scene = createScene(1, true, { machines: 3 });
+  // A disk that stalls now and then would rightly cause a hedged request.
+  for (const { disk } of scene.world.machines) Object.assign(disk(), { syncMs: () => 2 });
   const [first] = (await begin(scene)) as [Machine];
   const definition = definitionOf("a", { when: "*/5 * * * * *", runMs });
   await scene.ask(first, (control) => control.setSchedule("job", { definition }, "a"));

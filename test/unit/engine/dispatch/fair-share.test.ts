@@ -13,7 +13,11 @@ async function start(names = ["rabbit"], member = {}) {
   cluster.script.a = cluster.script.b = { runMs: 1_000 };
   async function queue(name, count, fields) {
     let task;
-    for (let index = 0; index < count; index += 1) task = await cluster.job(name, fields);
+    for (let index = 0; index < count; index += 1) {
+      // Tasks of the same millisecond are ordered by their ids.
+      await cluster.pass(1);
+      task = await cluster.job(name, fields);
+    }
     return task;
   }
   const order = () => cluster.runs.map(({ label }) => label[0]).join("");
