@@ -40,6 +40,7 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   localGroup: fc.option(fc.string(), { nil: undefined }),
   taskUser: fc.option(fc.string(), { nil: undefined }),
   strictEnvironment: fc.boolean(),
+  sleeps: fc.boolean(),
   acceptClusterTypes: fc.boolean(),
   applyDirectory: fc.option(fc.string(), { nil: undefined }),
   readOnly: fc.boolean(),

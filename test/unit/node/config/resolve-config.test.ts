@@ -90,6 +90,7 @@ describe("defaults", () => {
       uploadBytesMax: 1_099_511_627_776,
       insecure: false,
       strictEnvironment: false,
+      sleeps: false,
       acceptClusterTypes: true,
       readOnly: false,
       requestsPerSecondMax: 1_000,
