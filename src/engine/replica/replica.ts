@@ -24,8 +24,8 @@ export interface LiveTask {
   /** Number of unfinished writes. They keep the task in memory even if it is closed. */
   pending: number;
   /**
-   * The origin of a task is one of its first voters, so a node that leaves or sleeps moves that vote
-   * before it acknowledges the task. Meanwhile it neither claims the task nor launches its members.
+   * The origin of a task is one of its first voters, so a node that leaves or sleeps moves that
+   * vote before it acknowledges the task. Meanwhile the picker and the group driver skip the task.
    */
   isHandingOver?: boolean;
 }

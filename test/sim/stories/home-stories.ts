@@ -61,7 +61,7 @@ async function finish(scene: Scene, server: Machine): Promise<void> {
   await scene.rest();
 }
 
-/** Any of the machines may be the founder. A desktop goes off right after it has accepted a task. */
+/** Any machine may be the founder. A desktop goes off right after it has accepted a task. */
 const serverWithDesktops: Story = {
   machines: 3,
   async tell(scene) {
