@@ -28,7 +28,7 @@ describe("simulated clusters", { tags: ["smoke"] }, () => {
     { mode: "safety", seeds: 16 },
     { mode: "liveness", seeds: 4 },
     { mode: "groups", seeds: 4 },
-    { mode: "pools", seeds: 2 },
+    { mode: "pools", seeds: 3 },
     { mode: "cleanups", seeds: 2 },
   ] as const)("break no promise in $seeds seeds of mode $mode", async ({ mode, seeds }) => {
     let starts = 0;
