@@ -116,7 +116,7 @@ function hasPermit({ named }: StartGateDeps, record: TaskRecord): boolean {
 
 function heldReason(deps: StartGateDeps, record: TaskRecord): Reason | undefined {
   const { members, pendingSubmissions } = deps;
-  const pending = pendingSubmissions.reasonFor(record.id);
+  const pending = pendingSubmissions.reasonOf(record);
   if (pending !== undefined) return { cause: "key-undecided", text: pending };
   if (lacksOnlyVote(deps, record)) return { cause: "record-damaged", text: damagedVote };
   const { value } = record.decided;

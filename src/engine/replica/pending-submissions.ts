@@ -10,6 +10,10 @@ import type { Replica } from "./replica.ts";
 export interface PendingSubmissions {
   has(id: TaskId): boolean;
   reasonFor(id: TaskId): string | undefined;
+  /** A copy for a response. It stays pending, even if the submission is withdrawn meanwhile. */
+  snapshot(draft: TaskRecord, reason: string): TaskRecord;
+  /** Like `reasonFor`, but also for a snapshot. */
+  reasonOf(record: TaskRecord): string | undefined;
   all(): readonly TaskRecord[];
   /** @throws STORE_UNAVAILABLE */
   keep(draft: TaskRecord, reason: string): Promise<void>;
@@ -22,10 +26,17 @@ export interface PendingSubmissions {
 
 export function createPendingSubmissions(store: Store, replica: Replica): PendingSubmissions {
   const pending = new Map<TaskId, { readonly draft: TaskRecord; readonly reason: string }>();
+  const snapshots = new WeakMap<TaskRecord, string>();
 
   return {
     has: (id) => pending.has(id),
     reasonFor: (id) => pending.get(id)?.reason,
+    snapshot(draft, reason) {
+      const copy = { ...draft };
+      snapshots.set(copy, reason);
+      return copy;
+    },
+    reasonOf: (record) => pending.get(record.id)?.reason ?? snapshots.get(record),
     all: () => [...pending.values()].map(({ draft }) => draft),
     async keep(draft, reason) {
       pending.set(draft.id, { draft, reason });

@@ -123,10 +123,11 @@ async function decideKey(
     const created = arrived.decided.spec.nonce === spec.nonce;
     return { record: requireMatch(deps, arrived, keyed), created };
   }
-  await pendingSubmissions.keep(draft, `its key cannot be decided now: ${claim.reason}`);
+  const reason = `its key cannot be decided now: ${claim.reason}`;
+  await pendingSubmissions.keep(draft, reason);
   // The key's task may have arrived from another node during that write.
   if (!pendingSubmissions.has(id)) return decideKey(deps, id, keyed);
-  return { record: draft, created: true };
+  return { record: pendingSubmissions.snapshot(draft, reason), created: true };
 }
 
 async function decidePaused(
@@ -215,14 +216,14 @@ function requireMatch(
  * this can report neither an existing task nor KEY_REUSED.
  */
 function repeatPending(
-  { ports }: KeyedSubmitterDeps,
+  { ports, pendingSubmissions }: KeyedSubmitterDeps,
   draft: TaskRecord,
   { submission, spec }: KeyedSubmission,
   reason: string,
 ): KeyedTask {
   if (!isSameSubmission(ports.hash, submission, draft.decided.spec))
     throw keyUndecided(spec, reason);
-  return { record: draft, created: true };
+  return { record: pendingSubmissions.snapshot(draft, reason), created: true };
 }
 
 function keyUndecided({ key }: TaskSpec, reason: string): BlanketError {

@@ -93,3 +93,17 @@ it("a held submission is not listed before it is on disk", async () => {
   expect(rabbit.disk().get("pending", id)).toBeDefined();
   expect((await submitted).task.state).toBe("HELD");
 });
+
+it("a repeat is still shown as held if a forced cancel follows it at once", async () => {
+  const { rabbit, otter } = cluster.machines;
+  const { id } = (await submit(fields)).task;
+  await cluster.start("otter");
+  await cluster.sees("rabbit", "otter", "alive");
+  // The next try to decide the key now hangs, and both requests line up behind it.
+  otter.freezeDaemon();
+  await cluster.pass(2_100);
+  const repeat = rabbit.ask((control) => control.submit(fields, "test"));
+  await cluster.pass(10);
+  await cluster.ask("rabbit", (control) => control.cancel(id, true));
+  expect((await repeat).task.state).toBe("HELD");
+});
