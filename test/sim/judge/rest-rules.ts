@@ -148,7 +148,7 @@ function mayStay(
     task.parent === id ||
     task.cleanupOf?.id === id ||
     after.some((each) => each.id === task.id && !each.ended);
-  if (awaitsUnreadable(view, machine, cluster)) return true;
+  if (awaitsUnreadable(view, machine, cluster) || awaitsLostRound(cluster, id)) return true;
   if (state !== "HELD" && (group !== null || state === "BLOCKED")) return open.some(isAwaited);
   if (state === "WAITING" && awaitsStuckGroup(view, cluster, open)) return true;
   return cannotStart(view, machine, cluster, lists) || isBehindStuckGang(view, cluster, open);
@@ -234,6 +234,18 @@ function awaitsUnreadable(view: TaskView, machine: Machine, cluster: Cluster): b
   const isVoter = record !== undefined && votersOf(cluster, record).includes(machine);
   const knows = isVoter && unreadable.some((each) => machine.disk().isDamaged("task", each));
   return unreadable.length > 0 && (!knows || /damaged/.test(reason ?? ""));
+}
+
+/** A dependent names a round of a retried group, and only a damaged copy had that round. */
+function awaitsLostRound(cluster: Cluster, dependent: string): boolean {
+  const { after = [] } = recordOf(cluster, dependent)?.decided.spec ?? {};
+  const disks = cluster.machines.map(({ disk }) => disk());
+  return after.some(
+    ({ id, round = 0, ended }) =>
+      ended === undefined &&
+      disks.some((disk) => disk.wasDamaged("task", id)) &&
+      disks.every((disk) => (disk.get("task", id)?.decided.value.n ?? 0) < round),
+  );
 }
 
 function leakedPermit({ cluster, lists }: Rest): string | undefined {
