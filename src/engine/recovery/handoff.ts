@@ -45,8 +45,15 @@ interface Deadline {
  * records that could not be decided without it to other nodes.
  */
 export async function handOff(deps: HandoffDeps): Promise<void> {
-  const { members, ports, session, runs } = deps;
-  if (members.others().length === 0 || session.storeProblem !== undefined) return;
+  const { members, session } = deps;
+  if (session.storeProblem !== undefined) return;
+  if (members.others().length > 0) await handOffInTime(deps);
+  if (members.sleeps(deps.options.nodeId)) warnOfHeldTasks(deps);
+  else warnOfHeldSchedules(deps);
+}
+
+async function handOffInTime(deps: HandoffDeps): Promise<void> {
+  const { ports, runs } = deps;
   const deadline = createDeadline(deps);
   while (runs.all().some(({ launched }) => !launched) && !deadline.isPast()) {
     await sleep(ports.clock, pollEveryMs);
@@ -55,7 +62,15 @@ export async function handOff(deps: HandoffDeps): Promise<void> {
   const work = handOffAll(deps, deadline).finally(() => (isDone = true));
   const isOver = (): boolean => isDone || deadline.isPast();
   while (!isOver()) await Promise.race([work, sleep(ports.clock, pollEveryMs)]);
-  warnOfHeldSchedules(deps);
+}
+
+function warnOfHeldTasks(deps: HandoffDeps): void {
+  const held = [...deps.replica.liveTasks()].filter((task) => needsHandoff(deps, task));
+  if (held.length === 0) return;
+  deps.ports.log.warn(
+    "could not hand over everything to a machine that stays on; the rest is held until this node is back",
+    { records: held.length },
+  );
 }
 
 /** The owner of a desktop may not know that the schedules of another machine depend on it. */
