@@ -195,7 +195,7 @@ export function renderNodes(nodes: readonly NodeView[], screen: ListScreen): str
       countText(node.gaps),
       countText(node.refused),
     ),
-    `${bytesText(node.disk.freeBytes)} of ${bytesText(node.disk.totalBytes)}`,
+    diskText(node),
     ...ifRoom(node.version),
     ...ifWide(
       screen,
@@ -261,4 +261,9 @@ export function nodeColour(node: NodeView): "red" | undefined {
 
 function tagText(tags: readonly unknown[]): string {
   return tags.length === 0 ? "-" : tags.map(String).join(",");
+}
+
+/** The size is 0 for a node that has been off since the called one started. */
+function diskText({ disk: { freeBytes, totalBytes } }: NodeView): string {
+  return totalBytes === 0 ? "-" : `${bytesText(freeBytes)} of ${bytesText(totalBytes)}`;
 }

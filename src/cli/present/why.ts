@@ -5,6 +5,7 @@ import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { describePlace } from "../../present/owners.ts";
+import { isAsleep } from "../../present/sleep.ts";
 import { age } from "../../present/times.ts";
 import { shellLine } from "../flags/task-flags.ts";
 import { renderHolders } from "../pools/render.ts";
@@ -35,7 +36,7 @@ export function renderWhy(
   const willStart = isStuck && causeOf(task) !== "held-by-submitters";
   const hope = place + (willStart ? "The task will start as soon as a node can run it.\n" : "");
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
-  const waysOut = firstRemedy(task) + waysOutOf(task, group);
+  const waysOut = firstRemedy(task, nodes) + waysOutOf(task, group);
   return `${harmless(sentence)}\n${why.holders ? renderHolders(why.holders, screen) + place : renderRows(rows, screen) + hope}${advice}${waysOut}${moreMemory(task)}${cleanupLines(task)}${undelivered(task)}`;
 }
 
@@ -87,11 +88,14 @@ function adviceFor(id: string, tags: readonly string[]): string {
 }
 
 /** Comes before the ways out, which cannot be undone. */
-function firstRemedy(task: TaskView): string {
+function firstRemedy(task: TaskView, nodes: readonly NodeWhy[]): string {
   if (task.state !== "HELD") return "";
   const cause = causeOf(task);
+  if (cause !== "node-unreachable" && cause !== "no-quorum") return "";
+  const needed = cause === "no-quorum" ? task.voters : [task.node];
+  const asleep = nodes.find((each) => isAsleep(each) && needed.includes(each.node));
+  if (asleep) return `First wake ${harmless(asleep.node)}.\n`;
   if (cause === "node-unreachable") return "First try to start its node.\n";
-  if (cause !== "no-quorum") return "";
   return `First start a voter that is off. The task continues once it has a quorum.\n${sleepsAdvice}\n`;
 }
 

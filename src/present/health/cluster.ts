@@ -2,6 +2,7 @@ import type { Finding } from "../../core/health/finding.ts";
 import { describeUnavailable, type HookView, makesUpFor } from "../../core/hook/hook.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { ChannelView } from "../../core/notify/view.ts";
 import type { PoolTaskView, PoolView } from "../../core/pool/view.ts";
@@ -194,12 +195,19 @@ export function hookFindings(hook: HookView, now: number): readonly Finding[] {
 }
 
 /** Reports the records that have no quorum. `preview` is that of removing no node. */
-export function voteFindings(preview: RemovalPreview): readonly Finding[] {
+export function voteFindings(
+  preview: RemovalPreview,
+  nodes: readonly NodeView[],
+): readonly Finding[] {
   const { stranded, strandedIds, strandedRecords, blocked, blockedBy } = preview;
   const more = stranded > strandedIds.length ? ` and ${stranded - strandedIds.length} more` : "";
   const ids = strandedIds.map((id) => id.slice(0, shortIdDigits)).join(", ") + more;
   const tasks = `${counted(stranded, "task")} stranded, because too many voters were removed: ${ids}`;
-  const records = `${counted(strandedRecords, "record")} (schedules, secrets or task types) stranded, because too many voters were removed; a node takes over once all others are reachable, so start or remove those that are dead`;
+  const absent = nodes.flatMap(({ name, state, temporary }) =>
+    state === "alive" || temporary ? [] : name,
+  );
+  const advice = absent.length === 0 ? "" : `, so start or remove ${absent.join(", ")}`;
+  const records = `${counted(strandedRecords, "record")} (schedules, secrets or task types) stranded, because too many voters were removed; a node takes over once all others are reachable${advice}`;
   const held = `${counted(blocked, "task")} HELD until the return of ${blockedBy.join(" or ")}`;
   return [
     stranded > 0 && onCluster("bad", "votes", tasks, recoverCommand),

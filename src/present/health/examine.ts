@@ -86,7 +86,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...pools.flatMap((pool) => poolFindings(pool, isStranded)),
     ...scheduleFindings(schedules),
     ...channels.flatMap(channelFindings),
-    ...(quorums ? voteFindings(quorums) : []),
+    ...(quorums ? voteFindings(quorums, nodes) : []),
     ...sleepFindings(facts.nodes, now),
     ...onlyVoterFindings(nodes, schedules),
   ];

@@ -46,6 +46,12 @@ it.each(["suspect", "dead", "left"] as const)("a desktop that is %s is asleep", 
   expect(texts).not.toContain("in sync with");
 });
 
+it("names a desktop for which a takeover waits", () => {
+  const quorums = { stranded: 0, strandedIds: [], strandedRecords: 1, blocked: 0, blockedBy: [] };
+  const nodes = [rabbit, { ...desk, state: "left" }];
+  expect(votesOf(nodes, { quorums })).toMatchObject([saying(/start or remove desk$/)]);
+});
+
 it("still reports a desktop that lags while it is on, or is locked out", () => {
   expect(nodeState(desk)).toBe("alive,sleeps");
   expect(problemsOf([rabbit, { ...desk, lag: 900 }])).toHaveLength(1);

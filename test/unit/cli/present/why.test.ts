@@ -85,6 +85,17 @@ If the nodes will not return, you can:
     );
   });
 
+  test.each(["no-quorum", "node-unreachable"])(
+    "says to wake a machine that sleeps: %s",
+    (cause) => {
+      const task = shownTask({ state: "HELD", cause, node: "badger", voters: ["badger"] });
+      const nodes = [{ ...badger, sleeps: true, reason: "" }];
+      const text = renderWhy({ task, summary: "held", nodes, tagsToRun: null }, pipe);
+      expect(text).toContain("First wake badger.");
+      expect(text).not.toContain("--sleeps");
+    },
+  );
+
   test.each([
     ["no-quorum", /First start a voter.*--sleeps HOST.*blanket recover/s],
     ["node-unreachable", /start its node\.\nIf the nodes will not return/],
