@@ -72,6 +72,7 @@ describe("docs/config.md", () => {
     local_group: "staff",
     task_user: "nobody",
     strict_environment: "1",
+    sleeps: "1",
     accept_cluster_types: "0",
     apply: "jobs",
     read_only: "1",
