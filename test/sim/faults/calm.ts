@@ -33,7 +33,7 @@ export function calm(world: World): void {
   // are all where no disk is left that knows more.
   const [first, ...others] = machines;
   const isAllLost = machines.every(({ disk }) => disk().get("task", keySpace) === undefined);
-  if (isAllLost) first?.killDaemon();
+  if (isAllLost || areAllJoining(machines)) first?.killDaemon();
   for (const machine of others) {
     if (isAllLost || (first !== undefined && !canFind(world, machine, first))) machine.killDaemon();
   }
@@ -42,6 +42,15 @@ export function calm(world: World): void {
     timeline.after(supervisedMs, supervise);
   }
   supervise();
+}
+
+/**
+ * The founder was lost before any node had caught up. Its replacement then waits for a response
+ * from every address that it was told to join, so it needs the current ones.
+ */
+function areAllJoining(machines: readonly Machine[]): boolean {
+  const isFounderLost = machines.length > 1 && machines[0].lostIds().length > 0;
+  return isFounderLost && machines.every(({ disk }) => disk().get("meta", "synced") === undefined);
 }
 
 /** Whether the machine has chosen to preempt the attempt, which it must then end itself (I45). */
