@@ -1,5 +1,4 @@
 import { supports } from "../../core/features.ts";
-import type { NodeId } from "../../core/ids.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
 import { hasTags, type Needs, wantedDriver } from "../../core/placement/eligible.ts";
 import { type DriverNeeds, memberGroups } from "../../core/placement/node-groups.ts";
@@ -96,11 +95,9 @@ export function isRunnable(deps: WorkerGroupsDeps, needs: Needs): boolean {
 
 /** Adds to the reason why no live node can run a task that a sleeping machine could. */
 export function withSleepers({ members }: WorkerGroupsDeps, needs: Needs, why: string): string {
-  const isAsleep = (id: NodeId): boolean =>
-    members.sleeps(id) && !members.isAlive(id) && !members.isRetired(id);
   const names = members
-    .all()
-    .filter((seen) => isAsleep(seen.member.id) && couldRunIfAlive(seen, needs))
+    .asleep()
+    .filter((seen) => couldRunIfAlive(seen, needs))
     .map(({ member }) => member.name);
   if (names.length === 0) return why;
   return `${why}; it can run when ${names.toSorted().slice(0, 3).join(" or ")} wakes up`;

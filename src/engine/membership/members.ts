@@ -40,6 +40,8 @@ export interface Members extends VoterChoice {
   isLeaving(id: NodeId): boolean;
   /** Whether the node has the setting `sleeps`. It is ignored if no member stays on. */
   sleeps(id: NodeId): boolean;
+  /** The members that sleep and are off now, except those that were removed. */
+  asleep(): readonly SeenMember[];
   /** Puts the nodes that sleep last, and otherwise keeps the order. */
   sleepersLast(nodes: readonly NodeId[]): readonly NodeId[];
   /**
@@ -135,6 +137,7 @@ export function createMembers(deps: MembersDeps): Members {
     isRetired: (id) => known(state).get(id)?.status === "retired",
     isLeaving: (id) => known(state).get(id)?.member.leaving === true,
     sleeps: state.view.sleeps,
+    asleep: () => asleep(state),
     sleepersLast: (nodes) => sleepersLast(state, nodes),
     isStoreless: (id) => id !== self && known(state).get(id)?.member.storeless === true,
     areAllAlive: () => areAllAlive(state),
@@ -251,6 +254,12 @@ function runnerFor(
   });
   const best = freeWorkers > ahead ? free : nodes;
   return best.find((node) => node === holder) ?? rendezvousOrder(hash, id, best)[0];
+}
+
+function asleep(state: State): readonly SeenMember[] {
+  return all(state).filter(({ member: { id }, status }) => {
+    return state.view.sleeps(id) && !isNodeAlive(state, id) && status !== "retired";
+  });
 }
 
 function sleepersLast({ view }: State, nodes: readonly NodeId[]): readonly NodeId[] {

@@ -110,10 +110,9 @@ function whyRunsFail(deps: ScheduleStatusDeps, { when, task }: ScheduleDefinitio
 
 /** Whether a machine with these tags is asleep. It may well be back before the next tick. */
 function hasSleepingNode(members: Members, tags: readonly string[]): boolean {
-  return members.all().some(({ member: { id, groups } }) => {
-    const isAsleep = members.sleeps(id) && !members.isAlive(id) && !members.isRetired(id);
-    return isAsleep && groups.some((group) => hasTags(tags, new Set(group.tags)));
-  });
+  return members
+    .asleep()
+    .some(({ member }) => member.groups.some((group) => hasTags(tags, new Set(group.tags))));
 }
 
 function summaryOf(deps: ScheduleStatusDeps, record: TaskRecord): RunSummary {
