@@ -5,7 +5,7 @@ import type { MemberUpdate } from "./messages.ts";
 import { sampleOf } from "./shuffled.ts";
 import type { Known, Membership, MembershipStep } from "./state.ts";
 
-/** How long to dial members that had left. One that returns later usually dials in. */
+/** How long to dial members that had left. If a member returns later, it usually dials in. */
 const searchMs = 10 * 60_000;
 /** `lastsMs` covers a direct dial that times out, and then a relay or the host's name. */
 export const briefSearch = { pauseMs: 2 * 60_000, lastsMs: 12_000, membersMax: 4 };
@@ -52,7 +52,7 @@ export function endSearch(state: Membership, now: number): MembershipStep {
 }
 
 /**
- * Now and then, dials a few permanent members that left. One that has returned may be unable to
+ * Periodically dials a few permanent members that left. After a restart, a member may be unable to
  * dial any running node, for example because they are all behind one NAT.
  */
 export function searchBriefly(state: Membership, now: number): MembershipStep {
