@@ -19,6 +19,8 @@ import { onHost, usePair } from "./pair.ts";
 needs("tmux");
 
 const bash = "env PS1=far: HISTFILE= bash --norc";
+/** Attaching resizes the terminal, on which bash may redraw a line that was just entered. */
+const newLine = "echo;";
 const patient = `tty = true\nkill_grace = "10m"\ncommand = "${bash}"`;
 const { pair, submit, running, log, exec: inTask } = usePair({ patient });
 
@@ -177,7 +179,7 @@ test("a detached shell goes on, and `attach` shows its recent screen", async () 
   press("exit 4", "Enter");
   await endsWith(4);
   await blanket(`attach ${id}`, /^a frog\nfar:$/m);
-  await enter("echo same $kept", /^same frog$/m);
+  await enter(`${newLine} echo same $kept`, /^same frog$/m);
 });
 
 test("a wait says why, and its keys work", async () => {
@@ -297,7 +299,7 @@ test("after a restart of either daemon a shell attaches again, and `exec` fails"
     await pair[role].kill(signal);
     pair[role] = await pair[role].restart(pair.args);
     await shows(/attaching again\](?:\s*far:)*$/);
-    await enter(`echo ${role} $kept`, new RegExp(`^${role} frog$`, "m"));
+    await enter(`${newLine} echo ${role} $kept`, new RegExp(`^${role} frog$`, "m"));
     expect(await exec.ended).toMatchObject({ code: 3, err: expect.stringContaining("broke off") });
   }
   press("exit 5", "Enter");
