@@ -9,6 +9,7 @@ import { assert, property, tuple, type Arbitrary } from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { applyDelta, deltaBetween } from "../../src/core/peer/delta-between.ts";
+import { epochOf } from "../../src/core/task/chain.ts";
 import { joinRecords } from "../../src/core/task/join.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
 import { anyLaterFields, anyRecord } from "../support/arbitraries.ts";
@@ -16,7 +17,7 @@ import { contentOf } from "../support/values.ts";
 
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 2_000) };
 
-/** Records that share what never changes, each with the content that its value names. */
+/** Records that share what never changes, each with the content and epoch that its value names. */
 const anyThree: Arbitrary<readonly [TaskRecord, TaskRecord, TaskRecord]> = tuple(
   anyRecord,
   tuple(anyRecord, anyLaterFields),
@@ -31,7 +32,8 @@ const anyThree: Arbitrary<readonly [TaskRecord, TaskRecord, TaskRecord]> = tuple
 
 function withContent(record: TaskRecord): TaskRecord {
   const { spec } = contentOf(record.decided.value.specHash);
-  return { ...record, decided: { ...record.decided, spec } };
+  const epoch = Math.min(record.decided.epoch, epochOf(record));
+  return { ...record, decided: { ...record.decided, epoch, spec } };
 }
 
 function join(a: TaskRecord, b: TaskRecord): TaskRecord {

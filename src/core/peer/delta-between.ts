@@ -1,4 +1,5 @@
 import { sameData } from "../compare.ts";
+import { epochOf } from "../task/chain.ts";
 import { extensionFields } from "../task/extension-fields.ts";
 import type { TaskRecord } from "../task/record.ts";
 import type { Delta } from "./delta.ts";
@@ -29,13 +30,15 @@ export function deltaBetween(before: TaskRecord | undefined, after: TaskRecord):
 
 /**
  * Expands a change into a full record, which the caller then joins with the local `record`. Returns
- * undefined if the change refers to a different spec; the whole record must then be fetched.
+ * undefined if the change refers to a different spec, or to an epoch whose voters are unknown here.
+ * The whole record must then be fetched.
  */
 export function applyDelta(record: TaskRecord, change: Change): TaskRecord | undefined {
   const { spec, value } = record.decided;
   // Pick known parts only: a later version may add fields that do not belong in the record.
   const { chain, decided, started, ended, late, removed, forced } = { ...record, ...change };
   if (decided.value.specHash !== value.specHash) return undefined;
+  if (decided.epoch > epochOf({ chain })) return undefined;
   const parts = { chain, decided: { ...decided, spec }, started, ended, late, removed, forced };
   return { ...record, ...parts };
 }

@@ -67,6 +67,12 @@ describe("a change", () => {
     expect(applyDelta(before, { kind: "change", id, decided })).toBeUndefined();
   });
 
+  it("needs the whole record too if its epoch began with a move that has not arrived", () => {
+    const change = { kind: "change", id, decided: { ...next, epoch: 1 } } as const;
+    expect(applyDelta(before, change)).toBeUndefined();
+    expect(applyDelta(before, { ...change, chain })).toMatchObject({ chain });
+  });
+
   it("puts nothing into the record that is no part of it", () => {
     const change = { kind: "change", id, removed: true, hops: 3 } as const;
     expect(applyDelta(before, change)).toEqual({ ...before, removed: true });
