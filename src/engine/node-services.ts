@@ -79,7 +79,7 @@ export function createNodeServices(
     store: gateWrites(withSchemaWrites(summaries.store, session), { session, options }),
   };
   const { replica, following } = createFollowedReplica(ports, options, (): void =>
-    cluster.membership.step({ kind: "vitals" }),
+    cluster.announceVitals(),
   );
   lifecycle.add(replica);
   const gone = lifecycle.add(createGoneNumbers());
@@ -206,7 +206,9 @@ function createMembershipServices(
     isRelayed: (id) => network.relayOf(id) !== undefined,
   });
   const announce: Announce = () => membership.step({ kind: "describe", facts: facts() });
-  return { membership, members, announce, expiryTime: createExpiryTime(clock, members.all) };
+  const announceVitals = (): void => membership.step({ kind: "vitals" });
+  const expiryTime = createExpiryTime(clock, members.all);
+  return { membership, members, announce, announceVitals, expiryTime };
 }
 
 interface ConsensusDeps {

@@ -1,7 +1,16 @@
 import Type from "typebox";
 
 import type { GpuCard } from "../../core/resources/gpus.ts";
-import { count, milliseconds, namedTexts, nodeId, resources, text, texts } from "./spec-schemas.ts";
+import {
+  count,
+  milliseconds,
+  namedTexts,
+  nodeId,
+  resources,
+  taskId,
+  text,
+  texts,
+} from "./spec-schemas.ts";
 
 const allocation = Type.Object({
   name: text,
@@ -35,7 +44,12 @@ const member = Type.Object({
   hostName: Type.Optional(text),
   groups: Type.Immutable(
     Type.Array(
-      Type.Object({ tags: texts, slots: count, isExternal: Type.Optional(Type.Boolean()) }),
+      Type.Object({
+        tags: texts,
+        slots: count,
+        isExternal: Type.Optional(Type.Boolean()),
+        isForGpus: Type.Optional(Type.Boolean()),
+      }),
     ),
   ),
   types: namedTexts,
@@ -110,6 +124,9 @@ export const vitals = Type.Object({
       used: resources,
       gpusFree: Type.Optional(Type.Immutable(Type.Array(count))),
       held: Type.Optional(resources),
+      heldFor: Type.Optional(
+        Type.Object({ id: taskId, dueAt: milliseconds, hasTurn: Type.Boolean() }),
+      ),
       heldGpus: Type.Optional(
         Type.Object({ gpuMemory: Type.Optional(count), gpuModel: Type.Optional(texts) }),
       ),

@@ -15,6 +15,8 @@ export interface MemberGroup {
   readonly slots: number;
   /** Older nodes omit it. */
   readonly isExternal?: boolean;
+  /** They take only tasks that need a GPU. */
+  readonly isForGpus?: boolean;
 }
 
 /** The state of a temporary node. Times are unix milliseconds, and absent without a wall time. */

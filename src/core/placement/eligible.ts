@@ -2,7 +2,7 @@ import type { Person } from "../access/owner.ts";
 import { keeperDriverName } from "../driver/names.ts";
 import { type Requirements, userTags } from "../features.ts";
 import { type GpuOptions, pickGpuOptions } from "../resources/gpu-options.ts";
-import { inOrder, type Resources } from "../resources/resources.ts";
+import { amountOf, inOrder, type Resources } from "../resources/resources.ts";
 
 /** The requirements that a worker must meet to run a task. */
 export type Needs = Pick<Requirements, "requires"> &
@@ -43,6 +43,21 @@ export function missingTags(needed: readonly string[], has: ReadonlySet<string>)
 
 export function hasTags(needed: readonly string[], has: ReadonlySet<string>): boolean {
   return needed.every((tag) => has.has(tag));
+}
+
+export function needsGpus({ resources }: Pick<Needs, "resources">): boolean {
+  return amountOf(resources, "gpus") > 0;
+}
+
+/** What decides which tasks a slot takes. */
+export interface SlotKind {
+  readonly tags: ReadonlySet<string>;
+  /** It takes only tasks that need a GPU. */
+  readonly isForGpus?: boolean | undefined;
+}
+
+export function suits({ tags, isForGpus }: SlotKind, needs: Needs): boolean {
+  return hasTags(needs.tags, tags) && (!isForGpus || needsGpus(needs));
 }
 
 /** Equal needs give equal keys. Tasks with the same key share a ready queue. */

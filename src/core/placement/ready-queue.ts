@@ -14,6 +14,10 @@ export interface WaitingTask {
   readonly bottleneck?: string | undefined;
   /** The node that the origin chose for the first claim. */
   readonly fast?: NodeId;
+  /** The gang of which it is a member. */
+  readonly gang?: TaskId;
+  /** Set if it is short enough for kept room. Such a task must not queue behind longer ones. */
+  readonly timeoutClass?: number;
 }
 
 /**
@@ -21,6 +25,13 @@ export interface WaitingTask {
  * nodes have had their chance, and `later` if it must still wait.
  */
 export type ClaimTurn = "first" | "due" | "later";
+
+export interface Queue {
+  readonly needs: Needs;
+  /** Its first few hundred tasks. */
+  readonly front: readonly WaitingTask[];
+  size(): number;
+}
 
 export interface QueueSummary {
   readonly front: WaitingTask;
@@ -40,7 +51,7 @@ export interface ReadyQueues {
    * fair share, then prefers tasks whose turn is `first`, then orders by age (docs/protocol.md).
    */
   first(
-    accepts: (needs: Needs, front: WaitingTask) => boolean,
+    accepts: (needs: Needs, front: WaitingTask, queue: Queue) => boolean,
     turnOf?: (task: WaitingTask) => ClaimTurn,
     /** From 0 to 1: scans deeper, and takes a `due` task at this place, but only among many. */
     scatter?: number,
@@ -48,8 +59,8 @@ export interface ReadyQueues {
   size(): number;
   /** Whether any waiting task declares resources. */
   hasSized(): boolean;
-  /** The length of the task's queue. */
-  sizeOf(task: WaitingTask): number;
+  queueOf(task: WaitingTask): Queue | undefined;
+  all(): Iterable<Queue>;
   /** Each queue, in the order of `comparePick`. A long one comes as two lists. */
   lists(): readonly (readonly WaitingTask[])[];
   /** One for each distinct `Needs`. */
@@ -79,21 +90,19 @@ export function compareFairly(shares: CompareShares, a: WaitingTask, b: WaitingT
  * How deep a node scans a queue for tasks that prefer it before it takes one that prefers another
  * node. The bound keeps old tasks from starving.
  */
-const scanDepthMax = 64;
+export const scanDepthMax = 64;
 /** Well beyond the claims that other nodes have made, but not yet announced. */
 const scatterDepthMax = 256;
 const scatterDueMin = 128;
 
-const queueKey = ({ needs, owner }: WaitingTask): string => needsKey(needs) + owner;
+const queueKey = ({ needs, owner, timeoutClass }: WaitingTask): string =>
+  `${timeoutClass ?? ""}${needsKey(needs)}${owner}`;
 
 export function createReadyQueues(shares: CompareShares = () => 0): ReadyQueues {
-  const queues = new Map<
-    string,
-    { readonly needs: Needs; readonly list: SplitList<WaitingTask> }
-  >();
+  const queues = new Map<string, Queue & SplitList<WaitingTask>>();
   let size = 0;
   let sized = 0;
-  const lists = () => [...queues.values()].flatMap(({ list }) => partsOf(list));
+  const lists = () => [...queues.values()].flatMap(partsOf);
 
   return {
     add(task) {
@@ -102,37 +111,38 @@ export function createReadyQueues(shares: CompareShares = () => 0): ReadyQueues 
       if (queue === undefined) {
         queue = {
           needs: task.needs,
-          list: createSplitList<WaitingTask>(comparePick, scatterDepthMax),
+          ...createSplitList<WaitingTask>(comparePick, scatterDepthMax),
         };
         queues.set(key, queue);
       }
-      queue.list.insert(task);
+      queue.insert(task);
       size += 1;
       if (task.needs.resources) sized += 1;
     },
     remove(task) {
       const key = queueKey(task);
       const queue = queues.get(key);
-      if (queue === undefined || !queue.list.remove(task)) return false;
-      if (queue.list.size() === 0) queues.delete(key);
+      if (queue === undefined || !queue.remove(task)) return false;
+      if (queue.size() === 0) queues.delete(key);
       size -= 1;
       if (task.needs.resources) sized -= 1;
       return true;
     },
     first(accepts, turnOf = () => "first", scatter) {
       let best: Candidate | undefined;
-      for (const { needs, list } of queues.values()) {
-        const head = list.front[0];
+      for (const queue of queues.values()) {
+        const head = queue.front[0];
         if (head === undefined || !isBetter(shares, { task: head, isFirst: true }, best)) continue;
-        if (!accepts(needs, head)) continue;
-        const found = bestOf(list.front, turnOf, scatter);
+        if (!accepts(queue.needs, head, queue)) continue;
+        const found = bestOf(queue.front, turnOf, scatter);
         if (found !== undefined && isBetter(shares, found, best)) best = found;
       }
       return best?.isContested === true ? undefined : best?.task;
     },
     size: () => size,
     hasSized: () => sized > 0,
-    sizeOf: (task) => queues.get(queueKey(task))?.list.size() ?? 0,
+    queueOf: (task) => queues.get(queueKey(task)),
+    all: () => queues.values(),
     lists,
     summaries: () => summarize(lists(), shares),
     clear() {

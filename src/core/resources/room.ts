@@ -1,4 +1,5 @@
 import type { WorkerKind } from "../driver/offer.ts";
+import type { TaskId } from "../ids.ts";
 import { isPortResource } from "../stream/ports.ts";
 import type { GpuMask } from "./gpu-mask.ts";
 import { type GpuOptions, pickGpuOptions } from "./gpu-options.ts";
@@ -34,6 +35,19 @@ export interface Capacity {
 
 export const noCapacity: Capacity = { amounts: {}, gpus: [] };
 
+/** The task for which a node keeps room. */
+export interface Keeping {
+  /** Of the task, or of its gang. */
+  readonly id: TaskId;
+  /** When the keeping node is chosen again, in Unix milliseconds. */
+  readonly dueAt: number;
+  /**
+   * Another task has waited for its sake. It then stays ahead of other owners, whose shares fall as
+   * the node drains, and who would otherwise fill the node again.
+   */
+  readonly hasTurn: boolean;
+}
+
 /** How much of a node's capacity is taken. */
 export interface Occupancy {
   /** The sum of what its attempts have reserved. */
@@ -42,6 +56,8 @@ export interface Occupancy {
   readonly gpusFree?: GpusFree;
   /** What it keeps for a waiting task. Tasks behind that one get only the rest. */
   readonly held?: Resources;
+  /** Older nodes omit it. */
+  readonly heldFor?: Keeping;
   /** The cards that this task accepts. */
   readonly heldGpus?: GpuOptions;
   /** It also keeps its last free slot for that task. */

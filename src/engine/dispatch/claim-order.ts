@@ -2,31 +2,26 @@ import { leastFailed, retryYieldMs, yieldsRetry } from "../../core/health/retry-
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { graceMs, lagOf } from "../../core/peer/lag.ts";
-import type { Needs } from "../../core/placement/eligible.ts";
 import { rankOf } from "../../core/placement/rank.ts";
 import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts";
-import { costOfGpus, fitOf } from "../../core/resources/room.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { isSensor } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import type { Workers } from "../execution/workers.ts";
 import type { Health } from "../health/health.ts";
-import { groupsFor } from "../membership/could-run.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { rootTask } from "../replica/root-task.ts";
 import { sensorNodes } from "./sensor-nodes.ts";
 
-interface ClaimOrderDeps {
+export interface ClaimOrderDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
   readonly members: Members;
-  readonly workers: Workers;
   readonly health: Health;
 }
 
-/** Decides when this node may claim a waiting task, from its rank among the eligible nodes. */
+/** Decides when this node may claim a task whose node the plan leaves open, from its rank. */
 export interface ClaimOrder {
   turnOf(task: WaitingTask): ClaimTurn;
   /** Milliseconds until the first `later` task of this pass becomes `due`; undefined if none. */
@@ -44,8 +39,6 @@ const rankWaitMs = 250;
 const permitRankWaitMs = 25;
 const rankWaitMsMax = 5_000;
 const fileRanksMax = 8;
-/** Time for a node with a better card to claim the task. */
-const betterCardWaitMs = 2_000;
 
 /** Time for a machine that stays on to claim a scheduled run. */
 const sleeperWaitMs = 5_000;
@@ -72,8 +65,7 @@ export function createClaimOrder(deps: ClaimOrderDeps): ClaimOrder {
     if (known?.version === version) return known;
     const seenAt = known?.seenAt ?? clock.monotonic();
     const waitMs = sensorWaitMs(deps, task) ?? rankedWaitMs(deps, task);
-    const cardWaitMs = hasBetterCards(deps, task.needs) ? betterCardWaitMs : 0;
-    const totalMs = waitMs + cardWaitMs + (awaitsHandover(deps, task) ? handoverWaitMs : 0);
+    const totalMs = waitMs + handoverWaitOf(deps, task);
     const from = totalMs === 0 ? 0 : seenAt + totalMs;
     const turn = { from, version, seenAt };
     turns.set(task.id, turn);
@@ -101,29 +93,39 @@ export function createClaimOrder(deps: ClaimOrderDeps): ClaimOrder {
 }
 
 /** A node that lags hears of claims late. Without this, all would compete for every task. */
-function extraMs(waitMs: number, lagMs: number): number {
+export function extraMs(waitMs: number, lagMs: number): number {
   return graceMs((lagMs * Math.min(waitMs, rankWaitMsMax)) / 1_000);
 }
 
 /** A claim would compete with the move, and a `rerun` attempt would get no lease during it. */
-function awaitsHandover({ replica, members, options }: ClaimOrderDeps, task: WaitingTask): boolean {
+export function handoverWaitOf(
+  { replica, members, options }: ClaimOrderDeps,
+  task: WaitingTask,
+): number {
   const record = replica.live(task.id)?.working;
   const sleeps = (voter: NodeId): boolean => voter !== options.nodeId && members.sleeps(voter);
-  return record !== undefined && votersOf(record).every(sleeps);
+  return record !== undefined && votersOf(record).every(sleeps) ? handoverWaitMs : 0;
 }
 
 /** A scheduled run must not depend on a machine that sleeps if another one has room for it. */
+export function sleeperWaitOf(
+  deps: ClaimOrderDeps,
+  task: WaitingTask,
+  nodes: readonly NodeId[],
+): number {
+  const { members } = deps;
+  if (!nodes.some(members.sleeps) || !isScheduled(deps, task)) return 0;
+  // A server that is starting takes its run in a moment.
+  return members.eligible(task.needs, "syncing").every(members.sleeps) ? 0 : sleeperWaitMs;
+}
+
 function rankedWaitMs(deps: ClaimOrderDeps, task: WaitingTask): number {
   const { members, options } = deps;
   const nodes = members.preferred(task.needs);
-  if (!nodes.some(members.sleeps) || !isScheduled(deps, task)) return waitMsFor(deps, task, nodes);
-  if (!members.sleeps(options.nodeId)) {
-    const stayingOn = nodes.filter((node) => !members.sleeps(node));
-    return waitMsFor(deps, task, stayingOn);
-  }
-  // A server that is starting takes its run in a moment.
-  const hasChoice = !members.eligible(task.needs, "syncing").every(members.sleeps);
-  return waitMsFor(deps, task, nodes) + (hasChoice ? sleeperWaitMs : 0);
+  const waitMs = sleeperWaitOf(deps, task, nodes);
+  if (waitMs === 0 || members.sleeps(options.nodeId)) return waitMs + waitMsFor(deps, task, nodes);
+  const stayingOn = nodes.filter((node) => !members.sleeps(node));
+  return waitMsFor(deps, task, stayingOn);
 }
 
 function isScheduled({ replica }: ClaimOrderDeps, { id }: WaitingTask): boolean {
@@ -175,21 +177,4 @@ function sensorWaitMs(deps: ClaimOrderDeps, { id }: WaitingTask): number | undef
   const nodes = sensorNodes(deps.members, decided.spec);
   const rank = (nodes.indexOf(deps.options.nodeId) + decided.value.n) % nodes.length;
   return Math.min((rank || 0) * rankWaitMs, rankWaitMsMax);
-}
-
-/** Whether another node has a free card that is smaller, or is not used from outside. */
-export function hasBetterCards(
-  { options, members, workers }: ClaimOrderDeps,
-  needs: Needs,
-): boolean {
-  const cost = needs.resources === undefined ? 0 : costOfGpus(needs, workers.ledger.room());
-  if (cost === 0) return false;
-  return members
-    .preferred(needs)
-    .flatMap((node) => (node === options.nodeId ? [] : (members.find(node) ?? [])))
-    .flatMap((seen) => groupsFor(seen, needs))
-    .some(
-      ({ free, room }) =>
-        free > 0 && fitOf(needs, room) === "now" && costOfGpus(needs, room) < cost,
-    );
 }

@@ -36,16 +36,19 @@ export interface GpuCap {
   update(): void;
   /** Delays the owner's claims briefly, because other nodes may see other tasks as the first. */
   pause(task: Owned): void;
-  isPaused(task: Owned): boolean;
-  /** A capped task has just left a place here. The count may yet fall, as other ends arrive. */
-  isSettling(): boolean;
-  /** When to pick again, if a task was held back since the last call. */
+  /** Delays a new task likewise, because an earlier one may still be on its way to this node. */
+  queued(task: WaitingTask): void;
+  isPaused(task: WaitingTask): boolean;
+  /**
+   * The tasks that it holds back, but only just after a capped task has left a place here. The count
+   * may yet fall, as other ends arrive.
+   */
+  mayAdmitSoon(): readonly WaitingTask[];
+  /** When to pick again, if a task was paused since the last call. */
   takeRetryMs(): number | undefined;
 }
 
 const pauseMs = 250;
-/** The end of a task on another node causes no pick here. */
-const pollMs = 1_000;
 const settleMs = 2_000;
 const stuckAfterMs = 3_000;
 
@@ -53,9 +56,7 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
   const { clock } = deps.ports;
   const admitted = new Map<string, readonly WaitingTask[]>();
   const admittedAt = new WeakMap<WaitingTask, number>();
-  const pausedUntil = new Map<string, number>();
   let leftAt = -Infinity;
-  let retryMs: number | undefined;
   const applies = (needs: Needs): boolean =>
     cappedGpusOf(deps, needs) > 0 && gpuCapOf(deps) !== undefined;
   function isStuck(task: WaitingTask): boolean {
@@ -68,6 +69,7 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
     if (spec && applies(spec)) leftAt = clock.monotonic();
   });
   const cap: GpuCap = {
+    ...createPauses(deps, applies),
     applies,
     isReached: (task) => applies(task.needs) && isOver(deps, task),
     admits(task) {
@@ -77,7 +79,6 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
         admitted.get(owner) ??
         withinCap(firstOf(deps, lists(), owner), freeFor(deps, owner), isStuck);
       admitted.set(owner, first);
-      if (!first.includes(task)) retryMs ??= pollMs;
       return first.includes(task);
     },
     why(id, owner, needs) {
@@ -90,25 +91,42 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
     update() {
       if (admitted.size > 0) admitted.clear();
     },
+    mayAdmitSoon: () =>
+      clock.monotonic() - leftAt < settleMs
+        ? lists().flatMap(([head]) => (head && !cap.admits(head) ? head : []))
+        : [],
+  };
+  return cap;
+}
+
+function createPauses(
+  { ports: { clock }, members }: CapDeps,
+  applies: GpuCap["applies"],
+): Pick<GpuCap, "pause" | "queued" | "isPaused" | "takeRetryMs"> {
+  const [ofOwners, ofTasks] = [new Map<string, number>(), new WeakMap<WaitingTask, number>()];
+  const isContested = (needs: Needs): boolean => applies(needs) && !members.isAlone();
+  let retryMs: number | undefined;
+  return {
     pause({ owner, needs }) {
-      if (applies(needs) && !deps.members.isAlone())
-        pausedUntil.set(owner, clock.monotonic() + pauseMs);
+      if (isContested(needs)) ofOwners.set(owner, clock.monotonic() + pauseMs);
     },
-    isPaused({ owner, needs }) {
-      const until = pausedUntil.get(owner);
-      if (until === undefined || !applies(needs)) return false;
-      if (clock.monotonic() < until) retryMs = pauseMs;
-      else pausedUntil.delete(owner);
-      return pausedUntil.has(owner);
+    queued(task) {
+      if (isContested(task.needs)) ofTasks.set(task, clock.monotonic() + pauseMs);
     },
-    isSettling: () => clock.monotonic() - leftAt < settleMs,
+    isPaused(task) {
+      if (!applies(task.needs)) return false;
+      const until = Math.max(ofOwners.get(task.owner) ?? 0, ofTasks.get(task) ?? 0);
+      const leftMs = Math.ceil(until - clock.monotonic());
+      if (leftMs > 0) retryMs = Math.min(retryMs ?? leftMs, leftMs);
+      else ofOwners.delete(task.owner);
+      return leftMs > 0;
+    },
     takeRetryMs() {
       const taken = retryMs;
       retryMs = undefined;
       return taken;
     },
   };
-  return cap;
 }
 
 /** These two are in thousandths. */

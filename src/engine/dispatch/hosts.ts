@@ -1,109 +1,123 @@
 import type { NodeId } from "../../core/ids.ts";
-import { roomOfMember } from "../../core/membership/member.ts";
+import { type Member, roomOfMember } from "../../core/membership/member.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
-import { type Host, type Occupant, withTask } from "../../core/placement/preemption.ts";
-import { isClaimedBy, isStopping } from "../../core/register/value.ts";
-import { idleRoom } from "../../core/resources/room.ts";
+import {
+  type Host,
+  hostWith,
+  noTimeLimit,
+  type Occupant,
+  type Slots,
+  withArrivals,
+  withStopping,
+} from "../../core/placement/host.ts";
+import { isStopping } from "../../core/register/value.ts";
+import { idleRoom, type Keeping } from "../../core/resources/room.ts";
 import { preemptedBy } from "../../core/task/preemption.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { needsKeeper, type Workers } from "../execution/workers.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { Members } from "../membership/members.ts";
-import type { Replica } from "../replica/replica.ts";
+import { type TimeLimitDeps, timeLimitOf } from "./time-limit.ts";
 
-export interface HostsDeps {
+export interface HostsDeps extends TimeLimitDeps {
   readonly options: EngineOptions;
-  readonly replica: Replica;
   readonly members: Members;
   readonly workers: Workers;
 }
 
-export interface LiveHost extends Host {
-  /** An attempt there is in its grace period. */
-  readonly isStopping: boolean;
-}
-
-/** What runs where: exactly for this node, and by the records for the others. */
-export function liveHosts(deps: HostsDeps): readonly LiveHost[] {
-  const claimed = Map.groupBy(deps.replica.rows.bucket("claimed"), ({ node }) => node);
-  const others = deps.members.others().flatMap((id) => {
+/** What runs where: exactly for this node, which comes first, and by the records for the others. */
+export function liveHosts(deps: HostsDeps): readonly [Host, ...Host[]] {
+  const { members, replica } = deps;
+  const claimed = Map.groupBy(replica.rows.bucket("claimed"), ({ node }) => node);
+  const others = members.others().flatMap((id) => {
+    const member = members.find(id)?.member;
     const records = (claimed.get(id) ?? []).flatMap(({ record }) => record ?? []);
-    return otherHost(deps, id, records) ?? [];
+    return member ? otherHost(deps, member, records) : [];
   });
-  return [ownHost(deps), ...others];
+  return [markStops(deps, ownHost(deps)), ...others.map((host) => markStops(deps, host))];
 }
 
-function ownHost({ options, replica, workers }: HostsDeps): LiveHost {
+/** The task for which each live node has last said that it keeps room. */
+export function announcedKeeps({ options, members, workers }: HostsDeps): Map<NodeId, Keeping> {
+  const kept = new Map<NodeId, Keeping>();
+  for (const node of [options.nodeId, ...members.others()]) {
+    const room =
+      node === options.nodeId ? workers.ledger.room() : members.find(node)?.vitals?.occupancy;
+    if (room?.heldFor) kept.set(node, room.heldFor);
+  }
+  return kept;
+}
+
+function ownHost(deps: HostsDeps): Host {
+  const { options, replica, workers } = deps;
   const occupants: Occupant[] = [];
-  let busyCount = 0;
-  const all = [...workers.groups()].filter(needsKeeper).map(({ tags, members, free }) => {
-    const busy = [...members].flatMap((worker) => (worker.task ? { worker, id: worker.task } : []));
-    const count = free.size + busy.filter(({ worker }) => workers.acceptsTasks(worker)).length;
-    const slots = { tags, count };
-    busyCount += busy.length;
-    for (const { worker, id } of busy) {
-      const record = replica.live(id)?.working;
-      if (record && isLeaving(record)) continue;
-      occupants.push({
-        id,
-        priority: record?.decided.spec.priority ?? 0,
-        slots: workers.acceptsTasks(worker) ? slots : undefined,
-        reserved: worker.reserved ?? { amounts: {} },
-        preemptibleSince: record && preemptibleSince(record, options.nodeId),
-      });
-    }
-    return slots;
-  });
+  const all = [...workers.groups()]
+    .filter(needsKeeper)
+    .map(({ tags, isForGpus, members, free }) => {
+      const busy = [...members].flatMap((worker) =>
+        worker.task ? { worker, id: worker.task } : [],
+      );
+      const count = free.size + busy.filter(({ worker }) => workers.acceptsTasks(worker)).length;
+      const slots = { tags, isForGpus, count };
+      for (const { worker, id } of busy) {
+        const record = replica.live(id)?.working;
+        occupants.push({
+          ...(record ? attemptOf(deps, record) : { id, priority: 0, limit: noTimeLimit }),
+          slots: workers.acceptsTasks(worker) ? slots : undefined,
+          reserved: worker.reserved ?? { amounts: {} },
+        });
+      }
+      return slots;
+    });
   const idle = idleRoom(workers.ledger.room());
+  return hostWith({ id: options.nodeId, idle, slots: all }, occupants);
+}
+
+function otherHost(deps: HostsDeps, member: Member, records: readonly TaskRecord[]): Host {
+  const empty = { id: member.id, idle: roomOfMember(member, undefined), slots: slotsOf(member) };
+  const arrivals = records
+    .filter(({ decided }) => !isRemoteDriver(deps, decided.spec.driver))
+    .map((record) => {
+      const { spec, value } = record.decided;
+      const gpus = record.started[value.n]?.gpus;
+      return Object.assign(attemptOf(deps, record), { needs: needsOf(spec), gpus });
+    })
+    // The cards of an attempt that has not started are a guess, so it goes last.
+    .toSorted((a, b) => Number(!a.gpus) - Number(!b.gpus));
+  return withArrivals(hostWith(empty, []), arrivals);
+}
+
+/** A node whose slots follow its load announces their maximum, in its first group. */
+function slotsOf({ groups, autoSlots }: Member): readonly Slots[] {
+  const closed = autoSlots ? autoSlots.max - autoSlots.current : 0;
+  return groups
+    .filter(({ isExternal }) => !isExternal)
+    .map(({ tags, isForGpus, slots }, index) => {
+      const count = index === 0 ? Math.max(0, slots - closed) : slots;
+      return { tags: new Set(tags), isForGpus, count };
+    });
+}
+
+function attemptOf(deps: HostsDeps, record: TaskRecord): Omit<Occupant, "slots" | "reserved"> {
+  const { spec, value } = record.decided;
+  const started = value.phase === "OPEN" ? undefined : record.started[value.n];
+  // An attempt that was given up could not return to the queue.
+  const isGivenUp = record.forced || value.phase === "CLOSED";
   return {
-    id: options.nodeId,
-    idle,
-    slots: all,
-    occupants,
-    isStopping: occupants.length < busyCount,
+    id: record.id,
+    priority: spec.priority,
+    limit: timeLimitOf(deps, spec, started),
+    startedAt: started?.at,
+    isPreemptible: spec.preemptible === true && !isGivenUp,
   };
 }
 
-function otherHost(
-  deps: HostsDeps,
-  id: NodeId,
-  records: readonly TaskRecord[],
-): LiveHost | undefined {
-  const member = deps.members.find(id)?.member;
-  if (member === undefined) return undefined;
-  const slots = member.groups
-    .filter(({ isExternal }) => !isExternal)
-    .map(({ tags, slots: count }) => ({ tags: new Set(tags), count }));
-  const local = records.filter(({ decided }) => !isRemoteDriver(deps, decided.spec.driver));
-  // The cards of an attempt that has not started are a guess, so it goes last.
-  const staying = local
-    .filter((record) => !isLeaving(record))
-    .toSorted((a, b) => Number(!gpusOf(a)) - Number(!gpusOf(b)));
-  let host: Host = { id, idle: roomOfMember(member, undefined), slots, occupants: [] };
-  for (const record of staying) {
-    const [{ spec }, gpus] = [record.decided, gpusOf(record)];
-    const task = { id: record.id, priority: spec.priority, needs: needsOf(spec) };
-    host = withTask(host, task, {
-      preemptibleSince: preemptibleSince(record, id),
-      ...(gpus && { reserved: { amounts: spec.resources ?? {}, gpus } }),
-    });
-  }
-  return { ...host, isStopping: staying.length < local.length };
-}
-
-function gpusOf({ started, decided }: TaskRecord): readonly string[] | undefined {
-  return started[decided.value.n]?.gpus;
-}
-
-function isLeaving(record: TaskRecord): boolean {
-  const { value } = record.decided;
-  return isStopping(value) || (value.phase === "CLAIMED" && preemptedBy(record) !== undefined);
-}
-
-/** An attempt that was given up could not return to the queue. */
-function preemptibleSince({ decided, started, forced }: TaskRecord, node: NodeId) {
-  const { spec, value } = decided;
-  if (spec.preemptible !== true) return undefined;
-  return isClaimedBy(value, node) && !forced ? started[value.n]?.at : undefined;
+function markStops({ replica }: HostsDeps, host: Host): Host {
+  const stopping = host.occupants.filter(({ id }) => {
+    const record = replica.live(id)?.working;
+    if (record?.decided.value.phase !== "CLAIMED") return false;
+    return isStopping(record.decided.value) || preemptedBy(record) !== undefined;
+  });
+  return withStopping(host, stopping);
 }

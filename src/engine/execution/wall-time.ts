@@ -16,13 +16,17 @@ export interface WallTimeDeps {
 }
 
 /** 0 is none. Undefined if it depends on a type that this node lacks. */
-export function timeoutOf(
+export function timeoutOf(ports: Pick<EnginePorts, "types">, spec: TaskSpec): number | undefined {
+  return spec.timeoutMs ?? typeOfTask(ports, spec)?.timeoutMs;
+}
+
+/** The type, step or cleanup that the task would run here. */
+export function typeOfTask(
   { types }: Pick<EnginePorts, "types">,
   spec: TaskSpec,
-): number | undefined {
-  if (spec.timeoutMs !== undefined) return spec.timeoutMs;
+): ReturnType<typeof typeToRun> {
   const type = (types.lookup(spec.type, spec.typeVersion) ?? types.lookup(spec.type))?.type;
-  return type && typeToRun(type, spec)?.timeoutMs;
+  return type && typeToRun(type, spec);
 }
 
 /**

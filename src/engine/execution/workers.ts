@@ -3,6 +3,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { TaskId, WorkerId } from "../../core/ids.ts";
 import type { ExternalTerms, JournalStarting } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
+import type { SlotKind } from "../../core/placement/eligible.ts";
 import { type DriverNeeds, groupsWithDriver } from "../../core/placement/node-groups.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { createLedger, type Ledger, type Reservation } from "../../core/resources/ledger.ts";
@@ -35,8 +36,7 @@ export interface Worker {
 export type Slot = Worker & { readonly kind: WorkerView["kind"] };
 
 /** Workers with the same tags. The picker matches tasks once per group. */
-export interface SlotGroup {
-  readonly tags: ReadonlySet<string>;
+export interface SlotGroup extends SlotKind {
   readonly isExternal: boolean;
   /** Set for the workers of a driver that is not local. */
   readonly driver?: string;

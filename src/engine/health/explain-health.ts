@@ -30,16 +30,29 @@ export function whyAvoided(
 ): string | undefined {
   const needs = needsOf(record.decided.spec);
   if (!members.eligible(needs).includes(node)) return undefined;
-  const directory = requiredDirectory(record.decided.spec);
-  const absent = members.find(node)?.member.absentDirectories ?? [];
-  const account = runsAs(record.decided.spec);
-  if (directory !== undefined && absent.includes(directoryDigest(ports.hash, directory, account)))
-    return `has no directory ${directory}${account ? ` that ${account} can enter` : ""}`;
+  if (lacksDirectory({ ports, members }, record, node)) {
+    const [{ cwd }, account] = [record.decided.spec, runsAs(record.decided.spec)];
+    return `has no directory ${cwd}${account ? ` that ${account} can enter` : ""}`;
+  }
   const preferred = members.preferred(needs);
   const fence = fenceInForce(members.find(node)?.member.fences, needs.type);
   if (fence !== undefined && !preferred.includes(node)) return describeFence(toFenceView(fence));
   if (!yieldsRetry(node, preferred, health.failedNodes.of(record))) return undefined;
   return `failed it before, and leaves it to other nodes for up to ${retryYieldMs / 1_000}s`;
+}
+
+/** Whether the node has announced that it lacks the directory that the task requires. */
+export function lacksDirectory(
+  { ports, members }: Omit<ExplainHealthDeps, "health">,
+  { decided: { spec } }: TaskRecord,
+  node: NodeId,
+): boolean {
+  const [directory, absent] = [
+    requiredDirectory(spec),
+    members.find(node)?.member.absentDirectories,
+  ];
+  if (directory === undefined || !absent?.length) return false;
+  return absent.includes(directoryDigest(ports.hash, directory, runsAs(spec)));
 }
 
 /**

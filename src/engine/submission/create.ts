@@ -160,7 +160,7 @@ function begin(
   const failedOn = deps.health.failedNodes.ofOriginal(newTask.retryOf);
   const canStart = isDue && (failedOn === undefined || members.isAlone());
   const mayRunHere = canStart && !deps.absentDirectories.includes(spec);
-  const free = mayRunHere ? picker.freeWorkerFor(needsOf(spec)) : undefined;
+  const free = mayRunHere ? picker.freeWorkerFor(needsOf(spec), spec) : undefined;
   const isShared = canStart && free === undefined && !members.isAlone();
   const runner = isShared
     ? members.runnerFor(id, needsOf(spec), state.creating, holder)

@@ -10,14 +10,14 @@ export const preemptionBugs: Bugs = {
     changes: [
       {
         file: "src/engine/dispatch/hosts.ts",
-        text: "if (spec.preemptible !== true) return undefined;",
+        text: "spec.preemptible === true && ",
         fault: "",
       },
     ],
   },
   "preempted-from-below": {
     what: "a task is preempted for one of lower priority (F79)",
-    changes: [{ file: plan, text: " && each.priority <= task.priority", fault: "" }],
+    changes: [{ file: plan, text: " && other.priority <= task.priority", fault: "" }],
   },
   "stopped-before-mark": {
     story: "interrupted-preemption",
@@ -44,9 +44,9 @@ export const preemptionBugs: Bugs = {
     what: "a preemptible task takes the place that was freed, and is preempted again (F82)",
     changes: [
       {
-        file: "src/engine/dispatch/hold-back.ts",
-        text: "!task.needs.preemptible && task.priority >= priority",
-        fault: "false",
+        file: "src/core/placement/plan.ts",
+        text: "if (!ofA && !ofB) return",
+        fault: "return",
       },
       {
         file: "src/engine/dispatch/fair-share.ts",

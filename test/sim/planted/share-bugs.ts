@@ -7,7 +7,7 @@ export const shareBugs: Bugs = {
     what: "a free slot goes to the oldest task, whoever owns it (F71)",
     changes: [
       {
-        file: "src/engine/dispatch/picker.ts",
+        file: "src/engine/dispatch/waiting-tasks.ts",
         text: "createReadyQueues(deps.fairShare.compare)",
         fault: "createReadyQueues()",
       },

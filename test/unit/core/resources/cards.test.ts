@@ -1,7 +1,8 @@
 /** Goal: a task gets the right card, or is told why not. Method: a ledger with unequal cards. */
 import { expect, it } from "vitest";
 
-import { planPreemptions } from "../../../../src/core/placement/preemption.ts";
+import { hostWith, noTimeLimit } from "../../../../src/core/placement/host.ts";
+import { planPlacements } from "../../../../src/core/placement/plan.ts";
 import { waitingCause, whyWaiting } from "../../../../src/core/placement/why.ts";
 import { matchesCard } from "../../../../src/core/resources/gpus.ts";
 import { createLedger } from "../../../../src/core/resources/ledger.ts";
@@ -81,10 +82,26 @@ it.each([
   const slots = { tags: new Set(), count: 8 };
   const occupants = cards.map(({ id }, at) => {
     const reserved = { amounts: { gpus: 1 }, gpus: [id] };
-    return { id, priority: 0, slots, reserved, preemptibleSince: 9 - at };
+    return {
+      id,
+      priority: 0,
+      slots,
+      reserved,
+      limit: noTimeLimit,
+      isPreemptible: true,
+      startedAt: 9 - at,
+    };
   });
-  const host = { id: "otter", idle: ledgerWith().room(), slots: [slots], occupants };
-  const waiting = line.map((needs) => ({ id: "waiting", priority: 0, needs }));
-  const plan = planPreemptions([host], waiting, () => ["otter"]);
-  expect(plan.flatMap(({ victims }) => victims.map(({ id }) => id))).toEqual(expected);
+  const { starts } = planPlacements({
+    hosts: [hostWith({ id: "otter", idle: ledgerWith().room(), slots: [slots] }, occupants)],
+    queues: line.map((needs, createdAt) => [
+      { id: `t${createdAt}`, priority: 0, createdAt, needs },
+    ]),
+    shares: () => 0,
+    termsOf: () => ({ nodes: ["otter"], limit: noTimeLimit }),
+    kept: new Map(),
+    turns: new Set(),
+    now: 10,
+  });
+  expect(starts.flatMap(({ victims }) => victims.map(({ id }) => id))).toEqual(expected);
 });

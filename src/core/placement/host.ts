@@ -1,0 +1,134 @@
+// The planner's model of a node: its slots, its resources and the attempts that use them.
+import type { NodeId, TaskId } from "../ids.ts";
+import { planReservation, type Reservation, roomWith } from "../resources/ledger.ts";
+import { fitOf, type Room } from "../resources/room.ts";
+import { addCount } from "../stats/histogram.ts";
+import { type Needs, type SlotKind, suits } from "./eligible.ts";
+
+/** The slots of a node that take the same tasks. */
+export interface Slots extends SlotKind {
+  readonly count: number;
+}
+
+/** How long an attempt may last. */
+export interface TimeLimit {
+  /** Infinity if it has none, or if that is unknown. */
+  readonly timeoutMs: number;
+  readonly graceMs: number;
+}
+
+export const noTimeLimit: TimeLimit = { timeoutMs: Infinity, graceMs: 0 };
+
+/** An attempt that has a place on a node. */
+export interface Occupant {
+  readonly id: TaskId;
+  readonly priority: number;
+  /** Undefined if its end frees no slot. */
+  readonly slots: Slots | undefined;
+  readonly reserved: Reservation;
+  readonly limit: TimeLimit;
+  /** Unix milliseconds. Undefined until its command has started. */
+  readonly startedAt?: number | undefined;
+  readonly isPreemptible?: boolean;
+}
+
+/** An attempt whose place is not known yet. */
+export type Arrival = Omit<Occupant, "slots" | "reserved"> & {
+  readonly needs: Needs;
+  /** The GPUs that it is known to have. */
+  readonly gpus?: readonly string[] | undefined;
+};
+
+export interface EmptyHost {
+  readonly id: NodeId;
+  readonly idle: Room;
+  readonly slots: readonly Slots[];
+  /** The attempts in their grace period. They count as gone. */
+  readonly stopping?: readonly Occupant[];
+}
+
+export interface Host extends EmptyHost {
+  readonly occupants: readonly Occupant[];
+  /** These two follow from the occupants. */
+  readonly room: Room;
+  readonly busy: ReadonlyMap<Slots | undefined, number>;
+}
+
+export function hostWith(empty: EmptyHost, occupants: readonly Occupant[]): Host {
+  const busy = new Map<Slots | undefined, number>();
+  for (const { slots } of occupants) addCount(busy, slots, 1);
+  return { ...empty, occupants, room: roomBeside(empty, occupants), busy };
+}
+
+function roomBeside({ idle }: EmptyHost, occupants: readonly Occupant[]): Room {
+  const taken = occupants.map(({ reserved }) => reserved);
+  return roomWith(idle, taken);
+}
+
+/** Gives each attempt a slot and resources, as its node would. */
+export function withArrivals(host: Host, arrivals: readonly Arrival[]): Host {
+  const [occupants, busy] = [[...host.occupants], new Map(host.busy)];
+  for (const { needs, gpus, ...attempt } of arrivals) {
+    const slots = freeSlotsFor({ slots: host.slots, busy }, needs);
+    const amounts = needs.resources ?? {};
+    const reserved =
+      gpus === undefined && "gpus" in amounts
+        ? planReservation(needs, roomBeside(host, occupants))
+        : { amounts, ...(gpus && { gpus }) };
+    addCount(busy, slots, 1);
+    occupants.push({ ...attempt, slots, reserved });
+  }
+  return hostWith(host, occupants);
+}
+
+export function without(host: Host, gone: readonly Occupant[]): Host {
+  if (gone.length === 0) return host;
+  const set = new Set(gone);
+  const staying = host.occupants.filter((each) => !set.has(each));
+  return hostWith(host, staying);
+}
+
+export function withStopping(host: Host, stopped: readonly Occupant[]): Host {
+  if (stopped.length === 0) return host;
+  return { ...without(host, stopped), stopping: [...(host.stopping ?? []), ...stopped] };
+}
+
+/** The node as it is until its stopping attempts have ended. */
+export function beforeStops(host: Host): Host {
+  const { occupants, stopping = [] } = host;
+  if (stopping.length === 0) return host;
+  return hostWith({ ...host, stopping: [] }, [...occupants, ...stopping]);
+}
+
+export function fits(host: Host, needs: Needs): boolean {
+  return freeSlotsFor(host, needs) !== undefined && fitOf(needs, host.room) === "now";
+}
+
+/** A GPU task leaves the general slots to other tasks if it can. */
+export function freeSlotsFor(
+  { slots: all, busy }: Pick<Host, "slots" | "busy">,
+  needs: Needs,
+): Slots | undefined {
+  const free = all.filter((slots) => (busy.get(slots) ?? 0) < slots.count && suits(slots, needs));
+  return free.find(({ isForGpus }) => isForGpus) ?? free[0];
+}
+
+export function countFreeSlots({ slots: all, busy }: Host, needs: Needs): number {
+  return all
+    .filter((slots) => suits(slots, needs))
+    .reduce((sum, slots) => sum + Math.max(0, slots.count - (busy.get(slots) ?? 0)), 0);
+}
+
+/** Spares one candidate after another, as long as the end of the rest `isEnough`. */
+export function fewestToEnd(
+  host: Host,
+  candidates: readonly Occupant[],
+  isEnough: (rest: Host) => boolean,
+): readonly Occupant[] {
+  let ending = candidates;
+  for (const spared of candidates) {
+    const fewer = ending.filter((each) => each !== spared);
+    if (isEnough(without(host, fewer))) ending = fewer;
+  }
+  return ending;
+}

@@ -1,0 +1,117 @@
+// The room that a node keeps for a task that fits nowhere. @see docs/protocol.md#placement
+import { compareData } from "../compare.ts";
+import { amountOf } from "../resources/resources.ts";
+import { fitOf, holdFor, namesWith } from "../resources/room.ts";
+import { firstPassing } from "../sorted-list.ts";
+import { suits } from "./eligible.ts";
+import {
+  beforeStops,
+  countFreeSlots,
+  fewestToEnd,
+  fits,
+  freeSlotsFor,
+  type Host,
+  type Occupant,
+  type TimeLimit,
+  without,
+} from "./host.ts";
+import { type Claimant, mayPreempt } from "./preemption.ts";
+
+/** Most tasks end long before their timeouts, so a longer one would often delay the large task. */
+export const backfillMsMax = 3_600_000;
+
+export interface KeptRoom {
+  readonly task: Claimant;
+  /** False if the node stops nothing for this task. */
+  readonly canPreempt: boolean;
+  /** By then, the tasks in its way have reached their timeouts. */
+  readonly until: number;
+  /** Whether the task also needs the node's last free slot. */
+  readonly needsSlot: boolean;
+}
+
+export function keepRoom(host: Host, task: Claimant, canPreempt: boolean, now: number): KeptRoom {
+  const until = roomAt(host, task, (each) => timeoutAt(each, now)) ?? now;
+  return { task, canPreempt, until, needsSlot: needsSlot(host, task) };
+}
+
+/**
+ * When the node is likely to have room, if each attempt runs as long again as it has run.
+ * Undefined if it never will.
+ */
+export function likelyRoomAt(host: Host, task: Claimant, now: number): number | undefined {
+  return roomAt(host, task, (each) =>
+    Math.min(timeoutAt(each, now), 2 * now - (each.startedAt ?? now)),
+  );
+}
+
+/** Whether `other`, which fits, must leave its place to the task for which the room is kept. */
+export function isKeptFrom(
+  kept: KeptRoom,
+  host: Host,
+  other: Claimant & { readonly limit: TimeLimit },
+  now: number,
+): boolean {
+  const { needs, priority, limit } = other;
+  const isPreemptible = needs.preemptible === true;
+  if (kept.canPreempt && mayPreempt(kept.task, { priority, isPreemptible })) return false;
+  const isShort = limit.timeoutMs <= backfillMsMax;
+  if (isShort && now + limit.timeoutMs + limit.graceMs < kept.until) return false;
+  if (fitOf(needs, { ...host.room, ...holdFor(kept.task.needs) }) === "held") return true;
+  return (
+    keepsLastSlot(kept, host) && freeSlotsFor(host, needs) === freeSlotsFor(host, kept.task.needs)
+  );
+}
+
+export function keepsLastSlot(kept: KeptRoom, host: Host): boolean {
+  return kept.needsSlot && countFreeSlots(host, kept.task.needs) === 1;
+}
+
+export interface Outlook {
+  /** The attempts whose timeouts make room first, in the order of those. */
+  readonly blockers: readonly Occupant[];
+  /** Unix milliseconds. Undefined unless each of them has started and has a timeout. */
+  readonly startsBy: number | undefined;
+}
+
+/** What the task waits for on the node that keeps room for it. */
+export function outlookOf(node: Host, task: Claimant, now: number): Outlook {
+  const host = beforeStops(node);
+  const victims = host.occupants.filter((each) => mayPreempt(task, each));
+  const rest = without(host, victims);
+  const ending = firstToEnd(rest, task, (each) => timeoutAt(each, now)) ?? [];
+  const blockers = fewestToEnd(rest, ending, (left) => fits(left, task.needs));
+  const ends = blockers.map((each) => timeoutAt(each, Infinity) + each.limit.graceMs);
+  const startsBy = Math.max(...ends) + Math.max(0, ...victims.map(({ limit }) => limit.graceMs));
+  return { blockers, startsBy: Number.isFinite(startsBy) ? startsBy : undefined };
+}
+
+function timeoutAt({ startedAt, limit }: Occupant, startsAt: number): number {
+  return (startedAt ?? startsAt) + limit.timeoutMs;
+}
+
+type EndOf = (occupant: Occupant) => number;
+
+function roomAt(host: Host, task: Claimant, endOf: EndOf): number | undefined {
+  const leavesAt: EndOf = (each) => (mayPreempt(task, each) ? 0 : endOf(each));
+  const ending = firstToEnd(host, task, leavesAt);
+  return ending && Math.max(0, ...ending.map(leavesAt));
+}
+
+/** The attempts that end until the task fits. Undefined if it would not fit even without any. */
+function firstToEnd(host: Host, { needs }: Claimant, endOf: EndOf): Occupant[] | undefined {
+  const byEnd = host.occupants.toSorted((a, b) => compareData(endOf(a), endOf(b)));
+  const isEnough = (count: number): boolean => fits(without(host, byEnd.slice(0, count)), needs);
+  const count = firstPassing(0, byEnd.length + 1, isEnough);
+  return count > byEnd.length ? undefined : byEnd.slice(0, count);
+}
+
+/** An attempt frees its slot together with its resources, but the task may be unable to use it. */
+function needsSlot({ occupants, room }: Host, { needs }: Claimant): boolean {
+  const lacking = namesWith("later", needs, room);
+  return occupants.some(
+    ({ slots, reserved }) =>
+      !(slots && suits(slots, needs)) &&
+      lacking.some((name) => amountOf(reserved.amounts, name) > 0),
+  );
+}

@@ -1,0 +1,268 @@
+// Decides where and when waiting tasks start. Nodes with the same view get the same plan, and each
+// carries out its own part. @see docs/protocol.md#placement
+import { compareData } from "../compare.ts";
+import type { NodeId, TaskId } from "../ids.ts";
+import type { Keeping } from "../resources/room.ts";
+import { firstPassing } from "../sorted-list.ts";
+import { needsKey } from "./eligible.ts";
+import { comparePreemptible } from "./fair-share.ts";
+import {
+  fits,
+  type Host,
+  type Occupant,
+  type TimeLimit,
+  withArrivals,
+  without,
+  withStopping,
+} from "./host.ts";
+import { isKeptFrom, keepRoom, type KeptRoom, likelyRoomAt } from "./kept-room.ts";
+import { compareCardAndLoss, compareDelay, leastBy, type Place, placeOn } from "./places.ts";
+import { compareFairly, comparePick, type CompareShares, type WaitingTask } from "./ready-queue.ts";
+
+/** What a node can do for a task: start it, stop others for it, or keep room for it. */
+export type Action = "start" | "stop" | "keep";
+
+/** What the planner needs to know of a task besides its entry in the queue. */
+export interface Terms {
+  /** The nodes that can run the tasks of its queue. */
+  readonly nodes: readonly NodeId[];
+  readonly limit: TimeLimit;
+  /** How many different nodes it needs, if it stands for a gang. */
+  readonly count?: number | undefined;
+  /** Set if some of the nodes are ruled out for this task in particular. */
+  readonly skips?: ((node: NodeId, action: Action) => boolean) | undefined;
+  /** Among the nodes that have room, only those with the lowest penalty are considered. */
+  readonly penalty?: ((node: NodeId) => number) | undefined;
+  /** The node that wins a tie. */
+  readonly preferred?: NodeId | undefined;
+}
+
+export interface PlanInput {
+  readonly hosts: readonly Host[];
+  /** The first tasks of each ready queue. */
+  readonly queues: readonly (readonly WaitingTask[])[];
+  readonly shares: CompareShares;
+  /** Called only for the tasks that the plan reaches. */
+  termsOf(task: WaitingTask): Terms;
+  /** What each node has announced. */
+  readonly kept: ReadonlyMap<NodeId, Keeping>;
+  /** The tasks that keep their turn: see `Keeping.hasTurn`. */
+  readonly turns: ReadonlySet<TaskId>;
+  /** Unix milliseconds. */
+  readonly now: number;
+}
+
+export interface Start {
+  readonly task: WaitingTask;
+  readonly node: NodeId;
+  /** The attempts to stop first. */
+  readonly victims: readonly Occupant[];
+  /** False until those, and any that are already stopping, have made room. */
+  readonly isReady: boolean;
+}
+
+export interface Keep extends KeptRoom, Keeping {
+  readonly task: WaitingTask;
+}
+
+/** A task that has no start waits. */
+export interface Plan {
+  readonly starts: readonly Start[];
+  /** The first task for which each node keeps room. */
+  readonly keeps: ReadonlyMap<NodeId, Keep>;
+}
+
+/** The keeping node is chosen again when the task's wait has doubled, but not sooner than this. */
+const choiceMsMin = 60_000;
+/** A node keeps room for a few tasks, because they may lack different resources. */
+const keepsPerNodeMax = 4;
+
+type Candidate = WaitingTask & Terms & { readonly entry: WaitingTask };
+
+/** A node as the plan so far leaves it. */
+interface Site {
+  host: Host;
+  /** The room that it keeps, in the order of the line, with all nodes that each task could use. */
+  readonly keeps: { readonly keep: Keep; readonly nodes: readonly NodeId[] }[];
+  /** Caches the place for each kind of task, until the site changes. */
+  readonly places: Map<string, Place | undefined>;
+}
+
+interface Draft {
+  readonly input: PlanInput;
+  readonly sites: ReadonlyMap<NodeId, Site>;
+  readonly starts: Start[];
+  readonly keeps: Map<NodeId, Keep>;
+  /** The tasks so far that found no place. */
+  readonly unplaced: Candidate[];
+}
+
+/** The id under which room is kept. Each node sees another member of a gang in its queue. */
+export function planId({ id, gang }: Pick<WaitingTask, "id" | "gang">): TaskId {
+  return gang ?? id;
+}
+
+/** Goes through the waiting tasks in fair order. Each gets what those ahead of it have left. */
+export function planPlacements(input: PlanInput): Plan {
+  const sites = new Map<NodeId, Site>(
+    input.hosts.map((host) => [host.id, { host, keeps: [], places: new Map() }]),
+  );
+  const draft: Draft = { input, sites, starts: [], keeps: new Map(), unplaced: [] };
+  const line = input.queues
+    .flatMap((queue) => (queue[0] ? { queue, index: 0, entry: queue[0] } : []))
+    .toSorted((a, b) => compareInLine(input, a.entry, b.entry));
+  for (let first = line.shift(); first !== undefined; first = line.shift()) {
+    const task = { ...first.entry, ...input.termsOf(first.entry), entry: first.entry };
+    // The rest of its queue has the same needs, and would find no place either.
+    if (!planTask(draft, task) && task.skips === undefined) continue;
+    const [queue, index] = [first.queue, first.index + 1];
+    const entry = queue[index];
+    if (entry === undefined) continue;
+    const isAheadOf = (at: number) => compareInLine(input, entry, line[at]?.entry ?? entry) < 0;
+    line.splice(firstPassing(0, line.length, isAheadOf), 0, { queue, index, entry });
+  }
+  return { starts: draft.starts, keeps: draft.keeps };
+}
+
+function compareInLine({ shares, turns }: PlanInput, a: WaitingTask, b: WaitingTask): number {
+  const [ofA, ofB] = [turns.has(planId(a)), turns.has(planId(b))];
+  if (!ofA && !ofB) return compareFairly(shares, a, b);
+  const order = b.priority - a.priority || comparePreemptible(a, b);
+  return order || Number(ofB) - Number(ofA) || comparePick(a, b);
+}
+
+/** Returns whether the task has all the places that it needs. */
+function planTask(draft: Draft, task: Candidate): boolean {
+  const { count = 1 } = task;
+  const open = new Set(task.nodes.flatMap((node) => draft.sites.get(node) ?? []));
+  let lacking = count;
+  for (; lacking > 0; lacking -= 1) {
+    const place = bestPlace(draft, task, open);
+    const site = place && draft.sites.get(place.host.id);
+    if (place === undefined || site === undefined) break;
+    start(draft, task, site, place);
+    open.delete(site);
+  }
+  if (lacking > 0) wait(draft, task, open);
+  if (task.needs.resources !== undefined) keepFor(draft, task, [...open], lacking);
+  return lacking === 0;
+}
+
+function bestPlace(draft: Draft, task: Candidate, open: Iterable<Site>): Place | undefined {
+  const { needs, priority, limit, skips, penalty = () => 0, preferred } = task;
+  const kind = [needsKey(needs), priority, limit.timeoutMs, limit.graceMs].join();
+  const places: Place[] = [];
+  for (const site of open) {
+    if (!site.places.has(kind)) site.places.set(kind, placeBesideKeeps(draft, task, site));
+    const place = site.places.get(kind);
+    if (place === undefined || skips?.(site.host.id, "start")) continue;
+    if (place.victims.length === 0 || mayStop(draft, task, place)) places.push(place);
+  }
+  const keepsForAnother = ({ host }: Place): boolean => {
+    const kept = draft.keeps.get(host.id) ?? draft.input.kept.get(host.id);
+    return needs.resources !== undefined && kept !== undefined && kept.id !== planId(task);
+  };
+  return leastBy(
+    places,
+    (a, b) =>
+      compareDelay(a, b) ||
+      penalty(a.host.id) - penalty(b.host.id) ||
+      compareCardAndLoss(a, b) ||
+      Number(keepsForAnother(a)) - Number(keepsForAnother(b)) ||
+      a.loadCost - b.loadCost ||
+      Number(b.host.id === preferred) - Number(a.host.id === preferred) ||
+      compareData(a.host.id, b.host.id),
+  );
+}
+
+function placeBesideKeeps({ input }: Draft, task: Candidate, site: Site): Place | undefined {
+  return placeOn(site.host, task, (host) =>
+    site.keeps.every(({ keep }) => !isKeptFrom(keep, host, task, input.now)),
+  );
+}
+
+/** A task that is ahead in line, but may not preempt, would take the place that is freed. */
+function mayStop({ unplaced }: Draft, task: Candidate, { host, victims }: Place): boolean {
+  if (task.skips?.(host.id, "stop")) return false;
+  const rivals = unplaced.filter(
+    ({ nodes, skips }) => nodes.includes(host.id) && !skips?.(host.id, "start"),
+  );
+  const rest = rivals.length > 0 ? without(host, victims) : host;
+  return !rivals.some(({ needs }) => fits(rest, needs));
+}
+
+function start(draft: Draft, task: Candidate, site: Site, { victims, isReady }: Place): void {
+  const { id, priority, needs, limit, entry } = task;
+  const node = site.host.id;
+  draft.starts.push({ task: entry, node, victims, isReady });
+  // It must not lose its turn before it is claimed.
+  const isKept = !isReady || draft.input.kept.get(node)?.id === planId(task);
+  if (isKept && needs.resources !== undefined && !draft.keeps.has(node)) {
+    const keep = newKeep(draft, task, site);
+    draft.keeps.set(node, { ...keep, hasTurn: keep.hasTurn || victims.length > 0 });
+  }
+  site.host = withArrivals(withStopping(site.host, victims), [{ id, priority, needs, limit }]);
+  site.places.clear();
+}
+
+/** A task for whose sake another one waits gets to keep its turn. */
+function wait({ keeps, unplaced, input }: Draft, task: Candidate, open: Iterable<Site>): void {
+  unplaced.push(task);
+  for (const { host } of open) {
+    const keep = keeps.get(host.id);
+    if (keep === undefined || keep.hasTurn || !fits(host, task.needs)) continue;
+    if (isKeptFrom(keep, host, task, input.now)) keeps.set(host.id, { ...keep, hasTurn: true });
+  }
+}
+
+/**
+ * A node that has begun to keep room goes on until the choice is due. It does so even while the task
+ * is planned to start elsewhere, because that may not happen.
+ */
+function keepFor(draft: Draft, task: Candidate, open: readonly Site[], lacking: number): void {
+  const { input } = draft;
+  const isStanding = (site: Site): boolean => standingChoice(input, task, site) !== undefined;
+  if (lacking === 0 && !open.some(isStanding)) return;
+  const sites = sitesToKeep(task, open);
+  const standing = sites.filter(isStanding).toSorted((a, b) => compareData(a.host.id, b.host.id));
+  const others = sites.filter((site) => !isStanding(site) && !task.skips?.(site.host.id, "keep"));
+  const more = standing.length < lacking ? soonestFirst(others, task, input.now) : [];
+  for (const site of [...standing, ...more].slice(0, Math.max(1, lacking))) {
+    const keep = newKeep(draft, task, site);
+    if (!draft.keeps.has(site.host.id)) draft.keeps.set(site.host.id, keep);
+    site.keeps.push({ keep, nodes: task.nodes });
+    site.places.clear();
+  }
+}
+
+/** A task that can use a kept node lines up there, or takes one that the earlier task cannot use. */
+function sitesToKeep(task: Candidate, open: readonly Site[]): readonly Site[] {
+  const covered = new Set(open.flatMap(({ keeps }) => keeps.flatMap(({ nodes }) => nodes)));
+  return open.filter(
+    ({ host, keeps }) =>
+      (keeps.length > 0 ? keeps.length < keepsPerNodeMax : !covered.has(host.id)) &&
+      !task.skips?.(host.id, "start"),
+  );
+}
+
+function soonestFirst(sites: readonly Site[], task: Candidate, now: number): readonly Site[] {
+  return sites
+    .map((site) => ({ site, at: likelyRoomAt(site.host, task, now) }))
+    .filter(({ at }) => at !== undefined)
+    .toSorted((a, b) => compareData(a.at, b.at) || compareData(a.site.host.id, b.site.host.id))
+    .map(({ site }) => site);
+}
+
+function standingChoice({ kept, now }: PlanInput, task: Candidate, { host }: Site) {
+  const choice = kept.get(host.id);
+  return choice?.id === planId(task) && now < choice.dueAt ? choice : undefined;
+}
+
+function newKeep({ input }: Draft, task: Candidate, site: Site): Keep {
+  const { now, turns } = input;
+  const id = planId(task);
+  const dueAt =
+    standingChoice(input, task, site)?.dueAt ?? now + Math.max(choiceMsMin, now - task.createdAt);
+  const room = keepRoom(site.host, task, !task.skips?.(site.host.id, "stop"), now);
+  return { ...room, task: task.entry, id, dueAt: Math.round(dueAt), hasTurn: turns.has(id) };
+}

@@ -1,0 +1,273 @@
+import { sameData } from "../../core/compare.ts";
+import type { NodeId, TaskId } from "../../core/ids.ts";
+import { type Needs, needsGpus } from "../../core/placement/eligible.ts";
+import { noTimeLimit } from "../../core/placement/host.ts";
+import { keepsLastSlot } from "../../core/placement/kept-room.ts";
+import {
+  type Plan,
+  planId,
+  type PlanInput,
+  planPlacements,
+  type Start,
+  type Terms,
+} from "../../core/placement/plan.ts";
+import {
+  type Queue,
+  type ReadyQueues,
+  scanDepthMax,
+  type WaitingTask,
+} from "../../core/placement/ready-queue.ts";
+import { holdFor, type Keeping } from "../../core/resources/room.ts";
+import { isSensor, type TaskSpec } from "../../core/task/spec.ts";
+import { isRemoteDriver } from "../membership/known-drivers.ts";
+import type { StartGate } from "../query/start-gate.ts";
+import { createExpectations, type Expectations } from "./expectations.ts";
+import type { FairShare } from "./fair-share.ts";
+import type { GpuCap } from "./gpu-cap.ts";
+import { announcedKeeps, type HostsDeps, liveHosts } from "./hosts.ts";
+import { watchRush } from "./rush.ts";
+import { hasLargeFiles, staysAtOrigin, type TermsDeps, termsOf } from "./terms.ts";
+
+export interface PlannerDeps extends HostsDeps, TermsDeps {
+  readonly startGate: StartGate;
+  readonly fairShare: FairShare;
+  readonly gpuCap: GpuCap;
+  /** Sends this node's vitals to all peers. */
+  announceVitals(): void;
+}
+
+/**
+ * Makes the plan from this node's view, only when it is asked, and keeps the room that the plan
+ * tells this node to keep.
+ * @see docs/protocol.md#placement
+ */
+export interface Planner {
+  /** Call this whenever the tasks, the workers or the members may have changed. */
+  invalidate(): void;
+  /** This node's part of the plan. */
+  ownStarts(): readonly Start[];
+  /**
+   * Which tasks of the queue this node's own slots may take: those listed, or any in the order of
+   * its rank.
+   */
+  choiceIn(queue: Queue): readonly WaitingTask[] | "by-rank";
+  /** Whether a new task, behind all waiting ones, would start here at once. */
+  takesNew(needs: Needs, spec?: TaskSpec): boolean;
+  /** Whether this node's part may change because the task's record has changed. */
+  dependsOn(id: TaskId): boolean;
+  /** Milliseconds until this node may have to step in for another. */
+  nextIn(): number | undefined;
+  /** Tells the peers if this node keeps room for another task than they were told. */
+  announce(): void;
+  /** Whether time alone, or a peer's announcement, may change the plan. */
+  needsReview(): boolean;
+  clear(): void;
+}
+
+interface State {
+  readonly deps: PlannerDeps;
+  readonly queues: ReadyQueues;
+  /** Whether this node would run such a task in its own slots, if it were idle. */
+  readonly runsHere: (needs: Needs) => boolean;
+  readonly expectations: Expectations;
+  readonly isRush: (needs: Needs) => boolean;
+  /** When each task was first planned (monotonic). */
+  readonly seenAt: WeakMap<WaitingTask, number>;
+  plan: Plan;
+  /** Undefined while the plan is out of date. */
+  own: readonly Start[] | undefined;
+  /** The plan ruled out a node for some task, which may be for a limited time. */
+  hasSkips: boolean;
+  announced: Keeping | undefined;
+  slots: { readonly count: number; readonly version: number } | undefined;
+}
+
+const noPlan: Plan = { starts: [], keeps: new Map() };
+
+export function createPlanner(
+  deps: PlannerDeps,
+  queues: ReadyQueues,
+  runsHere: State["runsHere"],
+): Planner {
+  const { ports, options, workers } = deps;
+  const expectations = createExpectations(ports.clock, options.nodeId);
+  const state: State = {
+    deps,
+    queues,
+    runsHere,
+    expectations,
+    isRush: watchRush(ports.clock, deps.replica),
+    seenAt: new WeakMap(),
+    plan: noPlan,
+    own: undefined,
+    hasSkips: false,
+    announced: undefined,
+    slots: undefined,
+  };
+  function clear(): void {
+    [state.plan, state.own, state.hasSkips] = [noPlan, undefined, false];
+    expectations.clear();
+    workers.ledger.hold({});
+  }
+  return {
+    invalidate() {
+      state.own = undefined;
+      deps.gpuCap.update();
+      if (queues.size() === 0 && state.plan !== noPlan) clear();
+    },
+    ownStarts: () => ownStarts(state),
+    choiceIn: (queue) => choiceIn(state, queue),
+    takesNew: (needs, spec) => takesNew(state, needs, spec),
+    dependsOn: (id) =>
+      state.plan.starts.some(({ node }) => node !== options.nodeId) ||
+      [...state.plan.keeps.values()].some(({ task }) => task.id === id),
+    nextIn: () => state.own && expectations.nextIn(),
+    announce() {
+      const { heldFor } = workers.ledger.room();
+      if (sameData(heldFor, state.announced)) return;
+      state.announced = heldFor;
+      deps.announceVitals();
+    },
+    needsReview: () =>
+      queues.hasSized() ||
+      state.hasSkips ||
+      state.plan.starts.length + state.plan.keeps.size > 0 ||
+      state.announced !== undefined,
+    clear,
+  };
+}
+
+function ownStarts(state: State): readonly Start[] {
+  if (state.own !== undefined) return state.own;
+  const { options, workers } = state.deps;
+  state.hasSkips = false;
+  const input = inputOf(state);
+  const plan = planPlacements(input);
+  state.expectations.note(plan, input.kept);
+  const keep = plan.keeps.get(options.nodeId);
+  workers.ledger.hold({
+    ...(keep && holdFor(keep.task.needs)),
+    ...(keep && { heldFor: { id: keep.id, dueAt: keep.dueAt, hasTurn: keep.hasTurn } }),
+    ...(keep && keepsLastSlot(keep, input.hosts[0]) && { isSlotHeld: true }),
+  });
+  state.plan = plan;
+  state.own = plan.starts.filter(({ node }) => node === options.nodeId);
+  return state.own;
+}
+
+function inputOf(state: State): PlanInput & { readonly hosts: ReturnType<typeof liveHosts> } {
+  const { deps } = state;
+  const { members, fairShare, gpuCap } = deps;
+  const kept = announcedKeeps(deps);
+  // The last plan counts too, so that a task keeps its turn when its node changes.
+  const keeps = [...kept.values(), ...state.plan.keeps.values()];
+  return {
+    hosts: liveHosts(deps),
+    queues: [...state.queues.all()].map(({ needs, front }) => {
+      const first = front.slice(0, scanDepthMax);
+      return gpuCap.applies(needs) ? first.filter(gpuCap.admits) : first;
+    }),
+    shares: fairShare.compare,
+    termsOf: (task) => termsOfQueued(state, task),
+    kept,
+    turns: new Set(keeps.flatMap(({ id, hasTurn }) => (hasTurn ? id : []))),
+    now: members.time(),
+  };
+}
+
+function termsOfQueued(state: State, task: WaitingTask): Terms {
+  const { deps, expectations, seenAt } = state;
+  const record = deps.replica.live(task.id)?.working;
+  // Nothing takes a task out of its queue at the moment when it becomes blocked.
+  if (record === undefined || deps.startGate.blocker(record) !== undefined) {
+    state.hasSkips = true;
+    return { nodes: [], limit: noTimeLimit, skips: () => true };
+  }
+  const now = deps.ports.clock.monotonic();
+  const since = seenAt.get(task) ?? now;
+  seenAt.set(task, since);
+  const queue = state.queues.queueOf(task);
+  // Its own claims make this node the fullest, so it would go on to take what the others claim.
+  const claimant = needsGpus(task.needs) ? expectations.claimant(task) : undefined;
+  const terms = termsOf(deps, task, record, {
+    nodes: nodesFor(state, task.needs),
+    waitedMs: now - since,
+    passedOver: expectations.passedOver(task),
+    home: queue && goesByRank(state, queue) ? deps.options.nodeId : claimant,
+  });
+  state.hasSkips ||= terms.skips !== undefined;
+  return terms;
+}
+
+/** This node knows more about itself than it has announced. */
+function nodesFor({ deps, runsHere }: State, needs: Needs): readonly NodeId[] {
+  if (isRemoteDriver(deps, needs.driver)) return [];
+  const self = deps.options.nodeId;
+  const others = deps.members.preferred(needs).filter((node) => node !== self);
+  return runsHere(needs) ? [self, ...others] : others;
+}
+
+function choiceIn(state: State, queue: Queue): readonly WaitingTask[] | "by-rank" {
+  const byRank = goesByRank(state, queue);
+  if (byRank && needsOnlySlot(state, queue.needs)) return "by-rank";
+  const planned = ownStarts(state)
+    .filter(({ task, victims }) => victims.length === 0 && queue.front.includes(task))
+    .map(({ task }) => task);
+  const keptFor = state.plan.keeps.get(state.deps.options.nodeId);
+  const isOwed = planned.some((task) => keptFor?.hasTurn && keptFor.id === planId(task));
+  return byRank && planned.length > 0 && !isOwed ? "by-rank" : planned;
+}
+
+/** Whether such a task can take a free slot without being in the way of another. */
+function needsOnlySlot({ deps, plan }: State, { resources, preemptible }: Needs): boolean {
+  return resources === undefined && !preemptible && !plan.keeps.get(deps.options.nodeId)?.needsSlot;
+}
+
+/**
+ * Whether the choice of a node is left to the ranks. A backlog fills every slot anyway. Only each
+ * node itself knows which large files it has, and the checks of a sensor go round.
+ */
+function goesByRank(state: State, { needs, front: [head], size }: Queue): boolean {
+  const { deps } = state;
+  const isPlain = needs.resources === undefined;
+  if (deps.members.isAlone()) return isPlain;
+  if (state.isRush(needs) || (isPlain && size() > countSlots(state))) return true;
+  const spec = head && deps.replica.live(head.id)?.working.decided.spec;
+  return spec !== undefined && (isSensor(spec.retry) || (isPlain && hasLargeFiles(deps, spec)));
+}
+
+function countSlots(state: State): number {
+  const { members, workers } = state.deps;
+  const version = members.version();
+  if (state.slots?.version !== version) {
+    const groups = members.others().flatMap((node) => members.find(node)?.member.groups ?? []);
+    state.slots = { version, count: groups.reduce((sum, { slots }) => sum + slots, 0) };
+  }
+  return state.slots.count + workers.total();
+}
+
+function takesNew(state: State, needs: Needs, spec: TaskSpec | undefined): boolean {
+  const { deps } = state;
+  const { options, members, workers } = deps;
+  const self = options.nodeId;
+  const prefersSelf = !needsGpus(needs) || (spec !== undefined && hasLargeFiles(deps, spec));
+  const stays =
+    members.isAlone() ||
+    state.isRush(needs) ||
+    (!needsGpus(needs) && workers.free() === workers.total()) ||
+    (spec !== undefined && staysAtOrigin(deps, spec));
+  if (stays && (state.queues.size() === 0 || needsOnlySlot(state, needs))) return true;
+  const input = inputOf(state);
+  const last = { id: "" as TaskId, priority: -Infinity, createdAt: input.now, owner: "", needs };
+  const terms: Terms = {
+    nodes: stays ? [self] : nodesFor(state, needs),
+    limit: noTimeLimit,
+    preferred: prefersSelf ? self : undefined,
+  };
+  const { starts } = planPlacements({
+    ...input,
+    queues: [...input.queues, [last]],
+    termsOf: (task) => (task === last ? terms : input.termsOf(task)),
+  });
+  return starts.some(({ task, node }) => task === last && node === self);
+}

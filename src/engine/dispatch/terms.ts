@@ -1,0 +1,115 @@
+// Tells the planner which nodes may take a task, and which of them it prefers.
+import { retryYieldMs, yieldsRetry } from "../../core/health/retry-order.ts";
+import type { NodeId } from "../../core/ids.ts";
+import { largeBlobs } from "../../core/output/large-files.ts";
+import { needsGpus } from "../../core/placement/eligible.ts";
+import type { Action, Terms } from "../../core/placement/plan.ts";
+import type { WaitingTask } from "../../core/placement/ready-queue.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { requiredDirectory } from "../../core/task/sealed-environment.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import { type WallTimeDeps, whyOutlastsNode } from "../execution/wall-time.ts";
+import { lacksDirectory } from "../health/explain-health.ts";
+import type { Gangs } from "../query/gangs.ts";
+import { type ClaimOrderDeps, handoverWaitOf, sleeperWaitOf } from "./claim-order.ts";
+import { includesPart, type Part } from "./expectations.ts";
+import { timeLimitOf } from "./time-limit.ts";
+
+export interface TermsDeps extends ClaimOrderDeps, WallTimeDeps {
+  readonly gangs: Gangs;
+}
+
+export interface Situation {
+  /** The nodes that can run the tasks of its queue. */
+  readonly nodes: readonly NodeId[];
+  /** Since this node first planned it. */
+  readonly waitedMs: number;
+  readonly passedOver: readonly Part[];
+  /** The node that gets the task if it has room, whatever its load. */
+  readonly home: NodeId | undefined;
+}
+
+export function termsOf(
+  deps: TermsDeps,
+  task: WaitingTask,
+  record: TaskRecord,
+  { nodes, waitedMs, passedOver, home }: Situation,
+): Terms {
+  const { members } = deps;
+  const { spec } = record.decided;
+  const failedOn = deps.health.failedNodes.of(record);
+  const gang = gangOf(deps, task, spec);
+  const sleeperWaitMs = sleeperWaitOf(deps, task, nodes);
+  const isTooEarlyFor = (node: NodeId): boolean =>
+    (waitedMs < retryYieldMs && yieldsRetry(node, nodes, failedOn)) ||
+    (waitedMs < sleeperWaitMs && members.sleeps(node));
+  const ruledOut =
+    waitedMs < handoverWaitOf(deps, task)
+      ? nodes
+      : nodes.filter(
+          (node) =>
+            gang?.lacks(node) === false || isTooEarlyFor(node) || refuses(deps, record, node),
+        );
+  const canPreempt = !isCleanupOfVictim(deps, spec);
+  const skips = (node: NodeId, action: Action): boolean =>
+    ruledOut.includes(node) ||
+    (action === "stop" && !canPreempt) ||
+    includesPart(passedOver, { node, action });
+  const first = home ?? homeOf(deps, record);
+  const doubtsAbout = (node: NodeId): number =>
+    failedOn.filter((each) => each === node).length +
+    Number(members.find(node)?.status === "suspect") +
+    Number(sleeperWaitMs > 0 && members.sleeps(node));
+  // Origins that each took their own GPU task would not pack them.
+  const prefersOrigin = !needsGpus(spec) || hasLargeFiles(deps, spec);
+  return {
+    nodes,
+    limit: timeLimitOf(deps, spec),
+    count: gang?.count,
+    skips: ruledOut.length + passedOver.length > 0 || !canPreempt ? skips : undefined,
+    penalty: (node) => 2 * doubtsAbout(node) + Number(node !== first),
+    preferred: prefersOrigin ? (task.fast ?? record.origin) : undefined,
+  };
+}
+
+/**
+ * Whether a task should start where it was submitted. A GPU task does so only if it would fail on a
+ * node that lacks its directory.
+ */
+export function staysAtOrigin(deps: TermsDeps, spec: TaskSpec): boolean {
+  if (!needsGpus(spec)) return spec.cwd !== undefined || hasLargeFiles(deps, spec);
+  return spec.cwd !== undefined && requiredDirectory(spec) === undefined;
+}
+
+/** An origin that cannot run a task with large files names the node to which it has sent them. */
+function homeOf(deps: TermsDeps, { decided: { spec }, origin, fast }: TaskRecord) {
+  if (!staysAtOrigin(deps, spec)) return undefined;
+  return spec.cwd === undefined ? (fast ?? origin) : origin;
+}
+
+export function hasLargeFiles({ options }: TermsDeps, { files }: TaskSpec): boolean {
+  return files.length > 0 && largeBlobs(files, options.largeBytes).length > 0;
+}
+
+/** This node does not queue the tasks that it refuses. */
+function refuses(deps: TermsDeps, record: TaskRecord, node: NodeId): boolean {
+  if (node === deps.options.nodeId) return false;
+  return lacksDirectory(deps, record, node) || whyOutlastsNode(deps, record, node) !== undefined;
+}
+
+/** The next victim would need a cleanup too, and so on without end. */
+function isCleanupOfVictim({ replica }: TermsDeps, { cleanupOf }: TaskSpec): boolean {
+  return (cleanupOf && replica.live(cleanupOf.id)?.working.decided.spec.preemptible) === true;
+}
+
+/** The queued member stands for all that have no node yet. A node takes only one of them. */
+function gangOf({ replica, gangs }: TermsDeps, { gang }: WaitingTask, { member }: TaskSpec) {
+  const standing = gang && gangs.standingOf(gang);
+  if (gang === undefined || standing?.kind !== "assembling") return undefined;
+  const claimed = replica.rows.membersOf(gang).filter(({ bucket }) => bucket === "claimed");
+  return {
+    count: Math.max(1, (member?.gang?.size ?? 1) - claimed.length),
+    lacks: (node: NodeId) =>
+      standing.nodes.includes(node) && !claimed.some((row) => row.node === node),
+  };
+}
