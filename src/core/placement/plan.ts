@@ -224,7 +224,7 @@ function keepFor(draft: Draft, task: Candidate, open: readonly Site[], lacking: 
   const isStanding = (site: Site): boolean => standingChoice(input, task, site) !== undefined;
   if (lacking === 0 && !open.some(isStanding)) return;
   const sites = sitesToKeep(task, open);
-  const standing = sites.filter(isStanding).toSorted((a, b) => compareData(a.host.id, b.host.id));
+  const standing = soonestFirst(sites.filter(isStanding), task, input.now);
   const others = sites.filter((site) => !isStanding(site) && !task.skips?.(site.host.id, "keep"));
   const more = standing.length < lacking ? soonestFirst(others, task, input.now) : [];
   for (const site of [...standing, ...more].slice(0, Math.max(1, lacking))) {

@@ -169,7 +169,8 @@ function inputOf(state: State): PlanInput & { readonly hosts: ReturnType<typeof 
     }),
     shares: fairShare.compare,
     termsOf: (task) => termsOfQueued(state, task),
-    kept,
+    // A node that has just restarted may have been draining for days, so it competes once more.
+    kept: state.plan === noPlan ? new Map() : kept,
     turns: new Set(keeps.flatMap(({ id, hasTurn }) => (hasTurn ? id : []))),
     now: members.time(),
   };

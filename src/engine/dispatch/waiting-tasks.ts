@@ -85,7 +85,8 @@ export function createWaitingTasks(deps: WaitingDeps, callbacks: WaitingCallback
     reconsiderHeld() {
       const held = [...state.held];
       state.held.clear();
-      for (const id of held) reconsider(state, id);
+      // All are queued before any is picked, or the first would overtake those ahead of it.
+      for (const entry of held.flatMap((id) => enqueue(state, id) ?? [])) callbacks.queued(entry);
     },
     withdraw: (id) => withdraw(state, id),
     entryOf: (id) => state.waiting.get(id),
@@ -105,19 +106,25 @@ export function createWaitingTasks(deps: WaitingDeps, callbacks: WaitingCallback
 }
 
 function reconsider(state: State, id: TaskId): void {
+  const entry = enqueue(state, id);
+  if (entry !== undefined) state.callbacks.queued(entry);
+}
+
+/** Returns the task's entry if it has newly joined a queue. */
+function enqueue(state: State, id: TaskId): WaitingTask | undefined {
   const { deps, waiting, queues } = state;
   const task = deps.replica.live(id);
-  if (task?.published === undefined || task.isHandingOver === true) return;
+  if (task?.published === undefined || task.isHandingOver === true) return undefined;
   const { working } = task;
   const blocker = deps.startGate.blocker(working);
-  if (blocker !== undefined) return waitFor(state, task, blocker);
+  if (blocker !== undefined) return void waitFor(state, task, blocker);
   watchExpiry(state, task);
   if (leavesToOthers(deps, working)) return void state.held.add(id);
-  if (waiting.has(id)) return;
+  if (waiting.has(id)) return undefined;
   const entry = waitingTask(deps, working);
   waiting.set(id, entry);
   queues.add(entry);
-  state.callbacks.queued(entry);
+  return entry;
 }
 
 function leavesToOthers(deps: WaitingDeps, record: TaskRecord): boolean {
