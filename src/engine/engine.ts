@@ -80,6 +80,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
       for (let slot = 0; slot < options.slots; slot += 1) {
         workers.add(options.tags, "node", ports.clock.now());
       }
+      workers.growGpuSlots(services.gpuWatch.cards().length, ports.clock.now());
       declareGauges(services);
       declareClusterGauges(services);
       declarePeerGauges(services);

@@ -113,7 +113,7 @@ export function createNodeServices(
     quarantine: createQuarantine(ports),
     pendingSubmissions: lifecycle.add(createPendingSubmissions(ports.store, replica)),
     tokens: lifecycle.add(createTokens(ports)),
-    workers: lifecycle.add(createWorkers(options.name, options.capacity)),
+    workers: lifecycle.add(createWorkers(options)),
   };
   const localMember = createLocalMember(local, () => feed.ring.next() - 1);
   const cluster = createMembershipServices(ports, options, localMember, callbacks);

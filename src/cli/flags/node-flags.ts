@@ -68,7 +68,7 @@ export const nodeFlags = {
     summary:
       "Number of tasks to run at once. With 0, the node runs no tasks. auto or auto:MIN-MAX follows the machine's load.",
     environment: "BLANKET_SLOTS",
-    fallback: "the number of CPUs",
+    fallback: "the number of CPUs, plus one for each GPU",
   },
   tags: {
     kind: "texts",

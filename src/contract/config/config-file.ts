@@ -81,7 +81,7 @@ export const configFileSchema = Type.Object(
         maximum: limits.slotsMax,
         description:
           'How many tasks can run at once. With 0, the node runs no tasks itself. `"auto"` or `"auto:MIN-MAX"` [follows the load](resources.md#lending-a-workstation).',
-        unset: "the number of CPUs",
+        unset: "the number of CPUs, and one for each GPU that only GPU tasks take",
       }),
     ),
     allow_exec: truth({

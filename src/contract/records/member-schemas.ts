@@ -35,6 +35,8 @@ const gpuCard = Type.Object({
   state: Type.Optional(Type.Unsafe<NonNullable<GpuCard["state"]>>(text)),
 });
 
+const group = Type.Object({ tags: texts, slots: count, isExternal: Type.Optional(Type.Boolean()) });
+
 const member = Type.Object({
   id: nodeId,
   boot: count,
@@ -42,16 +44,8 @@ const member = Type.Object({
   name: text,
   addresses: texts,
   hostName: Type.Optional(text),
-  groups: Type.Immutable(
-    Type.Array(
-      Type.Object({
-        tags: texts,
-        slots: count,
-        isExternal: Type.Optional(Type.Boolean()),
-        isForGpus: Type.Optional(Type.Boolean()),
-      }),
-    ),
-  ),
+  groups: Type.Immutable(Type.Array(group)),
+  gpuSlots: Type.Optional(group),
   types: namedTexts,
   invalidTypes: Type.Optional(namedTexts),
   cordoned: Type.Boolean(),
@@ -117,6 +111,7 @@ const member = Type.Object({
 export const vitals = Type.Object({
   // Free slots.
   free: count,
+  freeGpuSlots: Type.Optional(count),
   // Workers in use, by driver.
   jobs: Type.Optional(Type.Record(text, count)),
   occupancy: Type.Optional(

@@ -167,6 +167,12 @@ export const Node = Type.Object(
       examples: [{ render: "9f86d081…" }],
     }),
     slots: Type.Object({ total: Type.Integer(), free: Type.Integer() }),
+    gpuSlots: Type.Optional(
+      Type.Object(
+        { total: Type.Integer(), free: Type.Integer() },
+        { description: "Further slots, which only GPU tasks take." },
+      ),
+    ),
     drivers: Type.Optional(
       Type.Array(Driver, { description: "Its drivers besides `local`. Absent if it has none." }),
     ),

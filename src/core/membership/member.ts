@@ -15,8 +15,6 @@ export interface MemberGroup {
   readonly slots: number;
   /** Older nodes omit it. */
   readonly isExternal?: boolean;
-  /** They take only tasks that need a GPU. */
-  readonly isForGpus?: boolean;
 }
 
 /** The state of a temporary node. Times are unix milliseconds, and absent without a wall time. */
@@ -46,6 +44,8 @@ export interface Member {
   /** Its machine's name, looked up if `addresses` fail. Absent if it has fixed addresses. */
   readonly hostName?: string;
   readonly groups: readonly MemberGroup[];
+  /** Only GPU tasks take these. In `groups`, older nodes would count them for every task. */
+  readonly gpuSlots?: MemberGroup;
   /** Maps the name of each task type to its digest. Types that fail to load are omitted. */
   readonly types: Readonly<Record<string, string>>;
   /** The same for the types that fail to load. Version 0.1.0 omits it. */
@@ -106,8 +106,10 @@ export interface Member {
 
 /** Node status that changes too often to gossip. It is piggybacked on direct messages. */
 export interface Vitals {
-  /** The number of idle workers. */
+  /** The number of idle workers, without GPU slots. */
   readonly free: number;
+  /** Absent while there are none. */
+  readonly freeGpuSlots?: number;
   /** The busy workers of each driver that is not local. Absent while there are none. */
   readonly jobs?: Readonly<Record<string, number>>;
   /** Absent while none of its capacity is taken. */

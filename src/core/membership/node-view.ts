@@ -58,6 +58,8 @@ export interface NodeView {
   readonly types: Readonly<Record<string, string>>;
   /** Workers that accept tasks, and how many of them are idle. */
   readonly slots: { readonly total: number; readonly free: number };
+  /** Further slots, which only GPU tasks take. */
+  readonly gpuSlots?: { readonly total: number; readonly free: number };
   /** Its capacity, and how much of that its tasks have reserved. Older nodes omit it. */
   readonly resources?: { readonly total: ResourcesView; readonly used: ResourcesView };
   /** Absent until its keeper has started, and for older nodes. */

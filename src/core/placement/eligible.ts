@@ -56,8 +56,13 @@ export interface SlotKind {
   readonly isForGpus?: boolean | undefined;
 }
 
-export function suits({ tags, isForGpus }: SlotKind, needs: Needs): boolean {
-  return hasTags(needs.tags, tags) && (!isForGpus || needsGpus(needs));
+export function suits(kind: SlotKind, needs: Needs): boolean {
+  return hasTags(needs.tags, kind.tags) && isOpenTo(kind, needs);
+}
+
+/** Whether the slot takes such a task, tags aside. */
+export function isOpenTo({ isForGpus }: SlotKind, needs: Needs): boolean {
+  return !isForGpus || needsGpus(needs);
 }
 
 /** Equal needs give equal keys. Tasks with the same key share a ready queue. */

@@ -1,5 +1,5 @@
 import { type DriverOffer, jobsInUse, offerFor } from "../driver/offer.ts";
-import { type Member, roomOfMember, type Vitals } from "../membership/member.ts";
+import { type Member, type MemberGroup, roomOfMember, type Vitals } from "../membership/member.ts";
 import { roomOf } from "../resources/room.ts";
 import { takesNoSecrets } from "./why-no-driver.ts";
 import type { WorkerGroup } from "./why.ts";
@@ -39,17 +39,19 @@ export function memberGroups(
   { member, vitals }: { readonly member: Member; readonly vitals?: Vitals | undefined },
   needs: DriverNeeds = {},
 ): readonly WorkerGroup[] {
-  const { name: node, drivers = [] } = member;
+  const { name: node, drivers = [], gpuSlots } = member;
   const room = roomOfMember(member, vitals);
-  const slots = member.groups.map((group) => ({
+  const toGroup = (group: MemberGroup, free = 0): WorkerGroup => ({
     node,
     tags: new Set(group.tags),
     total: group.slots,
-    free: Math.min(group.slots, vitals?.free ?? 0),
+    free: Math.min(group.slots, free),
     room: roomOf(group, room),
     ...(group.isExternal && { isExternal: true }),
     ...(member.keeperProblem ? { lacksKeeper: true } : {}),
-  }));
+  });
+  const slots = member.groups.map((group) => toGroup(group, vitals?.free));
+  if (gpuSlots) slots.unshift({ ...toGroup(gpuSlots, vitals?.freeGpuSlots), isForGpus: true });
   if (needs.driver === undefined) return slots;
   const own = drivers.flatMap(({ name: driver, jobs }) => {
     if (jobs === undefined || driver !== needs.driver) return [];

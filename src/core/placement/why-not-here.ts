@@ -1,6 +1,6 @@
 import { fitOf } from "../resources/room.ts";
 import { whyTooLargeHere } from "../resources/why-no-room.ts";
-import { missingTags, type Needs } from "./eligible.ts";
+import { isOpenTo, missingTags, type Needs } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem } from "./why-no-driver.ts";
 import {
   describeBusy,
@@ -22,7 +22,7 @@ export function whyNotHere(
   if (typeFault === "missing") return `has no task type ${needs.type}`;
   if (typeFault === "invalid") return `its task type ${needs.type} failed to load`;
   if (typeFault !== undefined) return `lacks the secret ${typeFault.secrets.join(", ")}`;
-  const working = groups.filter((group) => group.total > 0);
+  const working = groups.filter((group) => group.total > 0 && isOpenTo(group, needs));
   if (working.length === 0) return whyNoWorkers(needs, groups);
   const lacks = working.map((group) => missingTags(needs.tags, group.tags));
   const fewest = lacks.reduce((least, each) => (each.length < least.length ? each : least));

@@ -6,13 +6,12 @@ import { fitOf, holdFor, namesWith, type Room, totalOf } from "../resources/room
 import { whyUnavailable } from "../resources/why-no-gpu.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
 import type { TaskCause } from "../task/causes.ts";
-import { missingTags, type Needs } from "./eligible.ts";
+import { isOpenTo, missingTags, type Needs, type SlotKind, suits } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem, describeJobsInUse } from "./why-no-driver.ts";
 
 /** The workers of one node that have the same tags. */
-export interface WorkerGroup extends WorkerKind {
+export interface WorkerGroup extends WorkerKind, SlotKind {
   readonly node: string;
-  readonly tags: ReadonlySet<string>;
   /** The number of workers that accept tasks; `free` of them are idle. */
   readonly total: number;
   readonly free: number;
@@ -89,7 +88,9 @@ function whyUnable(needs: Needs, groups: readonly WorkerGroup[]): string {
   const broken = nodesOf(groups.filter((group) => group.lacksKeeper && fits(needs, group)));
   if (broken.length > 0)
     return `the keeper on ${broken.join(" and ")} cannot start (blanket doctor)`;
-  const working = groups.filter((group) => group.total > 0 && acceptsTasks(group));
+  const working = groups.filter(
+    (group) => group.total > 0 && acceptsTasks(group) && isOpenTo(group, needs),
+  );
   if (working.length === 0) return "no live node accepts tasks";
   const small = working.filter((group) => matches(needs, group));
   if (needs.resources !== undefined && small.length > 0) {
@@ -141,7 +142,13 @@ export function blockersAmong<Task extends Needs & { readonly node: string }>(
   const byNode = nodesOf(open).map((node) => {
     const own = open.filter((group) => group.node === node);
     const here = running.filter((task) => task.node === node);
-    const inSlots = here.filter((task) => own.some((group) => matches(task, group)));
+    const closed = groups.find((group) => group.node === node && !isOpenTo(group, needs));
+    const inGpuSlots = closed
+      ? here.filter((task) => suits(closed, task)).slice(0, closed.total)
+      : [];
+    const inSlots = here.filter(
+      (task) => !inGpuSlots.includes(task) && own.some((group) => matches(task, group)),
+    );
     const slots = own.reduce((sum, group) => sum + group.total, 0);
     return inSlots.length >= slots ? inSlots : resourceBlockers(needs, own[0]?.room, here);
   });
@@ -185,8 +192,8 @@ function fits(needs: Needs, group: WorkerGroup): boolean {
   return matches(needs, group) && fitOf(needs, group.room) !== "never";
 }
 
-function matches(needs: Needs, { tags, lacksType }: WorkerGroup): boolean {
-  return lacksType !== true && missingTags(needs.tags, tags).length === 0;
+function matches(needs: Needs, group: WorkerGroup): boolean {
+  return group.lacksType !== true && suits(group, needs);
 }
 
 /** The summary is one line in a table, so it names only the first node. */

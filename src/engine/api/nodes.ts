@@ -268,32 +268,40 @@ function localView({ ports, options, session, workers }: NodeApiDeps): NodeView 
   };
 }
 
+type SlotFields = Pick<NodeView, "tags" | "slots" | "gpuSlots" | "drivers">;
+
 /** The tags and slots of all workers that accept tasks, including those that users added. */
 function capacityOf(
   groups: readonly WorkerGroup[],
   free: number,
   { autoSlots }: HealthFacts,
-): Pick<NodeView, "tags" | "slots"> {
-  const all = groups.reduce((sum, { total }) => sum + total, 0);
+): SlotFields {
+  const forGpus = groups.find(({ isForGpus }) => isForGpus);
+  const all = groups.reduce((sum, { total, isForGpus }) => sum + (isForGpus ? 0 : total), 0);
   const offered = Math.max(0, all - withheldSlots(autoSlots));
   return {
     tags: [...new Set(groups.flatMap(({ tags }) => [...tags]))],
     slots: { total: offered, free: autoSlots ? Math.min(free, offered) : free },
+    ...(forGpus && { gpuSlots: { total: forGpus.total, free: forGpus.free } }),
   };
 }
 
 /** A node without slots has its tags only on the workers of its drivers. */
 function withDrivers(
-  { tags, slots }: Pick<NodeView, "tags" | "slots">,
+  capacity: SlotFields,
   offers: readonly DriverOffer[] = [],
   inUse?: Readonly<Record<string, number>>,
-): Pick<NodeView, "tags" | "slots" | "drivers"> {
-  if (offers.length === 0) return { tags, slots };
-  const all = new Set([...tags, ...offers.flatMap(({ jobs }) => jobs?.tags ?? [])]);
-  return { tags: [...all], slots, drivers: offers.map((offer) => toDriverView(offer, inUse)) };
+): SlotFields {
+  if (offers.length === 0) return capacity;
+  const all = new Set([...capacity.tags, ...offers.flatMap(({ jobs }) => jobs?.tags ?? [])]);
+  return {
+    ...capacity,
+    tags: [...all],
+    drivers: offers.map((offer) => toDriverView(offer, inUse)),
+  };
 }
 
-function peerCapacity(seen: SeenMember): Pick<NodeView, "tags" | "slots" | "drivers"> {
+function peerCapacity(seen: SeenMember): SlotFields {
   const { member, vitals } = seen;
   const capacity = capacityOf(memberGroups(seen), vitals?.free ?? 0, member);
   return withDrivers(capacity, member.drivers, vitals?.jobs);

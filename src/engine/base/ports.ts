@@ -73,6 +73,8 @@ export interface EngineOptions {
   /** Tags of the node's own workers. */
   readonly tags: readonly string[];
   readonly slots: number;
+  /** The node has one more slot for each GPU, which only GPU tasks take. */
+  readonly hasGpuSlots?: boolean | undefined;
   /** Without it, the node runs no task that reserves resources. */
   readonly capacity?: Capacity;
   /** No task gets a card with this much use outside reservations. */

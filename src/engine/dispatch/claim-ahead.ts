@@ -123,19 +123,20 @@ function hasRoom({ deps, streak, waiting }: State, group: SlotGroup): boolean {
   if (streak === undefined || streak.count < streakMin || group.free.size > 0) return false;
   const wanted = (group.members.size * aheadMs) / Math.max(1, streak.meanMs);
   if (waiting.size >= Math.min(wanted, streak.count / successesPerClaim, claimsMax)) return false;
-  // While claims wait, no other task can get a slot.
-  return isOnlyGroup(deps, group) && (waiting.size > 0 || isAllInKeeper(deps, group));
+  // While claims wait, no other task can get a slot of the group.
+  return isOnlyGroup(deps, group) && (waiting.size > 0 || isAllInKeeper(deps));
 }
 
-/** The keeper only counts its commands, so each must stand for a slot of this group. */
+/** The keeper only counts its commands, so each must be in this group or in a GPU slot. */
 function isOnlyGroup({ workers }: ClaimAheadDeps, group: SlotGroup): boolean {
-  for (const other of workers.groups()) if (other !== group && needsKeeper(other)) return false;
-  return needsKeeper(group);
+  for (const other of workers.groups())
+    if (other !== group && needsKeeper(other) && !other.isForGpus) return false;
+  return needsKeeper(group) && !group.isForGpus;
 }
 
-function isAllInKeeper({ ports, replica }: ClaimAheadDeps, { members }: SlotGroup): boolean {
-  for (const { task } of members) {
-    const spec = task && replica.live(task)?.working.decided.spec;
+function isAllInKeeper({ ports, replica, workers }: ClaimAheadDeps): boolean {
+  for (const { task, group } of workers.list()) {
+    const spec = task && needsKeeper(group) && replica.live(task)?.working.decided.spec;
     if (spec && !needsOnlySlot(spec)) return false;
   }
   return ports.runner.status().finishing === undefined;
@@ -171,7 +172,16 @@ function enqueue(state: State, key: string, worker: Worker): number | undefined 
   }
   queuedAt.set(key, deps.ports.clock.monotonic());
   if (state.cancelWatch === undefined) watch(state);
-  return usableSlots(deps, worker.group);
+  return usableSlots(deps, worker.group) + commandsInGpuSlots(deps);
+}
+
+/** If one of them ends, an attempt that is already queued may start in its place. */
+function commandsInGpuSlots({ workers, replica }: ClaimAheadDeps): number {
+  const slots = [...workers.groups()].find(({ isForGpus }) => isForGpus)?.members ?? [];
+  return [...slots].filter(({ task }) => {
+    const record = task && replica.live(task)?.working;
+    return record?.started[record.decided.value.n] !== undefined;
+  }).length;
 }
 
 /** A slot beyond the node's limit is neither busy nor free. */

@@ -89,14 +89,16 @@ function otherHost(deps: HostsDeps, member: Member, records: readonly TaskRecord
 }
 
 /** A node whose slots follow its load announces their maximum, in its first group. */
-function slotsOf({ groups, autoSlots }: Member): readonly Slots[] {
+function slotsOf({ groups, gpuSlots, autoSlots }: Member): readonly Slots[] {
   const closed = autoSlots ? autoSlots.max - autoSlots.current : 0;
-  return groups
+  const general = groups
     .filter(({ isExternal }) => !isExternal)
-    .map(({ tags, isForGpus, slots }, index) => {
+    .map(({ tags, slots }, index) => {
       const count = index === 0 ? Math.max(0, slots - closed) : slots;
-      return { tags: new Set(tags), isForGpus, count };
+      return { tags: new Set(tags), count };
     });
+  if (gpuSlots === undefined) return general;
+  return [{ tags: new Set(gpuSlots.tags), isForGpus: true, count: gpuSlots.slots }, ...general];
 }
 
 function attemptOf(deps: HostsDeps, record: TaskRecord): Omit<Occupant, "slots" | "reserved"> {

@@ -2,17 +2,11 @@ import { BlanketError } from "../../core/errors.ts";
 import type { ExternalTerms } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import type { WorkerView, StoredWorker } from "../../core/worker.ts";
+import type { WorkerView, StoredWorker, WorkerState } from "../../core/worker.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
-import {
-  needsKeeper,
-  workerState,
-  type Slot,
-  type Worker,
-  type Workers,
-} from "../execution/workers.ts";
+import { needsKeeper, type Slot, type Worker, type Workers } from "../execution/workers.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 import type { ClaimAhead } from "./claim-ahead.ts";
 import type { Picker } from "./picker.ts";
@@ -125,6 +119,13 @@ function toWorkerView({ name, daemonPid }: EngineOptions, worker: Slot): WorkerV
     startedAt: rfc3339(worker.createdAt),
     kind: worker.kind,
   };
+}
+
+/** The worker's state as shown to users. */
+function workerState(worker: Worker): WorkerState {
+  if (worker.stopping) return "stopping";
+  if (worker.task !== undefined) return "running";
+  return worker.paused ? "paused" : "idle";
 }
 
 function assertCapacity({ options, workers }: LocalWorkersDeps, count: number): void {

@@ -1,6 +1,6 @@
 import { supports } from "../../core/features.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
-import { hasTags, type Needs, wantedDriver } from "../../core/placement/eligible.ts";
+import { type Needs, suits, wantedDriver } from "../../core/placement/eligible.ts";
 import { type DriverNeeds, memberGroups } from "../../core/placement/node-groups.ts";
 import { isUnrunnable, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
 import { countThatFit } from "../../core/resources/room.ts";
@@ -70,9 +70,10 @@ export function driverNeeds(entry: TypeEntry | undefined, needs: Needs): DriverN
 export function slotsFor(deps: WorkerGroupsDeps, needs: Needs): number {
   const groups = workerGroups(deps, needs).filter(({ personProblem }) => !personProblem);
   const byNode = new Map<string, number>();
-  for (const { node, tags, total, room, lacksType, isCordoned } of groups) {
+  for (const group of groups) {
+    const { node, total, room, lacksType, isCordoned } = group;
     const most = countThatFit(needs, room);
-    if (!hasTags(needs.tags, tags) || lacksType || isCordoned || most === 0) continue;
+    if (!suits(group, needs) || lacksType || isCordoned || most === 0) continue;
     byNode.set(node, Math.min((byNode.get(node) ?? 0) + total, most));
   }
   return [...byNode.values()].reduce((sum, count) => sum + count, 0);

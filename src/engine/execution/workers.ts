@@ -8,8 +8,10 @@ import { type DriverNeeds, groupsWithDriver } from "../../core/placement/node-gr
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { createLedger, type Ledger, type Reservation } from "../../core/resources/ledger.ts";
 import { noCapacity, type Room, roomOf } from "../../core/resources/room.ts";
-import type { WorkerView, StoredWorker, WorkerState } from "../../core/worker.ts";
+import type { WorkerView, StoredWorker } from "../../core/worker.ts";
+import type { EngineOptions } from "../base/ports.ts";
 import { findWorker } from "./find-worker.ts";
+import { gpuSlotId, gpuSlotNumber, newId } from "./worker-ids.ts";
 
 /** A slot on this node that runs one task at a time. */
 export interface Worker {
@@ -63,6 +65,8 @@ export interface Workers {
     createdAt: number,
     external?: ExternalTerms,
   ): Slot;
+  /** Raises the number of GPU slots to `count`, if this node has such slots. */
+  growGpuSlots(count: number, now: number): void;
   /** The node's drivers. One that is not local gets its workers when it is first offered. */
   setOffers(offers: readonly DriverOffer[], now: number): void;
   offers(): readonly DriverOffer[];
@@ -91,6 +95,7 @@ export interface Workers {
   lastNumber(): number;
   /** Resumes numbering after `last`, the last number that an earlier daemon used. */
   numberFrom(last: number): void;
+  /** GPU slots come first, so that GPU tasks leave the other slots free. */
   groups(): Iterable<SlotGroup>;
   /** The groups of slots, in the form that `why` needs. */
   summary(): readonly WorkerGroup[];
@@ -98,13 +103,13 @@ export interface Workers {
   summaryFor(needs: DriverNeeds): readonly WorkerGroup[];
   /** The number of busy workers of each driver that has any. */
   jobs(): Readonly<Record<string, number>>;
-  /** These two count slots only. */
+  /** These two count neither the workers of drivers nor GPU slots. */
   total(): number;
   free(): number;
 }
 
 interface State {
-  readonly nodeName: string;
+  readonly options: EngineOptions;
   readonly ledger: Ledger;
   readonly workers: Map<string, Worker>;
   readonly groups: Map<string, SlotGroup>;
@@ -114,16 +119,17 @@ interface State {
   slotLimit?: number;
   /** Extra slots for adopted attempts that lack their own. Each keeps one real slot idle. */
   readonly surplus: Set<Worker>;
+  /** Includes those that a user has since removed. */
+  gpuSlotsMade?: number;
 }
 
-export function createWorkers(nodeName: string, capacity = noCapacity): Workers {
+export function createWorkers(options: EngineOptions): Workers {
   const workers = new Map<string, Worker>();
   const groups = new Map<string, SlotGroup>();
-  const ledger = createLedger(capacity);
+  const ledger = createLedger(options.capacity ?? noCapacity);
   const surplus = new Set<Worker>();
-  const state: State = { nodeName, ledger, workers, groups, surplus, offers: [], number: 0 };
+  const state: State = { options, ledger, workers, groups, surplus, offers: [], number: 0 };
   const list = (): Slot[] => [...workers.values()].filter(isSlot);
-  const slotGroups = (): SlotGroup[] => [...groups.values()].filter(({ driver }) => !driver);
   return {
     ...driverMethods(state),
     ledger,
@@ -135,6 +141,7 @@ export function createWorkers(nodeName: string, capacity = noCapacity): Workers 
       [...workers.values()].find((worker) => worker.task === id && worker.reserved === reserved),
     find: (idOrPrefix) => findWorker(list(), idOrPrefix),
     add: (tags, kind, createdAt, external) => add(state, { tags, kind, createdAt, external }),
+    growGpuSlots: (count, now) => growGpuSlots(state, count, now),
     restore({ id, tags, paused, createdAt }) {
       if (!workers.has(id))
         put(state, id, { kind: "added", tags, createdAt, paused, external: undefined });
@@ -180,10 +187,10 @@ export function createWorkers(nodeName: string, capacity = noCapacity): Workers 
     numberFrom(last) {
       state.number = last;
     },
-    groups: () => groups.values(),
-    summary: () => slotGroups().map((group) => summaryOf(state, group)),
-    total: () => slotCount(state) - surplus.size,
-    free: () => slotGroups().reduce((sum, group) => sum + group.free.size, 0),
+    groups: () => [...groups.values()].toSorted((a, b) => rankOf(a) - rankOf(b)),
+    summary: () => summaries(state).filter(({ driver }) => !driver),
+    total: () => countSlots(state, "members") - surplus.size,
+    free: () => countSlots(state, "free"),
   };
 }
 
@@ -198,6 +205,8 @@ function driverMethods(
     },
     offers: () => state.offers,
     forAdopted({ worker, driver }, takesSlot) {
+      // The cards may not have been detected yet.
+      growGpuSlots(state, gpuSlotNumber(worker), ownSlots(state)[0]?.createdAt ?? 0);
       const original = workers.get(worker);
       if (original !== undefined && original.task === undefined) return original;
       if (takesSlot) return slotFor(state, worker);
@@ -205,10 +214,8 @@ function driverMethods(
       const [other] = groups.get(driver ?? "")?.free ?? [];
       return other;
     },
-    summaryFor(needs) {
-      const all = [...groups.values()].map((group) => summaryOf(state, group));
-      return groupsWithDriver(state.nodeName, all, state.offers, needs);
-    },
+    summaryFor: (needs) =>
+      groupsWithDriver(state.options.name, summaries(state), state.offers, needs),
     jobs() {
       const busy = [...groups.values()].flatMap(({ driver, members, free }) =>
         driver === undefined || members.size === free.size
@@ -240,7 +247,22 @@ function slotFor(state: State, id: string): Worker {
 }
 
 function ownSlots({ workers }: State): readonly Worker[] {
-  return [...workers.values()].filter(({ kind }) => kind === "node");
+  return [...workers.values()].filter(isOwnSlot);
+}
+
+/** Whether the setting `slots` counts it. */
+function isOwnSlot({ kind, group }: Worker): boolean {
+  return kind === "node" && !group.isForGpus;
+}
+
+function growGpuSlots(state: State, count: number, createdAt: number): void {
+  const { name, tags, hasGpuSlots } = state.options;
+  if (!hasGpuSlots) return;
+  const facts = { kind: "node", tags, createdAt, external: undefined, paused: false } as const;
+  for (let number = (state.gpuSlotsMade ?? 0) + 1; number <= count; number += 1) {
+    state.gpuSlotsMade = number;
+    put(state, gpuSlotId(name, number), facts, { isForGpus: true });
+  }
 }
 
 function addDriverWorkers(state: State, { name, jobs }: DriverOffer, createdAt: number): void {
@@ -248,57 +270,50 @@ function addDriverWorkers(state: State, { name, jobs }: DriverOffer, createdAt: 
   const { max, tags } = jobs;
   const facts = { kind: "driver", tags, createdAt, external: undefined, paused: false } as const;
   for (let number = 1; number <= max; number += 1) {
-    put(state, `${state.nodeName}-${name}-job-${number}` as WorkerId, facts, name);
+    put(state, `${state.options.name}-${name}-job-${number}` as WorkerId, facts, { driver: name });
   }
 }
+
+const rankOf = ({ isForGpus }: SlotGroup): number => (isForGpus ? 0 : 1);
 
 function isSlot(worker: Worker): worker is Slot {
   return worker.kind !== "driver";
 }
 
-function slotCount({ groups }: State): number {
+function countSlots({ groups }: State, which: "members" | "free"): number {
   let count = 0;
-  for (const { driver, members } of groups.values()) count += driver ? 0 : members.size;
+  for (const group of groups.values())
+    if (!group.driver && !group.isForGpus) count += group[which].size;
   return count;
 }
 
+type Purpose = Pick<SlotGroup, "driver" | "isForGpus">;
 type NewWorker = Pick<Worker, "tags" | "kind" | "createdAt" | "external">;
 
 function add(state: State, wanted: NewWorker & Pick<Slot, "kind">): Slot {
-  const count = slotCount(state);
+  const count = countSlots(state, "members");
   if (count >= limits.slotsMax) {
     throw new BlanketError(
       "QUEUE_FULL",
-      `${state.nodeName} already has the maximum of ${count} workers; remove some first.`,
+      `${state.options.name} already has the maximum of ${count} workers; remove some first.`,
       { workersMax: limits.slotsMax },
     );
   }
   return put(state, newId(state, wanted.kind), { ...wanted, paused: false }) as Slot;
 }
 
-/** The node's own slots get the same ids on every start. Other workers' ids are never reused. */
-function newId(state: State, kind: Worker["kind"]): WorkerId {
-  const { workers, nodeName } = state;
-  const stem = kind === "node" ? nodeName : `${nodeName}-${kind}`;
-  let number = kind === "node" ? 0 : state.number;
-  do number += 1;
-  while (workers.has(`${stem}-${number}`));
-  if (kind !== "node") state.number = number;
-  return `${stem}-${number}` as WorkerId;
-}
-
 function put(
   state: State,
   id: WorkerId,
   facts: NewWorker & Pick<Worker, "paused">,
-  driver?: string,
+  purpose: Purpose = {},
 ): Worker {
   const { workers, groups } = state;
-  const key = driver ?? groupKey(facts);
+  const key = groupKey(facts, purpose);
   const group = groups.get(key) ?? {
     tags: new Set(facts.tags),
     isExternal: facts.external !== undefined,
-    ...(driver !== undefined && { driver }),
+    ...purpose,
     members: new Set(),
     free: new Set(),
   };
@@ -321,7 +336,7 @@ export function needsKeeper({ isExternal, driver }: SlotGroup): boolean {
 }
 
 function refresh(state: State, worker: Worker): void {
-  if (isLimited(state) && worker.kind === "node") applySlotLimit(state);
+  if (isLimited(state) && isOwnSlot(worker)) applySlotLimit(state);
   else setFree(worker, isIdle(state, worker));
 }
 
@@ -351,30 +366,33 @@ function applySlotLimit(state: State): void {
 
 function remove(state: State, worker: Worker): void {
   const { workers, groups, surplus } = state;
+  const { group } = worker;
   workers.delete(worker.id);
-  worker.group.members.delete(worker);
-  worker.group.free.delete(worker);
-  if (worker.group.members.size === 0) groups.delete(groupKey(worker));
+  group.members.delete(worker);
+  group.free.delete(worker);
+  // The group of GPU slots stays, because a node cannot withdraw a field that it has announced.
+  if (group.members.size === 0 && !group.isForGpus) groups.delete(groupKey(worker, group));
   if (surplus.delete(worker) || isLimited(state)) applySlotLimit(state);
 }
 
 /** External workers have groups of their own, because they cannot run every type. */
-function groupKey({ tags, external }: Pick<Worker, "tags" | "external">): string {
+function groupKey(
+  { tags, external }: Pick<Worker, "tags" | "external">,
+  { driver, isForGpus }: Purpose,
+): string {
   // The key of a driver's group is its name, which has no space.
-  return `slots ${[external !== undefined, ...tags.toSorted()].join("\n")}`;
+  if (isForGpus) return "GPU slots";
+  return driver ?? `slots ${[external !== undefined, ...tags.toSorted()].join("\n")}`;
 }
 
-/** The worker's state as shown to users. */
-export function workerState(worker: Worker): WorkerState {
-  if (worker.stopping) return "stopping";
-  if (worker.task !== undefined) return "running";
-  return worker.paused ? "paused" : "idle";
+function summaries(state: State): readonly WorkerGroup[] {
+  return Array.from(state.groups.values(), (group) => summaryOf(state, group));
 }
 
 function summaryOf(state: State, group: SlotGroup): WorkerGroup {
-  const { tags, isExternal, driver, members, free } = group;
+  const { tags, isExternal, isForGpus, driver, members, free } = group;
   const room = roomOf(group, state.ledger.room());
-  const summary = { node: state.nodeName, tags, free: free.size, isExternal, room };
+  const summary = { node: state.options.name, tags, free: free.size, isExternal, isForGpus, room };
   if (driver !== undefined) return { ...summary, driver, total: members.size };
   let total = 0;
   for (const worker of members) if (acceptsTasks(state, worker)) total += 1;

@@ -3,7 +3,7 @@ import { fenceInForce } from "../../core/health/status.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
-import { hasTags, type Needs, wantedDriver } from "../../core/placement/eligible.ts";
+import { type Needs, suits, wantedDriver } from "../../core/placement/eligible.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { fitOf } from "../../core/resources/room.ts";
@@ -30,6 +30,6 @@ export function isFenced(seen: SeenMember | undefined, { type, driver }: Needs):
 
 export function groupsFor(seen: SeenMember, needs: Needs): readonly WorkerGroup[] {
   return memberGroups(seen, { driver: wantedDriver(needs) }).filter(
-    (group) => group.total > 0 && hasTags(needs.tags, group.tags),
+    (group) => group.total > 0 && suits(group, needs),
   );
 }

@@ -50,16 +50,11 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
       const invalid = all
         .filter((entry) => typeFault(entry) !== undefined && isTypeName(entry.name))
         .slice(0, limits.memberTypesMax - types.length);
-      const groups = workers.summary().map(({ tags, total, isExternal }) => ({
-        tags: [...tags],
-        slots: total,
-        ...(isExternal && { isExternal }),
-      }));
       return {
         name: options.name,
         addresses: ports.network.addresses(),
         ...(options.hostName && { hostName: options.hostName }),
-        groups: firstThatFit(groups, limits.memberGroupsBytesMax),
+        ...slotFacts(workers),
         types: Object.fromEntries(types.map(({ name, digest }) => [name, digest])),
         invalidTypes: Object.fromEntries(invalid.map(({ name, digest }) => [name, digest])),
         cordoned: isCordoned,
@@ -97,9 +92,11 @@ function vitalsOf(deps: LocalMemberDeps, lastEvent: number): Vitals {
   const tokens = deps.tokens.digest();
   const occupancy = toOccupancy(workers.ledger.room());
   const jobs = workers.jobs();
+  const freeGpuSlots = [...workers.groups()].find(({ isForGpus }) => isForGpus)?.free.size ?? 0;
   const isTaken = occupancy.held !== undefined || Object.keys(occupancy.used).length > 0;
   return {
     free: workers.free(),
+    ...(freeGpuSlots > 0 && { freeGpuSlots }),
     ...(Object.keys(jobs).length > 0 && { jobs }),
     ...(isTaken && { occupancy }),
     clock: ports.clock.now(),
@@ -112,6 +109,18 @@ function vitalsOf(deps: LocalMemberDeps, lastEvent: number): Vitals {
     ...(deps.following.isOn() && { follows: true }),
     told: { boot: session.boot, number: lastEvent },
   };
+}
+
+function slotFacts(workers: Workers): Pick<MemberFacts, "groups" | "gpuSlots"> {
+  const summary = workers.summary();
+  const all = summary.map(({ tags, total, isExternal }) => ({
+    tags: [...tags],
+    slots: total,
+    ...(isExternal && { isExternal }),
+  }));
+  const fitting = firstThatFit(all, limits.memberGroupsBytesMax);
+  const gpuSlots = fitting.find((_group, index) => summary[index]?.isForGpus);
+  return { groups: fitting.filter((group) => group !== gpuSlots), ...(gpuSlots && { gpuSlots }) };
 }
 
 function capacityFacts({ options, workers }: LocalMemberDeps): Partial<MemberFacts> {

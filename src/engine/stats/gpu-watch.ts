@@ -217,6 +217,8 @@ function publish(state: State, problem: string | undefined): void {
   if (text === state.published) return;
   state.published = text;
   workers.ledger.setGpus(gpus);
+  // A card that vanishes stays in the list as broken, so their number never falls.
+  workers.growGpuSlots(cards.length, ports.clock.now());
   if (session.served === undefined) return;
   announce();
   picker.pick();

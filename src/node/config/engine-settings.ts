@@ -8,6 +8,7 @@ export function engineSettings(config: NodeConfig) {
     fencing: config.fencing,
     allowExec: config.allowExec,
     fairShare: config.fairShare,
+    hasGpuSlots: config.sources["slots"] === "default",
     gpuBusyMemoryBytes: config.gpuBusyMemoryBytes,
     hideGpus: config.hideGpus || config.accounts.length > 0,
     hasAccounts: config.accounts.length > 0,

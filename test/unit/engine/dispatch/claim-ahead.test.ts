@@ -4,25 +4,26 @@ import { createEngineWorld } from "../../../support/engine-world.ts";
 import { eventually } from "../../../support/eventually.ts";
 
 /** A node with two slots and a backlog, after 32 tasks that each took `runMs`. */
-async function afterStreak(runMs) {
-  const world = await createEngineWorld();
+async function afterStreak(runMs, options = {}, gpuTasks = 0) {
+  const world = await createEngineWorld(options);
   onTestFinished(world.dispose);
   const { runner, clock } = world;
+  for (let count = 0; count < gpuTasks; count += 1) {
+    await world.reaches((await world.submit({ resources: { gpus: 1 } })).id, "RUNNING");
+  }
   const ids = (await Promise.all(Array.from({ length: 80 }, () => world.submit({})))).map(
     ({ id }) => id,
   );
+  const plainRuns = () => runner.running().filter(({ id }) => ids.includes(id));
   const inState = async (state, on = world) =>
     (await Promise.all(ids.map((id) => on.find(id)))).filter((task) => task.state === state);
   const twoRun = () => eventually("two run", async () => (await inState("RUNNING")).length === 2);
   async function endRunning() {
-    const running = runner.running();
+    const running = plainRuns();
     expect(running).toHaveLength(2);
     for (const { id } of running) runner.end(id);
     for (const { id } of running) await world.reaches(id, "SUCCESS");
-    for (const { id } of await eventually(
-      "two start",
-      () => runner.running()[1] && runner.running(),
-    )) {
+    for (const { id } of await eventually("two start", () => plainRuns()[1] && plainRuns())) {
       await world.reaches(id, "RUNNING");
     }
   }
@@ -44,6 +45,15 @@ it("claims short tasks ahead, and starts them when slots are free", async () => 
   const running = await inState("RUNNING");
   expect(ahead).toEqual(expect.arrayContaining(running.map(({ id }) => id)));
   expect(new Set(running.map(({ workerId }) => workerId)).size).toBe(2);
+});
+
+it.each([0, 1])("claims ahead beside two GPU slots, with %i in use", async (gpuTasks) => {
+  const node = { hasGpuSlots: true, capacity: { amounts: { gpus: 2 }, gpus: ["a", "b"] } };
+  const { world, claimed, endRunning } = await afterStreak(5, node, gpuTasks);
+  expect(await claimed()).toHaveLength(4);
+  await endRunning();
+  expect(world.runner.running()).toHaveLength(2 + gpuTasks);
+  await world.reaches((await world.submit({ resources: { gpus: 1 } })).id, "RUNNING");
 });
 
 it("does not claim ahead if tasks are not short", async () => {

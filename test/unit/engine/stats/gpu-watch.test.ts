@@ -245,3 +245,12 @@ it("asks the nodes with GPUs, and names one that is down or too old", async () =
   await cluster.pass(10_000);
   expect(await view()).toEqual(missing);
 });
+
+it("adds one GPU slot for each card, whenever that appears", async () => {
+  await start({ error: "no driver" }, { slots: 1, hasGpuSlots: true });
+  await world.submit({});
+  await change({ cards: [{}] });
+  await world.reaches((await submit()).id, "RUNNING");
+  for (const isLost of [false, true, false]) await change({ cards: [{}, { isLost }] });
+  expect((await world.engine.control.nodes())[0]?.gpuSlots).toEqual({ total: 2, free: 1 });
+});

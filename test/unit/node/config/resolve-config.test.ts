@@ -12,6 +12,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeFlags, NodeOptions } from "../../../../src/contract/config/config.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";
 import type { Machine } from "../../../../src/node/config/default-layer.ts";
+import { engineSettings } from "../../../../src/node/config/engine-settings.ts";
 import { resolveConfig } from "../../../../src/node/config/resolve-config.ts";
 
 const machine: Machine = {
@@ -295,6 +296,16 @@ describe("mistakes", () => {
   test("a wrong type is named with its key", () => {
     const config = file("slots = true\n");
     expect(refusal({ config }).message).toContain("slots must be an integer");
+  });
+
+  test("a node has GPU slots only if nothing sets its slots", () => {
+    expect(engineSettings(resolved({})).hasGpuSlots).toBe(true);
+    const set = [
+      ...["4", "0", "auto"].map((slots) => resolved({ slots })),
+      resolved({}, { BLANKET_SLOTS: "4" }),
+      resolved({ config: file("slots = 4\n") }),
+    ];
+    for (const config of set) expect(engineSettings(config).hasGpuSlots).toBe(false);
   });
 
   test("automatic slots have a range, which a stronger source replaces as a whole", () => {
