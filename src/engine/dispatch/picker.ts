@@ -146,6 +146,8 @@ function pick(state: State): void {
 function pickOnce(state: State): boolean {
   let [hasIdled, shouldRepeat] = [false, false];
   for (const group of state.deps.workers.groups()) {
+    // Idle GPU slots would cost each plain task a second pass.
+    if (group.isForGpus && !state.waiting.queues.hasSized()) continue;
     for (const worker of group.free) {
       const isTaken = pickFor(state, group, () => worker);
       shouldRepeat ||= isTaken && hasIdled;
