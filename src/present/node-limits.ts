@@ -1,4 +1,5 @@
 import type { AutoSlots } from "../core/health/status.ts";
+import type { NodeView } from "../core/membership/node-view.ts";
 import type { AnnouncedEnforcement } from "../core/resources/enforcement.ts";
 
 const methodTexts: ReadonlyMap<string, string> = new Map([
@@ -22,4 +23,15 @@ export function enforcementText(enforcement: AnnouncedEnforcement): string {
 /** `2 now, between 1 and 8: the load is 6.2`. */
 export function autoSlotsText({ min, max, current, reason }: AutoSlots): string {
   return `${current} now, between ${min} and ${max}${reason && `: ${reason}`}`;
+}
+
+/** `0 of 16`, or `0 of 16 (GPU: 3 of 4)`. */
+export function freeSlotsText({ slots, gpuSlots }: NodeView): string {
+  const forGpus = gpuSlots ? ` (GPU: ${gpuSlots.free} of ${gpuSlots.total})` : "";
+  return `${slots.free} of ${slots.total}${forGpus}`;
+}
+
+/** Includes the GPU slots, so that every running task counts as a busy slot. */
+export function allSlots({ slots, gpuSlots = { total: 0, free: 0 } }: NodeView): NodeView["slots"] {
+  return { total: slots.total + gpuSlots.total, free: slots.free + gpuSlots.free };
 }

@@ -15,6 +15,7 @@ import { driverProblems, driversText } from "../../present/drivers.ts";
 import { harmless } from "../../present/harmless.ts";
 import { isOutOfSync } from "../../present/health/nodes.ts";
 import { addedText } from "../../present/installation.ts";
+import { freeSlotsText } from "../../present/node-limits.ts";
 import { isAsleep } from "../../present/sleep.ts";
 import { taskName } from "../../present/task-name.ts";
 import { age } from "../../present/times.ts";
@@ -183,7 +184,7 @@ export function renderNodes(nodes: readonly NodeView[], screen: ListScreen): str
   const rows = nodes.map((node) => [
     node.name,
     { text: nodeState(node) + lagText(node), colour: nodeColour(node) },
-    `${node.slots.free} of ${node.slots.total}`,
+    freeSlotsText(node),
     ...ifResources(reservedText(node)),
     ...ifDrivers(driversText(node) || "-"),
     ...ifRelays(node.relay === undefined ? (node.connection ?? "-") : `via ${node.relay}`),

@@ -6,6 +6,7 @@ import { totalGpuUse, type UsageView } from "../../core/resources/usage-view.ts"
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { allSlots } from "../../present/node-limits.ts";
 import { age, ranFor, shortDuration } from "../../present/times.ts";
 import {
   cardsOf,
@@ -179,7 +180,7 @@ function usageCells(task: TaskView, readings: UsageView | undefined): Cells {
 }
 
 function nodeCells(node: NodeView, now: number): Cells {
-  const { total, free } = node.slots;
+  const { total, free } = allSlots(node);
   const isAlive = node.state === "alive";
   const aliveColour = node.cordoned || node.fences ? "yellow" : "green";
   return [

@@ -1,5 +1,6 @@
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { countText } from "../../present/count.ts";
+import { freeSlotsText } from "../../present/node-limits.ts";
 import { age } from "../../present/times.ts";
 import { nodeColour, nodeState } from "../present/lists.ts";
 import { renderTable, type Screen } from "../present/table.ts";
@@ -34,7 +35,7 @@ function renderTopNodes(
   const rows = nodes.map((node) => [
     node.name,
     { text: nodeState(node), colour: nodeColour(node) },
-    `${node.slots.free} of ${node.slots.total}`,
+    freeSlotsText(node),
     node.load.map((average) => average.toFixed(2)).join(" "),
     age(node.lastSeenAt, screen.now),
   ]);

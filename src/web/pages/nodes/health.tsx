@@ -4,7 +4,7 @@ import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
 import { findingText, needsAttention } from "../../../present/health/finding.ts";
 import { isOutOfSync, nodeFindings } from "../../../present/health/nodes.ts";
-import { autoSlotsText } from "../../../present/node-limits.ts";
+import { allSlots, autoSlotsText } from "../../../present/node-limits.ts";
 import { isAsleep } from "../../../present/sleep.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { caller } from "../../app/caller.ts";
@@ -87,7 +87,7 @@ export function clockText({ evidence, clockOffsetMs }: NodeView): string {
  */
 function slotsOf({ node, workers }: NodeProps): { busy: number; total: number } {
   const own = workers?.filter((worker) => worker.node === node.name) ?? [];
-  const { total, free } = node.slots;
+  const { total, free } = allSlots(node);
   if (own.length === 0) return { busy: total - free, total };
   const usable = own.filter(({ state, task }) => state === "idle" || task !== null);
   return { busy: usable.filter(({ task }) => task !== null).length, total: usable.length };

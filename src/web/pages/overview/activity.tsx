@@ -1,4 +1,5 @@
 import type { NodeView } from "../../../core/membership/node-view.ts";
+import { allSlots } from "../../../present/node-limits.ts";
 import { isAsleep } from "../../../present/sleep.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
@@ -74,7 +75,8 @@ export function NodeSlots({ nodes }: { readonly nodes: readonly NodeView[] }) {
 }
 
 function conditionOf(node: NodeView): readonly [Tone, string] {
-  const { state, cordoned, slots } = node;
+  const { state, cordoned } = node;
+  const slots = allSlots(node);
   if (isAsleep(node)) return ["neutral", "asleep"];
   if (state === "left") return ["neutral", "stopped"];
   if (state === "dead") return ["danger", "unreachable"];
@@ -87,7 +89,7 @@ function conditionOf(node: NodeView): readonly [Tone, string] {
 }
 
 function Slots({ node }: { readonly node: NodeView }) {
-  const { total, free } = node.slots;
+  const { total, free } = allSlots(node);
   const busy = isUp(node) ? total - free : 0;
   if (total > cellsMax) {
     return (

@@ -2,6 +2,7 @@ import { useLocation } from "preact-iso";
 
 import { type StatsRange, statsRanges, type StatsView } from "../../../core/stats/view.ts";
 import { counted } from "../../../present/count.ts";
+import { allSlots } from "../../../present/node-limits.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
 import { can } from "../../app/caller.ts";
@@ -112,7 +113,7 @@ function Headlines({
   readonly stats: StatsView;
   readonly health: LiveHealth;
 }) {
-  const slots = health.nodes.filter(isUp).reduce((sum, node) => sum + node.slots.total, 0);
+  const slots = health.nodes.filter(isUp).reduce((sum, node) => sum + allSlots(node).total, 0);
   const { current } = health;
   const { waited, ran } = total;
   const from = buckets[0]?.at;
