@@ -31,6 +31,7 @@ export interface VirtualMember extends Pick<
   | "publish"
   | "drivers"
   | "borrowing"
+  | "hasGpuSlots"
   | "fairShare"
   | "gpusPerOwner"
   | "formerId"
@@ -134,6 +135,7 @@ export async function startVirtualCluster<Name extends string>(
           publish: members[name].publish,
           drivers: members[name].drivers,
           borrowing: members[name].borrowing,
+          hasGpuSlots: members[name].hasGpuSlots,
           fairShare: members[name].fairShare,
           gpusPerOwner: members[name].gpusPerOwner,
           formerId: members[name].formerId,

@@ -132,6 +132,7 @@ export interface MachineOptions {
   readonly types: readonly SimType[];
   readonly tags: readonly string[];
   readonly slots: number;
+  readonly hasGpuSlots?: boolean;
   readonly fairShare?: boolean;
   readonly gpusPerOwner?: number;
   /** The identity that the next daemon has replaced after damage. */
@@ -249,6 +250,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       retention,
       channels,
       capacity,
+      hasGpuSlots: options.hasGpuSlots,
       fairShare: options.fairShare,
       gpusPerOwner: options.gpusPerOwner,
       confinesTasks: options.confinesTasks,
