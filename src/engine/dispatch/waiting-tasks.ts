@@ -206,6 +206,6 @@ function waitingTask(deps: WaitingDeps, record: TaskRecord): WaitingTask {
     needs: needsOf(spec),
     ...(fast !== undefined && value.n === 0 && { fast }),
     ...(spec.member?.gang && { gang: spec.member.group }),
-    ...(timeoutMs <= backfillMsMax && { timeoutClass: Math.ceil(Math.log2(timeoutMs)) }),
+    ...(timeoutMs <= backfillMsMax && { timeoutClass: Math.ceil(timeoutMs / 60_000) }),
   };
 }
