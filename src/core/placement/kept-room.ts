@@ -52,15 +52,31 @@ export function isKeptFrom(
   other: Claimant & { readonly limit: TimeLimit },
   now: number,
 ): boolean {
-  const { needs, priority, limit } = other;
-  const isPreemptible = needs.preemptible === true;
-  if (kept.canPreempt && mayPreempt(kept.task, { priority, isPreemptible })) return false;
-  const isShort = limit.timeoutMs <= backfillMsMax;
-  if (isShort && now + limit.timeoutMs + limit.graceMs < kept.until) return false;
+  const { needs } = other;
+  if (mayBackfill(kept, other, now)) return false;
   if (fitOf(needs, { ...host.room, ...holdFor(kept.task.needs) }) === "held") return true;
   return (
     keepsLastSlot(kept, host) && freeSlotsFor(host, needs) === freeSlotsFor(host, kept.task.needs)
   );
+}
+
+/** Whether `other` would leave the kept room in time. */
+export function mayBackfill(
+  kept: KeptRoom,
+  other: Claimant & { readonly limit: TimeLimit },
+  now: number,
+): boolean {
+  const { needs, priority, limit } = other;
+  const isPreemptible = needs.preemptible === true;
+  if (kept.canPreempt && mayPreempt(kept.task, { priority, isPreemptible })) return true;
+  const isShort = limit.timeoutMs <= backfillMsMax;
+  return isShort && now + limit.timeoutMs + limit.graceMs < kept.until;
+}
+
+/** The longest timeout in whole minutes with which a task may still backfill a minute from now. */
+export function advisedTimeoutMs(kept: KeptRoom, graceMs: number, now: number): number | undefined {
+  const minutes = Math.floor((kept.until - now - graceMs) / 60_000) - 1;
+  return minutes < 1 ? undefined : Math.min(backfillMsMax, minutes * 60_000);
 }
 
 export function keepsLastSlot(kept: KeptRoom, host: Host): boolean {
@@ -70,20 +86,30 @@ export function keepsLastSlot(kept: KeptRoom, host: Host): boolean {
 export interface Outlook {
   /** The attempts whose timeouts make room first, in the order of those. */
   readonly blockers: readonly Occupant[];
-  /** Unix milliseconds. Undefined unless each of them has started and has a timeout. */
-  readonly startsBy: number | undefined;
+  /** The attempts that it may stop once those have ended. */
+  readonly victims: readonly Occupant[];
+  /** Unix milliseconds. Infinity if a blocker has no deadline, or should have ended by now. */
+  readonly startsBy: number;
 }
 
-/** What the task waits for on the node that keeps room for it. */
-export function outlookOf(node: Host, task: Claimant, now: number): Outlook {
+/** What the task waits for on the node that keeps room for it. Undefined if it will never fit. */
+export function outlookOf(node: Host, kept: KeptRoom, now: number): Outlook | undefined {
+  const { task, canPreempt } = kept;
   const host = beforeStops(node);
-  const victims = host.occupants.filter((each) => mayPreempt(task, each));
+  const victims = host.occupants.filter((each) => canPreempt && mayPreempt(task, each));
   const rest = without(host, victims);
-  const ending = firstToEnd(rest, task, (each) => timeoutAt(each, now)) ?? [];
+  const ending = firstToEnd(rest, task, (each) => timeoutAt(each, now));
+  if (ending === undefined) return undefined;
   const blockers = fewestToEnd(rest, ending, (left) => fits(left, task.needs));
-  const ends = blockers.map((each) => timeoutAt(each, Infinity) + each.limit.graceMs);
-  const startsBy = Math.max(...ends) + Math.max(0, ...victims.map(({ limit }) => limit.graceMs));
-  return { blockers, startsBy: Number.isFinite(startsBy) ? startsBy : undefined };
+  const ends = blockers.map((each) => deadlineOf(each) + each.limit.graceMs);
+  const stopMs = Math.max(0, ...victims.map(({ limit }) => limit.graceMs));
+  const isOverdue = ends.some((end) => end < now);
+  return { blockers, victims, startsBy: isOverdue ? Infinity : Math.max(now, ...ends) + stopMs };
+}
+
+/** Infinity unless the attempt has started and has a timeout. */
+export function deadlineOf(occupant: Occupant): number {
+  return timeoutAt(occupant, Infinity);
 }
 
 function timeoutAt({ startedAt, limit }: Occupant, startsAt: number): number {

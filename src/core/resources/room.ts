@@ -157,6 +157,23 @@ export function holdFor(demand: Demand): Pick<Occupancy, "held" | "heldGpus"> {
   return demand.resources ? { held: demand.resources, heldGpus: pickGpuOptions(demand) } : {};
 }
 
+export function withoutHold(room: Room): Room {
+  const { used, gpusFree } = room;
+  return { ...idleRoom(room), used, ...(gpusFree && { gpusFree }) };
+}
+
+/** The cards that the waiting task would get, or all that it accepts if it lacks some. */
+export function heldCards(room: Room): readonly string[] {
+  const cards = room.gpus?.cards ?? [];
+  const waiting = { resources: room.held, ...room.heldGpus };
+  const chosen = chooseGpus(waiting, gpusFreeIn(room), cards);
+  return cards
+    .filter(
+      (card, index) => chosen?.includes(index) ?? (isAvailable(card) && matchesCard(waiting, card)),
+    )
+    .map(({ id }) => id);
+}
+
 /** The same node without any attempts. */
 export function idleRoom({ capacity, gpus }: Room): Room {
   return { capacity, used: {}, ...(gpus && { gpus }) };

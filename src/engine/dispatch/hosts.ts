@@ -38,6 +38,17 @@ export function liveHosts(deps: HostsDeps): readonly [Host, ...Host[]] {
   return [markStops(deps, ownHost(deps)), ...others.map((host) => markStops(deps, host))];
 }
 
+/** One of `liveHosts`. An unknown node has no room. */
+export function liveHost(deps: HostsDeps, id: NodeId): Host {
+  if (id === deps.options.nodeId) return markStops(deps, ownHost(deps));
+  const member = deps.members.find(id)?.member;
+  if (member === undefined)
+    return hostWith({ id, idle: { capacity: {}, used: {} }, slots: [] }, []);
+  const rows = [...deps.replica.rows.bucket("claimed")].filter(({ node }) => node === id);
+  const records = rows.flatMap(({ record }) => record ?? []);
+  return markStops(deps, otherHost(deps, member, records));
+}
+
 /** The task for which each live node has last said that it keeps room. */
 export function announcedKeeps({ options, members, workers }: HostsDeps): Map<NodeId, Keeping> {
   const kept = new Map<NodeId, Keeping>();

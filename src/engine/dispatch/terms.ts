@@ -98,7 +98,10 @@ function refuses(deps: TermsDeps, record: TaskRecord, node: NodeId): boolean {
 }
 
 /** The next victim would need a cleanup too, and so on without end. */
-function isCleanupOfVictim({ replica }: TermsDeps, { cleanupOf }: TaskSpec): boolean {
+export function isCleanupOfVictim(
+  { replica }: Pick<TermsDeps, "replica">,
+  { cleanupOf }: TaskSpec,
+): boolean {
   return (cleanupOf && replica.live(cleanupOf.id)?.working.decided.spec.preemptible) === true;
 }
 

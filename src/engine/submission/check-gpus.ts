@@ -38,7 +38,7 @@ export function assertGpuOptionsFit(deps: CheckGpusDeps, spec: TaskSpec): void {
 }
 
 /** The kind of task, if it cannot be stopped and started again. Packs have their own refusals. */
-function neverPreempted(spec: TaskSpec): string | undefined {
+export function neverPreempted(spec: TaskSpec): string | undefined {
   if (isGang(spec)) return "a gang";
   if (spec.interactive) return "an interactive or attached task";
   return spec.cleanupOf && "a cleanup";
