@@ -6,6 +6,7 @@ import { createClaimer } from "./dispatch/claimer.ts";
 import { createCompleter } from "./dispatch/complete.ts";
 import { createFairShare } from "./dispatch/fair-share.ts";
 import { createGpuCap } from "./dispatch/gpu-cap.ts";
+import { createKeptRooms } from "./dispatch/kept-rooms.ts";
 import { createLocalWorkers } from "./dispatch/local-workers.ts";
 import { type Picker, createPicker } from "./dispatch/picker.ts";
 import { createPreempter } from "./dispatch/preempter.ts";
@@ -136,6 +137,7 @@ function createDispatchServices(
       { ...node, runs, fairShare },
       { lists: () => picker.lists(), entryOf: (id) => picker.entryOf(id) },
     ),
+    keptRooms: createKeptRooms({ ...node, gangs, startGate }),
     explainPreemption: createExplainPreemption(node),
     runs: lifecycle.add(runs),
   };

@@ -27,6 +27,8 @@ export interface WorkerGroup extends WorkerKind, SlotKind {
   readonly personProblem?: string | undefined;
   /** Undefined if the workers take no task that declares resources. */
   readonly room?: Room | undefined;
+  /** Names the task for which the node keeps the room that the task in question would take. */
+  readonly keptFor?: string;
 }
 
 /** Why the task's type cannot run here; undefined if it can. */
@@ -118,11 +120,14 @@ function whyNoGpus(needs: Needs, groups: readonly WorkerGroup[]): string | undef
 /** Why none of these groups starts the task, although each has a free worker; empty if one can. */
 export function whyNotStarted(needs: Needs, idle: readonly WorkerGroup[]): string {
   const rooms = idle.map(({ room }) => room);
-  const canStart = rooms.some((room) => isFreeFor(needs, room));
-  return canStart ? "" : whyNoRoom(needs, rooms);
+  const canStart = idle.some(({ room, keptFor }) => !keptFor && isFreeFor(needs, room));
+  return canStart ? "" : whyNoRoom(needs, rooms, idle.find(({ keptFor }) => keptFor)?.keptFor);
 }
 
-/** What a node keeps for a task with the same needs may be kept for this very task. */
+/**
+ * A hold without `keptFor` is that of an older node, or no particular task is in question. If it
+ * has the same needs, it may be for this very task.
+ */
 function isFreeFor(needs: Needs, room: Room | undefined): boolean {
   const fit = fitOf(needs, room);
   if (fit !== "held") return fit === "now" && !room?.isSlotHeld;

@@ -48,13 +48,17 @@ export function whyTooLargeHere(demand: Demand, rooms: Rooms): string {
 }
 
 /** For a task that must wait although each of these rooms has a free slot. */
-export function whyNoRoom(demand: Demand, rooms: Rooms): string {
+export function whyNoRoom(
+  demand: Demand,
+  rooms: Rooms,
+  keptFor = "a task that is ahead of it",
+): string {
   const needed = demand.resources;
   const known = rooms.filter((room) => room !== undefined);
   const short = known.map((room) => namesWith("later", demand, room));
   if (needed === undefined || short.some((names) => names.length === 0)) {
     const kept = needed === undefined ? "the last free slot is" : "what it needs is";
-    return `${kept} kept for a task that is ahead of it`;
+    return `${kept} kept for ${keptFor}`;
   }
   const lacking = inOrder(needed).filter(([name]) => short.some((names) => names.includes(name)));
   const wanted = resourcesText(Object.fromEntries(lacking));

@@ -16,6 +16,7 @@ import { type ExplainHealthDeps, withHealth } from "../health/explain-health.ts"
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Gangs } from "./gangs.ts";
+import { type KeptRooms, withKeptRoom } from "./kept-reason.ts";
 import { type PoolReasonDeps, whyNoPermit } from "./pool-reasons.ts";
 import type { StartGate } from "./start-gate.ts";
 
@@ -28,6 +29,7 @@ export interface GangReasonDeps extends PoolReasonDeps, ExplainHealthDeps {
   readonly members: Members;
   readonly workers: Workers;
   readonly gangs: Gangs;
+  readonly keptRooms: KeptRooms;
 }
 
 /** Why an unfinished gang, or the gang of this member, has not started or is being stopped. */
@@ -87,7 +89,8 @@ function holderNames({ replica, members }: GangReasonDeps, gang: GangTry): reado
 /** Why none of the nodes without a member claims one. Empty if nothing prevents it. */
 function whyNoMore(deps: GangReasonDeps, group: TaskRecord, holders: readonly string[]): string {
   const needs = needsOf(group.decided.spec);
-  const others = workerGroups(deps, needs).filter(({ node }) => !holders.includes(node));
+  const all = withKeptRoom(deps, group, needs, workerGroups(deps, needs));
+  const others = all.filter(({ node }) => !holders.includes(node));
   const fault = clusterTypeFault(deps, needs.type);
   return withHealth(deps, group, others, (groups) => whyWaiting(needs, fault, groups), holders);
 }

@@ -45,6 +45,7 @@ import type { Replica } from "../replica/replica.ts";
 import { withBorrowedNodes } from "./borrowed-nodes.ts";
 import { showCleanups, whyCleanupBlocks } from "./cleanups.ts";
 import { gangReason, type GangReasonDeps } from "./gang-reason.ts";
+import { type AnnouncedRoom, withKeptRoom } from "./kept-reason.ts";
 import type { MemberStates } from "./member-states.ts";
 import { type NoticesDeps, showNotifications } from "./notifications.ts";
 import { whyNoPermit } from "./pool-reasons.ts";
@@ -84,16 +85,22 @@ export interface TaskPresenter {
 type TypeLookup = (name: string) => TypeEntry | undefined;
 
 export function createTaskPresenter(services: Omit<PresenterDeps, "submitters">): TaskPresenter {
-  const deps: PresenterDeps = { ...services, submitters: new Map() };
+  let rooms: readonly AnnouncedRoom[] | undefined;
+  const keptRooms = { ...services.keptRooms, list: () => (rooms ??= services.keptRooms.list()) };
+  const deps: PresenterDeps = { ...services, keptRooms, submitters: new Map() };
   const { ports } = deps;
+  function clearCaches(): void {
+    deps.submitters.clear();
+    rooms = undefined;
+  }
   return {
     stateOf: deps.startGate.stateOf,
     show(record) {
-      deps.submitters.clear();
+      clearCaches();
       return show(deps, record, ports.types.lookup);
     },
     showAll(records) {
-      deps.submitters.clear();
+      clearCaches();
       const seen = new Map<string, TypeEntry | undefined>();
       const lookup: TypeLookup = (name) => {
         if (!seen.has(name)) seen.set(name, ports.types.lookup(name));
@@ -339,7 +346,7 @@ function whyUnclaimed(deps: PresenterDeps, record: TaskRecord): Reason | null {
   if (isGroup(spec)) return null;
   const needs = needsOf(spec);
   const fault = clusterTypeFault(deps, spec.type);
-  const all = workerGroups(deps, needs);
+  const all = withKeptRoom(deps, record, needs, workerGroups(deps, needs));
   const why = withBorrowedNodes(deps, record, all, (usable) =>
     withHealth(deps, record, usable, (groups) => whyWaiting(needs, fault, groups)),
   );

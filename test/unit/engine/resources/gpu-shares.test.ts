@@ -83,7 +83,7 @@ it.each([1, 0.9])("lets no smaller share starve a task that needs %d", async (gp
   const large = await submit(gpus);
   const small = await submit(0.25);
   await end(first);
-  expect(await reasonOf(small)).toContain("kept for a task that is ahead of it");
+  expect(await reasonOf(small)).toContain(`kept for task ${large.slice(0, 8)}`);
   await end(second);
   await world.reaches(large, "RUNNING");
   expect(placed()).toBe("aaba");

@@ -97,7 +97,7 @@ it("keeps what a large task lacks from the tasks behind it, and only that", asyn
   const small = await submit({ memory: GB });
   const others = [await submit({ cpus: 3_000 }), await submit()];
   expect(running()).toEqual([a, b, ...others]);
-  expect(await reasonOf(small)).toBe("what it needs is kept for a task that is ahead of it");
+  expect(await reasonOf(small)).toBe(`what it needs is kept for task ${large.slice(0, 8)}`);
   await end(a);
   expect((await world.find(small)).state).toBe("WAITING");
   await end(b);
@@ -134,7 +134,7 @@ it("keeps its last slot if the task that the large one waits for is in a paused 
   await world.engine.control.pauseWorker("rabbit-1");
   const large = await submit({ license: 1 });
   const plain = await submit();
-  expect(await reasonOf(plain)).toBe("the last free slot is kept for a task that is ahead of it");
+  expect(await reasonOf(plain)).toBe(`the last free slot is kept for task ${large.slice(0, 8)}`);
   await end(a);
   await world.reaches(large, "RUNNING");
 });
