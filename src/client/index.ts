@@ -2,6 +2,7 @@
 export { BlanketError, type ErrorCode, type ErrorDetails } from "../core/errors.ts";
 export type { EventView } from "../core/events/event.ts";
 export type { GpusView, GpuView } from "../core/gpu/view.ts";
+export type { Why } from "../core/placement/explanation.ts";
 export type { GroupView, MembersView, StepRetryView, StepView } from "../core/group/view.ts";
 export type { Finding, HealthReport } from "../core/health/finding.ts";
 export type { UsageHistoryView, UsageView } from "../core/resources/usage-view.ts";

@@ -2,6 +2,7 @@ import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import type { Route } from "../rest/route.ts";
+import { KeptForOthers, KeptRoom } from "./kept-room.ts";
 import { Node } from "./nodes.ts";
 import { PoolTask } from "./pools.ts";
 import {
@@ -209,6 +210,8 @@ export const WhyAnswer = Type.Object({
       { description: "Its estimated place among the tasks that wait for the same nodes." },
     ),
   ),
+  keptRoom: Type.Optional(KeptRoom),
+  keptForOthers: Type.Optional(KeptForOthers),
   transfer: Type.Optional(
     Type.Object(
       { receivedBytes: Type.Integer(), totalBytes: Type.Integer() },

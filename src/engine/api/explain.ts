@@ -38,11 +38,13 @@ import type { Health } from "../health/health.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { Members } from "../membership/members.ts";
 import type { PoolQueues } from "../pools/pool-queues.ts";
+import { withKeptRoom } from "../query/kept-reason.ts";
 import { type SubmittersDeps, whySubmitterStuck } from "../query/submitters.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
+import { type ExplainRoomDeps, keptForOthersOf, keptRoomOf } from "./explain-room.ts";
 
-export interface ExplainDeps extends SubmittersDeps {
+export interface ExplainDeps extends SubmittersDeps, ExplainRoomDeps {
   readonly picker: Picker;
   readonly poolQueues: PoolQueues;
   readonly fairShare: FairShare;
@@ -63,9 +65,10 @@ export async function explainTask(deps: ExplainDeps, record: TaskRecord): Promis
   const stuck = task.state === "RUNNING" ? whySubmitterStuck(deps, record) : undefined;
   const summary = stuck ?? task.reason ?? "";
   const isWaiting = task.state === "WAITING";
+  const room = explainRoom(deps, record);
   if (!isWaiting && task.state !== "HELD") {
     const files = task.state === "CLAIMED" && summary === "" ? await whyNoFiles(deps, record) : {};
-    return { task, summary, nodes: [], tagsToRun: null, ...files };
+    return { task, summary, nodes: [], tagsToRun: null, ...files, ...room };
   }
   const nodes = (await deps.nodeApi.nodes()).map((node) => nodeWhy(deps, record, node));
   return {
@@ -74,12 +77,23 @@ export async function explainTask(deps: ExplainDeps, record: TaskRecord): Promis
     nodes,
     tagsToRun: isWaiting ? tagsFor(deps, record) : null,
     ...queueOf(deps, record),
+    ...room,
   };
 }
 
-function queueOf(deps: ExplainDeps, record: TaskRecord): Pick<Why, "queue"> {
+function explainRoom(deps: ExplainDeps, record: TaskRecord): Partial<Why> {
+  if (deps.keptRooms.list().length === 0) return {};
+  return { ...keptRoomOf(deps, record), ...keptForOthersOf(deps, nextOf(deps, record)) };
+}
+
+/** The first waiting member of a group, or else the task itself. */
+function nextOf(deps: ExplainDeps, record: TaskRecord): TaskRecord {
   const [member] = deps.replica.rows.membersOf(record.id).filter((row) => row.bucket === "open");
-  const next = member?.record ?? record;
+  return member?.record ?? record;
+}
+
+function queueOf(deps: ExplainDeps, record: TaskRecord): Pick<Why, "queue"> {
+  const next = nextOf(deps, record);
   const queue = placeForPermit(deps, next) ?? placeForSlot(deps, next);
   return queue ? { queue } : {};
 }
@@ -198,7 +212,7 @@ function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string
     return whyNotHere(needs, fault, groups.map(asIdle)) || "can run it once it is reachable again";
   }
   if (node.cordoned) return "is cordoned";
-  const reason = whyNotHere(needs, fault, groups);
+  const reason = whyNotHere(needs, fault, withKeptRoom(deps, record, needs, groups));
   // External workers need no keeper, so the node may still be able to run the task.
   if (reason === "" || !node.keeperProblem || isRemoteDriver(deps, needs.driver)) return reason;
   return `cannot start tasks: ${node.keeperProblem}`;

@@ -12,6 +12,7 @@ import { BlanketError } from "../../../core/errors.ts";
 import type { EventView } from "../../../core/events/event.ts";
 import type { DependencyRequest } from "../../../core/group/dependency.ts";
 import type { TaskId } from "../../../core/ids.ts";
+import type { Why } from "../../../core/placement/explanation.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
 import type { TaskSpec } from "../../../core/task/spec.ts";
 import type { QueuedSubmission } from "../../../core/task/submission.ts";
@@ -81,13 +82,8 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
     archived: (filter, page, signal) => api.archived(narrowed(filter), page, signal),
     find: async (idOrPrefix) => api.find((await deps.lookup.record(idOrPrefix, types)).id),
     async why(idOrPrefix) {
-      const {
-        holders = [],
-        queue: _others,
-        ...why
-      } = await api.why((await deps.lookup.record(idOrPrefix, types)).id);
-      const shown = holders.filter(({ type }) => type !== null && types.includes(type));
-      return { ...why, ...(shown.length > 0 && { holders: shown }) };
+      const { id } = await deps.lookup.record(idOrPrefix, types);
+      return visibleWhy(restriction, await api.why(id));
     },
     async steps(idOrPrefix) {
       const steps = await api.steps((await deps.lookup.record(idOrPrefix, types)).id);
@@ -119,6 +115,24 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
         ),
       }));
     },
+  };
+}
+
+function visibleWhy({ deps, types }: Restriction, full: Why): Why {
+  const { holders = [], queue: _others, keptRoom, keptForOthers, ...why } = full;
+  const canSee = (id: string | null): boolean =>
+    types.includes(deps.replica.rows.get(id as TaskId)?.type ?? "");
+  const shown = holders.filter(({ type }) => type !== null && types.includes(type));
+  const nodes = (keptRoom?.nodes ?? []).map(({ node, blockers }) => ({
+    node,
+    blockers: blockers.filter(({ type }) => types.includes(type)),
+  }));
+  const others = keptForOthers?.map((room) => (canSee(room.task) ? room : { ...room, task: null }));
+  return {
+    ...why,
+    ...(shown.length > 0 && { holders: shown }),
+    ...(keptRoom && canSee(keptRoom.task) && { keptRoom: { ...keptRoom, nodes } }),
+    ...(others && { keptForOthers: others }),
   };
 }
 
