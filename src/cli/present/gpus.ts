@@ -44,7 +44,11 @@ function memoryText({ memoryBytes: used, memoryBytesTotal: total }: GpuView): st
   return `${used === null ? "-" : (used / 1e9).toFixed(1)}/${Math.floor(total / 1e8) / 10} GB`;
 }
 
-function stateCell({ state, idleMs, tasks }: GpuView): Cell {
+function stateCell({ state, idleMs, tasks, keptFor }: GpuView): Cell {
+  if (keptFor !== undefined) {
+    const kept = `kept for ${shortId(keptFor)}`;
+    return { text: state === "free" ? kept : `${state}, ${kept}`, colour: "yellow" };
+  }
   const canYield = state === "reserved" && tasks.every(({ preemptible }) => preemptible);
   const text = canYield ? "preemptible" : state;
   if (idleMs === null) return { text, colour: colours[state] };

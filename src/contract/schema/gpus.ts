@@ -44,6 +44,11 @@ export const gpuSchema = Type.Object(
     memoryBytes: orNull(bytes, "The memory in use."),
     memoryBytesTotal: orNull(bytes, "The size of its memory."),
     idleMs: orNull(Type.Integer(), "Null unless it is reserved and has long been idle."),
+    keptFor: Type.Optional(
+      Type.String({
+        description: "The id of the waiting task for which the node keeps this unreserved card.",
+      }),
+    ),
     tasks: Type.Immutable(Type.Array(task)),
     others: Type.Immutable(
       Type.Array(other, { description: "The largest programs outside Blanket, except a desktop." }),

@@ -40,6 +40,8 @@ export interface GpuView {
   readonly memoryBytesTotal: number | null;
   /** Null unless the card is reserved and has long been idle. */
   readonly idleMs: number | null;
+  /** The id of the waiting task or gang for which the node keeps this unreserved card. */
+  readonly keptFor?: string;
   readonly tasks: readonly GpuTaskView[];
   readonly others: readonly GpuOtherView[];
 }

@@ -5,9 +5,12 @@ import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { Member } from "../../core/membership/member.ts";
 import { amountOf, gpuShareOf, wholeGpu } from "../../core/resources/resources.ts";
+import { heldCards } from "../../core/resources/room.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Runs } from "../execution/runs.ts";
+import type { Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
+import type { KeptRooms } from "../query/kept-reason.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { GpuWatch, WatchedCard } from "./gpu-watch.ts";
 
@@ -18,6 +21,8 @@ export interface GpusDeps {
   readonly members: Members;
   readonly runs: Runs;
   readonly gpuWatch: GpuWatch;
+  readonly workers: Workers;
+  readonly keptRooms: KeptRooms;
 }
 
 /** If `nvidia-smi` takes longer, a viewer gets the previous reading. */
@@ -58,10 +63,14 @@ export async function reportGpus(deps: GpusDeps): Promise<GpuReport> {
 }
 
 export function localGpus(deps: GpusDeps): readonly GpuView[] {
-  return deps.gpuWatch.cards().map((card) => viewOf(deps, card));
+  const keptFor = deps.keptRooms.list().find(({ node }) => node === deps.options.nodeId)?.record.id;
+  const held = heldCards(deps.workers.ledger.room());
+  return deps.gpuWatch
+    .cards()
+    .map((card) => viewOf(deps, card, held.includes(card.id) ? keptFor : undefined));
 }
 
-function viewOf(deps: GpusDeps, watched: WatchedCard): GpuView {
+function viewOf(deps: GpusDeps, watched: WatchedCard, keptFor: TaskId | undefined): GpuView {
   const now = deps.ports.clock.monotonic();
   const { id, use, state, idleSince = now } = watched;
   const tasks = tasksOn(deps, watched);
@@ -73,6 +82,7 @@ function viewOf(deps: GpusDeps, watched: WatchedCard): GpuView {
     state: isReserved && state !== "broken" ? "reserved" : (state ?? "free"),
     ...figuresOf(watched),
     idleMs: isReserved && idleMs >= limits.gpuIdleMs ? idleMs : null,
+    ...(keptFor && !isReserved && { keptFor }),
     tasks,
     others: use?.others ?? [],
   };

@@ -58,7 +58,7 @@ export function Gpus({ only }: { readonly only?: string }) {
 }
 
 function GpuRow({ gpu }: { readonly gpu: GpuView }) {
-  const { node, id, model, load, idleMs, tasks, others } = gpu;
+  const { node, id, model, load, idleMs, keptFor, tasks, others } = gpu;
   const [tone, state] = states[gpu.state];
   return (
     <tr>
@@ -66,7 +66,12 @@ function GpuRow({ gpu }: { readonly gpu: GpuView }) {
         {node} · {id} <span class="muted">{model}</span>
       </td>
       <td>
-        <Badge tone={tone}>{state}</Badge>{" "}
+        {!(keptFor && gpu.state === "free") && <Badge tone={tone}>{state}</Badge>}{" "}
+        {keptFor && (
+          <a href={link("tasks", keptFor)}>
+            <Badge tone="neutral">Kept for {keptFor.slice(0, shortIdDigits)}</Badge>
+          </a>
+        )}
         {idleMs !== null && <Badge tone="warning">{idleText(idleMs)}</Badge>}
       </td>
       <td class="number">{load === null ? "–" : `${load}%`}</td>
