@@ -15,6 +15,7 @@ export class Why extends Command {
   static override description = [
     "Prints the overall reason, then the reason for each node:",
     "    9ab03c11 render is waiting: no live node has tag gpu\n      rabbit  alive  lacks gpu\n      otter   alive  lacks gpu\n    The task will start as soon as a node can run it.\n    To change its tags: blanket edit 9ab03c11 --tags linux",
+    "If a node keeps room for the task, it lists the tasks in its way, and the latest start by their timeouts.",
     "For a BLOCKED task, it lists the tasks that it waits for. For a group, it explains the first member that waits.",
   ].join("\n\n");
   static override examples = ["blanket why 9ab0", "blanket why last --json"];

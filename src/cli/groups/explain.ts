@@ -140,19 +140,32 @@ export async function explainWait(
   if (task.group?.gang && task.state === "WAITING" && task.group.waiting > 0)
     return renderWhy({ ...why, tagsToRun: null }, screen, outer);
   const approvals = await approvalText(client, task);
-  return sentence + (approvals || (await explainMembers(client, task, screen, outer ?? task.id)));
+  return sentence + (approvals || (await explainMembers(client, why, screen, outer ?? task.id)));
 }
 
-/** Explains the first member that is stuck or waits, because the others are usually alike. */
+/** The first member that is stuck, has room kept for it or waits. The others are usually alike. */
+async function memberToExplain(
+  client: Client,
+  { task, keptRoom }: Why,
+): Promise<TaskView | undefined> {
+  for (const state of ["HELD", "WAITING", "SCHEDULED"] as const) {
+    if (state === "WAITING" && keptRoom && keptRoom.task !== task.id)
+      return client.task(keptRoom.task);
+    const [member] = await client.tasks({ parent: task.id, states: [state], limit: 1 });
+    if (member !== undefined) return member;
+  }
+  return undefined;
+}
+
 async function explainMembers(
   client: Client,
-  task: TaskView,
+  ofGroup: Why,
   screen: ListScreen,
   outer: string,
 ): Promise<string> {
-  for (const state of ["HELD", "WAITING", "SCHEDULED"] as const) {
-    const [member] = await client.tasks({ parent: task.id, states: [state], limit: 1 });
-    if (member === undefined) continue;
+  const { task } = ofGroup;
+  const member = await memberToExplain(client, ofGroup);
+  if (member !== undefined) {
     // A member cannot be edited, so the advice to change its tags does not apply.
     const why = { ...(await client.why(member.id)), tagsToRun: null };
     const text = member.group

@@ -10,6 +10,7 @@ import { age } from "../../present/times.ts";
 import { shellLine } from "../flags/task-flags.ts";
 import { renderHolders } from "../pools/render.ts";
 import { memoryHint } from "./failure-hint.ts";
+import { renderKeptRoom } from "./kept-room.ts";
 import { describeNotification } from "./notifications.ts";
 import { taskSentence } from "./sentence.ts";
 import { shortId } from "./short-id.ts";
@@ -34,7 +35,8 @@ export function renderWhy(
   const isStuck = isWaiting && nodes.length > 0 && nodes.every(({ reason }) => reason !== "");
   const place = why.queue ? `${harmless(describePlace(why.queue))}\n` : "";
   const willStart = isStuck && causeOf(task) !== "held-by-submitters";
-  const hope = place + (willStart ? "The task will start as soon as a node can run it.\n" : "");
+  const promise = willStart ? "The task will start as soon as a node can run it.\n" : "";
+  const hope = place + (renderKeptRoom(why, screen) || promise);
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
   const waysOut = firstRemedy(task, nodes) + waysOutOf(task, group);
   return `${harmless(sentence)}\n${why.holders ? renderHolders(why.holders, screen) + place : renderRows(rows, screen) + hope}${advice}${waysOut}${moreMemory(task)}${cleanupLines(task)}${undelivered(task)}`;

@@ -115,3 +115,41 @@ If the nodes will not return, you can:
     );
   });
 });
+
+describe("blanket why, with kept room", () => {
+  const id = "5c1e07aa-0000-4000-8000-000000000000";
+  const blocker = { id, name: "train", type: "job", owner: "ada", startedAt: started.startedAt };
+  const render = (more) =>
+    renderWhy({ task: shownTask(), summary: "busy", nodes: [], tagsToRun: null, ...more }, pipe);
+  const own = (fields, startsBy = null) =>
+    render({
+      keptRoom: { nodes: [{ node: "otter", blockers: [{ ...blocker, ...fields }] }], startsBy },
+    });
+
+  test("names the node, the tasks in its way and the latest start", () => {
+    expect(own({ deadline: "2026-11-24T12:39:59.200Z" }, "2026-11-24T12:40:09.200Z")).toContain(`
+otter keeps room for it. In its way:
+  5c1e07aa  train  ada  deadline 2026-11-24T12:40:00Z (in 2h 30m)
+By the timeouts of the tasks in its way, it starts by 2026-11-24T12:40:10Z (in 2h 30m).
+It can be later if`);
+  });
+
+  test("gives no time without a deadline", () => {
+    expect(own({ deadline: null })).toContain("no time limit\nThere is no latest start");
+    expect(own({ deadline: null, startedAt: null })).toContain(
+      "not started yet\nIts latest start is not known.",
+    );
+  });
+
+  test("says how to use the room of another task", () => {
+    const keptForOthers = [
+      { node: "heron", task: null, timeout: null, preemptible: false },
+      { node: "otter", task: id, timeout: 300, preemptible: true },
+    ];
+    expect(render({ keptForOthers })).toContain(`
+heron keeps room for another task.
+otter keeps room for task 5c1e07aa.
+This task could use that room with --timeout 5m or less, or with --preemptible.
+`);
+  });
+});
