@@ -6,7 +6,10 @@ import { ranFor, shortDuration } from "../../present/times.ts";
 export const now = signal(Date.now());
 setInterval(() => document.hidden || (now.value = Date.now()), 1_000);
 
-const fullTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "long" });
+export const fullTime = new Intl.DateTimeFormat(undefined, {
+  dateStyle: "medium",
+  timeStyle: "long",
+});
 
 /** Such as "3m ago" or "in 2h", with the full time as a tooltip. `at` is in RFC 3339. */
 export function RelativeTime({ at }: { readonly at: string }) {

@@ -12,6 +12,7 @@ import { Icon } from "../../ui/icon.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
 import { DependencyList } from "./details.tsx";
 import { patchTask } from "./edit-dialog.tsx";
+import { KeptRoom } from "./kept-room.tsx";
 import { NodeLink, PoolLink } from "./links.tsx";
 
 const titles: Readonly<Partial<Record<TaskView["state"], string>>> = {
@@ -20,13 +21,28 @@ const titles: Readonly<Partial<Record<TaskView["state"], string>>> = {
   HELD: "Why it is held",
 };
 
+function mayWait({ state, group }: TaskView): boolean {
+  return state in titles || (state === "RUNNING" && (group?.waiting ?? 0) > 0);
+}
+
+/** A running group is explained only if kept room affects its next member. */
+function titleOf(task: TaskView, why: Why | undefined): string | undefined {
+  const hasKeptRoom = mayWait(task) && (why?.keptRoom ?? why?.keptForOthers) !== undefined;
+  return titles[task.state] ?? (hasKeptRoom ? "Why its next member is waiting" : undefined);
+}
+
 /** Explains a task that should run and does not. Shows nothing for any other task. */
 export function WhyCard({ task }: { readonly task: TaskView }) {
-  const title = titles[task.state];
-  const { data: why, error } = useQuery("GET /task/:id/why", title ? { id: task.id } : undefined, {
-    on: (event) => onNodes(event) || onTask(task.id)(event),
-    everyMs: 2_000,
-  });
+  const { data: why, error } = useQuery(
+    "GET /task/:id/why",
+    mayWait(task) ? { id: task.id } : undefined,
+    {
+      // A running group changes all the time.
+      on: (event) => task.state !== "RUNNING" && (onNodes(event) || onTask(task.id)(event)),
+      everyMs: 2_000,
+    },
+  );
+  const title = titleOf(task, why);
   if (title === undefined) return null;
   return (
     <section class="card task-why" data-tone={task.state === "HELD" ? "warning" : "neutral"}>
@@ -44,10 +60,15 @@ export function WhyCard({ task }: { readonly task: TaskView }) {
           )}
         </div>
         {task.state === "BLOCKED" && task.after.length > 0 && <DependencyList task={task} />}
-        {why && <Place why={why} />}
-        {why && <Holders why={why} />}
-        {why && <Nodes why={why} />}
-        {why && <TagAdvice why={why} />}
+        {why && (
+          <>
+            <Place why={why} />
+            <Holders why={why} />
+            <Nodes why={why} />
+            <KeptRoom why={why} />
+            <TagAdvice why={why} />
+          </>
+        )}
       </div>
     </section>
   );
