@@ -52,12 +52,14 @@ export interface Actor extends OwnerLimits, Pick<Person, "account"> {
   readonly rights?: Rights;
 }
 
-/** The facts about its caller that an edit or a retry stores in the task. */
+/** The facts about its caller that an edit or a retry checks, or stores in the task. */
 export interface Changer {
   /** The caller's, which narrow those of the task. */
   readonly rights?: Rights | undefined;
   /** The caller's owner, unless the task is theirs. */
   readonly editor?: string | undefined;
+  /** Absent if they need no token, and may do everything. */
+  readonly scope?: Scope | undefined;
 }
 
 /** The owners that `mine` selects. Nodes before 0.3.0 record every Unix user as `local`. */

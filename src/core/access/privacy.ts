@@ -5,10 +5,10 @@ import type { EventView } from "../events/event.ts";
 import type { ScheduleView } from "../schedule/view.ts";
 import type { TaskCause } from "../task/causes.ts";
 import type { AttemptView, TaskView } from "../task/task-view.ts";
-import type { Actor, Person } from "./owner.ts";
+import type { Actor, Changer, Person } from "./owner.ts";
 
 /** A caller without a token has no scope, and is admitted only if they may do everything. */
-export function isAdmin({ scope = "admin" }: Actor): boolean {
+export function isAdmin({ scope = "admin" }: Pick<Changer, "scope">): boolean {
   return scope === "admin";
 }
 

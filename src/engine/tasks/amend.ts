@@ -3,6 +3,9 @@
 import { BlanketError } from "../../core/errors.ts";
 import { amendFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
+import { noTimeLimit, type Occupant, without } from "../../core/placement/host.ts";
+import { backfillMsMax, isKeptFrom } from "../../core/placement/kept-room.ts";
 import { isStopping } from "../../core/register/value.ts";
 import { changedFields, editSpec, type TaskEdit } from "../../core/task/edit.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -13,6 +16,7 @@ import type { Run, Runs } from "../execution/runs.ts";
 import { callNode } from "../membership/call-node.ts";
 import { assertClusterSupports, assertNodeSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
+import type { AnnouncedRoom, KeptRooms } from "../query/kept-reason.ts";
 
 export interface RetimeDeps {
   readonly ports: EnginePorts;
@@ -22,6 +26,7 @@ export interface RetimeDeps {
 
 export interface AmendDeps extends RetimeDeps {
   readonly members: Members;
+  readonly keptRooms: KeptRooms;
 }
 
 const amendable = ["name", "labels", "timeoutMs"];
@@ -52,6 +57,44 @@ export function amendedSpec(deps: AmendDeps, record: TaskRecord, edit: TaskEdit)
   assertNodeSupports(deps, decided.spec);
   assertClusterSupports(deps, { requires: [amendFeature] }, "editing a running task");
   return editSpec(decided.spec, edit);
+}
+
+/**
+ * A task that got into kept room by its short timeout must not stay there longer.
+ * @throws SCOPE_EXCEEDED
+ */
+export function assertMayExtend(
+  deps: AmendDeps,
+  record: TaskRecord,
+  owner: NodeId,
+  amended: TaskSpec,
+): void {
+  const { id, decided } = record;
+  if (amended.timeoutMs === decided.spec.timeoutMs) return;
+  const room = deps.keptRooms.list().find(({ node }) => node === owner);
+  const occupant = room?.host().occupants.find((each) => each.id === id);
+  if (room === undefined || occupant === undefined) return;
+  if (deps.keptRooms.limitOf(amended).timeoutMs <= occupant.limit.timeoutMs) return;
+  if (!isBackfill(room, record, occupant, deps.members.time())) return;
+  const node = room.nodeName;
+  throw new BlanketError(
+    "SCOPE_EXCEEDED",
+    `${id} runs in room that ${node} keeps for a waiting task, so only an admin can extend its timeout; ask an admin, or use \`blanket retry --timeout\` when it has ended.`,
+    { id, node, field: "timeout", scope: "admin" },
+  );
+}
+
+/**
+ * Nothing records why an attempt could start. It counts as backfill if it started with a short
+ * timeout after the waiting task was submitted, and could not start there now without a timeout.
+ */
+function isBackfill(room: AnnouncedRoom, record: TaskRecord, occupant: Occupant, now: number) {
+  const { spec, value } = record.decided;
+  const { at, timeoutMs } = record.started[value.n] ?? { at: Infinity, ...occupant.limit };
+  if (at < room.record.createdAt || timeoutMs === 0 || timeoutMs > backfillMsMax) return false;
+  if (spec.priority > room.kept().task.priority) return false;
+  const unlimited = { needs: needsOf(spec), priority: spec.priority, limit: noTimeLimit };
+  return isKeptFrom(room.kept(), without(room.host(), [occupant]), unlimited, now);
 }
 
 /** Asks the owner whether it can apply a new timeout. @throws FEATURE_UNSUPPORTED, NODE_AWAY */

@@ -1,5 +1,6 @@
 import { withChanger, withEditor } from "../../core/access/caller.ts";
 import type { Changer } from "../../core/access/owner.ts";
+import { isAdmin } from "../../core/access/privacy.ts";
 import { changesWhatRuns } from "../../core/access/restriction.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures, pipelinesFeature } from "../../core/features.ts";
@@ -36,7 +37,7 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
-import { type AmendDeps, amendedSpec, askOwner, isAmendment } from "./amend.ts";
+import { type AmendDeps, amendedSpec, askOwner, assertMayExtend, isAmendment } from "./amend.ts";
 import { assertRevisionOf, decide, illegal, liveTask, type Action } from "./change-task.ts";
 import { checkEdited, type CheckEditDeps, withDriverChosen } from "./check-edit.ts";
 
@@ -110,11 +111,11 @@ export function createEditor(deps: EditorDeps): Editor {
   const queue = createKeyedQueue<LiveTask>();
   const apply = (id: TaskId, change: Change) => applyChange(deps, queue, id, change);
   return {
-    async edit(id, given, revisions, by, { rights, editor } = {}) {
+    async edit(id, given, revisions, by, changer) {
       const before = deps.replica.live(id)?.working.decided;
       const edit =
         before?.value.phase === "OPEN" ? await withDriverChosen(deps, before.spec, given) : given;
-      return apply(id, editChange(deps, edit, revisions, { by, rights, editor }));
+      return apply(id, editChange(deps, edit, revisions, { ...changer, by }));
     },
     setPaused: async (id, paused, revisions) => apply(id, pauseChange(paused, revisions)),
     cancelGroup: async (id, revisions) =>
@@ -275,7 +276,7 @@ function editChange(
   deps: EditorDeps,
   edit: TaskEdit,
   revisions: Revisions,
-  { by, rights, editor }: Changer & { readonly by: string | undefined },
+  { by, rights, editor, scope }: Changer & { readonly by: string | undefined },
 ): Change {
   const tooLate = (record: TaskRecord): BlanketError => alreadyClaimed(deps, record);
   function contentOf(edited: TaskSpec): Content {
@@ -291,7 +292,9 @@ function editChange(
       const { value } = record.decided;
       if (value.phase === "CLAIMED" && isAmendment(edit)) {
         assertRevisionOf(record, revisions);
-        return { value, content: contentOf(amendedSpec(deps, record, edit)), paused: false };
+        const amended = amendedSpec(deps, record, edit);
+        if (!isAdmin({ scope })) assertMayExtend(deps, record, value.owner, amended);
+        return { value, content: contentOf(amended), paused: false };
       }
       if (value.phase !== "OPEN") throw tooLate(record);
       assertRevisionOf(record, revisions);

@@ -153,13 +153,10 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
     async edit(reference, edit, revisions, by) {
       if (edit.priority !== undefined) assertPriority(actor, edit.priority ?? 0);
       const record = await editable(reference, edit);
-      return recorded("edited", api.edit)(
-        record.id,
-        edit,
-        revisions,
-        by,
-        changerOf(deps, actor, record),
-      );
+      return recorded("edited", api.edit)(record.id, edit, revisions, by, {
+        ...changerOf(deps, actor, record),
+        scope: actor.scope,
+      });
     },
     async retry(reference, by, isForced, revisions, options = {}) {
       const record = await editable(reference, options.edit ?? {});
