@@ -40,8 +40,8 @@ export interface GpuCap {
   queued(task: WaitingTask): void;
   isPaused(task: WaitingTask): boolean;
   /**
-   * The tasks that it holds back, but only just after a capped task has left a place here. The count
-   * may yet fall, as other ends arrive.
+   * The tasks that it holds back, but only just after a capped task has left a place here. The
+   * count may yet fall, as other ends arrive.
    */
   mayAdmitSoon(): readonly WaitingTask[];
   /** When to pick again, if a task was paused since the last call. */

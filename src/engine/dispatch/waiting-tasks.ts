@@ -26,7 +26,7 @@ export interface WaitingDeps extends WallTimeDeps {
   readonly fairShare: FairShare;
 }
 
-/** Keeps the tasks that this node could claim in the ready queues, and watches the other open ones. */
+/** Queues the tasks that this node could claim, and watches the other open ones. */
 export interface WaitingTasks {
   readonly queues: ReadyQueues;
   /** Re-evaluates a task, and queues, delays, holds, expires or ignores it. */
@@ -117,7 +117,10 @@ function enqueue(state: State, id: TaskId): WaitingTask | undefined {
   if (task?.published === undefined || task.isHandingOver === true) return undefined;
   const { working } = task;
   const blocker = deps.startGate.blocker(working);
-  if (blocker !== undefined) return void waitFor(state, task, blocker);
+  if (blocker !== undefined) {
+    waitFor(state, task, blocker);
+    return undefined;
+  }
   watchExpiry(state, task);
   if (leavesToOthers(deps, working)) return void state.held.add(id);
   if (waiting.has(id)) return undefined;
