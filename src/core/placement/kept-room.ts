@@ -20,6 +20,11 @@ import { type Claimant, mayPreempt } from "./preemption.ts";
 /** Most tasks end long before their timeouts, so a longer one would often delay the large task. */
 export const backfillMsMax = 3_600_000;
 
+/** The field of a `WaitingTask`. */
+export function timeoutClassOf(timeoutMs: number): { readonly timeoutClass?: number } {
+  return timeoutMs <= backfillMsMax ? { timeoutClass: Math.ceil(timeoutMs / 60_000) } : {};
+}
+
 export interface KeptRoom {
   readonly task: Claimant;
   /** False if the node stops nothing for this task. */

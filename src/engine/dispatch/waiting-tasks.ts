@@ -2,7 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { expiryOf } from "../../core/placement/expiry.ts";
 import { bottleneckOf } from "../../core/placement/fair-share.ts";
-import { backfillMsMax } from "../../core/placement/kept-room.ts";
+import { timeoutClassOf } from "../../core/placement/kept-room.ts";
 import {
   createReadyQueues,
   type ReadyQueues,
@@ -209,6 +209,6 @@ function waitingTask(deps: WaitingDeps, record: TaskRecord): WaitingTask {
     needs: needsOf(spec),
     ...(fast !== undefined && value.n === 0 && { fast }),
     ...(spec.member?.gang && { gang: spec.member.group }),
-    ...(timeoutMs <= backfillMsMax && { timeoutClass: Math.ceil(timeoutMs / 60_000) }),
+    ...timeoutClassOf(timeoutMs),
   };
 }
