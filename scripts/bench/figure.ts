@@ -17,18 +17,24 @@ export interface BenchContext {
   readonly against?: string | undefined;
   /** Numbers of nodes or items that replace a benchmark's own. */
   readonly sizes?: readonly number[] | undefined;
+  /** The values of `--trace` and `--cluster`. */
+  readonly trace?: string | undefined;
+  readonly cluster?: string | undefined;
   /** Write the plot, if the benchmark has one, to docs/images/. */
   readonly plot?: boolean;
   /** Reports progress on stderr. */
   say(sentence: string): void;
 }
 
+/** A mistake in a flag or an input file. It is reported without a stack. */
+export class BadInput extends Error {}
+
 /** One line of the table. */
 export interface Row {
   readonly what: string;
   /** NaN if it was not measured. */
   readonly value: number;
-  readonly unit: "/s" | "ms" | "×" | "kB" | "MB" | "%" | "s" | "B" | "B/s" | "";
+  readonly unit: "/s" | "ms" | "×" | "kB" | "MB" | "%" | "s" | "min" | "B" | "B/s" | "";
   readonly budget?: Budget;
   readonly note?: string;
 }

@@ -28,6 +28,7 @@ import { latency } from "./latency.ts";
 import { overload } from "./load/overload.ts";
 import { memory } from "./memory.ts";
 import { output } from "./output.ts";
+import { trace } from "./placement/trace.ts";
 import { psStart } from "./ps-start.ts";
 import { asPerson, privateLists } from "./resources/as-person.ts";
 import { liveUsage } from "./resources/live-usage.ts";
@@ -54,6 +55,7 @@ await runBench([
   backup,
   sizedPicks,
   owners,
+  trace,
   schedules,
   overload,
   largeArray,

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
-import type { BenchContext, Figure } from "./figure.ts";
+import { BadInput, type BenchContext, type Figure } from "./figure.ts";
 import { describeMachine } from "./machine.ts";
 import { markdownTable, plainTable, type BenchRun, type Measured } from "./table.ts";
 
@@ -31,6 +31,8 @@ function readFlags() {
         from: { type: "string" },
         against: { type: "string" },
         sizes: { type: "string" },
+        trace: { type: "string" },
+        cluster: { type: "string" },
       },
     }).values;
   } catch (error) {
@@ -52,11 +54,17 @@ function contextOf(flags: ReturnType<typeof readFlags>): BenchContext {
   if (against !== undefined && !existsSync(join(against, "dist"))) {
     exitWithUsage(`--against: ${against} has no build. Run \`npm run build\` there.`);
   }
+  const { trace, cluster } = flags;
+  if ((trace ?? cluster) !== undefined && flags.only !== "trace") {
+    exitWithUsage("--trace and --cluster need --only trace.");
+  }
   return {
     quick: flags.quick,
     plot: flags.plot,
     against,
     sizes,
+    trace,
+    cluster,
     say: (sentence) => void process.stderr.write(`  ${sentence}\n`),
   };
 }
@@ -87,6 +95,7 @@ async function measureOne(
   try {
     return { id, title, rows: await measure(context) };
   } catch (error) {
+    if (error instanceof BadInput) exitWithUsage(error.message);
     process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
     return { id, title, rows: [], error: `not measured: ${String(error).split("\n")[0]}` };
   }

@@ -1,3 +1,7 @@
+export function mean(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
+
 /** The middle of `values`, which are not empty. */
 export function median(values: readonly number[]): number {
   return percentile(values, 50);
