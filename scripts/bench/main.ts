@@ -28,6 +28,7 @@ import { latency } from "./latency.ts";
 import { overload } from "./load/overload.ts";
 import { memory } from "./memory.ts";
 import { output } from "./output.ts";
+import { planTime } from "./placement/plan-time.ts";
 import { trace } from "./placement/trace.ts";
 import { psStart } from "./ps-start.ts";
 import { asPerson, privateLists } from "./resources/as-person.ts";
@@ -56,6 +57,7 @@ await runBench([
   sizedPicks,
   owners,
   trace,
+  planTime,
   schedules,
   overload,
   largeArray,
