@@ -71,17 +71,28 @@ export function chooseGpus(
   free: GpusFree,
   cards: readonly GpuCard[] = [],
 ): readonly number[] | undefined {
-  const [count, share] = [amountOf(demand.resources, "gpus"), gpuShareOf(demand.resources)];
-  const cost = (index: number): number => costOfCard(demand, cards[index]);
-  const usable = [...free.entries()].filter(
-    ([index, left]) =>
-      left >= share && isAvailable(cards[index]) && matchesCard(demand, cards[index]),
-  );
+  const count = amountOf(demand.resources, "gpus");
+  if (count === 0) return [];
+  const usable = gpusWithRoom(demand, free, cards);
   if (usable.length < count) return undefined;
-  return usable
-    .toSorted(([a, leftOfA], [b, leftOfB]) => cost(a) - cost(b) || leftOfA - leftOfB)
-    .slice(0, count)
-    .map(([index]) => index);
+  const cost = (index: number): number => costOfCard(demand, cards[index]);
+  const left = (index: number): number => free[index] ?? 0;
+  return usable.toSorted((a, b) => cost(a) - cost(b) || left(a) - left(b)).slice(0, count);
+}
+
+/** The indexes of all GPUs that the task could take. */
+export function gpusWithRoom(
+  demand: Demand,
+  free: GpusFree,
+  cards: readonly GpuCard[] = [],
+): readonly number[] {
+  const share = gpuShareOf(demand.resources);
+  const indexes: number[] = [];
+  free.forEach((left, index) => {
+    const card = cards[index];
+    if (left >= share && isAvailable(card) && matchesCard(demand, card)) indexes.push(index);
+  });
+  return indexes;
 }
 
 export function countIdleGpus(free: GpusFree): number {

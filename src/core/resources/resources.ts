@@ -25,7 +25,8 @@ export const wholeGpu = 1_000;
 
 /** Users choose the names, so one can be `constructor`. */
 export function amountOf(resources: Resources | undefined, name: string): number {
-  return resources !== undefined && Object.hasOwn(resources, name) ? (resources[name] ?? 0) : 0;
+  const amount = resources?.[name];
+  return typeof amount === "number" ? amount : 0;
 }
 
 /** The thousandths that a task takes of each of its GPUs. */

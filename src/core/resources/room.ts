@@ -10,6 +10,7 @@ import {
   type Demand,
   type GpuCards,
   type GpusFree,
+  gpusWithRoom,
   isAvailable,
   matchesCard,
 } from "./gpus.ts";
@@ -118,13 +119,17 @@ function fitOfOne(name: string, demand: Demand, room: Room): Fit {
 }
 
 function fitOfGpus(demand: Demand, room: Room): Fit {
-  if (countUsableGpus(demand, room) < amountOf(demand.resources, "gpus")) return "never";
-  return placeOnGpus(demand, room).fit;
+  const count = amountOf(demand.resources, "gpus");
+  if (countUsableGpus(demand, room) < count) return "never";
+  if (room.held !== undefined) return placeOnGpus(demand, room).fit;
+  return gpusWithRoom(demand, gpusFreeIn(room), room.gpus?.cards).length < count ? "later" : "now";
 }
 
 function countUsableGpus(filter: GpuOptions, { capacity, gpus }: Room): number {
   if (gpus === undefined) return matchesCard(filter) ? amountOf(capacity, "gpus") : 0;
-  return gpus.cards.filter((card) => isAvailable(card) && matchesCard(filter, card)).length;
+  let count = 0;
+  for (const card of gpus.cards) if (isAvailable(card) && matchesCard(filter, card)) count += 1;
+  return count;
 }
 
 /** The indexes of the task's GPUs. It avoids those that the node keeps for a waiting task. */
@@ -135,6 +140,7 @@ export function placeOnGpus(
   const [free, cards] = [gpusFreeIn(room), room.gpus?.cards];
   const chosen = chooseGpus(demand, free, cards);
   if (chosen === undefined) return { fit: "later", chosen: [] };
+  if (room.held === undefined) return { fit: "now", chosen };
   const waiting = { resources: room.held, ...room.heldGpus };
   const share = gpuShareOf(demand.resources);
   const after = free.map((left, index) => (chosen.includes(index) ? left - share : left));
@@ -148,6 +154,7 @@ export function placeOnGpus(
 export function costOfGpus(demand: Demand, room: Room | undefined): number {
   if (room?.gpus === undefined) return 0;
   const { cards } = room.gpus;
+  if (cards.every((card) => costOfCard(demand, card) === 0)) return 0;
   const { chosen } = placeOnGpus(demand, room);
   return chosen.reduce((sum, index) => sum + costOfCard(demand, cards[index]), 0);
 }
@@ -180,8 +187,9 @@ export function idleRoom({ capacity, gpus }: Room): Room {
 }
 
 export function gpusFreeIn({ capacity, used, gpusFree }: Room): GpusFree {
-  const length = amountOf(capacity, "gpus") - amountOf(used, "gpus");
-  return gpusFree ?? Array.from({ length }, () => wholeGpu);
+  if (gpusFree !== undefined) return gpusFree;
+  const idle = amountOf(capacity, "gpus") - amountOf(used, "gpus");
+  return Array<number>(Math.max(0, idle)).fill(wholeGpu);
 }
 
 export function totalOf(capacity: Resources, name: string): number {
