@@ -2,7 +2,7 @@ import { isPortResource, portResources } from "../stream/ports.ts";
 import type { RunLimits } from "./enforcement.ts";
 import type { Demand, GpuCards, GpusFree } from "./gpus.ts";
 import type { OomPolicy } from "./oom-policy.ts";
-import { gpuShareKey, gpuShareOf, type Resources, wholeGpu } from "./resources.ts";
+import { amountOf, gpuShareKey, gpuShareOf, type Resources, wholeGpu } from "./resources.ts";
 import { type Capacity, isReserved, type Occupancy, placeOnGpus, type Room } from "./room.ts";
 
 /** One attempt's share of its node. It is in the start journal, so it survives a restart. */
@@ -86,13 +86,17 @@ export function createLedger({ amounts: capacity, gpus: ids }: Capacity): Ledger
 
 /** What is left of an `idle` room beside these reservations. */
 export function roomWith(idle: Room, taken: Iterable<Reservation>): Room {
-  const sums = new Map<string, number>();
+  const used: Record<string, number> = {};
   for (const { amounts } of taken) {
-    for (const [name, amount] of Object.entries(amounts))
-      if (amount > 0) sums.set(name, (sums.get(name) ?? 0) + amount);
+    for (const name in amounts) {
+      const amount = amounts[name] ?? 0;
+      if (amount > 0) used[name] = amountOf(used, name) + amount;
+    }
   }
-  const gpusFree = sums.has("gpus") && idle.gpus && gpusLeft(idsOf(idle), taken);
-  return { ...idle, used: Object.fromEntries(sums), ...(gpusFree && { gpusFree }) };
+  const { capacity, gpus } = idle;
+  if (gpus === undefined) return { capacity, used };
+  if (used["gpus"] === undefined) return { capacity, used, gpus };
+  return { capacity, used, gpus, gpusFree: gpusLeft(idsOf(idle), taken) };
 }
 
 export function planReservation(demand: Demand, room: Room, ports?: Resources): Reservation {
@@ -115,14 +119,20 @@ function idsOf({ gpus }: Room): readonly string[] {
 }
 
 function gpusLeft(gpus: readonly string[], taken: Iterable<Reservation>): GpusFree {
-  const left = new Map(gpus.map((gpu) => [gpu, wholeGpu]));
+  const left = gpus.map(() => wholeGpu);
+  const unlisted: string[] = [];
   for (const { amounts, gpus: own = [] } of taken) {
-    for (const gpu of own) left.set(gpu, Math.max((left.get(gpu) ?? 0) - gpuShareOf(amounts), 0));
+    for (const gpu of own) {
+      const index = gpus.indexOf(gpu);
+      if (index >= 0) left[index] = Math.max((left[index] ?? 0) - gpuShareOf(amounts), 0);
+      else if (!unlisted.includes(gpu)) unlisted.push(gpu);
+    }
   }
   // An adopted attempt may be on a GPU that is no longer listed. It counts against an idle one.
-  const idle = gpus.filter((gpu) => left.get(gpu) === wholeGpu);
-  for (const gpu of idle.toReversed().slice(0, left.size - gpus.length)) left.set(gpu, 0);
-  return gpus.map((gpu) => left.get(gpu) ?? 0);
+  for (let count = 0; count < unlisted.length && left.includes(wholeGpu); count += 1) {
+    left[left.lastIndexOf(wholeGpu)] = 0;
+  }
+  return left;
 }
 
 /** The field of a run request. */

@@ -40,7 +40,7 @@ export const resourceBugs: Bugs = {
     changes: [
       {
         file: "src/core/resources/ledger.ts",
-        text: "(left.get(gpu) ?? 0) - gpuShareOf(amounts)",
+        text: "(left[index] ?? 0) - gpuShareOf(amounts)",
         fault: "wholeGpu - gpuShareOf(amounts)",
       },
     ],
