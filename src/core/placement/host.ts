@@ -2,7 +2,6 @@
 import type { NodeId, TaskId } from "../ids.ts";
 import { planReservation, type Reservation, roomWith } from "../resources/ledger.ts";
 import { fitOf, type Room } from "../resources/room.ts";
-import { addCount } from "../stats/histogram.ts";
 import { type Needs, type SlotKind, suits } from "./eligible.ts";
 
 /** The slots of a node that take the same tasks. */
@@ -49,15 +48,13 @@ export interface EmptyHost {
 
 export interface Host extends EmptyHost {
   readonly occupants: readonly Occupant[];
-  /** These two follow from the occupants. */
+  /** It follows from the occupants. */
   readonly room: Room;
-  readonly busy: ReadonlyMap<Slots | undefined, number>;
 }
 
 export function hostWith(empty: EmptyHost, occupants: readonly Occupant[]): Host {
-  const busy = new Map<Slots | undefined, number>();
-  for (const { slots } of occupants) addCount(busy, slots, 1);
-  return { ...empty, occupants, room: roomBeside(empty, occupants), busy };
+  const { id, idle, slots, stopping = [] } = empty;
+  return { id, idle, slots, stopping, occupants, room: roomBeside(empty, occupants) };
 }
 
 function roomBeside({ idle }: EmptyHost, occupants: readonly Occupant[]): Room {
@@ -67,16 +64,15 @@ function roomBeside({ idle }: EmptyHost, occupants: readonly Occupant[]): Room {
 
 /** Gives each attempt a slot and resources, as its node would. */
 export function withArrivals(host: Host, arrivals: readonly Arrival[]): Host {
-  const [occupants, busy] = [[...host.occupants], new Map(host.busy)];
-  for (const { needs, gpus, ...attempt } of arrivals) {
-    const slots = freeSlotsFor({ slots: host.slots, busy }, needs);
+  const occupants = [...host.occupants];
+  for (const { id, priority, limit, startedAt, isPreemptible = false, needs, gpus } of arrivals) {
+    const slots = freeSlotsFor({ slots: host.slots, occupants }, needs);
     const amounts = needs.resources ?? {};
     const reserved =
       gpus === undefined && "gpus" in amounts
         ? planReservation(needs, roomBeside(host, occupants))
         : { amounts, ...(gpus && { gpus }) };
-    addCount(busy, slots, 1);
-    occupants.push({ ...attempt, slots, reserved });
+    occupants.push({ id, priority, limit, startedAt, isPreemptible, slots, reserved });
   }
   return hostWith(host, occupants);
 }
@@ -101,22 +97,28 @@ export function beforeStops(host: Host): Host {
 }
 
 export function fits(host: Host, needs: Needs): boolean {
-  return freeSlotsFor(host, needs) !== undefined && fitOf(needs, host.room) === "now";
+  return fitOf(needs, host.room) === "now" && freeSlotsFor(host, needs) !== undefined;
 }
 
 /** A GPU task leaves the general slots to other tasks if it can. */
 export function freeSlotsFor(
-  { slots: all, busy }: Pick<Host, "slots" | "busy">,
+  { slots: all, occupants }: Pick<Host, "slots" | "occupants">,
   needs: Needs,
 ): Slots | undefined {
-  const free = all.filter((slots) => (busy.get(slots) ?? 0) < slots.count && suits(slots, needs));
-  return free.find(({ isForGpus }) => isForGpus) ?? free[0];
+  const isFree = (slots: Slots): boolean => suits(slots, needs) && countFree(slots, occupants) > 0;
+  return all.find((slots) => slots.isForGpus && isFree(slots)) ?? all.find(isFree);
 }
 
-export function countFreeSlots({ slots: all, busy }: Host, needs: Needs): number {
+export function countFreeSlots({ slots: all, occupants }: Host, needs: Needs): number {
   return all
     .filter((slots) => suits(slots, needs))
-    .reduce((sum, slots) => sum + Math.max(0, slots.count - (busy.get(slots) ?? 0)), 0);
+    .reduce((sum, slots) => sum + countFree(slots, occupants), 0);
+}
+
+function countFree(slots: Slots, occupants: readonly Occupant[]): number {
+  let free = slots.count;
+  for (const each of occupants) if (each.slots === slots) free -= 1;
+  return Math.max(0, free);
 }
 
 /** Spares one candidate after another, as long as the end of the rest `isEnough`. */
@@ -125,10 +127,12 @@ export function fewestToEnd(
   candidates: readonly Occupant[],
   isEnough: (rest: Host) => boolean,
 ): readonly Occupant[] {
-  let ending = candidates;
-  for (const spared of candidates) {
-    const fewer = ending.filter((each) => each !== spared);
-    if (isEnough(without(host, fewer))) ending = fewer;
+  const ending: Occupant[] = [];
+  let rest = without(host, candidates);
+  for (const candidate of candidates) {
+    const spared = hostWith(host, [...rest.occupants, candidate]);
+    if (isEnough(spared)) rest = spared;
+    else ending.push(candidate);
   }
   return ending;
 }

@@ -24,14 +24,14 @@ export function victimChoices(
 ): readonly (readonly Occupant[])[] {
   const { needs } = task;
   const hasPlace = (rest: Host): boolean => fits(rest, needs) && isAllowed(rest);
+  const stoppable = host.occupants.filter((each) => mayPreempt(task, each));
+  const emptied = without(host, stoppable);
+  if (stoppable.length === 0 || !hasPlace(emptied)) return [];
   // An attempt that has not started cannot be stopped yet, so it is spared like the oldest.
-  const candidates = host.occupants
-    .filter((each) => mayPreempt(task, each))
-    .toSorted(
-      (a, b) => b.priority - a.priority || compareData([a.startedAt, a.id], [b.startedAt, b.id]),
-    );
-  const emptied = without(host, candidates);
-  if (candidates.length === 0 || !hasPlace(emptied)) return [];
+  const candidates = stoppable.toSorted(
+    (a, b) =>
+      b.priority - a.priority || compareData(a.startedAt, b.startedAt) || compareData(a.id, b.id),
+  );
   const any = fewestToEnd(host, candidates, hasPlace);
   const costMin = costOfGpus(needs, emptied.room);
   const hasBestCard = (rest: Host): boolean => costOfGpus(needs, rest.room) <= costMin;
