@@ -17,22 +17,26 @@ export interface Place {
   readonly loadCost: number;
 }
 
-/** The best place on one node. `isAllowed` gets the node as it would be without the victims. */
-export function placeOn(
-  host: Host,
-  task: Claimant,
-  isAllowed: (rest: Host) => boolean,
-): Place | undefined {
-  const { needs } = task;
-  const choices =
-    fits(host, needs) && isAllowed(host) ? [[]] : victimChoices(host, task, isAllowed);
-  const places = choices.map((victims) => {
-    const rest = without(host, victims);
-    const isReady = victims.length === 0 && fits(beforeStops(host), needs);
-    const [cardCost, loadCost] = [costOfGpus(needs, rest.room), loadCostOf(rest, needs)];
-    return { host, victims, isReady, cardCost, loadCost };
-  });
+/** Gets the node as it would be without the victims. */
+type IsAllowed = (rest: Host) => boolean;
+
+/** The place on one node for which nothing more has to stop. */
+export function freePlaceOn(host: Host, task: Claimant, isAllowed: IsAllowed): Place | undefined {
+  return fits(host, task.needs) && isAllowed(host) ? placeWithout(host, [], task) : undefined;
+}
+
+/** The best place on a node that has no free one. */
+export function takenPlaceOn(host: Host, task: Claimant, isAllowed: IsAllowed): Place | undefined {
+  const places = victimChoices(host, task, isAllowed).map((each) => placeWithout(host, each, task));
   return leastBy(places, (a, b) => compareDelay(a, b) || compareCardAndLoss(a, b));
+}
+
+function placeWithout(host: Host, victims: readonly Occupant[], { needs }: Claimant): Place {
+  const rest = without(host, victims);
+  const isReady =
+    victims.length === 0 && (!host.stopping?.length || fits(beforeStops(host), needs));
+  const cardCost = costOfGpus(needs, rest.room);
+  return { host, victims, isReady, cardCost, loadCost: loadCostOf(rest, needs) };
 }
 
 /** More than the free thousandths of any node's GPUs. */

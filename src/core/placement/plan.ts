@@ -16,7 +16,14 @@ import {
   withStopping,
 } from "./host.ts";
 import { isKeptFrom, keepRoom, type KeptRoom, likelyRoomAt } from "./kept-room.ts";
-import { compareCardAndLoss, compareDelay, leastBy, type Place, placeOn } from "./places.ts";
+import {
+  compareCardAndLoss,
+  compareDelay,
+  freePlaceOn,
+  leastBy,
+  type Place,
+  takenPlaceOn,
+} from "./places.ts";
 import { compareFairly, comparePick, type CompareShares, type WaitingTask } from "./ready-queue.ts";
 
 /** What a node can do for a task: start it, stop others for it, or keep room for it. */
@@ -77,15 +84,20 @@ const choiceMsMin = 60_000;
 /** A node keeps room for a few tasks, because they may lack different resources. */
 const keepsPerNodeMax = 4;
 
-type Candidate = WaitingTask & Terms & { readonly entry: WaitingTask };
+interface Candidate extends WaitingTask, Terms {
+  readonly entry: WaitingTask;
+  /** Tasks of one kind have the same place on a node. */
+  readonly kind: number;
+}
 
 /** A node as the plan so far leaves it. */
 interface Site {
   host: Host;
   /** The room that it keeps, in the order of the line, with all nodes that each task could use. */
-  readonly keeps: { readonly keep: Keep; readonly nodes: readonly NodeId[] }[];
-  /** Caches the place for each kind of task, until the site changes. */
-  readonly places: Map<string, Place | undefined>;
+  readonly keeps: { readonly keep: Keep; readonly nodes: ReadonlySet<NodeId> }[];
+  /** These cache the places for each kind of task, until the site changes. Null means none. */
+  free: (Place | null)[];
+  taken: (Place | null)[];
 }
 
 interface Draft {
@@ -95,6 +107,7 @@ interface Draft {
   readonly keeps: Map<NodeId, Keep>;
   /** The tasks so far that found no place. */
   readonly unplaced: Candidate[];
+  readonly kinds: Map<string, number>;
 }
 
 /** The id under which room is kept. Each node sees another member of a gang in its queue. */
@@ -105,14 +118,21 @@ export function planId({ id, gang }: Pick<WaitingTask, "id" | "gang">): TaskId {
 /** Goes through the waiting tasks in fair order. Each gets what those ahead of it have left. */
 export function planPlacements(input: PlanInput): Plan {
   const sites = new Map<NodeId, Site>(
-    input.hosts.map((host) => [host.id, { host, keeps: [], places: new Map() }]),
+    input.hosts.map((host) => [host.id, { host, keeps: [], free: [], taken: [] }]),
   );
-  const draft: Draft = { input, sites, starts: [], keeps: new Map(), unplaced: [] };
+  const draft: Draft = {
+    input,
+    sites,
+    starts: [],
+    keeps: new Map(),
+    unplaced: [],
+    kinds: new Map(),
+  };
   const line = input.queues
     .flatMap((queue) => (queue[0] ? { queue, index: 0, entry: queue[0] } : []))
     .toSorted((a, b) => compareInLine(input, a.entry, b.entry));
   for (let first = line.shift(); first !== undefined; first = line.shift()) {
-    const task = { ...first.entry, ...input.termsOf(first.entry), entry: first.entry };
+    const task = candidateOf(draft, first.entry);
     // The rest of its queue has the same needs, and would find no place either.
     if (!planTask(draft, task) && task.skips === undefined) continue;
     const [queue, index] = [first.queue, first.index + 1];
@@ -131,64 +151,89 @@ function compareInLine({ shares, turns }: PlanInput, a: WaitingTask, b: WaitingT
   return order || Number(ofB) - Number(ofA) || comparePick(a, b);
 }
 
+function candidateOf({ input, kinds }: Draft, entry: WaitingTask): Candidate {
+  const terms = input.termsOf(entry);
+  const { timeoutMs, graceMs } = terms.limit;
+  const key = `${needsKey(entry.needs)} ${entry.priority} ${timeoutMs} ${graceMs}`;
+  const kind = kinds.get(key) ?? kinds.size;
+  kinds.set(key, kind);
+  return { entry, kind, ...entry, ...terms };
+}
+
 /** Returns whether the task has all the places that it needs. */
 function planTask(draft: Draft, task: Candidate): boolean {
   const { count = 1 } = task;
-  const open = new Set(task.nodes.flatMap((node) => draft.sites.get(node) ?? []));
+  let open = task.nodes.map((node) => draft.sites.get(node)).filter((site) => site !== undefined);
   let lacking = count;
   for (; lacking > 0; lacking -= 1) {
     const place = bestPlace(draft, task, open);
     const site = place && draft.sites.get(place.host.id);
     if (place === undefined || site === undefined) break;
     start(draft, task, site, place);
-    open.delete(site);
+    open = open.filter((each) => each !== site);
   }
   if (lacking > 0) wait(draft, task, open);
-  if (task.needs.resources !== undefined) keepFor(draft, task, [...open], lacking);
+  if (task.needs.resources !== undefined) keepFor(draft, task, open, lacking);
   return lacking === 0;
 }
 
-function bestPlace(draft: Draft, task: Candidate, open: Iterable<Site>): Place | undefined {
-  const { needs, priority, limit, skips, penalty = () => 0, preferred } = task;
-  const kind = [needsKey(needs), priority, limit.timeoutMs, limit.graceMs].join();
+/** The search for victims is costly, and any free place is better. */
+function bestPlace(draft: Draft, task: Candidate, open: readonly Site[]): Place | undefined {
+  const compare = comparePlacesFor(draft, task);
+  return (
+    leastBy(placesOf("free", draft, task, open), compare) ??
+    placesOf("taken", draft, task, open)
+      .toSorted(compare)
+      .find((place) => mayStop(draft, task, place))
+  );
+}
+
+function placesOf(which: "free" | "taken", draft: Draft, task: Candidate, open: readonly Site[]) {
+  const placeOn = which === "free" ? freePlaceOn : takenPlaceOn;
   const places: Place[] = [];
   for (const site of open) {
-    if (!site.places.has(kind)) site.places.set(kind, placeBesideKeeps(draft, task, site));
-    const place = site.places.get(kind);
-    if (place === undefined || skips?.(site.host.id, "start")) continue;
-    if (place.victims.length === 0 || mayStop(draft, task, place)) places.push(place);
+    if (task.skips?.(site.host.id, "start")) continue;
+    const cache = site[which];
+    if (cache[task.kind] === undefined) {
+      const isAllowed = (host: Host): boolean =>
+        site.keeps.every(({ keep }) => !isKeptFrom(keep, host, task, draft.input.now));
+      cache[task.kind] = placeOn(site.host, task, isAllowed) ?? null;
+    }
+    const place = cache[task.kind];
+    if (place) places.push(place);
   }
+  return places;
+}
+
+function forgetPlaces(site: Site): void {
+  site.free = [];
+  site.taken = [];
+}
+
+function comparePlacesFor(draft: Draft, task: Candidate): (a: Place, b: Place) => number {
+  const { needs, penalty = () => 0, preferred } = task;
   const keepsForAnother = ({ host }: Place): boolean => {
     const kept = draft.keeps.get(host.id) ?? draft.input.kept.get(host.id);
     return needs.resources !== undefined && kept !== undefined && kept.id !== planId(task);
   };
-  return leastBy(
-    places,
-    (a, b) =>
-      compareDelay(a, b) ||
-      penalty(a.host.id) - penalty(b.host.id) ||
-      compareCardAndLoss(a, b) ||
-      Number(keepsForAnother(a)) - Number(keepsForAnother(b)) ||
-      a.loadCost - b.loadCost ||
-      Number(b.host.id === preferred) - Number(a.host.id === preferred) ||
-      compareData(a.host.id, b.host.id),
-  );
-}
-
-function placeBesideKeeps({ input }: Draft, task: Candidate, site: Site): Place | undefined {
-  return placeOn(site.host, task, (host) =>
-    site.keeps.every(({ keep }) => !isKeptFrom(keep, host, task, input.now)),
-  );
+  return (a, b) =>
+    compareDelay(a, b) ||
+    penalty(a.host.id) - penalty(b.host.id) ||
+    compareCardAndLoss(a, b) ||
+    Number(keepsForAnother(a)) - Number(keepsForAnother(b)) ||
+    a.loadCost - b.loadCost ||
+    Number(b.host.id === preferred) - Number(a.host.id === preferred) ||
+    compareData(a.host.id, b.host.id);
 }
 
 /** A task that is ahead in line, but may not preempt, would take the place that is freed. */
 function mayStop({ unplaced }: Draft, task: Candidate, { host, victims }: Place): boolean {
   if (task.skips?.(host.id, "stop")) return false;
-  const rivals = unplaced.filter(
-    ({ nodes, skips }) => nodes.includes(host.id) && !skips?.(host.id, "start"),
+  const rest = without(host, victims);
+  return !unplaced.some(
+    ({ needs, nodes, skips }) =>
+      fits(rest, needs) && nodes.includes(host.id) && !skips?.(host.id, "start"),
   );
-  const rest = rivals.length > 0 ? without(host, victims) : host;
-  return !rivals.some(({ needs }) => fits(rest, needs));
 }
 
 function start(draft: Draft, task: Candidate, site: Site, { victims, isReady }: Place): void {
@@ -202,7 +247,7 @@ function start(draft: Draft, task: Candidate, site: Site, { victims, isReady }: 
     draft.keeps.set(node, { ...keep, hasTurn: keep.hasTurn || victims.length > 0 });
   }
   site.host = withArrivals(withStopping(site.host, victims), [{ id, priority, needs, limit }]);
-  site.places.clear();
+  forgetPlaces(site);
 }
 
 /** A task for whose sake another one waits gets to keep its turn. */
@@ -230,17 +275,18 @@ function keepFor(draft: Draft, task: Candidate, open: readonly Site[], lacking: 
   for (const site of [...standing, ...more].slice(0, Math.max(1, lacking))) {
     const keep = newKeep(draft, task, site);
     if (!draft.keeps.has(site.host.id)) draft.keeps.set(site.host.id, keep);
-    site.keeps.push({ keep, nodes: task.nodes });
-    site.places.clear();
+    site.keeps.push({ keep, nodes: new Set(task.nodes) });
+    forgetPlaces(site);
   }
 }
 
 /** A task that can use a kept node lines up there, or takes one that the earlier task cannot use. */
 function sitesToKeep(task: Candidate, open: readonly Site[]): readonly Site[] {
-  const covered = new Set(open.flatMap(({ keeps }) => keeps.flatMap(({ nodes }) => nodes)));
+  const earlier = open.filter(({ keeps }) => keeps.length > 0).flatMap(({ keeps }) => keeps);
+  const isCovered = (node: NodeId): boolean => earlier.some(({ nodes }) => nodes.has(node));
   return open.filter(
     ({ host, keeps }) =>
-      (keeps.length > 0 ? keeps.length < keepsPerNodeMax : !covered.has(host.id)) &&
+      (keeps.length > 0 ? keeps.length < keepsPerNodeMax : !isCovered(host.id)) &&
       !task.skips?.(host.id, "start"),
   );
 }
