@@ -310,5 +310,8 @@ function newKeep({ input }: Draft, task: Candidate, site: Site): Keep {
   const dueAt =
     standingChoice(input, task, site)?.dueAt ?? now + Math.max(choiceMsMin, now - task.createdAt);
   const room = keepRoom(site.host, task, !task.skips?.(site.host.id, "stop"), now);
-  return { ...room, task: task.entry, id, dueAt: Math.round(dueAt), hasTurn: turns.has(id) };
+  // A task that waits behind kept room loses nothing to the short tasks that may use that room.
+  const ahead = site.keeps.filter(({ keep }) => isKeptFrom(keep, site.host, task, now));
+  const until = Math.max(room.until, ...ahead.map(({ keep }) => keep.until));
+  return { ...room, until, task: task.entry, id, dueAt: Math.round(dueAt), hasTurn: turns.has(id) };
 }
