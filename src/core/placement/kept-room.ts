@@ -31,13 +31,21 @@ export interface KeptRoom {
   readonly canPreempt: boolean;
   /** By then, the tasks in its way have reached their timeouts. */
   readonly until: number;
+  /** The resources that the task waits for: all of its own, if it lacks only a slot or its turn. */
+  readonly scarce: readonly string[];
   /** Whether the task also needs the node's last free slot. */
   readonly needsSlot: boolean;
 }
 
 export function keepRoom(host: Host, task: Claimant, canPreempt: boolean, now: number): KeptRoom {
   const until = roomAt(host, task, (each) => timeoutAt(each, now)) ?? now;
-  return { task, canPreempt, until, needsSlot: needsSlot(host, task) };
+  const lacking = namesWith("later", task.needs, host.room);
+  const scarce = lacking.length > 0 ? lacking : Object.keys(task.needs.resources ?? {});
+  return { task, canPreempt, until, scarce, needsSlot: needsSlot(host, task, lacking) };
+}
+
+export function competesFor({ scarce }: KeptRoom, { needs }: Claimant): boolean {
+  return scarce.some((name) => amountOf(needs.resources, name) > 0);
 }
 
 /**
@@ -138,8 +146,7 @@ function firstToEnd(host: Host, { needs }: Claimant, endOf: EndOf): Occupant[] |
 }
 
 /** An attempt frees its slot together with its resources, but the task may be unable to use it. */
-function needsSlot({ occupants, room }: Host, { needs }: Claimant): boolean {
-  const lacking = namesWith("later", needs, room);
+function needsSlot({ occupants }: Host, { needs }: Claimant, lacking: readonly string[]): boolean {
   return occupants.some(
     ({ slots, reserved }) =>
       !(slots && suits(slots, needs)) &&

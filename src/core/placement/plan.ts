@@ -15,7 +15,7 @@ import {
   without,
   withStopping,
 } from "./host.ts";
-import { isKeptFrom, keepRoom, type KeptRoom, likelyRoomAt } from "./kept-room.ts";
+import { competesFor, isKeptFrom, keepRoom, type KeptRoom, likelyRoomAt } from "./kept-room.ts";
 import {
   compareCardAndLoss,
   compareDelay,
@@ -75,14 +75,14 @@ export interface Keep extends KeptRoom, Keeping {
 /** A task that has no start waits. */
 export interface Plan {
   readonly starts: readonly Start[];
-  /** The first task for which each node keeps room. */
+  /** The choice that each keeping node announces. */
   readonly keeps: ReadonlyMap<NodeId, Keep>;
 }
 
 /** The keeping node is chosen again when the task's wait has doubled, but not sooner than this. */
 const choiceMsMin = 60_000;
-/** A node keeps room for a few tasks, because they may lack different resources. */
-const keepsPerNodeMax = 4;
+/** A few tasks line up for kept room, because they may need different amounts. */
+const lineLengthMax = 4;
 
 interface Candidate extends WaitingTask, Terms {
   readonly entry: WaitingTask;
@@ -261,8 +261,8 @@ function wait({ keeps, unplaced, input }: Draft, task: Candidate, open: Iterable
 }
 
 /**
- * A node that has begun to keep room goes on until the choice is due. It does so even while the task
- * is planned to start elsewhere, because that may not happen.
+ * A node that has begun to keep room goes on until the choice is due. It does so even while the
+ * task is planned to start elsewhere, because that may not happen.
  */
 function keepFor(draft: Draft, task: Candidate, open: readonly Site[], lacking: number): void {
   const { input } = draft;
@@ -274,21 +274,27 @@ function keepFor(draft: Draft, task: Candidate, open: readonly Site[], lacking: 
   const more = standing.length < lacking ? soonestFirst(others, task, input.now) : [];
   for (const site of [...standing, ...more].slice(0, Math.max(1, lacking))) {
     const keep = newKeep(draft, task, site);
-    if (!draft.keeps.has(site.host.id)) draft.keeps.set(site.host.id, keep);
+    // A node announces one choice. A task that waits for another resource must not undo it.
+    const first = draft.keeps.get(site.host.id);
+    if (first === undefined || (isStanding(site) && !competesFor(first, task)))
+      draft.keeps.set(site.host.id, keep);
     site.keeps.push({ keep, nodes: new Set(task.nodes) });
     forgetPlaces(site);
   }
 }
 
-/** A task that can use a kept node lines up there, or takes one that the earlier task cannot use. */
+/**
+ * A task lines up behind an earlier one that waits for the same resource, unless it has a node that
+ * the earlier one cannot use.
+ */
 function sitesToKeep(task: Candidate, open: readonly Site[]): readonly Site[] {
-  const earlier = open.filter(({ keeps }) => keeps.length > 0).flatMap(({ keeps }) => keeps);
-  const isCovered = (node: NodeId): boolean => earlier.some(({ nodes }) => nodes.has(node));
-  return open.filter(
-    ({ host, keeps }) =>
-      (keeps.length > 0 ? keeps.length < keepsPerNodeMax : !isCovered(host.id)) &&
-      !task.skips?.(host.id, "start"),
-  );
+  const rivalsOn = ({ keeps }: Site) => keeps.filter(({ keep }) => competesFor(keep, task));
+  const rivals = open.filter(({ keeps }) => keeps.length > 0).flatMap(rivalsOn);
+  return open.filter((site) => {
+    const [{ id }, ahead] = [site.host, rivalsOn(site).length];
+    if (task.skips?.(id, "start")) return false;
+    return ahead > 0 ? ahead < lineLengthMax : !rivals.some(({ nodes }) => nodes.has(id));
+  });
 }
 
 function soonestFirst(sites: readonly Site[], task: Candidate, now: number): readonly Site[] {

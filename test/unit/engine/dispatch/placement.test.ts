@@ -160,6 +160,28 @@ describe("kept room", () => {
     expect(runs.length > 1).toBe(starts);
   });
 
+  it("goes to a short task although a long one waits for it too", async () => {
+    const { job, pass, occupy, ended } = await start(["rabbit"]);
+    await occupy(gpus(3));
+    for (const count of [4, 1]) {
+      await job("large", gpus(count));
+      await pass(10);
+    }
+    expect((await ended(await job("a", gpus(1, { timeoutMs: minuteMs })))).state).toBe("SUCCESS");
+  });
+
+  it("stays on its node while tasks that are ahead wait for another resource", async () => {
+    const { job, pass, occupy, counts, script } = await start();
+    script.a = { runMs: 2_300 };
+    await occupy();
+    await job("a", needing({ seats: 4 }, { priority: 1, ...range(30) }));
+    await job("large", gpus(4));
+    await pass(2_000);
+    await job("small", gpus(1, range(12)));
+    await pass(15_000);
+    expect(counts("small")).toEqual([3, 3, 0]);
+  });
+
   it("is free again while the large task's type is paused, and after an edit", async () => {
     const { job, pass, occupy, at, ended } = await start(["rabbit"]);
     await occupy();
