@@ -4,7 +4,8 @@ import { compareData } from "../compare.ts";
 import type { NodeId, TaskId } from "../ids.ts";
 import type { Keeping } from "../resources/room.ts";
 import { firstPassing } from "../sorted-list.ts";
-import { needsKey } from "./eligible.ts";
+import { addCount } from "../stats/histogram.ts";
+import { needsGpus, needsKey } from "./eligible.ts";
 import { comparePreemptible } from "./fair-share.ts";
 import {
   fits,
@@ -84,6 +85,12 @@ const choiceMsMin = 60_000;
 /** A few tasks line up for kept room, because they may need different amounts. */
 const lineLengthMax = 4;
 
+/**
+ * A plan ends after one wave of starts, and the next follows as the nodes act on it. The search for
+ * victims costs more, so such a start counts as several.
+ */
+const wave = { size: 96, withVictims: 8 };
+
 interface Candidate extends WaitingTask, Terms {
   readonly entry: WaitingTask;
   /** Tasks of one kind have the same place on a node. */
@@ -108,6 +115,8 @@ interface Draft {
   /** The tasks so far that found no place. */
   readonly unplaced: Candidate[];
   readonly kinds: Map<string, number>;
+  /** The size of each wave so far. */
+  readonly waves: Map<string, number>;
 }
 
 /** The id under which room is kept. Each node sees another member of a gang in its queue. */
@@ -127,11 +136,13 @@ export function planPlacements(input: PlanInput): Plan {
     keeps: new Map(),
     unplaced: [],
     kinds: new Map(),
+    waves: new Map(),
   };
   const line = input.queues
     .flatMap((queue) => (queue[0] ? { queue, index: 0, entry: queue[0] } : []))
     .toSorted((a, b) => compareInLine(input, a.entry, b.entry));
   for (let first = line.shift(); first !== undefined; first = line.shift()) {
+    if ((draft.waves.get(waveOf(first.entry)) ?? 0) >= wave.size) continue;
     const task = candidateOf(draft, first.entry);
     // The rest of its queue has the same needs, and would find no place either.
     if (!planTask(draft, task) && task.skips === undefined) continue;
@@ -142,6 +153,12 @@ export function planPlacements(input: PlanInput): Plan {
     line.splice(firstPassing(0, line.length, isAheadOf), 0, { queue, index, entry });
   }
   return { starts: draft.starts, keeps: draft.keeps };
+}
+
+/** A backlog of short CPU tasks may fill every wave, and must not hide a GPU task. */
+function waveOf({ needs }: WaitingTask): string {
+  if (needs.resources === undefined) return "slots";
+  return needsGpus(needs) ? "gpus" : "resources";
 }
 
 function compareInLine({ shares, turns }: PlanInput, a: WaitingTask, b: WaitingTask): number {
@@ -240,6 +257,8 @@ function start(draft: Draft, task: Candidate, site: Site, { victims, isReady }: 
   const { id, priority, needs, limit, entry } = task;
   const node = site.host.id;
   draft.starts.push({ task: entry, node, victims, isReady });
+  // A wait for a stop can take minutes, so it does not count.
+  addCount(draft.waves, waveOf(task), victims.length > 0 ? wave.withVictims : Number(isReady));
   // It must not lose its turn before it is claimed.
   const isKept = !isReady || draft.input.kept.get(node)?.id === planId(task);
   if (isKept && needs.resources !== undefined && !draft.keeps.has(node)) {
@@ -291,7 +310,8 @@ function sitesToKeep(task: Candidate, open: readonly Site[]): readonly Site[] {
   const rivalsOn = ({ keeps }: Site) => keeps.filter(({ keep }) => competesFor(keep, task));
   const rivals = open.filter(({ keeps }) => keeps.length > 0).flatMap(rivalsOn);
   return open.filter((site) => {
-    const [{ id }, ahead] = [site.host, rivalsOn(site).length];
+    const { id } = site.host;
+    const ahead = site.keeps.length === 0 ? 0 : rivalsOn(site).length;
     if (task.skips?.(id, "start")) return false;
     return ahead > 0 ? ahead < lineLengthMax : !rivals.some(({ nodes }) => nodes.has(id));
   });

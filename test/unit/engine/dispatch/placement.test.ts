@@ -106,6 +106,17 @@ it.each([{}, gpus(1)])("keeps a task with %j and a directory at its origin", asy
   expect((await ended(await job("a", { ...fields, cwd: "/" }, "otter"))).node).toBe("otter");
 });
 
+it("serves more tasks than one plan has, with and without victims", async () => {
+  const { job, pass, counts } = await start(["rabbit"], { slots: 120 });
+  const share = (owner, more) => gpus(0.01, { owner, ...more });
+  for (const owner of ["a", "b"])
+    await job("long", share(owner, { preemptible: true, ...range(60) }));
+  await pass(3_000);
+  await job("small", share("c", range(30)));
+  await pass(5_000);
+  expect([counts("long"), counts("small")]).toEqual([[120], [30]]);
+});
+
 it("passes over a node that does not claim", async () => {
   const { job, started, machines, pass, runsOf } = await start();
   await job("long", gpus(1, { tags: ["otter"] }));
