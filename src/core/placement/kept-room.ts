@@ -48,14 +48,19 @@ export function competesFor({ scarce }: KeptRoom, { needs }: Claimant): boolean 
   return scarce.some((name) => amountOf(needs.resources, name) > 0);
 }
 
-/**
- * When the node is likely to have room, if each attempt runs as long again as it has run.
- * Undefined if it never will.
- */
+/** When the node is likely to have room. Undefined if it never will. */
 export function likelyRoomAt(host: Host, task: Claimant, now: number): number | undefined {
-  return roomAt(host, task, (each) =>
-    Math.min(timeoutAt(each, now), 2 * now - (each.startedAt ?? now)),
-  );
+  return roomAt(host, task, (each) => likelyEndOf(each, now));
+}
+
+/** Age says little about a young attempt, so a part of its timeout counts too. */
+const timeoutHint = { share: 0.1, msMax: 24 * 3_600_000 };
+
+/** An attempt is supposed to run about as long again as it has run. */
+function likelyEndOf(attempt: Occupant, now: number): number {
+  const ageMs = now - (attempt.startedAt ?? now);
+  const hintMs = Math.min(attempt.limit.timeoutMs * timeoutHint.share, timeoutHint.msMax);
+  return Math.min(timeoutAt(attempt, now), now + ageMs + hintMs);
 }
 
 /** Whether `other`, which fits, must leave its place to the task for which the room is kept. */

@@ -171,6 +171,19 @@ describe("kept room", () => {
     expect(runs.length > 1).toBe(starts);
   });
 
+  it("is behind the task with the shortest timeout, among tasks of about one age", async () => {
+    const { job, pass, runsOf } = await start();
+    for (const [index, timeoutMs] of [10 * minuteMs, 48 * hourMs, 0].entries()) {
+      await job("long", gpus(1, { tags: [trio[index]], timeoutMs }));
+      await pass(1_000);
+    }
+    await job("large", gpus(4));
+    await pass(2_000);
+    await job("small", gpus(1, range(9)));
+    await pass(2_000);
+    expect(new Set(runsOf("small").map(({ node }) => node))).toEqual(new Set(trio.slice(1)));
+  });
+
   it("goes to a short task although a long one waits for it too", async () => {
     const { job, pass, occupy, ended } = await start(["rabbit"]);
     await occupy(gpus(3));
