@@ -25,9 +25,9 @@ export function autoSlotsText({ min, max, current, reason }: AutoSlots): string 
   return `${current} now, between ${min} and ${max}${reason && `: ${reason}`}`;
 }
 
-/** `0 of 16`, or `0 of 16 (GPU: 3 of 4)`. */
+/** `0 of 16`, or `0 of 16 (+3 of 4 for GPU tasks)`. */
 export function freeSlotsText({ slots, gpuSlots }: NodeView): string {
-  const forGpus = gpuSlots ? ` (GPU: ${gpuSlots.free} of ${gpuSlots.total})` : "";
+  const forGpus = gpuSlots ? ` (+${gpuSlots.free} of ${gpuSlots.total} for GPU tasks)` : "";
   return `${slots.free} of ${slots.total}${forGpus}`;
 }
 

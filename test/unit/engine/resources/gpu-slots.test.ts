@@ -34,7 +34,7 @@ it("gives its GPU slots only to GPU tasks", async () => {
   await run(0, 0);
   expect(await reasonFor(0)).toContain("both slots");
   await run(1);
-  expect(await free()).toBe("0 of 2 (GPU: 1 of 2)");
+  expect(await free()).toBe("0 of 2 (+1 of 2 for GPU tasks)");
   expect((await world.engine.control.nodes()).map(allSlots)).toEqual([{ total: 4, free: 1 }]);
 });
 
@@ -47,7 +47,7 @@ it("keeps to a number that the user has set", async () => {
 it("gives GPU tasks the other slots last", async () => {
   await start();
   await run(0.25, 0.25);
-  expect(await free()).toBe("2 of 2 (GPU: 0 of 2)");
+  expect(await free()).toBe("2 of 2 (+0 of 2 for GPU tasks)");
   await run(0.25, 0.25);
   expect(await reasonFor(0.25)).toContain("all 4 slots");
 });
@@ -61,11 +61,16 @@ it("gives a GPU slot to a task that has waited", async () => {
 });
 
 it.each([
-  ["unchanged", true, {}, "1 of 2 (GPU: 1 of 2)"],
-  ["before it has found its cards", true, { capacity: undefined }, "1 of 2 (GPU: 0 of 1)"],
-  ["with fewer CPUs", true, { slots: 1 }, "0 of 1 (GPU: 1 of 2)"],
+  ["unchanged", true, {}, "1 of 2 (+1 of 2 for GPU tasks)"],
+  [
+    "before it has found its cards",
+    true,
+    { capacity: undefined },
+    "1 of 2 (+0 of 1 for GPU tasks)",
+  ],
+  ["with fewer CPUs", true, { slots: 1 }, "0 of 1 (+1 of 2 for GPU tasks)"],
   ["with `slots` now set", true, { hasGpuSlots: false }, "0 of 2"],
-  ["with `slots` no longer set", false, { hasGpuSlots: true }, "0 of 2 (GPU: 2 of 2)"],
+  ["with `slots` no longer set", false, { hasGpuSlots: true }, "0 of 2 (+2 of 2 for GPU tasks)"],
 ])("adopts its tasks when it restarts %s", async (_how, hadGpuSlots, changed, expected) => {
   await start(hadGpuSlots);
   await run(0, 1);
@@ -103,7 +108,7 @@ it("tells other nodes which of its slots are free", async () => {
   const submit = async (gpus: number) => (await cluster.submit("otter", 50_000, needing(gpus))).id;
   for (const gpus of [0, 0, 1]) await cluster.reaches("otter", await submit(gpus), "RUNNING");
   const [plain, large] = [await submit(0), await submit(2)];
-  await shows(cluster, "0 of 2 (GPU: 1 of 2)");
+  await shows(cluster, "0 of 2 (+1 of 2 for GPU tasks)");
   for (const name of ["rabbit", "otter"] as const) {
     const why = await cluster.ask(name, (control) => control.why(plain));
     expect(why.summary).toContain("both slots on rabbit are busy");
@@ -117,5 +122,5 @@ it("announces that a user has removed its GPU slots", async () => {
   for (const id of ["rabbit-gpuslot1", "rabbit-gpuslot2"]) {
     await cluster.ask("otter", (control) => control.stopWorker(id));
   }
-  expect(await shows(cluster, "2 of 2 (GPU: 0 of 0)")).toBe(true);
+  expect(await shows(cluster, "2 of 2 (+0 of 0 for GPU tasks)")).toBe(true);
 });
