@@ -24,6 +24,7 @@ export function describeLatestStart(
     return [
       `By the timeouts of the tasks in its way, it starts by ${timeText(startsBy)}.`,
       "It can be later if another task goes ahead, a timeout is extended, or another node is chosen.",
+      "It starts sooner if any node has room before that.",
     ];
   }
   const isUnbounded = nodes

@@ -15,8 +15,19 @@ type TimedScreen = Screen & { readonly now: number };
 const blockersShownMax = 10;
 
 /** The lines of `why` about the room that is kept for the task, or from it. */
-export function renderKeptRoom({ keptRoom, keptForOthers = [] }: Why, screen: TimedScreen): string {
-  return (keptRoom ? ownRoom(keptRoom, screen) : "") + keptForOthers.map(otherRoom).join("");
+export function renderKeptRoom(
+  { task, keptRoom, keptForOthers = [] }: Why,
+  screen: TimedScreen,
+): string {
+  const own = keptRoom ? ownRoom(keptRoom, screen) : "";
+  const hasWayIn = keptForOthers.some((room) => describeWaysIn(room) !== "");
+  return own + keptForOthers.map(otherRoom).join("") + (hasWayIn ? howToChange(task) : "");
+}
+
+function howToChange({ id, group }: Why["task"]): string {
+  return group
+    ? `Cancel it, and pass that to \`blanket retry ${shortId(id)}\`.\n`
+    : `Pass that to \`blanket edit ${shortId(id)}\`.\n`;
 }
 
 function ownRoom(room: KeptRoomView, screen: TimedScreen): string {

@@ -150,6 +150,6 @@ It can be later if`);
 heron keeps room for another task.
 otter keeps room for task 5c1e07aa.
 This task could use that room with --timeout 5m or less, or with --preemptible.
-`);
+Pass that to \`blanket edit `);
   });
 });
