@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 
 import { defineConfig } from "vitest/config";
 
+import { simulationFlags } from "./sim/command/v8-flags.ts";
 import { SlowFirst } from "./support/slow-first.ts";
 
 /**
@@ -37,6 +38,7 @@ interface Suite {
   readonly timeoutMs: number;
   readonly globalSetup?: string[];
   readonly setupFiles?: string[];
+  readonly execArgv?: string[];
   readonly env?: Record<string, string>;
 }
 
@@ -51,7 +53,7 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
     suites: [
       { name: "unit", timeoutMs: 30_000, ...seeded },
       { name: "property", timeoutMs: 60_000, ...seeded },
-      { name: "sim", timeoutMs: 120_000 },
+      { name: "sim", timeoutMs: 120_000, execArgv: simulationFlags },
     ],
   },
   {

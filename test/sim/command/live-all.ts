@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 
 import { orUndefined } from "../../../src/core/errors.ts";
 import type { Order } from "./order.ts";
+import { simulationFlags } from "./v8-flags.ts";
 import type { LifeReport } from "./worker.ts";
 
 /** A seed takes seconds. One that takes this long, apart from waiting for a core, never ends. */
@@ -34,7 +35,9 @@ function runWorker(
   signal: AbortSignal,
   heard: (life: LifeReport) => void,
 ): Promise<void> {
-  const child = fork(worker, [JSON.stringify([order, index])]);
+  const child = fork(worker, [JSON.stringify([order, index])], {
+    execArgv: [...simulationFlags, ...process.execArgv],
+  });
   let seed = order.firstSeed + index;
 
   /** What a process can't say itself. */
