@@ -1,5 +1,5 @@
 /** Lives through every n-th seed, in a process of its own, and tells its parent of each. */
-import { enableCompileCache } from "node:module";
+import { enableCompileCache, flushCompileCache } from "node:module";
 import { constants, getPriority, setPriority } from "node:os";
 import process from "node:process";
 
@@ -31,6 +31,8 @@ if (order.bug !== undefined) plantBug(order.bug);
 // Only now: what is loaded from here on may have a flaw.
 const { simulate } = await import("../simulate.ts");
 const { tellStory } = await import("../stories/stories.ts");
+// Node would save the cache at exit, but a worker is killed after a finding.
+flushCompileCache();
 
 for (let number = index; number < order.seeds; number += order.workers) {
   const seed = order.firstSeed + number;
