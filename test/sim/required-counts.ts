@@ -32,6 +32,8 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
     "task of another owner starts",
     "preempted",
     "start after a preemption",
+    "one of several nodes keeps room",
+    "large task starts despite a stream",
   ],
 
   schedules: ["schedule: backfill", "@always run starts"],

@@ -6,6 +6,7 @@ import { comeToRest, listed } from "./rest.ts";
 import { passTime } from "./turns.ts";
 import { cleanupTypes, pooledTypes, type SimType, simTypes } from "./types.ts";
 import { answerQuestions } from "./users/approvals.ts";
+import { holdContest } from "./users/contest.ts";
 import { convert } from "./users/conversion.ts";
 import { ganged, linked, tendGroups } from "./users/groups.ts";
 import { rotate } from "./users/rotation.ts";
@@ -113,8 +114,12 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
     }
     await passTime(world.timeline, untilMs, isOver);
     if (mode === "disasters") loseMajority(world);
-    if (mode === "safety") await listed(world, users, isOver, "all");
-    else await comeToRest(world, users, isOver, schedules);
+    if (mode === "safety") {
+      await listed(world, users, isOver, "all");
+      return;
+    }
+    await comeToRest(world, users, isOver, schedules);
+    await holdContest(world, users, isOver);
   });
 }
 

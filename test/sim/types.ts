@@ -50,6 +50,9 @@ export const pooledTypes = Object.keys(pooled) as readonly SimType[];
 /** Only the seeds with a hook have it. users/hooks.ts also applies it, with the hook. */
 const hooked = documents.plain;
 
+/** Only users/contest.ts submits it, so no node has fenced it off. */
+const contested = documents.plain;
+
 /** Types with a driver, which only the tests of drivers use. */
 const driven = {
   boxed: { command: "true", container: { image: "alpine", network: "none" }, cleanup },
@@ -73,6 +76,7 @@ export type SimType =
   | keyof typeof driven
   | keyof typeof withCleanup
   | "hooked"
+  | "contested"
   | Workflow;
 
 /** The types that are not workflows. */
@@ -87,13 +91,13 @@ const entries: ReadonlyMap<string, TypeEntry> = new Map(
     ...cleanupTypes,
     "tidy-late" as const,
     "hooked" as const,
+    "contested" as const,
   ].map((name) => [name, read(name)]),
 );
 
 function read(name: SimType): TypeEntry {
-  const document = { ...documents, ...pooled, ...driven, ...workflows, ...withCleanup, hooked }[
-    name
-  ];
+  const all = { ...documents, ...pooled, ...driven, ...workflows, ...withCleanup };
+  const document = { ...all, hooked, contested }[name];
   const reading = parseTaskType(name, document);
   if (reading.kind === "problems") throw new Error(JSON.stringify(reading.problems));
   const configFile = `/types/${name}.toml`;

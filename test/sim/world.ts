@@ -76,6 +76,9 @@ const ops = { kind: "webhook", url: "http://127.0.0.1/", format: "json" } as con
 /** Clocks are wrong by up to an hour, or hardly. */
 const anHourMs = 3_600_000;
 
+/** A contest in a larger cluster would take several times as long to simulate. */
+const contestMachinesMax = 5;
+
 /** Without a plan chance decides about the machines, too. */
 export function createWorld(
   seed: number,
@@ -110,6 +113,7 @@ export function createWorld(
   const asStored = chance.holds(0.1) ? throughBytes : (operation: StoreOperation) => operation;
 
   const types = [...simTypes, ...moreTypes, ...additions.types];
+  const hasContest = additions.hasContest && size <= contestMachinesMax;
 
   const isFounder = createFounding(machines);
   const names = Array.from({ length: size }, (_, index) => `n${index + 1}`);
@@ -123,9 +127,7 @@ export function createWorld(
       { ...ground, watch: watchOf(judge, trace, () => machine) },
       {
         name,
-        types: types.filter(() => plan !== undefined || chance.holds(0.9)),
-        tags: plan === undefined ? rareTags(chance) : [name],
-        slots: plan?.slots ?? 1 + chance.below(3),
+        ...equipmentOf(chance, name, plan, types, hasContest),
         aheadMs: (chance.float() * 2 - 1) * (areClocksWild ? anHourMs : 100),
         clockRate: 0.98 + chance.float() * 0.04,
         seeds: (self) => (isFounder(self) ? [] : seedsOf(self).map(network.addressOf)),
@@ -177,12 +179,28 @@ export function additionsOf(seed: number | undefined) {
   return {
     hasPreemption,
     gpusPerOwner: hasPreemption ? [2, 3, undefined][seed % 17] : undefined,
+    hasContest: isRandom && seed % 33 < 8,
     isConverted: isRandom && seed % 13 > 10,
     chainEpochsMax: isRandom && seed % 19 < 10 ? 2 : undefined,
     hasLargeUploads: isRandom && seed % 5 < 2,
     types: isRandom && seed % 5 === 3 ? ["hooked" as const] : [],
     optionalFeatures: isRandom && seed % 7 < 2 ? peerFeatures : [],
   };
+}
+
+function equipmentOf(
+  chance: Chance,
+  name: string,
+  plan: Plan | undefined,
+  offered: readonly SimType[],
+  hasContest: boolean,
+) {
+  const types = offered.filter(() => plan !== undefined || chance.holds(0.9));
+  const tags = plan === undefined ? rareTags(chance) : [name];
+  const slots = plan?.slots ?? 1 + chance.below(3);
+  // A machine with one slot is empty after each task, so no large task would starve.
+  if (hasContest && slots > 1) types.push("contested");
+  return { types, tags, slots };
 }
 
 function installLacking(

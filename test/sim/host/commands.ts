@@ -120,7 +120,8 @@ export function createCommands(deps: CommandsDeps): Commands {
       };
       running.add(command);
       witness.started(request);
-      endBySelf(command, isHurried ? chance.float() * 20 : programOf(request).runMs);
+      const isBrief = isHurried && !("UNHURRIED" in request.environment);
+      endBySelf(command, isBrief ? chance.float() * 20 : programOf(request).runMs);
       limitTime(command);
       return command;
     },

@@ -29,6 +29,9 @@ export function varyingEnvironment(
   return { RUNS_MS: String(runMsMax), FAILURE_RATE: String(failureRate) };
 }
 
+/** With this in its environment, a command takes its full time even after the faults. */
+export const unhurried = { UNHURRIED: "yes" };
+
 /** Attempts exit one after the other with the codes that the task names, then on with the last. */
 export function programOf({ id, attempt, environment }: RunRequest): Program {
   if ("FAILURE_RATE" in environment) {

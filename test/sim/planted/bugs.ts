@@ -8,6 +8,7 @@ import { homeBugs } from "./home-bugs.ts";
 import { isolationBugs } from "./isolation-bugs.ts";
 import { leaseBugs } from "./lease-bugs.ts";
 import { loadBugs } from "./load-bugs.ts";
+import { placementBugs } from "./placement-bugs.ts";
 import { plant } from "./plant.ts";
 import { poolBugs } from "./pool-bugs.ts";
 import { preemptionBugs } from "./preemption-bugs.ts";
@@ -41,6 +42,7 @@ export const bugs: Bugs = {
   ...gangBugs,
   ...shareBugs,
   ...preemptionBugs,
+  ...placementBugs,
   ...loadBugs,
   ...transferBugs,
 };
