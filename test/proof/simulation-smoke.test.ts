@@ -31,7 +31,7 @@ it.each([
 
 /**
  * One each for votes, leases, edits, keys, the journal, membership, schedules, groups, pools,
- * gangs, packs and fair share.
+ * gangs, packs, fair share, transfers and features, and two for kept room.
  */
 const flaws = [
   "vote-unsynced",
@@ -48,10 +48,20 @@ const flaws = [
   "busiest-first",
   "resumed-at-wrong-byte",
   "older-node-batched",
+  "all-keep-room",
+  "no-room-kept",
 ];
 
-/** Fair share is judged on clusters of one machine. This seed draws one. */
-const firstSeeds: Readonly<Record<string, string>> = { "busiest-first": "97" };
+/** Some flaws show only in certain clusters. Their search starts at a seed that draws one. */
+const firstSeeds: Readonly<Record<string, string>> = {
+  // A single machine.
+  "busiest-first": "97",
+  // A machine that lacks the feature.
+  "older-node-batched": "8",
+  // A contest on two machines, and on one.
+  "all-keep-room": "103",
+  "no-room-kept": "33",
+};
 
 it.concurrent.for(flaws)("finds the planted flaw %s", async (flaw, context) => {
   const seeds = ["--seed", firstSeeds[flaw] ?? "1", "--seeds", "500"];
