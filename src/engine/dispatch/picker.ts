@@ -115,8 +115,10 @@ function onQueued(state: State, task: WaitingTask): void {
   // No plan reaches that far.
   if (comparePick(task, front[scanDepthMax] ?? task) > 0) return;
   pick(state);
-  // Room may have to be kept for it.
-  if (front[0] === task && mayClaim(state.deps)) state.planner.ownStarts();
+  // The last slot may have to be kept for it, and plain tasks take slots without a plan.
+  const { workers } = state.deps;
+  const mayKeepSlot = workers.free() > 0 && workers.ledger.room().held === undefined;
+  if (front[0] === task && mayKeepSlot && mayClaim(state.deps)) state.planner.ownStarts();
 }
 
 function mayClaim({ session, members }: PickerDeps): boolean {
