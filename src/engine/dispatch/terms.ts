@@ -38,10 +38,12 @@ export function termsOf(
   const { members } = deps;
   const { spec } = record.decided;
   const failedOn = deps.health.failedNodes.of(record);
-  const gang = gangOf(deps, task, spec);
+  const gang = gangOf(deps, task);
   const sleeperWaitMs = sleeperWaitOf(deps, task, nodes);
+  // A gang may need every node, and holds the others while it waits.
+  const mayYield = gang === undefined && waitedMs < retryYieldMs;
   const isTooEarlyFor = (node: NodeId): boolean =>
-    (waitedMs < retryYieldMs && yieldsRetry(node, nodes, failedOn)) ||
+    (mayYield && yieldsRetry(node, nodes, failedOn)) ||
     (waitedMs < sleeperWaitMs && members.sleeps(node));
   const ruledOut =
     waitedMs < handoverWaitOf(deps, task)
@@ -106,13 +108,17 @@ export function isCleanupOfVictim(
 }
 
 /** The queued member stands for all that have no node yet. A node takes only one of them. */
-function gangOf({ replica, gangs }: TermsDeps, { gang }: WaitingTask, { member }: TaskSpec) {
+function gangOf({ replica, gangs }: TermsDeps, { gang }: WaitingTask) {
   const standing = gang && gangs.standingOf(gang);
   if (gang === undefined || standing?.kind !== "assembling") return undefined;
-  const claimed = replica.rows.membersOf(gang).filter(({ bucket }) => bucket === "claimed");
+  // A member of an earlier try can still be held on a node that was lost.
+  const current = replica.live(gang)?.published?.decided.spec.progress?.gang?.members ?? [];
+  const holders = current.flatMap((id) => {
+    const value = replica.live(id)?.working.decided.value;
+    return value?.phase === "CLAIMED" ? value.owner : [];
+  });
   return {
-    count: Math.max(1, (member?.gang?.size ?? 1) - claimed.length),
-    lacks: (node: NodeId) =>
-      standing.nodes.includes(node) && !claimed.some((row) => row.node === node),
+    count: Math.max(1, current.length - holders.length),
+    lacks: (node: NodeId) => standing.nodes.includes(node) && !holders.includes(node),
   };
 }

@@ -117,6 +117,15 @@ it("serves more tasks than one plan has, with and without victims", async () => 
   expect([counts("long"), counts("small")]).toEqual([[120], [30]]);
 });
 
+it("retries a gang at once on the nodes where its ranks have failed", async () => {
+  const { job, pass, script, runs, ended, retry } = await start();
+  script.a = { exits: [1] };
+  await retry(await ended(await job("a", { gang: 3, retries: 1 })));
+  expect(runs.at(-1).startedAt - runs[0].startedAt).toBeLessThan(20_000);
+  await pass(20_000);
+  expect(runs).toHaveLength(12);
+});
+
 it("passes over a node that does not claim", async () => {
   const { job, started, machines, pass, runsOf } = await start();
   await job("long", gpus(1, { tags: ["otter"] }));
