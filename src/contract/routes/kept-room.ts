@@ -1,9 +1,8 @@
-import { type TSchema, Type } from "typebox";
+import { Type } from "typebox";
 
+import { orNull } from "../schema/or-null.ts";
 import { Rfc3339 } from "./shared.ts";
 
-const orNull = <T extends TSchema>(schema: T, description: string) =>
-  Type.Union([schema, Type.Null()], { description });
 const node = Type.String({ description: "The node's name.", examples: ["rabbit"] });
 
 const Blocker = Type.Object({

@@ -1,9 +1,8 @@
-import { type TSchema, Type } from "typebox";
+import { Type } from "typebox";
 
 import { gpuStates } from "../../core/gpu/view.ts";
+import { orNull } from "./or-null.ts";
 
-const orNull = <T extends TSchema>(schema: T, description: string) =>
-  Type.Union([schema, Type.Null()], { description });
 const bytes = Type.Integer({ examples: [8_000_000_000] });
 
 const task = Type.Object({

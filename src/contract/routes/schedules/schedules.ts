@@ -8,13 +8,12 @@ import type { JsonSchema } from "../../openapi/json-schema.ts";
 import type { Route } from "../../rest/route.ts";
 import type { MergePatch } from "../../schema/merge-patch.ts";
 import { notifySchema } from "../../schema/notify.ts";
+import { orNull } from "../../schema/or-null.ts";
 import { exampleId, Rfc3339, taskFaults, ownerFilters, personFields } from "../shared.ts";
 import { SubmitBody } from "../submit.ts";
 import { Task } from "../task.ts";
 
 const closed = { additionalProperties: false } as const;
-const orNull = <T extends Type.TSchema>(schema: T, description: string) =>
-  Type.Union([schema, Type.Null()], { description });
 const duration = (description: string, example: string) =>
   Type.Union([Type.Number(), Type.String()], {
     description: `${description} Seconds, or a duration such as "10m".`,
