@@ -5,6 +5,7 @@ import { firstPassing } from "../sorted-list.ts";
 import { addCount } from "../stats/histogram.ts";
 import { isPortResource } from "../stream/ports.ts";
 import type { TaskSpec } from "../task/spec.ts";
+import { needsGpus } from "./eligible.ts";
 import { comparePick, type WaitingTask } from "./ready-queue.ts";
 
 /** By owner. */
@@ -25,7 +26,7 @@ export function bottleneckOf(spec: TaskSpec): string | undefined {
   const [rule, { resources }] = [permitRule(spec), spec];
   if (rule !== undefined) return `pool ${rule.pool}`;
   if (resources === undefined) return undefined;
-  if (amountOf(resources, "gpus") > 0) return gpuBottleneckOf(spec);
+  if (needsGpus(spec)) return gpuBottleneckOf(spec);
   return Object.keys(resources)
     .filter((name) => !builtInResources.includes(name) && !isPortResource(name))
     .toSorted()

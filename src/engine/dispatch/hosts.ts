@@ -1,3 +1,4 @@
+import { withheldSlots } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { type Member, roomOfMember } from "../../core/membership/member.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
@@ -101,11 +102,10 @@ function otherHost(deps: HostsDeps, member: Member, records: readonly TaskRecord
 
 /** A node whose slots follow its load announces their maximum, in its first group. */
 function slotsOf({ groups, gpuSlots, autoSlots }: Member): readonly Slots[] {
-  const closed = autoSlots ? autoSlots.max - autoSlots.current : 0;
   const general = groups
     .filter(({ isExternal }) => !isExternal)
     .map(({ tags, slots }, index) => {
-      const count = index === 0 ? Math.max(0, slots - closed) : slots;
+      const count = index === 0 ? Math.max(0, slots - withheldSlots(autoSlots)) : slots;
       return { tags: new Set(tags), count };
     });
   if (gpuSlots === undefined) return general;

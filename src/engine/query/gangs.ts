@@ -4,10 +4,9 @@ import { poolShortfall } from "../../core/gang/pool.ts";
 import { holdersOf, type Seat, seatOf } from "../../core/gang/seat.ts";
 import { restraintOn } from "../../core/group/restraint.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
+import { needsGpus, needsOf } from "../../core/placement/eligible.ts";
 import type { StartFacts } from "../../core/placement/start-blocker.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { amountOf } from "../../core/resources/resources.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { gpuCapOf } from "../membership/gpu-cap.ts";
@@ -97,7 +96,7 @@ function contenderOf(deps: GangsDeps, record: TaskRecord): Contender | undefined
 }
 
 function cappedOwnerOf(deps: GangsDeps, record: TaskRecord): string | undefined {
-  const hasGpus = amountOf(record.decided.spec.resources, "gpus") > 0;
+  const hasGpus = needsGpus(record.decided.spec);
   return hasGpus && gpuCapOf(deps) !== undefined ? deps.replica.rows.ownerOf(record) : undefined;
 }
 
