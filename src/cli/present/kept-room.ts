@@ -11,7 +11,7 @@ import { renderRows, type Screen } from "./table.ts";
 
 type TimedScreen = Screen & { readonly now: number };
 
-/** Of each node. The last ones are shown, because they decide when the task starts. */
+/** Only the last blockers on each node are shown, because they decide when the task starts. */
 const blockersShownMax = 10;
 
 /** The lines of `why` about the room that is kept for the task, or from it. */
