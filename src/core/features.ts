@@ -41,6 +41,9 @@ export const hooksFeature = "hooks";
 /** The node sends the tarball of one item of a pack. */
 export const itemsFeature = "items";
 
+/** The node answers the request `directory`, and runs no task in another copy of its directory. */
+export const localDirectoriesFeature = "local-directories";
+
 /** The node searches its logs for another node. */
 export const logSearchFeature = "log-search";
 
@@ -154,6 +157,7 @@ export const supportedFeatures: readonly string[] = [
   optionKeysFeature,
   sleepsFeature,
   shortChainsFeature,
+  localDirectoriesFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -18,9 +18,9 @@ export const limits = {
   specBytesMax: 48 * 1024,
   /** The names in the `editors` of a task. They count towards the size of its spec. */
   editorsMax: 16,
-  /** The absent directories that a node gossips. Further ones lack only their line in `why`. */
-  absentDirectoriesMax: 16,
-  /** The same for absent accounts. Other nodes take it to have the further ones. */
+  /** The absent directories that a node gossips. Other nodes take it to have the further ones. */
+  absentDirectoriesMax: 64,
+  /** The same for absent accounts, and for absent homes. */
   absentAccountsMax: 128,
   /** A secret's value. Encrypted and in base64, it must fit in a spec. */
   secretBytesMax: 32 * 1024,

@@ -36,6 +36,7 @@ import { createExpiredKeys } from "./retention/expired-keys.ts";
 import { createUploadPruner } from "./retention/unused-uploads.ts";
 import { createClaimKey } from "./submission/claim-key.ts";
 import { createCreator } from "./submission/create.ts";
+import { createDirectorySurvey } from "./submission/local-directories.ts";
 import { createKeyedSubmitter } from "./submission/submit-keyed.ts";
 import { createSubmitter } from "./submission/submit.ts";
 import { createCheckpoints } from "./tasks/checkpoint.ts";
@@ -123,6 +124,7 @@ function createDispatchServices(
   const fairShare = createFairShare(node);
   const execution = {
     ...node,
+    surveyDirectory: createDirectorySurvey(node),
     absentDirectories: lifecycle.add(absentDirectories),
     absentAccounts: lifecycle.add(createAbsentAccounts(node, () => picker.pick())),
     gangs,

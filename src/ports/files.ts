@@ -258,6 +258,8 @@ export interface Files extends BlobFiles {
   hasResultFile(id: TaskId, attempt?: number): boolean;
   /** Whether an absolute path on this node exists. @throws STORE_UNAVAILABLE if that is unknown */
   pathExists(path: string): Promise<boolean>;
+  /** Undefined unless the directory is on a disk of this machine. Never rejects. */
+  localDirectoryId(path: string): Promise<string | undefined>;
   hasAttempt(id: TaskId, attempt: number): Promise<boolean>;
   /** Extracts another node's `pack`. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   stageCopy(archive: AsyncIterable<Uint8Array>): Promise<StagedCopy>;

@@ -253,6 +253,7 @@ export function createMemoryFiles(
       nodeAt(directories.get(nameOf(id, attempt)), resultFileName) !== undefined,
     pathExists: async (path) =>
       Object.keys(sources).some((source) => `${source}/`.startsWith(`${path}/`)),
+    localDirectoryId: async () => undefined,
     hasAttempt: async (id, attempt) => directories.has(nameOf(id, attempt)),
     async stageCopy(archive) {
       const copy = await unzipped(archive, clock.now());

@@ -6,6 +6,7 @@ import importlib
 import json
 import os
 import shutil
+import subprocess
 import sys
 import threading
 import time
@@ -86,6 +87,15 @@ def test_here_takes_the_directory_environment_and_interpreter(client, monkeypatc
     with Executor(here=True) as pool:
         found = [*pool.map(look, ["beside"]), pool.submit(look, "beside").result()]
     assert found == [look("beside")] * 2
+
+
+def test_here_names_its_directory_as_a_node_does(tmp_path):
+    source = Path(__file__).parents[2] / "src/config/directory-id.ts"
+    script = "console.log(await (await import(process.argv[1])).directoryId('.'))"
+    command = ["node", "--input-type=module", "-e", script, source]
+    expected = subprocess.check_output(command, cwd=tmp_path, text=True).strip()
+    fields = _options.with_caller({"here": True, "cwd": tmp_path})
+    assert fields["sealedEnvironment"]["BLANKET_CWD_ID"] == expected
 
 
 def test_the_programs_of_the_chosen_interpreter_come_first():

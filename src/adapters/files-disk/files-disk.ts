@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
+import { localDirectoryId } from "../../config/directory-id.ts";
 import { limits } from "../../core/limits.ts";
 import { logName } from "../../core/log/live.ts";
 import { resultFileName } from "../../core/output/result.ts";
@@ -71,6 +72,7 @@ export function createDiskFiles(
     ...treeAccess(blobs),
     pruneBlobs: (isNeeded) => clearStaging().then(() => blobs.pruneBlobs(isNeeded)),
     directoryOf: directories.pathOf,
+    localDirectoryId,
     async prepare(plan) {
       const isNew = await directories.make(plan);
       if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);

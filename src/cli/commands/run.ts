@@ -147,7 +147,7 @@ async function lineToRun(
 /** The fields of `--here --detach`. @throws COMMAND_INVALID */
 async function detachedFields(
   flags: Partial<Record<"detach" | "here" | "interactive", unknown>>,
-  { array, gang, retries }: Omit<NewTask, "type">,
+  { array, gang, retries, cwd }: Omit<NewTask, "type">,
 ): Promise<Partial<NewTask>> {
   if (flags.detach) refuseFlags(flags, ["interactive"], "cannot be used with --detach");
   if (!flags.here) return {};
@@ -157,7 +157,10 @@ async function detachedFields(
   }
   if (flags.detach) {
     const { environmentToSeal } = await import("../enter/own-environment.ts");
-    return { cwd: process.cwd(), sealedEnvironment: environmentToSeal() };
+    const { directoryId } = await import("../../config/directory-id.ts");
+    const { directoryIdVariable } = await import("../../core/task/local-directory.ts");
+    const id = cwd === undefined && { [directoryIdVariable]: await directoryId(".") };
+    return { cwd: process.cwd(), sealedEnvironment: { ...environmentToSeal(), ...id } };
   }
   if (!(array ?? gang ?? retries)) return {};
   throw new BlanketError(

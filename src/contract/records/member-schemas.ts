@@ -80,6 +80,7 @@ const member = Type.Object({
   ),
   absentDirectories: Type.Optional(texts),
   absentAccounts: Type.Optional(texts),
+  absentHomes: Type.Optional(texts),
   awaitsIsolation: Type.Optional(Type.Boolean()),
   autoSlots: Type.Optional(Type.Object({ min: count, max: count, current: count, reason: text })),
   features: Type.Optional(texts),

@@ -107,6 +107,7 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("retimable"), id: taskId }),
   Type.Object({ kind: Type.Literal("holding"), hashes: texts }),
   Type.Object({ kind: Type.Literal("account"), name: text }),
+  Type.Object({ kind: Type.Literal("directory"), path: text, account: Type.Optional(text) }),
   // Replicate uploaded files.
   Type.Object({ kind: Type.Literal("hold"), files: listOf(fileReference) }),
   // Keep a copy of an attempt's directory, or the tail of its log.
@@ -289,6 +290,7 @@ export const answer = Type.Union([
   }),
   Type.Object({ kind: Type.Literal("holding"), heldBytes: count, spareBytes: count }),
   Type.Object({ kind: Type.Literal("account"), exists: Type.Boolean() }),
+  Type.Object({ kind: Type.Literal("directory"), localId: Type.Optional(text) }),
   Type.Object({ kind: Type.Literal("tail"), tail: Type.Optional(tail) }),
   Type.Object({
     kind: Type.Literal("usage"),

@@ -1,7 +1,7 @@
 import type { AllocationStatus } from "../allocation/allocation.ts";
 import type { DriverOffer } from "../driver/offer.ts";
 import type { AutoSlots, Fence } from "../health/status.ts";
-import type { Hash, NodeId } from "../ids.ts";
+import type { NodeId } from "../ids.ts";
 import type { AnnouncedEnforcement } from "../resources/enforcement.ts";
 import type { GpuCards } from "../resources/gpus.ts";
 import type { Resources } from "../resources/resources.ts";
@@ -83,6 +83,8 @@ export interface Member {
   readonly absentDirectories?: readonly string[];
   /** The people who have unfinished tasks or schedules, and no listed account on it. */
   readonly absentAccounts?: readonly string[];
+  /** Those who have an account on it, but no home directory. */
+  readonly absentHomes?: readonly string[];
   /** People's tasks wait, because it has not seen that every node has the setting `accounts`. */
   readonly awaitsIsolation?: boolean;
   /** Set if its slots follow the machine's load. `groups` then counts the maximum. */
@@ -171,9 +173,4 @@ export function placeholderMember(id: NodeId): Member {
  */
 export function isPlaceholder({ boot }: Member): boolean {
   return boot === 0;
-}
-
-/** `account` is set if the directory is entered as that person. */
-export function directoryDigest(hash: Hash, path: string, account?: string): string {
-  return hash(account === undefined ? path : `${account}:${path}`).slice(0, 12);
 }

@@ -92,6 +92,8 @@ export type NodeRequest =
   | { readonly kind: "holding"; readonly hashes: readonly string[] }
   /** Whether the node has this account, and lists it. Requires the feature `accounts`. */
   | { readonly kind: "account"; readonly name: string }
+  /** Which directory this account finds at a path. Requires the feature `local-directories`. */
+  | { readonly kind: "directory"; readonly path: string; readonly account?: string }
   /** Replicates the caller's uploads to the called node's disk. Responds with `done`. */
   | { readonly kind: "hold"; readonly files: readonly FileReference[] }
   /**
@@ -202,6 +204,7 @@ export type RpcResponse =
   | { readonly kind: "results"; readonly found?: RemoteResult; readonly tarBytes?: number }
   | { readonly kind: "holding"; readonly heldBytes: number; readonly spareBytes: number }
   | { readonly kind: "account"; readonly exists: boolean }
+  | { readonly kind: "directory"; readonly localId?: string }
   | { readonly kind: "tail"; readonly tail?: LogTail }
   | {
       readonly kind: "usage";

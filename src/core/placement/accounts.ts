@@ -1,4 +1,5 @@
 import type { Person } from "../access/owner.ts";
+import { runsAs } from "../access/person.ts";
 import type { Member } from "../membership/member.ts";
 
 type AccountFacts = Pick<Member, "hasAccounts" | "absentAccounts" | "awaitsIsolation">;
@@ -15,4 +16,10 @@ export function whyNotForPerson(
     return "waits until every node has the setting accounts (blanket doctor)";
   const isAbsent = !asTaskUser && node.absentAccounts?.includes(account);
   return isAbsent ? `has no listed account ${account}` : undefined;
+}
+
+/** True unless the node has announced that it lacks the home of the user who runs the task. */
+export function hasHome(node: Pick<Member, "absentHomes"> | undefined, person: Person): boolean {
+  const name = runsAs(person);
+  return name === undefined || node?.absentHomes?.includes(name) !== true;
 }

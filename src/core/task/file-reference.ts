@@ -27,7 +27,12 @@ export type FileReference = {
   readonly slice?: Slice;
   /** The task's sealed environment. It is in no view, and is never placed in a directory. */
   readonly isEnvironment?: true;
+  /** With `isEnvironment`: the caller's directory, if no other with its path will do. */
+  readonly directory?: LocalDirectory;
 };
+
+/** A directory on a disk of the node with this name. */
+export type LocalDirectory = { readonly path: string; readonly node: string; readonly id: string };
 
 /** An upload as REST has it: a part of a tree names the list of times, which is not a file. */
 export type ListedUpload = Omit<FileReference, "isTimes"> & { readonly times?: string };

@@ -3,6 +3,7 @@ import { sealedFeature } from "../../core/features.ts";
 import { hexOf } from "../../core/ids.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
+import { directoryIdVariable } from "../../core/task/local-directory.ts";
 import {
   type Envelope,
   envelopeLabel,
@@ -14,6 +15,7 @@ import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { storeText } from "../files/blob-text.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedRecords } from "../named/named-records.ts";
+import { directoryWarnings, type SurveyDirectory } from "../submission/local-directories.ts";
 import type { Accepted, Submitter } from "../submission/submit.ts";
 import { fetchInputRules, type InputRulesDeps } from "./input-rules.ts";
 
@@ -21,6 +23,7 @@ export interface SealDeps extends InputRulesDeps {
   readonly secrets: Secrets;
   readonly namedRecords: NamedRecords;
   readonly absentDirectories: AbsentDirectories;
+  readonly surveyDirectory: SurveyDirectory;
   readonly submitter: Submitter;
 }
 
@@ -33,17 +36,23 @@ export async function submitSealed(
   environment: Environment,
   submittedBy: string,
 ): Promise<Accepted> {
-  const sealed = await sealEnvironment(deps, submission.type, environment);
-  // Checked first, so that this node does not claim the task as it creates it.
+  const upload = await sealEnvironment(deps, submission.type, environment);
+  const survey = await deps.surveyDirectory(submission, environment[directoryIdVariable]);
+  const sealed = { ...upload, ...(survey.own && { directory: survey.own }) };
+  // Checked first, so that this node can claim the task as it creates it.
   const isAbsent = await deps.absentDirectories.check({
     ...submission,
     ...submission.person,
     files: [sealed],
   });
   const accepted = await deps.submitter.submit({ ...submission, sealed }, submittedBy);
-  if (!isAbsent || !accepted.created) return accepted;
-  const warning = `${deps.options.name} has no directory ${submission.cwd}, so the task waits for a node that has it`;
-  return { ...accepted, warnings: [...accepted.warnings, warning] };
+  if (!accepted.created) return accepted;
+  const { name } = deps.options;
+  const { spec } = accepted.record.decided;
+  const warnings = [...accepted.warnings, ...directoryWarnings(deps, spec, survey)];
+  if (isAbsent && !survey.others.includes(name))
+    warnings.push(`${name} has no directory ${spec.cwd}, so the task waits for a node that has it`);
+  return { ...accepted, warnings };
 }
 
 async function sealEnvironment(

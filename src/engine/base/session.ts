@@ -44,7 +44,7 @@ export interface Session {
   /** The task types that this node avoids. Unset until there has been one. */
   fences?: readonly Fence[];
   absentDirectories?: readonly string[];
-  accountFacts?: Pick<Member, "absentAccounts" | "awaitsIsolation">;
+  accountFacts?: Pick<Member, "absentAccounts" | "absentHomes" | "awaitsIsolation">;
   autoSlots?: AutoSlots;
   temporary?: Temporary;
   /** Why this temporary node is stopping its tasks, such as `it was asked to stop`. */

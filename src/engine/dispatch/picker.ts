@@ -1,4 +1,5 @@
 import { offerFor } from "../../core/driver/offer.ts";
+import { hasHome } from "../../core/placement/accounts.ts";
 import {
   type Needs,
   needsKey,
@@ -250,6 +251,7 @@ function freeWorkerFor(state: State, needs: Needs, spec?: TaskSpec): Worker | un
   if (!mayClaim(deps) || deps.session.temporary !== undefined) return undefined;
   // Under the cap, a new task goes through the queue, where all nodes see its place.
   if (deps.gpuCap.applies(needs)) return undefined;
+  if (!hasHome(deps.session.accountFacts, needs)) return undefined;
   refresh(state);
   for (const group of deps.workers.groups()) {
     const [worker] = group.free;

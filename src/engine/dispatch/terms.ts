@@ -9,7 +9,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { requiredDirectory } from "../../core/task/sealed-environment.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { type WallTimeDeps, whyOutlastsNode } from "../execution/wall-time.ts";
-import { lacksDirectory } from "../health/explain-health.ts";
+import { lacksDirectory, lacksHome } from "../health/explain-health.ts";
 import type { Gangs } from "../query/gangs.ts";
 import { type ClaimOrderDeps, handoverWaitOf, sleeperWaitOf } from "./claim-order.ts";
 import { includesPart, type Part } from "./expectations.ts";
@@ -93,8 +93,9 @@ export function hasLargeFiles({ options }: TermsDeps, { files }: TaskSpec): bool
   return files.length > 0 && largeBlobs(files, options.largeBytes).length > 0;
 }
 
-/** This node does not queue the tasks that it refuses. */
 function refuses(deps: TermsDeps, record: TaskRecord, node: NodeId): boolean {
+  if (lacksHome(deps, record, node)) return true;
+  // This node does not queue the other tasks that it refuses.
   if (node === deps.options.nodeId) return false;
   return lacksDirectory(deps, record, node) || whyOutlastsNode(deps, record, node) !== undefined;
 }

@@ -13,6 +13,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";
 import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { declines, type WallTimeDeps } from "../execution/wall-time.ts";
+import { lacksHome } from "../health/explain-health.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { FairShare } from "./fair-share.ts";
@@ -133,6 +134,7 @@ function enqueue(state: State, id: TaskId): WaitingTask | undefined {
 function leavesToOthers(deps: WaitingDeps, record: TaskRecord): boolean {
   const { spec } = record.decided;
   if (deps.absentDirectories.includes(spec)) return true;
+  if (lacksHome(deps, record, deps.options.nodeId)) return true;
   const nodes = spec.checksFor && sensorNodes(deps.members, spec);
   return nodes?.includes(deps.options.nodeId) === false || declines(deps, record);
 }

@@ -12,6 +12,7 @@ import type { Members } from "../membership/members.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
+import { canEnter } from "./person.ts";
 
 interface AbsentAccountsDeps {
   readonly ports: EnginePorts;
@@ -25,7 +26,7 @@ interface AbsentAccountsDeps {
 
 /**
  * Looks up the people who have unfinished tasks or schedules, and tells the other nodes which of
- * them this node lacks. A directory service may be unable to list the accounts that it has.
+ * them have no account or no home here. A directory service may be unable to list its accounts.
  */
 export interface AbsentAccounts extends Loop {
   /** Whether this node may claim the person's tasks. False until it has found their account. */
@@ -35,11 +36,13 @@ export interface AbsentAccounts extends Loop {
 /** Nothing reports a new account, or a new member of a group. */
 const checkEveryMs = 5_000;
 
+type Found = "nothing" | "account" | "home";
+
 interface State {
   readonly deps: AbsentAccountsDeps;
   readonly changed: () => void;
-  /** Whether each account existed when this node last looked. */
-  readonly exists: Map<string, boolean>;
+  /** What each person had when this node last looked. */
+  readonly found: Map<string, Found>;
   readonly pending: Set<string>;
 }
 
@@ -48,34 +51,44 @@ export function createAbsentAccounts(
   deps: AbsentAccountsDeps,
   changed: () => void,
 ): AbsentAccounts {
-  const state: State = { deps, changed, exists: new Map(), pending: new Set() };
+  const state: State = { deps, changed, found: new Map(), pending: new Set() };
   if (deps.options.hasAccounts !== true)
     return { start() {}, stop() {}, admits: ({ account }) => account === undefined };
   deps.replica.onPublished(({ record }) => {
     const { spec, value } = record.decided;
     const { account } = valueIn(record, "schedule") ?? spec;
-    if (account !== undefined && value.phase !== "CLOSED") void lookUp(state, account);
+    if (account === undefined || value.phase === "CLOSED") return;
+    // Looking for a missing home starts a process, so that is left to the timer.
+    if (state.found.get(account) !== "account") void lookUp(state, account);
   });
   return {
     ...createPeriodic(deps.ports.clock, checkEveryMs, () => lookUpAll(state)),
     admits(person) {
       if (person.account === undefined) return true;
-      const exists = state.exists.get(person.account);
-      if (exists === undefined) void lookUp(state, person.account);
-      return (exists === true || runsAs(person) === undefined) && isIsolated(deps);
+      const found = state.found.get(person.account);
+      if (found === undefined) void lookUp(state, person.account);
+      const exists = found === "account" || found === "home";
+      return (exists || runsAs(person) === undefined) && isIsolated(deps);
     },
   };
 }
 
 async function lookUp(state: State, name: string): Promise<void> {
-  const { deps, exists, pending } = state;
+  const { found, pending } = state;
   if (pending.has(name)) return;
   pending.add(name);
-  const isFound = await hasAccount(deps.ports, name);
+  const result = await find(state, name);
   pending.delete(name);
-  if (exists.get(name) === isFound) return;
-  exists.set(name, isFound);
+  if (found.get(name) === result) return;
+  found.set(name, result);
   publish(state);
+}
+
+async function find({ deps: { ports }, found }: State, name: string): Promise<Found> {
+  const account = await ports.accounts?.find(name);
+  if (account === undefined) return "nothing";
+  if (found.get(name) === "home") return "home";
+  return (await canEnter(ports, { account: name }, account.home)) ? "home" : "account";
 }
 
 function lookUpAll(state: State): void {
@@ -83,18 +96,22 @@ function lookUpAll(state: State): void {
   const wanted = new Set(named.all("schedule").map(({ value }) => value.account));
   for (const bucket of ["open", "claimed"] as const)
     for (const { account } of replica.rows.bucket(bucket)) wanted.add(account);
-  for (const name of state.exists.keys()) if (!wanted.has(name)) state.exists.delete(name);
+  for (const name of state.found.keys()) if (!wanted.has(name)) state.found.delete(name);
   for (const name of wanted) if (name !== undefined) void lookUp(state, name);
   publish(state);
 }
 
-function publish({ deps, exists, changed }: State): void {
+function publish({ deps, found, changed }: State): void {
   const { session } = deps;
   if (session.phase !== "ready") return;
-  const absent = [...exists].flatMap(([name, isFound]) => (isFound ? [] : name));
+  const namesWith = (wanted: Found): readonly string[] =>
+    [...found.keys()]
+      .filter((name) => found.get(name) === wanted)
+      .slice(0, limits.absentAccountsMax);
   const facts = {
-    absentAccounts: absent.slice(0, limits.absentAccountsMax),
-    awaitsIsolation: exists.size > 0 && !isIsolated(deps),
+    absentAccounts: namesWith("nothing"),
+    absentHomes: namesWith("account"),
+    awaitsIsolation: found.size > 0 && !isIsolated(deps),
   };
   if (!sameData(facts, session.accountFacts)) {
     session.accountFacts = facts;

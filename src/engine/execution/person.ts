@@ -50,3 +50,23 @@ export function existsFor(
 ): Promise<boolean> {
   return accounts ? accounts.seesAny(runsAs(person), [path]) : files.pathExists(path);
 }
+
+/** A directory that cannot be entered is of no more use than none. */
+export function canEnter(
+  ports: Pick<EnginePorts, "accounts" | "files">,
+  person: Person,
+  path: string,
+): Promise<boolean> {
+  return existsFor(ports, person, `${path}/.`).catch(() => false);
+}
+
+/** Undefined if the person cannot enter it. Only a directory on this machine's disk has an id. */
+export async function lookAtDirectory(
+  ports: Pick<EnginePorts, "accounts" | "files">,
+  person: Person,
+  path: string,
+): Promise<{ readonly localId?: string } | undefined> {
+  if (!(await canEnter(ports, person, path))) return undefined;
+  const localId = await ports.files.localDirectoryId(path);
+  return localId === undefined ? {} : { localId };
+}

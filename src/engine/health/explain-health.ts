@@ -1,4 +1,5 @@
 import { runsAs } from "../../core/access/person.ts";
+import { localDirectoriesFeature } from "../../core/features.ts";
 import { retryYieldMs, yieldsRetry } from "../../core/health/retry-order.ts";
 import {
   describeFence,
@@ -7,11 +8,13 @@ import {
   toFenceView,
 } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { directoryDigest } from "../../core/membership/member.ts";
+import { hasHome } from "../../core/placement/accounts.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
+import { boundDirectory, directoryDigest } from "../../core/task/local-directory.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { requiredDirectory } from "../../core/task/sealed-environment.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import type { Health } from "./health.ts";
@@ -28,17 +31,43 @@ export function whyAvoided(
   record: TaskRecord,
   node: NodeId,
 ): string | undefined {
-  const needs = needsOf(record.decided.spec);
+  const { spec } = record.decided;
+  const needs = needsOf(spec);
   if (!members.eligible(needs).includes(node)) return undefined;
-  if (lacksDirectory({ ports, members }, record, node)) {
-    const [{ cwd }, account] = [record.decided.spec, runsAs(record.decided.spec)];
-    return `has no directory ${cwd}${account ? ` that ${account} can enter` : ""}`;
-  }
+  if (lacksDirectory({ ports, members }, record, node))
+    return describeNoDirectory(spec, members.nameOf(node));
+  if (lacksHome({ ports, members }, record, node))
+    return `has no home directory for ${runsAs(spec)}`;
   const preferred = members.preferred(needs);
   const fence = fenceInForce(members.find(node)?.member.fences, needs.type);
   if (fence !== undefined && !preferred.includes(node)) return describeFence(toFenceView(fence));
   if (!yieldsRetry(node, preferred, health.failedNodes.of(record))) return undefined;
   return `failed it before, and leaves it to other nodes for up to ${retryYieldMs / 1_000}s`;
+}
+
+function describeNoDirectory(spec: TaskSpec, node: string): string {
+  const [holder = node, account] = [boundDirectory(spec)?.node, runsAs(spec)];
+  if (holder !== node) return `does not share the directory ${spec.cwd} with ${holder}`;
+  return `has no directory ${spec.cwd}${account ? ` that ${account} can enter` : ""}`;
+}
+
+/** Whether the node lacks the home of the task's person, while another that could run it has one. */
+export function lacksHome(
+  deps: Omit<ExplainHealthDeps, "health">,
+  record: TaskRecord,
+  node: NodeId,
+): boolean {
+  const { members } = deps;
+  const { spec } = record.decided;
+  // A gang chooses all of its nodes at once.
+  if (hasHome(members.find(node)?.member, spec) || spec.member?.gang) return false;
+  // Other nodes may lack the directory.
+  if (spec.cwd !== undefined && node === record.origin) return false;
+  return members
+    .preferred(needsOf(spec))
+    .some(
+      (other) => hasHome(members.find(other)?.member, spec) && !lacksDirectory(deps, record, other),
+    );
 }
 
 /** Whether the node has announced that it lacks the directory that the task requires. */
@@ -47,12 +76,11 @@ export function lacksDirectory(
   { decided: { spec } }: TaskRecord,
   node: NodeId,
 ): boolean {
-  const [directory, absent] = [
-    requiredDirectory(spec),
-    members.find(node)?.member.absentDirectories,
-  ];
-  if (directory === undefined || !absent?.length) return false;
-  return absent.includes(directoryDigest(ports.hash, directory, runsAs(spec)));
+  const { absentDirectories: absent, features } = members.find(node)?.member ?? {};
+  if (!absent?.length || requiredDirectory(spec) === undefined) return false;
+  // An older node knows only the path.
+  const need = features?.includes(localDirectoriesFeature) ? spec : { ...spec, files: [] };
+  return absent.includes(directoryDigest(ports.hash, need));
 }
 
 /**
@@ -71,7 +99,11 @@ export function withHealth(
   const isAffected = members
     .all()
     .some(
-      ({ member }) => member.fences?.length || member.absentDirectories?.length || member.autoSlots,
+      ({ member }) =>
+        member.fences?.length ||
+        member.absentDirectories?.length ||
+        member.absentHomes?.length ||
+        member.autoSlots,
     );
   if (!isAffected && deps.health.failedNodes.of(record).length === 0) return summarize(groups);
   const eligible = members

@@ -10,6 +10,7 @@ import type { Copies } from "../copies/copies.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
 import { hasAccount } from "../execution/absent-accounts.ts";
+import { lookAtDirectory } from "../execution/person.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { localHolding } from "../files/holders.ts";
 import type { TaskTakeover } from "../groups/task-takeover.ts";
@@ -129,7 +130,7 @@ function typeResponse({ ports }: NodeRequestsDeps, name: string): RpcResponse {
 }
 
 /** These ask for what only this node knows. */
-const liveStateKinds = ["usage", "gpus", "commands", "deliveries", "account"] as const;
+const liveStateKinds = ["usage", "gpus", "commands", "deliveries", "account", "directory"] as const;
 type LiveStateRequest = Extract<NodeRequest, { kind: (typeof liveStateKinds)[number] }>;
 
 function isAboutLiveState(request: NodeRequest): request is LiveStateRequest {
@@ -149,6 +150,8 @@ async function dispatchLiveState(
       return { kind: "commands", commands: deps.openCommands.list(request.id) };
     case "account":
       return { kind: "account", exists: await hasAccount(deps.ports, request.name) };
+    case "directory":
+      return { kind: "directory", ...(await lookAtDirectory(deps.ports, request, request.path)) };
     case "deliveries":
       return { kind: "deliveries", deliveries: deps.deliveryLog.list() };
   }

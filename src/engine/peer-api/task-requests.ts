@@ -82,6 +82,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   tail: true,
   holding: true,
   account: true,
+  directory: true,
   retimable: true,
   check: true,
   type: true,

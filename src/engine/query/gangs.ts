@@ -4,7 +4,8 @@ import { poolShortfall } from "../../core/gang/pool.ts";
 import { holdersOf, type Seat, seatOf } from "../../core/gang/seat.ts";
 import { restraintOn } from "../../core/group/restraint.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import { needsGpus, needsOf } from "../../core/placement/eligible.ts";
+import { hasHome } from "../../core/placement/accounts.ts";
+import { type Needs, needsGpus, needsOf } from "../../core/placement/eligible.ts";
 import type { StartFacts } from "../../core/placement/start-blocker.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
@@ -90,9 +91,16 @@ function contenderOf(deps: GangsDeps, record: TaskRecord): Contender | undefined
     pool: decided.spec.concurrency?.pool,
     cappedOwner: cappedOwnerOf(deps, record),
     size: seats.length,
-    eligible: members.preferred(needs),
+    eligible: nodesFor(deps, needs, seats.length),
     holders: holdersOf(seats, gang.refused),
   };
+}
+
+/** A gang uses nodes that lack its person's home only if it has too few others. */
+function nodesFor({ members }: GangsDeps, needs: Needs, size: number): readonly NodeId[] {
+  const nodes = members.preferred(needs);
+  const withHome = nodes.filter((node) => hasHome(members.find(node)?.member, needs));
+  return withHome.length < size ? nodes : withHome;
 }
 
 function cappedOwnerOf(deps: GangsDeps, record: TaskRecord): string | undefined {

@@ -96,7 +96,21 @@ def with_caller(fields: Json) -> Json:
         if re.search("[\udc80-\udcff]", text):
             log.warning("%s is not UTF-8, so the task gets a changed value", name)
     others = {name: value for name, value in fields.items() if name != "here"}
-    return others | {"cwd": os.path.abspath(fields.get("cwd", ".")), "sealedEnvironment": own}
+    cwd = os.path.abspath(fields.get("cwd", "."))
+    if os.path.isdir(cwd):
+        own["BLANKET_CWD_ID"] = _directory_id(cwd)
+    return others | {"cwd": cwd, "sealedEnvironment": own}
+
+
+def _directory_id(path: str) -> str:
+    """Tells a directory from another with the same path: docs/protocol.md#local-directories."""
+    try:
+        with open("/proc/stat", encoding="ascii") as kernel:
+            boot = re.search(r"^btime (\d+)$", kernel.read(), re.MULTILINE)
+    except OSError:
+        boot = None
+    found = os.stat(path)
+    return f"{boot[1] if boot else 0}:{found.st_dev}:{found.st_ino}"
 
 
 def word_of(value: Any) -> str:

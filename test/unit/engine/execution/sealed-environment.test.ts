@@ -142,7 +142,7 @@ describe("the directory", () => {
     expect(warnings).toContainEqual(expect.stringContaining("rabbit has no directory /home/ada"));
     await cluster.pass(60_000);
     const why = await cluster.at((control) => control.why(task.id));
-    expect(why.task).toMatchObject({ state: "WAITING", cause: "nodes-declined", attempt: 1 });
+    expect(why.task).toMatchObject({ state: "WAITING", cause: "nodes-declined", attempt: 0 });
     expect(why.summary).toContain("otter has no directory /home/ada");
     expect(why.nodes.map(({ reason }) => reason)).toEqual(
       Array(2).fill("has no directory /home/ada"),

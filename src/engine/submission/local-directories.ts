@@ -1,0 +1,113 @@
+// Finds out whose disk the directory of `run --here --detach` is on, and who has another copy.
+
+import { runsAs } from "../../core/access/person.ts";
+import { localDirectoriesFeature } from "../../core/features.ts";
+import { isGang } from "../../core/gang/gang.ts";
+import type { NodeId } from "../../core/ids.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
+import type { FileReference, LocalDirectory } from "../../core/task/file-reference.ts";
+import { boundDirectory, hasSameInode, isOtherCopy } from "../../core/task/local-directory.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import type { QueuedSubmission } from "../../core/task/submission.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { lookAtDirectory } from "../execution/person.ts";
+import { membersLacking } from "../membership/feature-gate.ts";
+import type { Members } from "../membership/members.ts";
+
+interface LocalDirectoriesDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+}
+
+export interface Survey {
+  /** The caller's directory, if it is on a node's own disk. */
+  readonly own: LocalDirectory | undefined;
+  /** The names of the nodes that have a different directory with that path on their own disks. */
+  readonly others: readonly string[];
+}
+
+/** Without `callerId`, the caller is taken to be on this machine. */
+export type SurveyDirectory = (
+  submission: QueuedSubmission,
+  callerId: string | undefined,
+) => Promise<Survey>;
+
+const answerMsMax = 2_000;
+/** A script may submit thousands of tasks from one directory. */
+const reuseMs = 5_000;
+
+export function createDirectorySurvey(deps: LocalDirectoriesDeps): SurveyDirectory {
+  let last: { key: string; until: number; survey: Promise<Survey> } | undefined;
+  return ({ cwd = "", person = {} }, callerId) => {
+    const [account, now] = [runsAs(person), deps.ports.clock.monotonic()];
+    const key = JSON.stringify([cwd, account, callerId]);
+    if (last?.key !== key || last.until < now)
+      last = { key, until: now + reuseMs, survey: survey(deps, cwd, account, callerId) };
+    return last.survey;
+  };
+}
+
+async function survey(
+  { ports, options, members }: LocalDirectoriesDeps,
+  path: string,
+  account: string | undefined,
+  callerId: string | undefined,
+): Promise<Survey> {
+  const request = { kind: "directory", path, ...(account && { account }) } as const;
+  async function idOn(node: NodeId): Promise<string | undefined> {
+    if (node === options.nodeId) return (await lookAtDirectory(ports, request, path))?.localId;
+    if (!members.find(node)?.member.features?.includes(localDirectoriesFeature)) return undefined;
+    const response = await members.rpc.call(node, request, answerMsMax);
+    return response?.kind === "directory" ? response.localId : undefined;
+  }
+  const nodes = [options.nodeId, ...members.others()];
+  const ids = await Promise.all(nodes.map(idOn));
+  const found = nodes.flatMap((node, index) => {
+    const id = ids[index];
+    return id === undefined ? [] : { path, node: members.nameOf(node), id };
+  });
+  const own = found.find(({ id }) => id === (callerId ?? ids[0]));
+  const differs = ({ node, id }: LocalDirectory): boolean =>
+    own ? isOtherCopy(own, node, id) : callerId !== undefined && !hasSameInode(callerId, id);
+  return { own, others: found.filter(differs).map(({ node }) => node) };
+}
+
+/** A task that needs other nodes than the one with its directory must make do with their copies. */
+export function bindIfRunnable(
+  deps: LocalDirectoriesDeps,
+  spec: TaskSpec,
+  sealed: FileReference,
+): FileReference {
+  const { directory, ...unbound } = sealed;
+  if (directory === undefined || isGang(spec) || spec.array?.items.kind === "nodes") return unbound;
+  return eligibleNames(deps, spec).includes(directory.node) ? sealed : unbound;
+}
+
+export function directoryWarnings(
+  deps: LocalDirectoriesDeps,
+  spec: TaskSpec,
+  { others }: Survey,
+): readonly string[] {
+  const eligible = eligibleNames(deps, spec);
+  const listed = (names: readonly string[]): string =>
+    names
+      .filter((name) => eligible.includes(name))
+      .toSorted()
+      .join(", ");
+  const [bound, copies] = [boundDirectory(spec), listed(others)];
+  const differs = `${spec.cwd} is a different directory on ${copies}`;
+  if (bound === undefined)
+    return copies ? [`${differs}; if the task runs there, it uses those files, not yours`] : [];
+  const older = listed(membersLacking(deps, localDirectoriesFeature));
+  return [
+    copies &&
+      `${differs}, so the task will not run there; to use every node, send your files with \`-f .\` instead of --here`,
+    older &&
+      `the task may use another copy of ${spec.cwd} on a node with an older release (${older}); upgrade, or add -t node:${bound.node}`,
+  ].filter(Boolean);
+}
+
+function eligibleNames({ members }: LocalDirectoriesDeps, spec: TaskSpec): readonly string[] {
+  return members.eligible(needsOf(spec), "syncing").map(members.nameOf);
+}

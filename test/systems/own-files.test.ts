@@ -1,0 +1,42 @@
+/**
+ * Goal: a person's task finds their own files on machines that share no disk.
+ * Method: two machines with real systemd and accounts.
+ */
+import { beforeAll, expect, test } from "vitest";
+
+import { createLab, printedLines } from "../support/hosts/lab.ts";
+import { useMachines } from "../support/hosts/use-machines.ts";
+
+const site = useMachines(["rabbit", "otter"]);
+
+beforeAll(async () => {
+  const [rabbit] = site().machines;
+  await createLab(site().machines);
+  for (const line of printedLines("Accounts", site().archiveWith("first")))
+    await rabbit.root.output(line);
+}, 400_000);
+
+test("--here -d does not run the old checkout of another machine", async () => {
+  const [here, there] = site().machines.map((machine) => machine.login("bea"));
+  await here.output("mkdir proj; echo 'echo new; sleep 1' >proj/t.sh");
+  await there.output("mkdir proj; echo 'echo old; sleep 1' >proj/t.sh");
+  const run = (flags: string) =>
+    here.run(`cd proj; blanket run --here -d --follow ${flags} -- 'sh t.sh $BLANKET_ITEM'`);
+
+  for (const node of ["", "-u ssh://bea@otter"]) {
+    const { out, err } = await run(`--array 1-6 ${node}`);
+    expect(out.match(/new|old/g), err).toEqual(Array(6).fill("new"));
+    expect(err).toContain("/home/bea/proj is a different directory on otter, so the task will not");
+  }
+  const named = await run("-t node:otter");
+  expect(named.out).toBe("old\n");
+  expect(named.err).toContain("it uses those files, not yours");
+});
+
+test("a task avoids a machine that its person has never logged in to", async () => {
+  const [rabbit, otter] = site().machines;
+  await otter.root.output("rm -r /home/cal");
+  const command = "mkdir -p ~/.cache/{} && sleep 1 && echo on $BLANKET_NODE";
+  const out = await rabbit.login("cal").output(`blanket run --array 1-6 --follow -- '${command}'`);
+  expect(out.match(/on \w+/g)).toEqual(Array(6).fill("on rabbit"));
+});

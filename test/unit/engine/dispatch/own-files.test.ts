@@ -1,0 +1,133 @@
+/** Goal: a task avoids nodes with another copy of its directory, or without its person's home. */
+import { describe, expect, it } from "vitest";
+
+import { supportedFeatures } from "../../../../src/core/features.ts";
+import { createFakeAccounts } from "../../../doubles/accounts.ts";
+import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
+
+const nodesOf = ({ runs }) => [...new Set(runs.map(({ node }) => node))].toSorted();
+const everyNode = { array: { items: { kind: "nodes" } } };
+
+describe("a local directory", () => {
+  /** A node without an id has the directory on a network file system. */
+  async function start(ids: Record<string, string>) {
+    const cluster = await startGroupCluster(trio);
+    for (const name of trio) {
+      cluster.machines[name].files().pathExists = async () => true;
+      cluster.machines[name].files().localDirectoryId = async () => ids[name];
+    }
+    await cluster.restartAll();
+    cluster.script["job"] = { runMs: 3_000 };
+    const job = { type: "plain", environment: { LABEL: "job" }, tags: [], files: [], cwd: "/proj" };
+    const submit = (fields) =>
+      cluster.at((control) => control.submit({ ...job, sealedEnvironment: {}, ...fields }, "ada"));
+    return { ...cluster, submit };
+  }
+  const copies = { rabbit: "1:1:10", otter: "2:1:20", badger: "3:1:30" };
+  const from = (BLANKET_CWD_ID) => ({ ...range(24), sealedEnvironment: { BLANKET_CWD_ID } });
+  const staysOff = (names) => [expect.stringContaining(`on ${names}, so the task will not run`)];
+  const warns = (names) => [expect.stringContaining(`on ${names}; if the task runs there`)];
+  const all = trio.toSorted();
+
+  it.for([
+    ["other copies", copies, range(24), ["rabbit"], staysOff("badger, otter")],
+    ["a caller on another node", copies, from(copies.otter), ["otter"], staysOff("badger, rabbit")],
+    [
+      "a cloned image",
+      { rabbit: "1:1:10", otter: "2:1:10" },
+      range(24),
+      ["badger", "rabbit"],
+      staysOff("otter"),
+    ],
+    ["two nodes of one machine", { rabbit: "1:1:10", otter: "1:1:10" }, range(24), all, []],
+    ["a caller on an NFS client", { otter: "2:1:20" }, from("1:50:20"), all, []],
+    ["a caller without a node", copies, from("4:1:40"), all, warns("badger, otter, rabbit")],
+    ["a named node", copies, { tags: ["node:otter"] }, ["otter"], warns("otter")],
+    ["a gang", copies, { gang: 3 }, all, warns("badger, otter")],
+    ["a task on every node", copies, everyNode, all, warns("badger, otter")],
+  ])("with %s", async ([, ids, fields, nodes, warnings]) => {
+    const cluster = await start(ids);
+    const accepted = await cluster.submit(fields);
+    expect(accepted.warnings).toEqual(warnings);
+    expect(await cluster.ended(accepted.task)).toMatchObject({ state: "SUCCESS" });
+    expect(nodesOf(cluster)).toEqual(nodes);
+  });
+
+  it("keeps a task through a reboot and a retry, until an edit names another node", async () => {
+    const ids = { ...copies };
+    const cluster = await start(ids);
+    const { task } = await cluster.submit({ notBefore: 4_000_000_000_000 });
+    ids.rabbit = "9:2:10";
+    await cluster.restartAll();
+    await cluster.at((control) => control.edit(task.id, { notBefore: null }));
+    expect(await cluster.ended(task)).toMatchObject({ node: "rabbit", attempt: 1 });
+
+    await cluster.at((control) => control.cordon("rabbit", true));
+    const again = await cluster.retry(task);
+    await cluster.pass(20_000);
+    const { summary } = await cluster.at((control) => control.why(again.id));
+    expect(summary).toContain("otter does not share the directory /proj with rabbit");
+    await cluster.at((control) => control.edit(again.id, { tags: ["node:otter"] }));
+    expect(await cluster.ended(again)).toMatchObject({ node: "otter", attempt: 1 });
+  });
+
+  it("is not safe from an older node, and the submission says so", async () => {
+    const features = supportedFeatures.filter((name) => name !== "local-directories");
+    const cluster = await start({ rabbit: copies.rabbit });
+    cluster.machines.otter.killDaemon();
+    cluster.machines.otter.install(features);
+    await cluster.start("otter");
+    await cluster.pass(5_000);
+    const { warnings } = await cluster.submit({});
+    expect(warnings).toEqual([expect.stringContaining("with an older release (otter)")]);
+  });
+});
+
+describe("a person's home", () => {
+  const ada = { owner: "ada", person: { account: "ada" } };
+
+  /** `paths` has entries such as `otter:/home/ada/.`. */
+  async function start(homes: readonly string[]) {
+    const paths = new Set(homes.map((node) => `${node}:/home/ada/.`));
+    const accountsOf = (node) =>
+      createFakeAccounts(undefined, (path) => paths.has(`${node}:${path}`));
+    const byName = Object.fromEntries(trio.map((node) => [node, { accounts: accountsOf(node) }]));
+    const lab = await startGroupCluster(trio, { hasAccounts: true }, byName);
+    lab.script["job"] = { runMs: 3_000 };
+    return { ...lab, paths };
+  }
+
+  it.for([
+    ["a task", ["badger"], {}, ["badger"]],
+    ["an array", ["otter"], range(12), ["otter"]],
+    ["an array without any", [], range(24), trio.toSorted()],
+    ["a task that names a node", ["otter"], { tags: ["node:badger"] }, ["badger"]],
+    ["a gang", ["otter", "badger"], { gang: 2 }, ["badger", "otter"]],
+    ["a gang with too few", ["otter"], { gang: 3 }, trio.toSorted()],
+  ])("decides the nodes of %s", async ([, homes, fields, nodes]) => {
+    const lab = await start(homes);
+    const job = await lab.job("job", { ...ada, ...fields });
+    expect(await lab.ended(job)).toMatchObject({ state: "SUCCESS" });
+    expect(nodesOf(lab)).toEqual(nodes);
+  });
+
+  it("does not keep a task from the only node with its directory", async () => {
+    const lab = await start(["otter"]);
+    lab.paths.add("badger:/data/.");
+    const job = await lab.job("job", { ...ada, cwd: "/data", sealedEnvironment: {} });
+    expect(await lab.ended(job)).toMatchObject({ state: "SUCCESS", node: "badger" });
+  });
+
+  it("is named while the task waits, and is used after the first login", async () => {
+    const lab = await start(["otter"]);
+    lab.script["busy"] = { runMs: 600_000 };
+    await lab.job("busy", { ...range(8), tags: ["node:otter"] });
+    await lab.pass(2_000);
+    const job = await lab.job("job", ada);
+    await lab.pass(10_000);
+    const { summary } = await lab.at((control) => control.why(job.id));
+    expect(summary).toContain("badger has no home directory for ada");
+    lab.paths.add("badger:/home/ada/.");
+    expect(await lab.ended(job)).toMatchObject({ node: "badger", attempt: 1 });
+  });
+});
