@@ -14,7 +14,7 @@ import { createPinoLog } from "../adapters/log-pino/log-pino.ts";
 import { createPrometheusMetrics } from "../adapters/metrics-prometheus/metrics-prometheus.ts";
 import { createLibp2pNetwork } from "../adapters/network-libp2p/network-libp2p.ts";
 import { createSystemRandom } from "../adapters/random-system/random-system.ts";
-import { enterLeaf } from "../adapters/runner-keeper/cgroup-leaf.ts";
+import { enterLeaf, openCgroups } from "../adapters/runner-keeper/cgroup-leaf.ts";
 import { createKeeperRunner } from "../adapters/runner-keeper/runner-keeper.ts";
 import { createProcSockets } from "../adapters/sockets-proc/sockets-proc.ts";
 import { createTomlTypes } from "../adapters/types-toml/types-toml.ts";
@@ -320,6 +320,7 @@ function createRunner(
   user: RunUser | undefined,
 ): EnginePorts["runner"] {
   if (enforcement === "auto") enterLeaf(deps.log, cgroupDelegated);
+  if (user !== undefined) openCgroups();
   const keeper = { keeperEntry, keeperFlags: isTemporary ? ["--temporary"] : [] };
   return createKeeperRunner(deps, { ...keeper, dataDirectory, libraryPath, user, enforcement });
 }

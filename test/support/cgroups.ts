@@ -36,12 +36,13 @@ export interface Sandbox {
   dispose(): Promise<void>;
 }
 
-/** Child cgroups of the test's own. */
-export function inChildCgroups(program: string): Sandbox {
+/** Child cgroups of the test's own. A node with a task user gives its keeper the umask 077. */
+export function inChildCgroups(program: string, umask?: string): Sandbox {
   const directory = mkdtempSync(join(tmpdir(), "blanket-test-"));
   const groups = [...new Set(Object.values(own))].map((path) => join(path, basename(directory)));
   for (const group of groups) mkdirSync(group);
   const enter = groups.map((group) => `echo 0 >'${group}/tasks'`);
+  if (umask !== undefined) enter.push(`umask ${umask}`);
   return sandbox(directory, [...enter, `exec '${program}' "$@"`], groups);
 }
 

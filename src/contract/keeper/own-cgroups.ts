@@ -11,6 +11,9 @@ export type CgroupPaths = Readonly<Partial<Record<Controller | "unified", string
  */
 export const leafName = "blanket-node";
 
+/** Java and other runtimes size themselves from their cgroup, and may run as any user. */
+export const cgroupMode = 0o755;
+
 /** Reads /proc/PID/cgroup and /proc/PID/mountinfo: cgroups(7), proc_pid_mountinfo(5). */
 export function parseOwnCgroups(cgroup: string, mountinfo: string): CgroupPaths {
   const mounts = mountinfo.split("\n").flatMap(parseMount);

@@ -1,7 +1,7 @@
 import { chmodSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-import type { CgroupPaths } from "../../contract/keeper/own-cgroups.ts";
+import { cgroupMode, type CgroupPaths } from "../../contract/keeper/own-cgroups.ts";
 import type { ProcessStat } from "../../contract/proc/stat.ts";
 import type { Enforcement, EnforcementMode, RunLimits } from "../../core/resources/enforcement.ts";
 import { errorCode } from "../error-code.ts";
@@ -75,9 +75,8 @@ export function createLimiter({ members, report }: LimiterDeps): Limiter {
       attach(run);
       try {
         const entries = run.guards.flatMap((guard) => guard.create());
-        // The runner reads the counters, and may run as the task user.
-        if (confinement.limits.oomPolicy === "item")
-          for (const entry of entries) chmodSync(dirname(entry), 0o755);
+        // The keeper's umask may be private.
+        for (const entry of entries) chmodSync(dirname(entry), cgroupMode);
         return entries;
       } catch (error) {
         for (const guard of run.guards) guard.remove();

@@ -53,7 +53,7 @@ async function begin(method: string, options: DaemonOptions & TestKeeperOptions 
   chmodSync(dataDirectory, 0o755);
   sandbox =
     method === "cgroup1"
-      ? inChildCgroups(process.execPath)
+      ? inChildCgroups(process.execPath, options.user && "077")
       : asNormalUser(process.execPath, [dataDirectory, join(dataDirectory, "keeper")]);
   daemon = await keeper.daemon({ ...options, nodeBinary: sandbox.launcher });
   return eventually("it reports its methods", () => daemon.runner.status().enforcement);
@@ -237,6 +237,15 @@ describe("in a cgroup", () => {
     const end = await finish("user", `id -u; ${leave}; ${hold(300)}`, limits);
     expect(end.reason).toContain(outOfMemory);
     expect(keeper.output("user")).toBe(`${nobody}\n`);
+  });
+
+  it("the task user's run can read its limits", async () => {
+    await begin("cgroup1", {
+      user: { userId: nobody, groupId: nobody, groupIds: [nobody], umask: 0o22 },
+    });
+    const cgroup = "/sys/fs/cgroup/memory$(sed -n s/.*:memory://p /proc/$$/cgroup)";
+    await finish("read", `cat ${cgroup}/memory.limit_in_bytes`, { memoryBytes: 2 ** 27 });
+    expect(keeper.output("read")).toBe(`${2 ** 27}\n`);
   });
 
   it("the setting can force polling", async () => {
