@@ -35,3 +35,6 @@ export type EnforcementMode = (typeof enforcementModes)[number];
 export function bySetting(mode: EnforcementMode): string {
   return `enforcement is set to "${mode}"`;
 }
+
+/** `Enforcement.reason` if only a setting of the kernel can help. */
+export const noMemoryController = "the kernel has no memory controller";

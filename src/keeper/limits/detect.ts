@@ -13,6 +13,7 @@ import {
   type Enforcement,
   type EnforcementMode,
   type LimitMethod,
+  noMemoryController,
 } from "../../core/resources/enforcement.ts";
 import { codeOf } from "../error-code.ts";
 import { readProc } from "../process/processes.ts";
@@ -35,6 +36,21 @@ export function detectMeans(mode: EnforcementMode): Means {
   }
   if (mode === "polling") return pollingOnly(reason);
   if (isEnvFromBusyBox()) return pollingOnly("cgroups need env from coreutils, not from BusyBox");
+  const means = detectCgroups();
+  if (means.enforcement.memory !== "polling" || !lacksMemoryController(readProc)) return means;
+  return { ...means, enforcement: { ...means.enforcement, reason: noMemoryController } };
+}
+
+/** Raspberry Pi OS disables it by default. False if that cannot be told. */
+export function lacksMemoryController(read: (path: string) => string | undefined): boolean {
+  const enabled = /^memory\s.*(\d)$/m.exec(read("/proc/cgroups") ?? "")?.[1];
+  if (enabled !== undefined) return enabled === "0";
+  // That file omits a controller without v1 support. Only the machine's root cgroup has no type.
+  if (read("/sys/fs/cgroup/cgroup.type") !== undefined) return false;
+  return read("/sys/fs/cgroup/cgroup.controllers")?.includes("memory") === false;
+}
+
+function detectCgroups(): Means {
   const { unified, ...v1 } = parseOwnCgroups(
     readProc("/proc/self/cgroup") ?? "",
     readProc("/proc/self/mountinfo") ?? "",

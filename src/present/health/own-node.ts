@@ -8,6 +8,7 @@ import {
   type AnnouncedEnforcement,
   bySetting,
   enforcementModes,
+  noMemoryController,
 } from "../../core/resources/enforcement.ts";
 import { counted, countText } from "../count.ts";
 import { enforcementText } from "../node-limits.ts";
@@ -122,10 +123,14 @@ function limitRule({ status }: OwnFacts, finding: Build): readonly Finding[] {
   if (enforcement === undefined) return [];
   const text = enforcementText(enforcement);
   if (enforcement.reason === undefined) return [finding("ok", "limits", text)];
-  const advice = enforcementModes.map(bySetting).includes(enforcement.reason)
-    ? 'set it to "auto" to use cgroups'
-    : "to get cgroups, use blanket service install (cgroup v2) or run the node as root (v1)";
-  return [finding("note", "limits", `${text}; ${advice}`)];
+  return [finding("note", "limits", `${text}; ${cgroupAdvice(enforcement.reason)}`)];
+}
+
+function cgroupAdvice(reason: string): string {
+  if (enforcementModes.map(bySetting).includes(reason)) return 'set it to "auto" to use cgroups';
+  if (reason === noMemoryController)
+    return "boot a kernel with CONFIG_MEMCG and without cgroup_disable=memory; on a Raspberry Pi, add cgroup_enable=memory to cmdline.txt";
+  return "to get cgroups, use blanket service install (cgroup v2) or run the node as root (v1)";
 }
 
 function fileSystemRule({ status }: OwnFacts, finding: Build): readonly Finding[] {

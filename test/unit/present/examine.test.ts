@@ -147,11 +147,16 @@ it("advises recover, and not to give up a holder, while dead nodes keep tasks fr
 });
 
 const polling = { memory: "polling", cpus: "none", pids: "polling", reason: "r" };
+const noController = { ...polling, reason: "the kernel has no memory controller" };
 
 it.each<[string, Partial<Facts>]>([
   [
     "memory and pids: enforced by polling; cpus: not enforced, because r; to get cgroups",
     { status: { ...status, runner: { ...status.runner, enforcement: polling } } },
+  ],
+  [
+    "cgroup_enable=memory",
+    { status: { ...status, runner: { ...status.runner, enforcement: noController } } },
   ],
   ["commands start with fork", { status: { ...status, runner: { spawner: "fork" } } }],
   ["render cannot run here: the node lacks gpu", { types: [{ ...type, tags: ["gpu"] }] }],
