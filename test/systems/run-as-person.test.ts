@@ -66,12 +66,13 @@ it("gives a task its person's identity, uploads and a private directory", async 
   ).toBe("ada lab /home/ada ada ada /bin/bash\nada 700\nada 644");
 });
 
-it("keeps the modes of uploads, and the umask of --here", async () => {
+it("keeps the modes of uploads, and the umask and limits of --here", async () => {
   await ada("umask 022; mkdir -p tree/own; cd tree; touch open key; chmod go= key own");
   expect(await ada("blanket run --follow -f tree -- 'echo $(stat -c %a tree tree/*)'")).toBe(
     "755 600 644 700",
   );
-  expect(await ada("umask 027; blanket run --here -d --follow -- umask")).toBe("0027");
+  const line = "umask 027; ulimit -Sn 300; blanket run --here -d --follow -- 'umask; ulimit -n'";
+  expect(await ada(line)).toBe("0027\n300");
 });
 
 it.each(["--array 1-2", "--array 1-2 --pack 2", "--nodes 1 --gang", "--here", "--tty"])(

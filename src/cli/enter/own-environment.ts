@@ -2,8 +2,9 @@ import { readFileSync } from "node:fs";
 
 import type { Client } from "../../client/client.ts";
 import { bytesText } from "../../core/bytes.ts";
-import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { BlanketError, orUndefined, undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { callerText, callerVariable, softLimitsIn } from "../../core/task/caller-process.ts";
 import { commandText, withTypedCommand } from "../../present/task-name.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
 
@@ -14,7 +15,19 @@ export function ownEnvironment(): Record<string, string> {
   // Node.js decodes bytes that are not UTF-8 as this character.
   const changed = own.filter(([, value]) => value.includes("\uFFFD"));
   sayWarnings(changed.map(([name]) => `${name} is not UTF-8, so the task gets a changed value`));
-  return Object.fromEntries(own);
+  return { ...Object.fromEntries(own), [callerVariable]: ownSettings() };
+}
+
+/** Only Linux has the file. The limits of another system would not suit a node. */
+function ownSettings(): string {
+  const table = orUndefined(() => readFileSync("/proc/self/limits", "utf8"));
+  return callerText({
+    uid: process.geteuid?.().toString(),
+    umask: ownUmask().toString(8),
+    ...softLimitsIn(table ?? ""),
+    // Node.js has raised its own limit, so only `bin/blanket` knows the caller's.
+    nofile: process.env["BLANKET_OPEN_FILES"] || undefined,
+  });
 }
 
 /** The same for `--detach`, which sends them in its submission. @throws BODY_TOO_LARGE */
@@ -32,10 +45,15 @@ export function environmentToSeal(): Record<string, string> {
 
 const usualUmask = 0o022;
 
-/** Only for a task that runs as the caller: another user's private files would be of no use. */
-export async function withOwnUmask(client: Client, line: string): Promise<string> {
+function ownUmask(): number {
   const umask = process.umask(usualUmask);
   process.umask(umask);
+  return umask;
+}
+
+/** A 0.4.0 node ignores `callerVariable`, so the command of an account sets the umask too. */
+export async function withOwnUmask(client: Client, line: string): Promise<string> {
+  const umask = ownUmask();
   if (umask === usualUmask) return line;
   const caller = await client.whoami().catch(undefinedIf("ROUTE_UNKNOWN"));
   if (caller?.account === undefined) return line;

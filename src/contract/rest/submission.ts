@@ -5,6 +5,7 @@ import { isTable } from "../../core/input/is-table.ts";
 import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import { environmentError, readEnvironment } from "../../core/task-type/environment.ts";
+import { callerProblem } from "../../core/task/caller-process.ts";
 import type { Submission } from "../../core/task/submission.ts";
 import { canNeverStart } from "../../core/task/user-fields.ts";
 import { SubmitBody } from "../routes/submit.ts";
@@ -75,6 +76,8 @@ function parseSealed(
     const shown = JSON.stringify(name.split("=", 1)[0]?.slice(0, 80));
     throw invalid(field, `the variable ${shown} has a NUL byte, or no valid name; leave it out.`);
   }
+  const problem = callerProblem(sealedEnvironment);
+  if (problem !== undefined) throw invalid(field, problem);
   return { sealedEnvironment };
 }
 

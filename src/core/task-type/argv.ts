@@ -1,3 +1,4 @@
+import { applyCallerScript } from "../task/caller-process.ts";
 import type { UserFields } from "../task/user-fields.ts";
 import { posixShellOf, programName } from "./executor.ts";
 
@@ -23,19 +24,21 @@ const cannotEnter = `{ printf 'blanket: the node %s runs this task as the user %
  * Wraps `argv` so that it reads the file `stdin` and runs in `cwd`. The shell replaces itself with
  * the command, so the pid and exit status are the command's own. Doing this in the argv makes it
  * work with every keeper version and with external workers. `stdin` is relative to the directory in
- * which the wrapper starts.
+ * which the wrapper starts. With `isLikeCaller`, the command also gets the exported functions, the
+ * umask and the limits of the caller of `run --here`.
  */
 export function withStdinAndCwd(
   argv: readonly string[],
   { stdin, cwd, tty, interactive }: Pick<UserFields, "stdin" | "cwd" | "tty" | "interactive">,
-  keepsFunctions = false,
+  isLikeCaller = false,
 ): readonly string[] {
   if (stdin === undefined && cwd === undefined) return argv;
   const redirect = stdin === undefined && (tty ?? interactive) ? "" : 'exec <"$1" && ';
-  const script = `${redirect}{ cd -- "$2" 2>/dev/null || ${cannotEnter}; } && shift 2 && exec "$@"`;
-  // dash drops exported functions. With -p, bash passes them on without using them or BASH_ENV.
   const [executor = ""] = argv;
-  const shell =
-    keepsFunctions && posixShellOf(executor) === "bash" ? [executor, "-p"] : ["/bin/sh"];
+  // dash drops exported functions. With -p, bash passes them on without using them or BASH_ENV.
+  const isBash = isLikeCaller && posixShellOf(executor) === "bash";
+  const shell = isBash ? [executor, "-p"] : ["/bin/sh"];
+  const apply = isLikeCaller ? `${applyCallerScript(isBash)} && ` : "";
+  const script = `${redirect}{ cd -- "$2" 2>/dev/null || ${cannotEnter}; } && shift 2 && ${apply}exec "$@"`;
   return [...shell, "-c", script, "blanket", stdin ?? "/dev/null", cwd ?? ".", ...argv];
 }

@@ -1,11 +1,13 @@
 // The environment of `run --here`: from its client, or from a sealed upload if it is detached.
 
+import { runsAs } from "../../core/access/person.ts";
 import { tableOf } from "../../core/driver/choice.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
 import { isGpuVariable } from "../../core/resources/gpu-mask.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { isVariableName } from "../../core/task-type/variable.ts";
+import { scriptVariables } from "../../core/task/caller-process.ts";
 import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import {
@@ -54,7 +56,12 @@ export function callerVariables(
       !Object.hasOwn(spec.environment, name) &&
       planned[name] === weak[name],
   );
-  return Object.fromEntries(kept);
+  // Only then does `withStdinAndCwd` add the script.
+  const hasScript = spec.cwd !== undefined && takesFunctions(spec);
+  return {
+    ...Object.fromEntries(kept),
+    ...(hasScript && scriptVariables(given, runsAs(spec) !== undefined)),
+  };
 }
 
 /** Add it before the hook of packs, which passes the variables on to its items. */

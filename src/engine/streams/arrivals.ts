@@ -4,6 +4,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
 import { defaultSize, detachedLabel } from "../../core/stream/request.ts";
+import { callerProblem } from "../../core/task/caller-process.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callerVariables } from "../execution/caller-environment.ts";
 import type { Run, Runs } from "../execution/runs.ts";
@@ -40,6 +41,8 @@ export function awaitClients(deps: ArrivalsDeps): (run: Run, open: OpenFrame) =>
     const open = await promise.finally(cancel);
     arrivals.delete(run);
     if (open !== undefined) {
+      const problem = callerProblem(open.environment ?? {});
+      if (problem !== undefined) return { kind: "failed", reason: problem };
       const ready = await withKnownTerm(deps, starting, readyFor(deps, starting, open));
       run.clientEnvironment = ready.environment ?? {};
       return ready;

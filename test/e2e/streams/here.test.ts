@@ -83,6 +83,16 @@ test("it has the functions that bash has exported, also detached and in packs", 
   expect(packed).toMatchObject({ code: 0, out: "hi 1 /conda/lib\nhi 2 /conda/lib\n" });
 });
 
+// flux-framework/flux-core#4743.
+test.each(["", "--tty", "-d --follow --array 1-2 --pack 2"])(
+  "it has the caller's limits and umask with the flags '%s'",
+  async (flags) => {
+    const set = "ulimit -Sn 300; ulimit -Ss 16000; umask 027";
+    const { ended } = start(`${set}; ${here} ${flags} -- 'ulimit -n; ulimit -s; umask' </dev/null`);
+    expect((await ended).out).toMatch(/^(?:300\s+16000\s+0027\s+)+$/);
+  },
+);
+
 test("with -d it returns at once, and the environment is stored only sealed", async () => {
   const KEY = randomUUID();
   const command = "until [ -e gate ]; do sleep 0.05; done; echo ${#KEY} >length";
