@@ -5,6 +5,7 @@ import dataclasses
 import importlib
 import json
 import os
+import resource
 import shutil
 import subprocess
 import sys
@@ -96,6 +97,20 @@ def test_here_names_its_directory_as_a_node_does(tmp_path):
     expected = subprocess.check_output(command, cwd=tmp_path, text=True).strip()
     fields = _options.with_caller({"here": True, "cwd": tmp_path})
     assert fields["sealedEnvironment"]["BLANKET_CWD_ID"] == expected
+
+
+def test_here_takes_the_umask_and_limits(client):
+    before = resource.getrlimit(resource.RLIMIT_NOFILE)
+    umask = os.umask(0o027)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (300, before[1]))
+    try:
+        client.run("{ umask; ulimit -n; } > seen", here=True).wait()
+        with Executor(here=True) as pool:
+            assert pool.submit(os.umask, 0).result() == 0o027
+    finally:
+        os.umask(umask)
+        resource.setrlimit(resource.RLIMIT_NOFILE, before)
+    assert Path("seen").read_text() == "0027\n300\n"
 
 
 def test_the_programs_of_the_chosen_interpreter_come_first():

@@ -7,7 +7,10 @@ import json
 import numbers
 import os
 import re
+import sys
+import threading
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import Any, Literal, TypedDict
@@ -21,6 +24,9 @@ Duration = float | str | timedelta
 Time = float | str | datetime
 Dependencies = Task | str | Sequence[Task | str]
 OnLost = Literal["skip", "hold", "rerun"]
+
+LIMITS = "cpu fsize core data stack rss memlock as sigpending msgqueue nice rtprio nofile nproc"
+_umask_lock = threading.Lock()
 
 
 class CallOptions(TypedDict, total=False):
@@ -95,6 +101,7 @@ def with_caller(fields: Json) -> Json:
     for name, text in own.items():
         if re.search("[\udc80-\udcff]", text):
             log.warning("%s is not UTF-8, so the task gets a changed value", name)
+    own["BLANKET_CALLER"] = _own_settings()
     others = {name: value for name, value in fields.items() if name != "here"}
     cwd = os.path.abspath(fields.get("cwd", "."))
     if os.path.isdir(cwd):
@@ -111,6 +118,29 @@ def _directory_id(path: str) -> str:
         boot = None
     found = os.stat(path)
     return f"{boot[1] if boot else 0}:{found.st_dev}:{found.st_ino}"
+
+
+def _own_settings() -> str:
+    """The umask and the soft limits. Those of a system other than Linux would not suit a node."""
+    words = [f"uid={os.geteuid()}", f"umask={_own_umask():o}"]
+    if sys.platform == "linux":
+        import resource
+
+        for name in LIMITS.split():
+            soft, _ = resource.getrlimit(getattr(resource, f"RLIMIT_{name.upper()}"))
+            words.append(f"{name}={'unlimited' if soft < 0 else soft}")
+    return " ".join(words)
+
+
+def _own_umask() -> int:
+    # os.umask() cannot read it without changing it for all threads.
+    with suppress(OSError), open("/proc/self/status", "rb") as status:
+        if found := re.search(rb"\nUmask:\s*(\d+)", status.read()):
+            return int(found[1], 8)
+    with _umask_lock:
+        umask = os.umask(0o077)
+        os.umask(umask)
+    return umask
 
 
 def word_of(value: Any) -> str:
