@@ -3,6 +3,7 @@
 import asyncio
 import dataclasses
 import importlib
+import itertools
 import json
 import os
 import resource
@@ -116,6 +117,19 @@ def test_here_takes_the_umask_and_limits(client):
 def test_the_programs_of_the_chosen_interpreter_come_first():
     with Executor(python=sys.executable) as pool:
         assert Path(pool.submit(shutil.which, "python").result()).parent == Path(sys.prefix, "bin")
+
+
+def test_a_map_with_a_buffer_reads_its_input_as_needed_and_cancels_the_rest():
+    numbers = itertools.count()
+    with Executor() as pool:
+        assert list(pool.map(pow, [2, 3, 4], [2, 2, 2], chunksize=2, buffersize=1)) == [4, 9, 16]
+        results = pool.map(lambda n: time.sleep(600 * n), numbers, buffersize=2)
+        assert next(results) is None
+        assert next(numbers) == 2
+        results.close()
+        for size, error in [(0, ValueError), (2.0, TypeError)]:
+            with pytest.raises(error, match="buffersize"):
+                pool.map(abs, [], buffersize=size)
 
 
 def test_calls_that_wait_for_their_own_calls_are_named(client):

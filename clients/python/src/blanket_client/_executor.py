@@ -8,8 +8,9 @@ import sys
 import threading
 import time
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import CancelledError, Future
+from dataclasses import dataclass
 from functools import partial
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
@@ -107,25 +108,67 @@ class Executor(concurrent.futures.Executor):
         *iterables: Iterable[Any],
         timeout: float | None = None,
         chunksize: int = 1,
+        buffersize: int | None = None,
         return_exceptions: bool = False,
     ) -> Iterator[T]:
         """Submits one array. With `return_exceptions`, a failed call yields its exception.
 
         Otherwise a failure cancels the calls that have not started. Leaving the iteration in any
         other way cancels all. A detached executor cancels none.
+
+        With `buffersize`, each chunk is an array of its own, and only that many are submitted ahead
+        of the iteration. The input may then be endless.
         """
         if chunksize < 1:
             raise ValueError(f"chunksize must be at least 1, not {chunksize}")
+        if buffersize is not None and not isinstance(buffersize, int):
+            raise TypeError(f"buffersize must be an integer or None, not {buffersize!r}")
+        if buffersize is not None and buffersize < 1:
+            raise ValueError(f"buffersize must be None or > 0, not {buffersize}")
         self._check_open()
         deadline = None if timeout is None else time.monotonic() + timeout
         rows = zip(*iterables, strict=False)
-        series = Series(is_frozen=all(type(one) in INERT for one in iterables))
+        is_frozen = all(type(one) in INERT for one in iterables)
+        chunks = iter(lambda: list(itertools.islice(rows, chunksize)), [])
+        batches = [chunks] if buffersize is None else ([chunk] for chunk in chunks)
+        arrays = (
+            self._submit_array(fn, batch, Series(is_frozen=is_frozen), chunksize, return_exceptions)
+            for batch in batches
+        )
+        unsent = filter(None, arrays)
+        pending = deque(itertools.islice(unsent, buffersize))
+
+        def results() -> Iterator[Any]:
+            try:
+                while pending:
+                    yield from pending[0].values(deadline, return_exceptions)
+                    self._abandon([pending.popleft()])
+                    pending.extend(itertools.islice(unsent, 1))
+            finally:
+                self._abandon(pending)
+
+        return results()
+
+    def _abandon(self, arrays: Sequence[_Array]) -> None:
+        if not self._is_detached:
+            has_failed = any(array.has_failed for array in arrays)
+            for array in arrays:
+                self._dispatcher.cancel(array.job.family, even_running=not has_failed)
+
+    def _submit_array(
+        self,
+        fn: Callable[..., Any],
+        batch: Iterable[list[tuple[Any, ...]]],
+        series: Series,
+        chunksize: int,
+        return_exceptions: bool,
+    ) -> _Array | None:
         chunks, sizes = [], []
-        while chunk := list(itertools.islice(rows, chunksize)):
+        for chunk in batch:
             chunks.append(series.pickle(chunk))
             sizes.append(len(chunk))
         if not chunks:
-            return iter(())
+            return None
         self._template.refresh()
         call = with_function(self._template.submission(), fn)
 
@@ -137,29 +180,7 @@ class Executor(concurrent.futures.Executor):
         futures: deque[Future[list[Any]]] = deque(Future() for _ in chunks)
         job = Job(array(0, len(chunks)), dict(enumerate(futures, 1)), lambda at: array(at - 1, at))
         self._add(job)
-
-        def results() -> Iterator[Any]:
-            has_failed = False
-            try:
-                for size in sizes:
-                    left = None if deadline is None else deadline - time.monotonic()
-                    error = _exception_of(futures[0], left)
-                    if error is None:
-                        # Keeps no reference to a value that it has yielded.
-                        values = futures.popleft().result()
-                        values.reverse()
-                        while values:
-                            yield values.pop()
-                    elif return_exceptions and job.id and not futures.popleft().cancelled():
-                        yield from [error] * size
-                    else:
-                        has_failed = True
-                        raise error
-            finally:
-                if not self._is_detached:
-                    self._dispatcher.cancel(job.family, even_running=not has_failed)
-
-        return results()
+        return _Array(job, futures, sizes)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         self._refuse_more()
@@ -232,6 +253,32 @@ class Executor(concurrent.futures.Executor):
             # The program's other executors must not wait either.
             sys.last_type = KeyboardInterrupt
             raise
+
+
+@dataclass
+class _Array:
+    """A submitted part of a `map`, with a future and a number of calls for each chunk."""
+
+    job: Job
+    futures: deque[Future[list[Any]]]
+    sizes: list[int]
+    has_failed: bool = False
+
+    def values(self, deadline: float | None, return_exceptions: bool) -> Iterator[Any]:
+        for size in self.sizes:
+            left = None if deadline is None else deadline - time.monotonic()
+            error = _exception_of(self.futures[0], left)
+            if error is None:
+                # Keeps no reference to a value that it has yielded.
+                values = self.futures.popleft().result()
+                values.reverse()
+                while values:
+                    yield values.pop()
+            elif return_exceptions and self.job.id and not self.futures.popleft().cancelled():
+                yield from [error] * size
+            else:
+                self.has_failed = True
+                raise error
 
 
 def _exception_of(future: Future[Any], timeout: float | None) -> BaseException | None:
