@@ -26,6 +26,8 @@ export async function advance(deps: AdvanceDeps, attempt: Attempt): Promise<bool
   if (attempt.verdict !== undefined) return clear(deps, attempt);
   const since = attempt.changedAt;
   const listed = controller.jobs(attempt.jobName, since);
+  // Only a listing has the id of a job whose submission got no answer.
+  if (attempt.submission === "unsure") await recordJobs(deps, attempt, listed);
   const seen = await files.look(attempt.name);
   const monotonic = clock.monotonic();
   observe(attempt, seen, listed, monotonic);
@@ -35,6 +37,7 @@ export async function advance(deps: AdvanceDeps, attempt: Attempt): Promise<bool
     seen,
     jobs: attempt.changedAt === since ? listed : undefined,
     title: dialect.title,
+    listsCancelledJobs: dialect.listsCancelledJobs === true,
     stateDirectory: files.pathOf(attempt.name),
     pollIntervalMs,
     monotonic,
@@ -91,16 +94,14 @@ async function withOutput({ files }: AdvanceDeps, { name }: Attempt, verdict: Ve
 
 /** Runs beside `advance`, so that a slow controller does not delay a cancellation. */
 async function submit(deps: AdvanceDeps, attempt: Attempt): Promise<void> {
-  const { clock, files, controller, dialect } = deps;
+  const { clock, controller, dialect } = deps;
   const { plan, submission: before } = attempt;
   if (plan === undefined) return;
   attempt.submission = "underway";
   const isWanted = () => attempt.seen?.lock === "free" && !attempt.verdict && !attempt.stop;
   const result = await controller.submit(plan.job, isWanted);
   if (result?.kind === "submitted") {
-    const jobIds = (attempt.jobIds = [...attempt.jobIds, result.id]);
-    // Without the id, the next daemon still finds the job by its name.
-    await files.writePlan(attempt.name, { ...plan, jobIds }).catch(() => undefined);
+    await addJobIds(deps, attempt, [result.id]);
   } else if (result?.kind === "rejected") {
     const reason = `${dialect.title} rejected the job: ${result.message}`;
     attempt.refusal = { kind: "ended", end: { cause: "unstartable", at: clock.now(), reason } };
@@ -109,6 +110,18 @@ async function submit(deps: AdvanceDeps, attempt: Attempt): Promise<void> {
   attempt.submission = result?.kind === "unanswered" ? "unsure" : isFirst ? "sure" : before;
   attempt.changedAt = clock.monotonic();
   deps.wake(attempt);
+}
+
+async function recordJobs(deps: AdvanceDeps, attempt: Attempt, jobs: Jobs = []): Promise<void> {
+  const ids = jobs.map(({ id }) => id).filter((id) => !attempt.jobIds.includes(id));
+  if (ids.length > 0) await addJobIds(deps, attempt, ids);
+}
+
+async function addJobIds({ files }: AdvanceDeps, attempt: Attempt, ids: readonly string[]) {
+  attempt.jobIds = [...attempt.jobIds, ...ids];
+  const { name, plan, jobIds } = attempt;
+  // Without the id, the next daemon still finds the job by its name.
+  if (plan !== undefined) await files.writePlan(name, { ...plan, jobIds }).catch(() => undefined);
 }
 
 async function writeOrders({ files, clock }: AdvanceDeps, attempt: Attempt, seen: Seen) {

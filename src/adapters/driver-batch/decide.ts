@@ -17,6 +17,7 @@ export interface Situation {
   /** Taken before `seen`, so a job that is gone here has written all that it will. */
   readonly jobs: Jobs;
   readonly title: string;
+  readonly listsCancelledJobs: boolean;
   readonly stateDirectory: string;
   readonly pollIntervalMs: number;
   readonly monotonic: number;
@@ -75,8 +76,15 @@ function beforeStart(situation: Situation): Step {
   if (memory.submission === "underway" || jobs === undefined) return wait;
   if (jobs.some(({ phase }) => phase === "pending" || phase === "running")) return wait;
   const last = jobs.at(-1);
-  if (last === undefined && memory.jobIds.length < submissionsMax) return { kind: "submit" };
+  if (needsAnotherJob(situation, last)) return { kind: "submit" };
   return { kind: "lock", verdict: failedLaunch(situation, last) };
+}
+
+/** A job that somebody may have deleted must not come back. */
+function needsAnotherJob(situation: Situation, last: ListedJob | undefined): boolean {
+  const accepted = situation.memory.jobIds.length;
+  if (accepted >= submissionsMax) return false;
+  return last === undefined && (accepted === 0 || situation.listsCancelledJobs);
 }
 
 function failedLaunch(situation: Situation, job: ListedJob | undefined): Verdict {

@@ -102,6 +102,8 @@ export interface Dialect {
   variantFor?(job: JobRequest): Variant | undefined;
   /** At the end of the wall time, the system sends TERM, waits, and lists the cause. */
   readonly endsJobsGently?: true;
+  /** A cancelled job stays in the listing for a while, so one that vanishes was forgotten. */
+  readonly listsCancelledJobs?: true;
   readSubmission(result: CommandResult): Submission;
   /** One call for all jobs of this Unix user, with the ended ones if the system keeps them. */
   list(user: string): Argv;

@@ -58,7 +58,7 @@ export type Verdict =
 
 /** This daemon's knowledge of an attempt, besides its files. Times are monotonic. */
 export interface Memory {
-  /** The ids of the submissions that were accepted, also by earlier daemons. */
+  /** The ids of the jobs that the controller has accepted, also from earlier daemons. */
   jobIds: readonly string[];
   /** `unsure`: a submission got no answer, or an earlier daemon may have made one. */
   submission: "never" | "underway" | "sure" | "unsure";

@@ -233,15 +233,12 @@ function phaseOf(
   if (state === "S" || state === "U") return { phase: "running", detail: "", isSuspended: true };
   // An unknown state counts as running, so that a job is never given up while it may run.
   if (state !== "C" && state !== "F") return { phase: "running", detail: "" };
-  return endOf(state, comment, exitStatus);
+  return endOf(state, exitStatus);
 }
 
-function endOf(
-  state: string,
-  comment: string,
-  exitStatus: string | undefined,
-): Omit<ListedJob, "id" | "name"> {
-  if (exitStatus === undefined) return { phase: "ended", detail: comment || "completed" };
+function endOf(state: string, exitStatus: string | undefined): Omit<ListedJob, "id" | "name"> {
+  // Such a job never ran, and its comment still says why it was waiting.
+  if (exitStatus === undefined) return { phase: "ended", detail: "deleted" };
   const meaning = state === "C" ? exitMeanings.get(exitStatus) : undefined;
   return {
     phase: "ended",

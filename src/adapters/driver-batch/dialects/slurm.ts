@@ -15,6 +15,7 @@ export const slurm: Dialect = {
   title: "Slurm",
   jobIdVariable: "SLURM_JOB_ID",
   endsJobsGently: true,
+  listsCancelledJobs: true,
   optionVariables: /^(?:SBATCH_|SQUEUE_|SCANCEL_|SLURM_CLUSTERS$)/,
   // Otherwise an `srun` in the command inherits `--export=NONE`, and loses the task's variables.
   jobEnvironment: { SLURM_EXPORT_ENV: "ALL" },

@@ -106,7 +106,7 @@ describe("listing", () => {
     [["job_state = R", "comment = Job run at Mon Mar 02"], "running", ""],
     [["job_state = E", "Exit_status = 0"], "running", ""],
     [["job_state = Z"], "running", ""],
-    [["job_state = C"], "ended", "completed"],
+    [["job_state = C"], "ended", "deleted"],
     [["job_state = C", "exit_status = -10"], "ended", "exit status -10 (over its memory limit)"],
     [["job_state = C", "exit_status = 271"], "ended", "exit status 271"],
   ])("reads %j", (lines, phase, detail) => {

@@ -1,0 +1,116 @@
+/**
+ * Goal: a task gets its true result when PBS deletes, kills or cannot start its job.
+ * Method: the driver in virtual time, with a server that answers as those in pbs-answers.txt do.
+ */
+import { describe, expect, it } from "vitest";
+
+import type { Argv } from "../../../../src/adapters/driver-batch/dialect.ts";
+import { pbs } from "../../../../src/adapters/driver-batch/dialects/pbs.ts";
+import { createBatchDriver } from "../../../../src/adapters/driver-batch/driver-batch.ts";
+import type { Seen } from "../../../../src/adapters/driver-batch/state.ts";
+import type { TaskId } from "../../../../src/core/ids.ts";
+import type { RunEnd } from "../../../../src/core/journal.ts";
+import { unreadableEntry } from "../../../../src/engine/recovery/recover-attempt.ts";
+import { createBatchWorld } from "../../../doubles/batch-world.ts";
+import { createManualClock } from "../../../doubles/manual-clock.ts";
+import { createSilentLog } from "../../../doubles/silent-log.ts";
+import { printed, timedOut } from "../../../support/systems/dialect-calls.ts";
+
+const id = "00000000-0000-8000-8000-000000000000" as TaskId;
+const journal = { ...unreadableEntry, driver: "pbs" };
+const limits = { timeoutMs: 0, killGraceMs: 0 };
+const request = { id, attempt: 1, argv: ["true"], environment: {}, directory: "/r", ...limits };
+const versions = { torque: "Version: 6.1.3", openpbs: "pbs_version = 23.06.06" };
+
+function createSite(variant: keyof typeof versions) {
+  const { files, directories } = createBatchWorld();
+  const site = {
+    jobs: [] as { id: string; name: string; attributes: readonly string[] }[],
+    /** The `-S` of each submission. */
+    shells: [] as string[],
+    output: "",
+    isQsubSilent: false,
+    files: { ...files, output: async () => site.output },
+    write(seen: Seen) {
+      for (const directory of directories.values()) directory.seen = seen;
+    },
+    complete(...attributes: string[]) {
+      for (const job of site.jobs) job.attributes = ["job_state = C", ...attributes];
+    },
+    async run([program, ...args]: Argv) {
+      if (args[0] === "--version") return printed(versions[variant]);
+      if (program === "qselect") return printed(site.jobs.map((job) => job.id).join("\n"));
+      if (program !== "qsub") return printed(site.jobs.map(recordOf).join("\n"));
+      const valueOf = (option: string) => args[args.indexOf(option) + 1] ?? "";
+      const jobId = `${site.shells.push(valueOf("-S"))}.head`;
+      site.jobs.push({ id: jobId, name: valueOf("-N"), attributes: ["job_state = Q"] });
+      return site.isQsubSilent ? timedOut : printed(jobId);
+    },
+  };
+  return site;
+}
+
+function recordOf(job: { id: string; name: string; attributes: readonly string[] }): string {
+  return [`Job Id: ${job.id}`, `Job_Name = ${job.name}`, ...job.attributes].join("\n    ");
+}
+
+function startDaemon({ files, run }: ReturnType<typeof createSite>) {
+  const clock = createManualClock();
+  const config = { jobsMax: 10, pollIntervalMs: 1_000, options: [] };
+  const driver = createBatchDriver(
+    { clock, log: createSilentLog(), files, run },
+    { dialect: pbs, config, user: "ada", isStateNew: false },
+  );
+  let end: RunEnd | undefined;
+  driver.listen({
+    started() {},
+    jobChanged() {},
+    voided() {},
+    ended: (_id, _attempt, given) => void (end = given),
+  });
+  async function result() {
+    await clock.run(13_000);
+    return end;
+  }
+  return { driver, clock, result };
+}
+
+async function launch(site: ReturnType<typeof createSite>, waitMs = 2_000) {
+  const daemon = startDaemon(site);
+  daemon.driver.launch(request, journal);
+  await daemon.clock.run(waitMs);
+  return daemon;
+}
+
+describe("one qdel of a queued job ends its task", () => {
+  const gone = { cause: "unstartable", reason: expect.stringContaining("1.head left the queue") };
+
+  it.for([
+    ["openpbs", "after", 2_000],
+    ["openpbs", "before", 300],
+    ["torque", "before", 300],
+  ] as const)("on %s, %s the first poll", async ([variant, , waitMs]) => {
+    const site = createSite(variant);
+    const { result } = await launch(site, waitMs);
+    site.jobs = [];
+    expect(await result()).toMatchObject(gone);
+    expect(site.shells).toHaveLength(1);
+  });
+
+  it.for([false, true])("while the node is down (qsub timed out: %s)", async (isQsubSilent) => {
+    const site = Object.assign(createSite("openpbs"), { isQsubSilent });
+    (await launch(site)).driver.close();
+    site.jobs = [];
+    const { driver, result } = startDaemon(site);
+    await driver.recover({ id, attempt: 1, journal, recordedStart: async () => undefined });
+    expect(await result()).toMatchObject(gone);
+    expect(site.shells).toHaveLength(1);
+  });
+
+  it("without TORQUE's stale comment", async () => {
+    const site = createSite("torque");
+    const { result } = await launch(site);
+    site.complete("comment = Not Running: Queue not started.");
+    expect((await result())?.reason).toContain("ended as deleted before");
+  });
+});
