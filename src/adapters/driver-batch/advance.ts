@@ -2,7 +2,7 @@ import type { Clock } from "../../ports/clock.ts";
 import { type Attempt, checkLease } from "./attempt.ts";
 import type { Controller } from "./controller.ts";
 import { isCleared, isGone, nextStep, type Step } from "./decide.ts";
-import type { Dialect } from "./dialect.ts";
+import type { Dialect, Notices } from "./dialect.ts";
 import type { StateFiles } from "./state-files.ts";
 import type { Jobs, Seen, Verdict } from "./state.ts";
 
@@ -14,6 +14,8 @@ export interface AdvanceDeps {
   readonly pollIntervalMs: number;
   wake(attempt: Attempt): void;
 }
+
+const outputCharactersMax = 300;
 
 /**
  * Reads an attempt's files and takes its next step. The daemon may die between any two calls in
@@ -29,6 +31,7 @@ export async function advance(deps: AdvanceDeps, attempt: Attempt): Promise<bool
   // Only a listing has the id of a job whose submission got no answer.
   if (attempt.submission === "unsure") await recordJobs(deps, attempt, listed);
   const seen = await files.look(attempt.name);
+  const notices = await noticesOf(deps, attempt, listed);
   const monotonic = clock.monotonic();
   observe(attempt, seen, listed, monotonic);
   checkLease(attempt, monotonic);
@@ -36,6 +39,7 @@ export async function advance(deps: AdvanceDeps, attempt: Attempt): Promise<bool
     memory: attempt,
     seen,
     jobs: attempt.changedAt === since ? listed : undefined,
+    notices,
     title: dialect.title,
     listsCancelledJobs: dialect.listsCancelledJobs === true,
     stateDirectory: files.pathOf(attempt.name),
@@ -47,6 +51,16 @@ export async function advance(deps: AdvanceDeps, attempt: Attempt): Promise<bool
   await copyLogs(deps, attempt, step.kind === "conclude");
   await take(deps, attempt, step);
   return false;
+}
+
+/** PBS delivers a job's output only when the job ends. */
+async function noticesOf(
+  { files, dialect }: AdvanceDeps,
+  { name }: Attempt,
+  jobs: Jobs,
+): Promise<Notices> {
+  if (!dialect.readNotices || !jobs?.every(({ phase }) => phase === "ended")) return {};
+  return dialect.readNotices(await files.output(name));
 }
 
 async function copyLogs({ files }: AdvanceDeps, attempt: Attempt, isLast: boolean): Promise<void> {
@@ -87,7 +101,8 @@ async function take(deps: AdvanceDeps, attempt: Attempt, step: Step): Promise<vo
 /** Adds the script's own messages to the reason why it could not start the command. */
 async function withOutput({ files }: AdvanceDeps, { name }: Attempt, verdict: Verdict) {
   if (verdict.kind !== "ended" || verdict.end.cause !== "unstartable") return verdict;
-  const output = await files.output(name);
+  const text = await files.output(name);
+  const output = text.trim().slice(-outputCharactersMax).replaceAll("\n", "; ");
   const reason = `${verdict.end.reason} The job wrote: ${output}`;
   return output === "" ? verdict : { ...verdict, end: { ...verdict.end, reason } };
 }

@@ -1,6 +1,6 @@
 import type { RunEnd } from "../../core/journal.ts";
 import { neverStarted } from "../../core/register/commands.ts";
-import type { ListedJob } from "./dialect.ts";
+import type { ListedJob, Notices } from "./dialect.ts";
 import {
   type Jobs,
   type Memory,
@@ -16,6 +16,7 @@ export interface Situation {
   readonly seen: Seen;
   /** Taken before `seen`, so a job that is gone here has written all that it will. */
   readonly jobs: Jobs;
+  readonly notices: Notices;
   readonly title: string;
   readonly listsCancelledJobs: boolean;
   readonly stateDirectory: string;
@@ -156,13 +157,18 @@ export function isGone(jobs: Jobs): boolean {
 /** The controller's account of the job that had the lock. */
 function explanation(situation: Situation): Partial<RunEnd> | undefined {
   const { jobs = [], seen } = situation;
+  const { kill } = situation.notices;
+  if (kill !== undefined) return endBy(kill, `${jobText(situation)} was killed: ${kill.detail}.`);
   const job = jobs.length === 1 ? jobs[0] : jobs.find(({ id }) => id === seen.started?.jobId);
   if (job === undefined || job.phase === "running") return undefined;
   const named = `${situation.title} job ${job.id}`;
   if (job.phase === "pending") {
     return { cause: "lost", reason: `${named} was requeued. It will not run the command again.` };
   }
-  const reason = `${named} ended as ${job.detail}.`;
+  return endBy(job, `${named} ended as ${job.detail}.`);
+}
+
+function endBy(job: Partial<ListedJob>, reason: string): Partial<RunEnd> {
   if (job.isOverTime) return { cause: "timedout", reason };
   if (job.isOverMemory) return { reason, breach: "out-of-memory" };
   return job.isHostLost ? { cause: "lost", reason } : { reason };

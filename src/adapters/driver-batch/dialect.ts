@@ -59,6 +59,12 @@ export interface ListedJob extends JobRef {
   readonly isHostLost?: boolean;
 }
 
+/** What the batch system has written into a job's output. */
+export interface Notices {
+  /** The limit for which it killed the job. */
+  readonly kill?: Pick<ListedJob, "detail" | "isOverTime" | "isOverMemory">;
+}
+
 export type Listing =
   /** Complete: a job that is not in it has ended or never existed. */
   | { readonly kind: "listed"; readonly jobs: readonly ListedJob[] }
@@ -108,6 +114,8 @@ export interface Dialect {
   /** One call for all jobs of this Unix user, with the ended ones if the system keeps them. */
   list(user: string): Argv;
   readListing(result: CommandResult): Listing | PartialListing;
+  /** For a system whose listing may not say how a job ended. */
+  readNotices?(output: string): Notices;
   /** The jobs are from the latest listing, and the next one shows whether this worked. */
   cancel(jobs: readonly JobRef[]): Argv;
 }

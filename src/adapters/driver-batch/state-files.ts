@@ -19,7 +19,7 @@ import { parseOutcome, type Seen, type StopOrder } from "./state.ts";
  * | `lock` | either | A directory if the job has it, a symbolic link if the driver has |
  * | `started`, `beat`, `outcome` | job | Its id; its host's clock; how the command ended |
  * | `stdout`, `stderr` | job | The output of a command that has secrets, unmasked |
- * | `output` | batch system | The script's own messages |
+ * | `output` | batch system | Its own messages, and the script's |
  */
 export interface StateFiles {
   pathOf(name: string): string;
@@ -33,7 +33,7 @@ export interface StateFiles {
   writeStop(name: string, order: StopOrder): Promise<void>;
   /** 0 makes a job wait for its first deadline. */
   writeLease(name: string, deadline: number): Promise<void>;
-  /** The end of the script's own output. */
+  /** The messages of the script and the batch system. Empty until that has delivered them. */
   output(name: string): Promise<string>;
   /** Whether a directory can be closed to other users. Some file systems ignore modes. */
   isPrivate(): Promise<boolean>;
@@ -61,8 +61,6 @@ interface Contents {
   readonly plan: Plan;
 }
 
-const outputCharactersMax = 300;
-
 export function createStateFiles(root: string): StateFiles {
   const at = (name: string, file = ""): string => join(root, name, file);
   return {
@@ -78,10 +76,7 @@ export function createStateFiles(root: string): StateFiles {
     writeStop: (name, { cause, graceMs }) =>
       replace(at(name, "stop"), `${cause} ${Math.ceil(graceMs)}\n`),
     writeLease: (name, deadline) => replace(at(name, "lease"), `${Math.floor(deadline)}\n`),
-    async output(name) {
-      const text = await fs.readFile(at(name, "output"), "utf8").catch(() => "");
-      return text.trim().slice(-outputCharactersMax).replaceAll("\n", "; ");
-    },
+    output: (name) => fs.readFile(at(name, "output"), "utf8").catch(() => ""),
     async isPrivate() {
       const probe = await fs.mkdtemp(at(".probe-"));
       const { mode } = await fs.stat(probe);

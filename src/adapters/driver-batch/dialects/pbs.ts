@@ -7,6 +7,7 @@ import {
   type ListedJob,
   type Listing,
   messageOf,
+  type Notices,
   type PartialListing,
   type Submission,
 } from "../dialect.ts";
@@ -41,6 +42,7 @@ export const pbs: Dialect = {
   // `qstat -f` alone would print every job of the site.
   list: (user) => ["qselect", "-u", user],
   readListing: readSelection,
+  readNotices,
   cancel: (jobs) => ["qdel", ...jobs.map(({ id }) => id)],
   // The variants differ only in how they request resources. PBS Professional counts as OpenPBS.
   variantFor: (job) => ({
@@ -244,6 +246,16 @@ function endOf(state: string, exitStatus: string | undefined): Omit<ListedJob, "
     phase: "ended",
     detail: `exit status ${exitStatus}${meaning === undefined ? "" : ` (${meaning})`}`,
     ...(exitStatus === (state === "C" ? "-11" : "-29") && { isOverTime: true }),
+  };
+}
+
+const memoryLimits = new Set(["mem", "pmem", "vmem", "pvmem"]);
+
+function readNotices(output: string): Notices {
+  const [, detail, limit = ""] = /PBS: job killed: ((\w+) .*exceeded limit.*)/.exec(output) ?? [];
+  if (detail === undefined) return {};
+  return {
+    kill: { detail, isOverTime: limit === "walltime", isOverMemory: memoryLimits.has(limit) },
   };
 }
 

@@ -114,3 +114,47 @@ describe("one qdel of a queued job ends its task", () => {
     expect((await result())?.reason).toContain("ended as deleted before");
   });
 });
+
+describe("a running job that PBS ends", () => {
+  const outcome = { cause: "signalled", status: 143, detail: "", at: 0 } as const;
+
+  async function endOf(seen: Partial<Seen>, output: string) {
+    const site = createSite("openpbs");
+    const { clock, result } = await launch(site);
+    site.write({ lock: "job", started: { jobId: "1.head", at: 0 }, ...seen });
+    // PBS delivers the output while the job is exiting.
+    for (const job of site.jobs) job.attributes = ["job_state = E"];
+    await clock.run(2_000);
+    Object.assign(site, { jobs: [], output });
+    return result();
+  }
+
+  it.for([
+    ["walltime 13 exceeded limit 5", "timedout", undefined],
+    // biocore/qiime#1048
+    ["walltime 259217 exceeded limit 259200", "timedout", undefined],
+    ["mem 2048kb exceeded limit 1024kb", "exited", "out-of-memory"],
+    ["vmem 1234000 exceeded limit 1048576", "exited", "out-of-memory"],
+    ["cput 70 exceeded limit 60", "exited", undefined],
+  ])("quotes %s, with or without an outcome", async ([words, cause, breach]) => {
+    const output = `=>> PBS: job killed: ${words}\n${"the site's epilogue\n".repeat(50)}`;
+    for (const seen of [{ outcome }, {}]) {
+      const end = await endOf(seen, output);
+      expect(end).toMatchObject({ cause, reason: `PBS job 1.head was killed: ${words}.` });
+      expect(end?.breach).toBe(breach);
+    }
+  });
+
+  it("keeps the result of a command that had already exited", async () => {
+    const exited = { outcome: { ...outcome, cause: "exited", status: 0 } } as const;
+    const end = await endOf(exited, "=>> PBS: job killed: walltime 6 exceeded limit 5\n");
+    expect(end).toMatchObject({ cause: "exited", exitCode: 0 });
+  });
+
+  it.for(["", "=>> PBS: job killed: node 1 (otter) requested job terminate, 'EOF' (code 1099)\n"])(
+    "is lost if a host fails, with the output %j",
+    async (output) => {
+      expect(await endOf({}, output)).toMatchObject({ cause: "lost" });
+    },
+  );
+});
