@@ -35,7 +35,7 @@ const details: Readonly<Partial<Record<TaskState, Detail>>> = {
   ERROR: failureText,
 };
 
-/** A signal or an exit code alone would hide that a task ran out of memory, or never started. */
+/** A signal or an exit code alone would hide why a task was killed, or that it never started. */
 export function failureText(
   end: Pick<TaskView, "exitCode" | "signal" | "reason" | "cause">,
 ): string {
@@ -43,9 +43,8 @@ export function failureText(
   const cause = causeOf({ ...end, state: "ERROR" });
   if (cause === "out-of-memory" || cause === "node-out-of-memory" || endText(end) === "")
     return reason;
-  return reason !== "" && startFailures.has(end.exitCode)
-    ? `${endText(end)}: ${reason}`
-    : endText(end);
+  const needsReason = end.signal !== null || startFailures.has(end.exitCode);
+  return reason !== "" && needsReason ? `${endText(end)}: ${reason}` : endText(end);
 }
 
 function reasonOf(task: TaskView): string {

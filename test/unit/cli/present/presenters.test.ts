@@ -44,6 +44,10 @@ describe("sentences", () => {
     [{ ...ended, state: "SUCCESS" }, "succeeded on rabbit after 14s"],
     [{ ...ended, state: "ERROR", exitCode: 3 }, "failed on rabbit after 14s: exit 3"],
     [{ ...ended, state: "ERROR", signal: "SIGSEGV" }, "failed on rabbit after 14s: signal SIGSEGV"],
+    [
+      { ...ended, state: "ERROR", signal: "SIGTERM", reason: "PBS job 7 was terminated." },
+      "failed on rabbit after 14s: signal SIGTERM: PBS job 7 was terminated.",
+    ],
     [{ ...ended, state: "TIMEDOUT", timeout: 14 }, "timed out on rabbit after 14s"],
     [
       { state: "STOPPED", reason: "cancelled before it started" },
