@@ -101,15 +101,30 @@ marked() {
   grep -lsF "BLANKET_JOB_NAME=$b_name" /proc/[0-9]*/environ | cut -d/ -f3
 }
 
+grouped() {
+  grep -hsE "[)] [^Z] [0-9]+ $b_group " /proc/[0-9]*/stat | grep -v ") . $b_relay " | cut -d' ' -f1
+}
+
+# Under PBS, a login shell may lead the process group, and helpers such as pbs_demux are in it.
+# All members that are older than the command are spared.
+find_group() {
+  read -r b_line <"/proc/$$/stat"
+  set -- \${b_line##*) }
+  b_group=$3 b_spared=$$
+  for b_each in $(grouped); do
+    [ ! -d "/proc/$b_each" ] || b_spared="$b_spared $b_each"
+  done
+}
+
 # Sends a signal to the command and all that it started. Fails if there is no such process.
 signal_all() {
   b_found=1
   for b_each in $({
     echo $b_pid
     marked
-    grep -hsE "[)] [^Z] [0-9]+ $$ " /proc/[0-9]*/stat | grep -v ") . $b_relay " | cut -d' ' -f1
+    grouped
   } | sort -u); do
-    case " $$ $b_relay " in *" $b_each "*) continue ;; esac
+    case " $b_spared $b_relay " in *" $b_each "*) continue ;; esac
     kill -s "$1" "$b_each" 2>/dev/null && b_found=0
   done
   return "$b_found"
@@ -237,6 +252,7 @@ fi
 true <"$b_state/command" || exit 1
 
 b_local=$(mktemp -d) || finish unstartable 1 "cannot create a temporary directory on $(uname -n)"
+find_group
 # Before the start, so that a slow profile does not count against the timeout.
 log_in
 read -r b_lease <"$b_state/lease" || finish unstartable 1 "cannot read $b_state/lease"
