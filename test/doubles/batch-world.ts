@@ -100,6 +100,7 @@ function memoryFiles(directories: Map<string, Directory>): StateFiles {
     writeStop: async () => {},
     writeLease: (name, lease) => update(name, { lease }),
     output: async () => "",
+    canExecuteScript: async () => true,
     isPrivate: async () => true,
     logCopies: () => [],
     collectLogs: async () => {},

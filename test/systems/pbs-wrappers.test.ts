@@ -3,8 +3,12 @@
  * Method: Slurm's wrappers, which the dialect takes for TORQUE. No PBS server is involved.
  */
 
-import { describe, expect, it } from "vitest";
+import { mkdtempSync } from "node:fs";
+import { join } from "node:path";
 
+import { describe, expect, it, onTestFinished } from "vitest";
+
+import { createStateFiles } from "../../src/adapters/driver-batch/state-files.ts";
 import { fileOf, resultOf } from "../contract/driver-bench.ts";
 import { describeDriver } from "../contract/driver.ts";
 import { eventually } from "../support/eventually.ts";
@@ -19,6 +23,15 @@ describe("Slurm's PBS wrappers", () => {
 
   // The wrappers pass paths to a shell unquoted, so this one is plain.
   describeDriver("pbs", () => batchHarness("pbs", slurm()));
+
+  it.for(["exec", "noexec"])("detects a file system mounted with %s", async (option) => {
+    const directory = mkdtempSync(join(slurm().directory, "mount"));
+    await slurm().run("mount", "-t", "tmpfs", "-o", option, "none", directory);
+    onTestFinished(async () => void (await slurm().run("umount", directory)));
+    const files = createStateFiles(directory);
+    await files.create("state", { script: "", command: "", plan: { directory } as never });
+    expect(await files.canExecuteScript("state")).toBe(option === "exec");
+  });
 
   it("runs, rejects and cancels jobs", { tags: ["smoke"] }, async () => {
     const bench = await batchBench("pbs", slurm());

@@ -1,17 +1,21 @@
 import type { Clock } from "../../ports/clock.ts";
+import type { Log } from "../../ports/log.ts";
 import { type Attempt, checkLease } from "./attempt.ts";
 import type { Controller } from "./controller.ts";
 import { isCleared, isGone, nextStep, type Step } from "./decide.ts";
-import type { Dialect, Notices } from "./dialect.ts";
+import type { Dialect, JobRequest, Notices } from "./dialect.ts";
 import type { StateFiles } from "./state-files.ts";
 import type { Jobs, Seen, Verdict } from "./state.ts";
 
 export interface AdvanceDeps {
   readonly clock: Clock;
+  readonly log: Log;
   readonly files: StateFiles;
   readonly controller: Controller;
   readonly dialect: Dialect;
   readonly pollIntervalMs: number;
+  /** The queues in which a host could not execute a script in place. */
+  readonly noexecQueues: Set<string | undefined>;
   wake(attempt: Attempt): void;
 }
 
@@ -84,7 +88,7 @@ function observe(attempt: Attempt, seen: Seen, jobs: Jobs, monotonic: number): v
 async function take(deps: AdvanceDeps, attempt: Attempt, step: Step): Promise<void> {
   const { files, clock } = deps;
   if (step.kind === "wait") return;
-  if (step.kind === "submit") return void submit(deps, attempt);
+  if (step.kind === "submit") return void submit(deps, attempt, step.hasExecFailed);
   if (step.kind === "lock" && !(await files.lock(attempt.name))) return;
   // Readers find a log that could not be moved.
   if (attempt.plan && attempt.mayHaveRun) {
@@ -108,13 +112,15 @@ async function withOutput({ files }: AdvanceDeps, { name }: Attempt, verdict: Ve
 }
 
 /** Runs beside `advance`, so that a slow controller does not delay a cancellation. */
-async function submit(deps: AdvanceDeps, attempt: Attempt): Promise<void> {
+async function submit(deps: AdvanceDeps, attempt: Attempt, hasExecFailed?: boolean): Promise<void> {
   const { clock, controller, dialect } = deps;
   const { plan, submission: before } = attempt;
   if (plan === undefined) return;
   attempt.submission = "underway";
   const isWanted = () => attempt.seen?.lock === "free" && !attempt.verdict && !attempt.stop;
-  const result = await controller.submit(plan.job, isWanted);
+  if (hasExecFailed) avoidExec(deps, plan.job);
+  const isExecutable = await canExecute(deps, attempt, plan.job);
+  const result = await controller.submit({ ...plan.job, isExecutable }, isWanted);
   if (result?.kind === "submitted") {
     await addJobIds(deps, attempt, [result.id]);
   } else if (result?.kind === "rejected") {
@@ -125,6 +131,16 @@ async function submit(deps: AdvanceDeps, attempt: Attempt): Promise<void> {
   attempt.submission = result?.kind === "unanswered" ? "unsure" : isFirst ? "sure" : before;
   attempt.changedAt = clock.monotonic();
   deps.wake(attempt);
+}
+
+/** Otherwise each later task would wait in the queue twice. */
+function avoidExec({ log, noexecQueues }: AdvanceDeps, { queue, script }: JobRequest): void {
+  log.warn("a compute host cannot execute a job's script; using /bin/sh", { queue, script });
+  noexecQueues.add(queue);
+}
+
+async function canExecute(deps: AdvanceDeps, { name }: Attempt, { queue }: JobRequest) {
+  return !deps.noexecQueues.has(queue) && (await deps.files.canExecuteScript(name));
 }
 
 async function recordJobs(deps: AdvanceDeps, attempt: Attempt, jobs: Jobs = []): Promise<void> {

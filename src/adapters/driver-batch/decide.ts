@@ -28,7 +28,7 @@ export interface Situation {
 
 export type Step =
   | { readonly kind: "wait" }
-  | { readonly kind: "submit" }
+  | { readonly kind: "submit"; readonly hasExecFailed?: boolean }
   /** Take the lock. The verdict holds only if that succeeds. */
   | { readonly kind: "lock"; readonly verdict: Verdict }
   | { readonly kind: "conclude"; readonly verdict: Verdict };
@@ -77,15 +77,17 @@ function beforeStart(situation: Situation): Step {
   if (memory.submission === "underway" || jobs === undefined) return wait;
   if (jobs.some(({ phase }) => phase === "pending" || phase === "running")) return wait;
   const last = jobs.at(-1);
-  if (needsAnotherJob(situation, last)) return { kind: "submit" };
-  return { kind: "lock", verdict: failedLaunch(situation, last) };
+  return resubmission(situation, last) ?? { kind: "lock", verdict: failedLaunch(situation, last) };
 }
 
 /** A job that somebody may have deleted must not come back. */
-function needsAnotherJob(situation: Situation, last: ListedJob | undefined): boolean {
+function resubmission(situation: Situation, last: ListedJob | undefined): Step | undefined {
   const accepted = situation.memory.jobIds.length;
-  if (accepted >= submissionsMax) return false;
-  return last === undefined && (accepted === 0 || situation.listsCancelledJobs);
+  if (accepted >= submissionsMax) return undefined;
+  const hasExecFailed = last?.hasExecFailed ?? situation.notices.hasExecFailed;
+  if (hasExecFailed) return { kind: "submit", hasExecFailed };
+  const mayBeDeleted = last !== undefined || (accepted > 0 && !situation.listsCancelledJobs);
+  return mayBeDeleted ? undefined : { kind: "submit" };
 }
 
 function failedLaunch(situation: Situation, job: ListedJob | undefined): Verdict {

@@ -17,6 +17,8 @@ export interface JobRequest extends JobSettings {
   readonly name: string;
   /** Absolute path of a POSIX sh script. It takes no arguments and needs no working directory. */
   readonly script: string;
+  /** Compute hosts can probably execute `script` in place. Decided anew for each submission. */
+  readonly isExecutable?: boolean;
   /** Absolute path for the script's own stdout and stderr. The command's logs go elsewhere. */
   readonly output: string;
   /** A system ignores the names for which it has no request. */
@@ -57,10 +59,12 @@ export interface ListedJob extends JobRef {
   readonly isOverMemory?: boolean;
   /** The job ended because its host failed or was taken away, so its task is not at fault. */
   readonly isHostLost?: boolean;
+  /** Its host could not execute the script in place. Valid only if the job never took the lock. */
+  readonly hasExecFailed?: boolean;
 }
 
 /** What the batch system has written into a job's output. */
-export interface Notices {
+export interface Notices extends Pick<ListedJob, "hasExecFailed"> {
   /** The limit for which it killed the job. */
   readonly kill?: Pick<ListedJob, "detail" | "isOverTime" | "isOverMemory">;
 }

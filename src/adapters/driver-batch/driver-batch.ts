@@ -132,6 +132,7 @@ function createState(deps: BatchDeps, options: BatchOptions): State {
     attempts,
     current: new Map(),
     turns: new Map(),
+    noexecQueues: new Set(),
     isClosed: false,
     wake: (attempt) => schedule(state, attempt, 0),
   };

@@ -27,7 +27,8 @@ export function jobScript(
     enter: enterScript,
   };
   const lines = Object.entries(values).map(([name, value]) => assignment(`b_${name}`, value));
-  return ["#!/bin/sh", `b_job=\${${jobIdVariable}-}`, ...lines, supervisor].join("\n");
+  // The braces make the shell read it all now, because it may run from the shared file system.
+  return ["#!/bin/sh", `b_job=\${${jobIdVariable}-}`, ...lines, `{${supervisor}}\n`].join("\n");
 }
 
 /** Grid Engine reads a line that starts with `#$` as options, even inside a quoted string. */
@@ -238,6 +239,8 @@ trap 'b_signalled=1' HUP INT TERM
 trap 'forward USR1' USR1
 trap 'forward USR2' USR2
 cd /
+# TORQUE may have started this script as the job's shell.
+[ "$SHELL" != "$b_state/script" ] || SHELL=/bin/sh
 
 if [ ! -d "$b_state" ]; then
   echo "blanket: $(uname -n) cannot see $b_state" >&2

@@ -35,6 +35,8 @@ export interface StateFiles {
   writeLease(name: string, deadline: number): Promise<void>;
   /** The messages of the script and the batch system. Empty until that has delivered them. */
   output(name: string): Promise<string>;
+  /** False under `noexec`, and for a script that 0.4.0 or an earlier release wrote. */
+  canExecuteScript(name: string): Promise<boolean>;
   /** Whether a directory can be closed to other users. Some file systems ignore modes. */
   isPrivate(): Promise<boolean>;
   /** For an attempt with secrets. */
@@ -77,6 +79,11 @@ export function createStateFiles(root: string): StateFiles {
       replace(at(name, "stop"), `${cause} ${Math.ceil(graceMs)}\n`),
     writeLease: (name, deadline) => replace(at(name, "lease"), `${Math.floor(deadline)}\n`),
     output: (name) => fs.readFile(at(name, "output"), "utf8").catch(() => ""),
+    canExecuteScript: (name) =>
+      fs.access(at(name, "script"), fs.constants.X_OK).then(
+        () => true,
+        () => false,
+      ),
     async isPrivate() {
       const probe = await fs.mkdtemp(at(".probe-"));
       const { mode } = await fs.stat(probe);
@@ -103,7 +110,8 @@ async function create(path: string, { script, command, plan }: Contents): Promis
   // `lease` and `stop` exist from the start, because NFS clients cache the absence of a file.
   const files = { script, command, lease: plan.isLeased ? "0\n" : "none\n", stop: "" };
   for (const [name, text] of Object.entries(files)) {
-    await fs.writeFile(join(path, name), text, { mode: 0o600, flush: true });
+    const mode = name === "script" ? 0o700 : 0o600;
+    await fs.writeFile(join(path, name), text, { mode, flush: true });
   }
   await replace(join(path, "plan"), JSON.stringify(plan));
   // Recovery concludes from a missing directory that no job was submitted.

@@ -44,7 +44,7 @@ export const pbs: Dialect = {
   readListing: readSelection,
   readNotices,
   cancel: (jobs) => ["qdel", ...jobs.map(({ id }) => id)],
-  // The variants differ only in how they request resources. PBS Professional counts as OpenPBS.
+  // The variants differ only in how a job is submitted. PBS Professional counts as OpenPBS.
   variantFor: (job) => ({
     ask: ["qstat", "--version"],
     read: ({ stdout, stderr }) =>
@@ -75,11 +75,20 @@ function submit(variant: Variant, job: JobRequest): Argv {
     ...options,
     ...optional("-N", job.name),
     ...optional("-r", "n"),
-    ...optional("-S", "/bin/sh"),
+    ...optional("-S", shellOf(variant, job)),
     ...optional("-j", "oe"),
     ...optional("-o", job.output),
     job.script,
   ];
+}
+
+/**
+ * TORQUE kills all of a job as soon as its shell ends, and TERM ends /bin/sh at once. With the
+ * script as the shell, the command gets the site's `kill_delay`. `-S` takes a list of PATH@HOST,
+ * so it cannot name every path.
+ */
+function shellOf(variant: Variant, { script, isExecutable }: JobRequest): string {
+  return variant === "torque" && isExecutable && !/[\s,@"'\\]/.test(script) ? script : "/bin/sh";
 }
 
 /** Blanket's own requests, and the user's options with whatever had to go into them. */
@@ -219,6 +228,9 @@ const exitMeanings = new Map([
   ["-12", "over its CPU time"],
 ]);
 
+/** From TMomFinalizeChild in TORQUE's start_exec.c, as is the message in `readNotices`. */
+const execFailedStatus = "254";
+
 function phaseOf(
   state: string,
   comment: string,
@@ -246,6 +258,7 @@ function endOf(state: string, exitStatus: string | undefined): Omit<ListedJob, "
     phase: "ended",
     detail: `exit status ${exitStatus}${meaning === undefined ? "" : ` (${meaning})`}`,
     ...(exitStatus === (state === "C" ? "-11" : "-29") && { isOverTime: true }),
+    ...(exitStatus === execFailedStatus && { hasExecFailed: true }),
   };
 }
 
@@ -253,7 +266,7 @@ const memoryLimits = new Set(["mem", "pmem", "vmem", "pvmem"]);
 
 function readNotices(output: string): Notices {
   const [, detail, limit = ""] = /PBS: job killed: ((\w+) .*exceeded limit.*)/.exec(output) ?? [];
-  if (detail === undefined) return {};
+  if (detail === undefined) return { hasExecFailed: output.includes("PBS: exec of shell") };
   return {
     kill: { detail, isOverTime: limit === "walltime", isOverMemory: memoryLimits.has(limit) },
   };

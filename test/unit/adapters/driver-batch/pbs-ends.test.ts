@@ -158,3 +158,44 @@ describe("a running job that PBS ends", () => {
     },
   );
 });
+
+describe("the job's shell", () => {
+  const script = expect.stringMatching(/\/script$/);
+
+  it.for([
+    ["torque", "/shared", true, script],
+    ["torque", "/noexec", false, "/bin/sh"],
+    ["torque", "/home/ada@lab", true, "/bin/sh"],
+    ["torque", "/a,b", true, "/bin/sh"],
+    ["torque", "/a b", true, "/bin/sh"],
+    ["openpbs", "/shared", true, "/bin/sh"],
+  ] as const)("on %s in %s", async ([variant, root, isExecutable, shell]) => {
+    const site = createSite(variant);
+    site.files.pathOf = (name) => `${root}/${name}`;
+    site.files.canExecuteScript = async () => isExecutable;
+    await launch(site);
+    expect(site.shells).toEqual([shell]);
+  });
+
+  it.for(["listing", "output"])(
+    "is /bin/sh after the %s has shown a failed exec",
+    async (source) => {
+      const site = createSite("torque");
+      const { driver, result } = await launch(site);
+      function failExec() {
+        if (source === "listing") site.complete("exit_status = 254");
+        else Object.assign(site, { jobs: [], output: "PBS: exec of shell '/d/script' failed\n" });
+      }
+      failExec();
+      expect(await result()).toBeUndefined();
+      failExec();
+      expect(await result()).toMatchObject({
+        reason: expect.stringContaining("write to /shared/"),
+      });
+
+      driver.launch({ ...request, attempt: 2 }, journal);
+      await result();
+      expect(site.shells).toEqual([script, "/bin/sh", "/bin/sh"]);
+    },
+  );
+});

@@ -6,7 +6,7 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -37,7 +37,8 @@ async function createJob(command: string) {
 /** Resolves when the command has made the file `ready`. */
 async function startJob(version: string, command: string, input = "~/spooled") {
   const { home, directory, files, job } = await createJob(command);
-  const qsub = pbs.variantFor(job).read(printed(version));
+  const isExecutable = await files.canExecuteScript("state");
+  const qsub = pbs.variantFor({ ...job, isExecutable }).read(printed(version));
   const shell = qsub[qsub.indexOf("-S") + 1];
   const env = { HOME: home, TMPDIR: home, PATH: "/usr/bin:/bin", PBS_JOBID: "1", SHELL: shell };
   const top = spawn(shell, { env, detached: true, stdio: ["pipe", "ignore", "ignore"] });
@@ -63,4 +64,19 @@ test("a child without variables gets TERM, and the job's older processes do not"
   await exit;
   expect([read("saved"), read("helper")]).toEqual(["saved\n", "USR1\n"]);
   expect((await files.look("state")).outcome).toMatchObject({ cause: "stopped", status: 3 });
+});
+
+test("a command can save when TORQUE ends its job, and has a real SHELL", async () => {
+  const command = `trap 'sleep 0.3; echo $SHELL >saved; exit 0' TERM; ${idle}`;
+  const { files, exit, signal, read } = await startJob("Version: 6.1.3", command);
+  await signal("SIGTERM");
+  await exit;
+  expect(read("saved")).toBe("/bin/sh\n");
+  expect((await files.look("state")).outcome).toMatchObject({ cause: "signalled" });
+});
+
+test("a script with the mode of earlier releases is not taken for executable", async () => {
+  const { files, job } = await createJob("true");
+  chmodSync(job.script, 0o600);
+  expect(await files.canExecuteScript("state")).toBe(false);
 });
