@@ -139,7 +139,8 @@ function explained(situation: Situation, end: RunEnd, otherwise?: string): Verdi
 function withoutOutcome(situation: Situation): Verdict | undefined {
   const { memory, seen, jobs, monotonic, stateDirectory, now: at } = situation;
   if (!isGone(jobs) || monotonic < memory.aliveAt + settleMs) return undefined;
-  const known = explanation(situation);
+  const terminated = { signal: "SIGTERM", reason: `${jobText(situation)} was terminated.` };
+  const known = explanation(situation) ?? (seen.isSignalled ? terminated : undefined);
   if (known !== undefined) {
     return ended({
       cause: "exited",

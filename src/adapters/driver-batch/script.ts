@@ -70,9 +70,9 @@ function isShellName(name: string): boolean {
 }
 
 /**
- * Times are milliseconds of the compute host's uptime. Once the command runs, only `relay` touches
- * the shared file system, so the deadlines hold even if that hangs. The command stays in the job's
- * session and process group, because batch systems find a job's processes by those.
+ * Times are milliseconds of the compute host's uptime. Once the command runs, only background
+ * processes touch the shared file system, so the deadlines hold even if that hangs. The command
+ * stays in the job's session and process group, because batch systems find its processes by those.
  */
 const supervisor = `
 b_cause= b_kill_at= b_lease=none b_pid= b_relay= b_local=
@@ -137,11 +137,17 @@ has_had_term() {
   [ "$1" = signalled ] && sleep 0.1 && ! kill -0 "$b_witness" 2>/dev/null
 }
 
+# The batch system may kill this script before it can write an outcome.
+record_signal() {
+  (trap '' HUP INT TERM; true >"$b_state/signalled") &
+}
+
 # The first cause counts, but a later one may shorten the grace period.
 end_command() {
   b_until=$((b_now + $2))
   if [ -z "$b_cause" ]; then
     b_cause=$1 b_kill_at=$b_until
+    [ "$1" != signalled ] || record_signal
     [ "$2" = 0 ] || has_had_term "$1" || signal_all TERM
   elif [ "$b_until" -lt "$b_kill_at" ]; then
     b_kill_at=$b_until

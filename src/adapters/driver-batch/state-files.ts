@@ -18,6 +18,7 @@ import { parseOutcome, type Seen, type StopOrder } from "./state.ts";
  * | `lease`, `stop` | driver | A deadline on the compute host's clock; a cause and a grace period |
  * | `lock` | either | A directory if the job has it, a symbolic link if the driver has |
  * | `started`, `beat`, `outcome` | job | Its id; its host's clock; how the command ended |
+ * | `signalled` | job | Empty; the batch system has told the job to end |
  * | `stdout`, `stderr` | job | The output of a command that has secrets, unmasked |
  * | `output` | batch system | Its own messages, and the script's |
  */
@@ -136,6 +137,7 @@ async function look(path: string): Promise<Seen> {
     lock: "job",
     started: started && { jobId: started.text.trim(), at: started.at },
     outcome: outcome && parseOutcome(outcome.text, outcome.at),
+    isSignalled: entries.some(({ name }) => name === "signalled"),
     beat: /^\d+\n$/.test(beat) ? Number(beat) : undefined,
   };
 }

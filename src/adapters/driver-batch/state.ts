@@ -43,6 +43,8 @@ export interface Seen {
   readonly lock: "free" | "job" | "driver" | "missing";
   readonly started?: { readonly jobId: string; readonly at: number } | undefined;
   readonly outcome?: ScriptOutcome | undefined;
+  /** The batch system has told the job to end. A script of 0.4.0 or earlier does not record it. */
+  readonly isSignalled?: boolean;
   /** The compute host's clock at the script's last sign of life. */
   readonly beat?: number | undefined;
 }

@@ -145,6 +145,12 @@ describe("a running job that PBS ends", () => {
     }
   });
 
+  // cylc/cylc-flow#970
+  it("is not lost if KILL follows TERM before the command has ended", async () => {
+    const end = await endOf({ isSignalled: true }, "");
+    expect(end).toMatchObject({ cause: "exited", reason: "PBS job 1.head was terminated." });
+  });
+
   it("keeps the result of a command that had already exited", async () => {
     const exited = { outcome: { ...outcome, cause: "exited", status: 0 } } as const;
     const end = await endOf(exited, "=>> PBS: job killed: walltime 6 exceeded limit 5\n");

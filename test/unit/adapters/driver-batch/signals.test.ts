@@ -80,3 +80,10 @@ test("a script with the mode of earlier releases is not taken for executable", a
   chmodSync(job.script, 0o600);
   expect(await files.canExecuteScript("state")).toBe(false);
 });
+
+test("the script records a TERM while the command still runs", async () => {
+  const { files, signal } = await startJob("Version: 6.1.3", `trap '' TERM; ${idle}`);
+  await signal("SIGTERM");
+  await eventually("it is recorded", async () => (await files.look("state")).isSignalled);
+  expect((await files.look("state")).outcome).toBeUndefined();
+});
