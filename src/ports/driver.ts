@@ -35,6 +35,8 @@ export interface DriverInput {
   readonly ports?: readonly number[];
   /** The type names bash as its executor. Otherwise bash is only the default. */
   readonly requiresBash?: true;
+  /** The command is an allocation's temporary node. */
+  readonly startsNode?: true;
 }
 
 export interface DriverRequest extends RunRequest {

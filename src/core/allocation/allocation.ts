@@ -72,6 +72,19 @@ export type AllocationView = Readonly<ReturnType<typeof toAllocationView>>;
 /** The label of an allocation's jobs, whose value is its name. */
 export const allocationLabel = "allocation";
 
+export function jobName(allocation: string): string {
+  return `allocation-${allocation}`;
+}
+
+/** The label alone is not enough, because people also use it for their projects. */
+export function isAllocationJob(task: {
+  readonly name?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+}): boolean {
+  const allocation = task.labels?.[allocationLabel];
+  return allocation !== undefined && task.name === jobName(allocation);
+}
+
 export function allocationTag(name: string): string {
   return `allocation:${name}`;
 }

@@ -2,6 +2,7 @@ import {
   type Allocation,
   allocationLabel,
   type AllocationStatus,
+  jobName,
 } from "../../core/allocation/allocation.ts";
 import {
   backoffOf,
@@ -25,7 +26,7 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import type { Submitter } from "../submission/submit.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
 import { type DemandDeps, measureDemand } from "./demand.ts";
-import { jobName, jobsOf, type SeenJob } from "./jobs.ts";
+import { jobsOf, type SeenJob } from "./jobs.ts";
 import { type ReaperDeps, removeTemporary } from "./reaper.ts";
 
 interface AllocatorDeps extends DemandDeps, ReaperDeps {

@@ -1,4 +1,4 @@
-import { allocationLabel, borrowedNodeName } from "../../core/allocation/allocation.ts";
+import { allocationLabel, borrowedNodeName, jobName } from "../../core/allocation/allocation.ts";
 import type { Job } from "../../core/allocation/plan.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import { isStopping } from "../../core/register/value.ts";
@@ -16,10 +16,6 @@ export interface JobsDeps {
 export interface SeenJob extends Job {
   /** The member that the job has started. */
   readonly node: SeenMember | undefined;
-}
-
-export function jobName(allocation: string): string {
-  return `allocation-${allocation}`;
 }
 
 /** This node's jobs for the allocation, oldest first. The task records are the only state. */

@@ -1,3 +1,4 @@
+import { isAllocationJob } from "../../core/allocation/allocation.ts";
 import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
 import { isPack } from "../../core/group/plan.ts";
@@ -263,6 +264,7 @@ function driverInput(type: TaskType, run: PlannedRun, inherited: readonly string
     ...(cwd !== undefined && { cwd }),
     ...(run.reserved?.ports && { ports: Object.values(run.reserved.ports) }),
     ...(type.requiresBash && { requiresBash: true }),
+    ...(isAllocationJob(spec) && { startsNode: true }),
   };
 }
 

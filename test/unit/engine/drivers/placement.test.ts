@@ -163,3 +163,12 @@ it("lets a restricted token use only its type's driver", async () => {
   await retry({});
   await expect(retry({ driver: "local" })).rejects.toMatchObject({ code: "SCOPE_EXCEEDED" });
 });
+
+it("tells the driver which job starts a node", async () => {
+  const cluster = await startDriverCluster();
+  const labels = { allocation: "short" };
+  await cluster.queue({ driver: "slurm", name: "allocation-short", labels });
+  await cluster.queue({ driver: "slurm", labels });
+  const flags = cluster.slurm.jobs.map(({ request }) => request.input?.startsNode);
+  expect(flags).toEqual([true, undefined]);
+});
