@@ -23,6 +23,8 @@ export interface JobRequest extends JobSettings {
   readonly output: string;
   /** A system ignores the names for which it has no request. */
   readonly resources: Resources;
+  /** The command is an allocation's temporary node. */
+  readonly startsNode?: true;
   /** May include the grace period and a margin. Absent if the task has no timeout. */
   readonly wallSeconds?: number;
 }

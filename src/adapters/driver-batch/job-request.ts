@@ -53,9 +53,13 @@ export function jobRequest(
     script: `${stateDirectory}/script`,
     output: `${stateDirectory}/output`,
     ...settings,
-    resources: input?.resources ?? {},
+    ...needsOf(request),
     ...(timeoutMs > 0 && { wallSeconds }),
   };
+}
+
+function needsOf({ input }: DriverRequest): Pick<JobRequest, "resources" | "startsNode"> {
+  return { resources: input?.resources ?? {}, ...(input?.startsNode && { startsNode: true }) };
 }
 
 export function settingsProblem(dialect: Dialect, settings: JobSettings): string | undefined {

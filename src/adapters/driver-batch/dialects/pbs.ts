@@ -94,10 +94,11 @@ function shellOf(variant: Variant, { script, isExecutable }: JobRequest): string
 /** Blanket's own requests, and the user's options with whatever had to go into them. */
 function hardwareOf(
   variant: Variant,
-  { resources, options }: JobRequest,
+  job: JobRequest,
 ): { readonly requests: readonly string[]; readonly options: readonly string[] } {
+  const { resources, options } = job;
   const cpus = Math.ceil(amountOf(resources, "cpus") / millicoresPerCpu);
-  const megabytes = Math.ceil(amountOf(resources, "memory") / 2 ** 20);
+  const megabytes = megabytesOf(variant, job);
   const gpus = amountOf(resources, "gpus");
   const memory = megabytes === 0 ? [] : [`mem=${megabytes}mb`];
   const given = valuesOf("-l", options).flatMap((list) => list.split(","));
@@ -116,6 +117,16 @@ function hardwareOf(
     requests: [...(needsLayout ? [[`${layout}=1`, ...parts].join(":")] : []), ...beside],
     options,
   };
+}
+
+/** Without cgroups, TORQUE makes `mem` a hard `ulimit -d`. Node.js cannot start below 600 MB. */
+const torqueNodeMegabytesMin = 1_024;
+
+/** 0 leaves the memory to the site's default. */
+function megabytesOf(variant: Variant, { resources, startsNode }: JobRequest): number {
+  const megabytes = Math.ceil(amountOf(resources, "memory") / 2 ** 20);
+  const hasMinimum = variant === "torque" && startsNode && megabytes > 0;
+  return hasMinimum ? Math.max(megabytes, torqueNodeMegabytesMin) : megabytes;
 }
 
 function keyOf(request: string): string {

@@ -43,6 +43,19 @@ it.each([
   expect(pbs.variantFor(job).read(printed(version)).join(" ")).toContain(words);
 });
 
+it.each([
+  ["Version: 6", true, 500e6, "1024"],
+  ["Version: 6", true, 2 ** 31, "2048"],
+  ["Version: 6", true, 0, undefined],
+  ["Version: 6", false, 500e6, "477"],
+  ["pbs_version", true, 500e6, "477"],
+])("PBS (%s, for a node: %s) turns %i bytes into %s MB", (version, startsNode, memory, asked) => {
+  const request = { timeoutMs: 0, killGraceMs: 0, input: { startsNode, resources: { memory } } };
+  const job = jobRequest(pbs, { options: [] }, request, { name: "b", stateDirectory: "/d" });
+  const line = pbs.variantFor(job).read(printed(version)).join(" ");
+  expect(/mem=(\d+)mb/.exec(line)?.[1]).toBe(asked);
+});
+
 it("Grid Engine refuses a GPU that cannot be divided among the slots", () => {
   const job = jobOf({ resources: { cpus: 3_000, gpus: 1 } });
   expect(sge.variantFor(job).read(printed("gpu gpu INT <= YES YES 0 0"))).toMatchObject({
