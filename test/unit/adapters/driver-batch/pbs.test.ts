@@ -1,6 +1,6 @@
 /**
  * Goal: the PBS dialect speaks to TORQUE and OpenPBS, neither of which can be installed here.
- * Method: output written after the formats in their manuals. None of it was captured from a server.
+ * Method: output written after the formats in their manuals. pbs-answers.test.ts has real output.
  */
 
 import { describe, expect, it } from "vitest";
@@ -17,7 +17,7 @@ import {
 } from "../../../support/systems/dialect-calls.ts";
 
 const versions = {
-  // TORQUE prints its version on stderr.
+  // TORQUE may print its version on stderr.
   torque: { exitCode: 0, stdout: "", stderr: "Version: 6.1.3\nCommit: 0123abc\n" },
   openpbs: printed("pbs_version = 23.06.06\n"),
 };
