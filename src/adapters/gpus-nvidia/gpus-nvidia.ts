@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { totalmem } from "node:os";
 import { isAbsolute } from "node:path";
 
 import { formatDuration } from "../../core/duration.ts";
@@ -51,7 +52,7 @@ export function createNvidiaGpus(
     let answer = await query(`--query-gpu=${cardFields}`);
     if (answer.exitCode === invalidArgument) answer = await query(`--query-gpu=${basicCardFields}`);
     // If one card is lost, the call fails but may still list the others.
-    const cards = parseCards(answer.stdout);
+    const cards = parseCards(answer.stdout, totalmem());
     if (cards.length === 0) return failure(complaintOf(answer));
     const { stdout } = await query(`--query-compute-apps=${processFields}`);
     const processes = await withOrigins(parseProcesses(stdout));

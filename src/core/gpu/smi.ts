@@ -32,29 +32,35 @@ export interface SmiProcess {
   readonly command: string | undefined;
 }
 
-export function parseCards(text: string): readonly SmiCard[] {
+/** A card without memory of its own, as in a DGX Spark or a Jetson, has `machineBytes`. */
+export function parseCards(text: string, machineBytes?: number): readonly SmiCard[] {
   const cards = rowsOf(text).flatMap((row) => {
-    const [index = "", uuid = "", model, total, used, load, display, mig] = row;
-    if (!/^\d{1,4}$/.test(index) || !/^GPU-[\w-]{1,64}$/.test(uuid)) return [];
+    const [index = "", uuidText, model, total, used, load, display, mig] = row;
+    const uuid = uuidOf(uuidText);
+    if (!/^\d{1,4}$/.test(index) || uuid === undefined) return [];
+    const isMig = mig === "Enabled";
+    const isFaulty = row.some((value) => /GPU (?:is lost|requires reset)/.test(value));
+    const sharesMemory = /N\/A|Not Supported/.test(total ?? "") && !isMig && !isFaulty;
     return {
       index,
       uuid,
       model: textOf(model)?.slice(0, limits.gpuNameCharactersMax),
-      memoryBytesTotal: bytesOf(total),
+      memoryBytesTotal: sharesMemory ? machineBytes : bytesOf(total),
       memoryBytes: bytesOf(used),
       load: numberOf(load),
       hasDisplay: display === "Enabled",
-      isMig: mig === "Enabled",
-      isFaulty: row.some((value) => /GPU (?:is lost|requires reset)/.test(value)),
+      isMig,
+      isFaulty,
     };
   });
   return cards.slice(0, limits.gpusMax);
 }
 
 export function parseProcesses(text: string): readonly SmiProcess[] {
-  const processes = rowsOf(text).flatMap(([uuid = "", pidText, used, ...name]) => {
+  const processes = rowsOf(text).flatMap(([uuidText, pidText, used, ...name]) => {
+    const uuid = uuidOf(uuidText);
     const pid = numberOf(pidText);
-    if (pid === undefined || !uuid.startsWith("GPU-")) return [];
+    if (pid === undefined || uuid === undefined) return [];
     return { uuid, pid, memoryBytes: bytesOf(used), command: textOf(name.join(",")) };
   });
   return processes.slice(0, limits.gpuProcessesMax);
@@ -68,6 +74,12 @@ export function programName(command: string): string {
 
 function rowsOf(text: string): readonly (readonly string[])[] {
   return text.split("\n").map((line) => line.split(",").map((value) => value.trim()));
+}
+
+/** A Jetson omits the prefix, by which a mask tells a UUID from an index. */
+function uuidOf(value = ""): string | undefined {
+  const [, bare] = /^(?:GPU-)?([\w-]{1,64})$/.exec(value) ?? [];
+  return bare && `GPU-${bare}`;
 }
 
 function textOf(value = ""): string | undefined {

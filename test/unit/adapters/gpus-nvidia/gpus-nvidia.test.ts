@@ -4,6 +4,7 @@
  */
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
+import { totalmem } from "node:os";
 import { join } from "node:path";
 
 import { expect, it, onTestFinished } from "vitest";
@@ -56,4 +57,14 @@ it("finds a process's user, ancestors and task, unless its pid is foreign", asyn
   expect(await read()).toMatchObject({
     processes: [{ origin }, { origin: undefined }, { origin: undefined }],
   });
+});
+
+it.each([
+  ["GPU-1111, NVIDIA GB10, [N/A], [N/A], 0, Disabled, [N/A]", totalmem()],
+  ["1111, Orin (nvgpu), [N/A], [N/A], [N/A], [N/A], [N/A]", totalmem()],
+  ["GPU-1111, NVIDIA A100, [Insufficient Permissions]", undefined],
+  ["GPU-1111, NVIDIA A100, [N/A], [N/A], [GPU requires reset]", undefined],
+])("knows whether `%s` shares the machine's memory", async (row, memoryBytesTotal) => {
+  const { read } = await open(`echo '0, ${row}'`);
+  expect(await read()).toMatchObject({ cards: [{ uuid: "GPU-1111", memoryBytesTotal }] });
 });
