@@ -1,7 +1,7 @@
 // Matches the ids that tasks reserve with the cards of `nvidia-smi`. An id keeps the card that it
 // first meant, because the indexes shift when a card is lost.
 
-import { idsIn, whileValid } from "../resources/gpu-mask.ts";
+import { idsIn, isGpuId, whileValid } from "../resources/gpu-mask.ts";
 import type { Capacity } from "../resources/room.ts";
 import type { SmiCard } from "./smi.ts";
 
@@ -51,6 +51,13 @@ export function renumberedCards(
     if (card && isIndex(id) && working[Number(id)]?.uuid !== card.uuid) uuids.set(id, card.uuid);
   }
   return uuids;
+}
+
+/** PyTorch reads a mask only as far as its entries have the same form as the first. */
+export function unmixedMask(mask: string, known: KnownCards | undefined): string {
+  const ids = mask.split(",");
+  if (!ids.some(isIndex) || ids.every(isIndex) || !ids.every(isGpuId)) return mask;
+  return ids.map((id) => known?.get(id)?.uuid ?? id).join(",");
 }
 
 function existing(ids: readonly string[] | undefined, listed: readonly SmiCard[]) {

@@ -1,5 +1,6 @@
 import type { AllocationStatus } from "../../core/allocation/allocation.ts";
 import { BlanketError } from "../../core/errors.ts";
+import type { KnownCards } from "../../core/gpu/identify.ts";
 import type { AutoSlots, Fence } from "../../core/health/status.ts";
 import type { Temporary, Member } from "../../core/membership/member.ts";
 import type { Store } from "../../ports/store.ts";
@@ -52,6 +53,7 @@ export interface Session {
   allocations?: readonly AllocationStatus[];
   /** The node has started before the first answer of `nvidia-smi`. */
   isAwaitingGpus?: boolean;
+  knownGpus?: KnownCards;
   /** The UUIDs of the GPUs whose ids are no longer their indexes. */
   renumberedGpus?: ReadonlyMap<string, string>;
 }

@@ -1,6 +1,7 @@
 import { isAllocationJob } from "../../core/allocation/allocation.ts";
 import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
+import { unmixedMask } from "../../core/gpu/identify.ts";
 import { isPack } from "../../core/group/plan.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
@@ -167,7 +168,10 @@ function planGpus(
   const unreserved = traits.isLocal && (options.hideGpus || isEarly) ? [] : undefined;
   const gpus = reserved?.gpus?.map((id) => session.renumberedGpus?.get(id) ?? id) ?? unreserved;
   if (mask === undefined && gpus === undefined) return { own: given, gpuNames: [] };
-  return { own: withGpus(given, gpus, mask), gpuNames: gpuVariableNames };
+  const own = { ...withGpus(given, gpus, mask) };
+  const visible = own["CUDA_VISIBLE_DEVICES"];
+  if (visible) own["CUDA_VISIBLE_DEVICES"] = unmixedMask(visible, session.knownGpus);
+  return { own, gpuNames: gpuVariableNames };
 }
 
 function planShells(

@@ -178,6 +178,7 @@ function takeListing(state: State, listing: Listing): void {
   });
   state.listing = listing;
   state.failingSince = undefined;
+  session.knownGpus = known;
   session.renumberedGpus = renumberedCards(known, listing.cards);
   const lost = state.cards.filter((each) => each.state === "broken").map(({ id }) => id);
   const problem = `nvidia-smi cannot reach GPU ${lost.join(", ")}`;

@@ -52,6 +52,11 @@ async function change(next: Machine, forMs = 5_000): Promise<void> {
   for (let ms = 0; ms < forMs; ms += 5_000) await world.clock.run(5_000);
 }
 
+function masked(mask: string | undefined): Partial<EngineOptions> {
+  const gpuMask = { variables: { CUDA_VISIBLE_DEVICES: mask }, isAmd: false };
+  return { capacity: { amounts: {}, gpus: [], gpuMask } };
+}
+
 const submit = () => world.submit({ resources: { gpus: 1 } });
 const gpus = async () => (await world.engine.control.gpus()).gpus;
 const states = async () => (await gpus()).map(({ state }) => state).join();
@@ -73,8 +78,7 @@ it.each([
   ["-1", []],
   ["", []],
 ])("offers the GPUs that CUDA_VISIBLE_DEVICES=%s leaves", async (mask, ids) => {
-  const gpuMask = { variables: { CUDA_VISIBLE_DEVICES: mask }, isAmd: false };
-  await start({ cards: [{}, {}, {}] }, { capacity: { amounts: {}, gpus: [], gpuMask } });
+  await start({ cards: [{}, {}, {}] }, masked(mask));
   expect((await gpus()).map(({ id }) => id)).toEqual(ids);
 });
 
@@ -221,6 +225,20 @@ it("names the cards after a lost one by their UUIDs", async () => {
   for (let count = 0; count < 3; count += 1) await submit();
   await change({ cards: [{}, {}, {}] });
   expect(placed()).toEqual(["0", "GPU-2-fake", "1"]);
+});
+
+it("never mixes indexes and UUIDs after a card is lost", async () => {
+  await start({ cards: [{}, {}, {}] });
+  await change({ cards: [{}, { isLost: true }, {}] });
+  await world.reaches((await world.submit({ resources: { gpus: 2 } })).id, "RUNNING");
+  expect(placed()).toEqual(["GPU-0-fake,GPU-2-fake"]);
+});
+
+it("never mixes indexes and UUIDs, even if the node's mask does", async () => {
+  await start({ cards: [{}, {}] }, masked("0,GPU-1"));
+  await world.submit({ resources: { gpus: 2 } });
+  await world.submit({});
+  expect(placed()).toEqual(["GPU-0-fake,GPU-1-fake", "GPU-0-fake,GPU-1-fake"]);
 });
 
 it("hides the GPUs from a task that declares none", async () => {
