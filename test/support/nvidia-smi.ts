@@ -16,6 +16,8 @@ export interface FakeGpu {
   readonly load?: number;
   readonly hasDisplay?: boolean;
   readonly isMig?: boolean;
+  /** The profiles of its MIG instances, whose UUIDs are `MIG-CARD-NUMBER`. */
+  readonly instances?: readonly string[];
   /** It is not listed, and the later cards move up. */
   readonly isLost?: boolean;
   readonly processes?: readonly FakeGpuProcess[];
@@ -28,18 +30,22 @@ export interface FakeGpuMachine {
   readonly hangs?: boolean;
 }
 
-/** The answers to the node's two queries. The UUIDs are `GPU-0-fake`, `GPU-1-fake` and so on. */
+/** The answers to the node's queries. The UUIDs are `GPU-0-fake`, `GPU-1-fake` and so on. */
 export function smiAnswers(all: readonly FakeGpu[]) {
   let cards = "";
   let processes = "";
+  let list = "";
   const listed = [...all.entries()].filter(([, card]) => !card.isLost);
   for (const [index, [slot, card]] of listed.entries()) {
     const uuid = `GPU-${slot}-fake`;
     cards += `${index}, ${uuid}, ${figuresOf(card).join(", ")}\n`;
+    list += `GPU ${index}: NVIDIA Test (UUID: ${uuid})\n`;
+    for (const [number, profile] of (card.instances ?? []).entries())
+      list += `  MIG ${profile}   Device  ${number}: (UUID: MIG-${slot}-${number})\n`;
     for (const { pid, mib = "[N/A]", name = "python" } of card.processes ?? [])
       processes += `${uuid}, ${pid}, ${mib}, ${name}\n`;
   }
-  return { cards, processes };
+  return { cards, processes, list };
 }
 
 function figuresOf(card: FakeGpu) {
@@ -68,7 +74,7 @@ function scriptOf({ cards = [], error, hangs }: FakeGpuMachine): string {
   if (hangs) return "exec /bin/sleep 60";
   if (error !== undefined) return `${printing(`${error}\n`)}; exit 9`;
   const answers = smiAnswers(cards);
-  return `case $1 in --query-gpu=*) ${printing(answers.cards)};; *) ${printing(answers.processes)};; esac`;
+  return `case $1 in --query-gpu=*) ${printing(answers.cards)};; -L) ${printing(answers.list)};; *) ${printing(answers.processes)};; esac`;
 }
 
 function printing(text: string): string {

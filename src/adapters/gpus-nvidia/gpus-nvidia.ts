@@ -10,6 +10,7 @@ import {
   parseCards,
   parseProcesses,
   processFields,
+  withInstances,
 } from "../../core/gpu/smi.ts";
 import { limits } from "../../core/limits.ts";
 import type { GpuReading, Gpus } from "../../ports/gpus.ts";
@@ -27,6 +28,7 @@ interface Answer {
 }
 
 const invalidArgument = 2;
+const csvFormat = "--format=csv,noheader,nounits";
 
 export function createNvidiaGpus(
   { findUser }: { readonly findUser: FindUser },
@@ -37,11 +39,10 @@ export function createNvidiaGpus(
   const children = new Set<ChildProcess>();
   const withOrigins = createOriginFinder(findUser);
   let isStopped = false;
+  let hasMig = false;
 
-  function query(flag: string): Promise<Answer> {
+  async function call(...flags: readonly string[]): Promise<Answer> {
     if (isStopped) throw new Error("the node is stopping");
-    if (children.size >= limits.gpuQueriesMax) throw new Error("it hangs, and cannot be killed");
-    const flags = [flag, "--format=csv,noheader,nounits"];
     const child = spawn("nvidia-smi", flags, { env, cwd: "/", detached: true });
     if (child.pid !== undefined) children.add(child);
     child.once("close", () => children.delete(child));
@@ -49,13 +50,21 @@ export function createNvidiaGpus(
   }
 
   async function read(): Promise<GpuReading> {
-    let answer = await query(`--query-gpu=${cardFields}`);
-    if (answer.exitCode === invalidArgument) answer = await query(`--query-gpu=${basicCardFields}`);
+    if (children.size >= limits.gpuQueriesMax) return failure("it hangs, and cannot be killed");
+    // The calls run together, because a GPU task may be waiting for the answer.
+    const [answer, apps, list] = await Promise.all([
+      queryCards(call),
+      call(`--query-compute-apps=${processFields}`, csvFormat),
+      hasMig ? call("-L") : undefined,
+    ]);
     // If one card is lost, the call fails but may still list the others.
-    const cards = parseCards(answer.stdout, totalmem());
+    let cards = parseCards(answer.stdout, totalmem());
     if (cards.length === 0) return failure(complaintOf(answer));
-    const { stdout } = await query(`--query-compute-apps=${processFields}`);
-    const processes = await withOrigins(parseProcesses(stdout));
+    hasMig = cards.some(({ isMig }) => isMig);
+    if (hasMig) cards = withInstances(cards, (list ?? (await call("-L"))).stdout);
+    if (cards.some(({ isMig, isFaulty, instances }) => isMig && !isFaulty && !instances))
+      return failure("-L does not list the MIG instances");
+    const processes = await withOrigins(parseProcesses(apps.stdout));
     return { kind: "listed", cards, processes };
   }
 
@@ -66,6 +75,12 @@ export function createNvidiaGpus(
       for (const child of children) abandon(child);
     },
   };
+}
+
+async function queryCards(call: (...flags: string[]) => Promise<Answer>): Promise<Answer> {
+  const answer = await call(`--query-gpu=${cardFields}`, csvFormat);
+  if (answer.exitCode !== invalidArgument) return answer;
+  return call(`--query-gpu=${basicCardFields}`, csvFormat);
 }
 
 function answerOf(child: ChildProcess, timeoutMs: number): Promise<Answer> {

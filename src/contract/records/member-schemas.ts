@@ -31,6 +31,7 @@ const gpuCard = Type.Object({
   id: text,
   model: Type.Optional(text),
   memoryBytes: Type.Optional(count),
+  parent: Type.Optional(text),
   // A state of a later release counts as unavailable.
   state: Type.Optional(Type.Unsafe<NonNullable<GpuCard["state"]>>(text)),
 });

@@ -37,7 +37,7 @@ export const gpuSchema = Type.Object(
     }),
     model: orNull(
       Type.String({ examples: ["NVIDIA L40S"] }),
-      "Null for a MIG instance or another make.",
+      "Null for another make. For a MIG instance, it ends with the profile.",
     ),
     load: orNull(Type.Integer({ examples: [97] }), "In percent."),
     memoryBytes: orNull(bytes, "The memory in use."),
@@ -47,6 +47,9 @@ export const gpuSchema = Type.Object(
       Type.String({
         description: "The id of the waiting task for which the node keeps this unreserved card.",
       }),
+    ),
+    isDivided: Type.Optional(
+      Type.Boolean({ description: "MIG divides the card, but the node offers it as one GPU." }),
     ),
     tasks: Type.Immutable(Type.Array(task)),
     others: Type.Immutable(

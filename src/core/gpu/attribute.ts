@@ -62,6 +62,19 @@ const desktopPrograms =
 /** Windows lists every program that has a window. The flag marks Chromium and Electron. */
 const desktopCommands = /^[A-Za-z]:\\| --type=gpu-process/;
 
+/** `nvidia-smi` names only a process's card, so a MIG instance gets just those of its tasks. */
+export function processesOn({
+  id,
+  card,
+  processes,
+  attempts,
+}: Omit<Evidence, "before">): readonly GpuProcess[] {
+  const onCard = processes.filter(({ uuid }) => uuid === (card.parentUuid ?? card.uuid));
+  if (card.parentUuid === undefined) return onCard;
+  const holders = attempts.filter(({ reserved }) => reserved.includes(id));
+  return onCard.filter(({ origin }) => origin && holders.some((each) => isFrom(origin, each)));
+}
+
 export function attributeCard(evidence: Evidence): CardUse {
   const { id, card, processes, attempts, before } = evidence;
   const holders = attempts.filter(({ reserved }) => reserved.includes(id));

@@ -1,11 +1,13 @@
 // Matches the ids that tasks reserve with the cards of `nvidia-smi`. An id keeps the card that it
 // first meant, because the indexes shift when a card is lost.
 
+import { limits } from "../limits.ts";
 import { idsIn, isGpuId, whileValid } from "../resources/gpu-mask.ts";
+import { isMigInstance } from "../resources/gpus.ts";
 import type { Capacity } from "../resources/room.ts";
 import type { SmiCard } from "./smi.ts";
 
-/** Each id of the node, with its card as last seen working. A MIG instance has none. */
+/** Each id of the node, with its card as last seen working. It may be unknown. */
 export type KnownCards = ReadonlyMap<string, SmiCard | undefined>;
 
 /** `capacity.gpus` is empty unless the config sets their number. */
@@ -16,13 +18,10 @@ export function identifyCards(
 ): KnownCards {
   const known = new Map([...before].map(([id, card]) => [id, workingCard(card, listed) ?? card]));
   const uuids = new Set([...before.values()].map((card) => card?.uuid));
-  const unseen = listed.filter(({ uuid }) => !uuids.has(uuid));
+  const unseen = devicesOf(listed).filter(({ uuid }) => !uuids.has(uuid));
   const { CUDA_VISIBLE_DEVICES: mask, CUDA_DEVICE_ORDER: order } = gpuMask?.variables ?? {};
   const allowed = configured.length > 0 ? configured : existing(idsIn(mask), listed);
-  if (allowed === undefined) {
-    for (const card of unseen) known.set(known.has(card.index) ? card.uuid : card.index, card);
-    return known;
-  }
+  if (allowed === undefined) return allCards(known, listed);
   // CUDA's other order puts the fastest card first, and we cannot tell which one that is.
   const isMixed = new Set(listed.map(({ model }) => model)).size > 1;
   const isOrderUnknown = mask !== undefined && order === "FASTEST_FIRST" && isMixed;
@@ -33,11 +32,31 @@ export function identifyCards(
   return known;
 }
 
+/** Instances replace their card. A lost card stays, but one that MIG has rearranged does not. */
+function allCards(before: KnownCards, listed: readonly SmiCard[]): KnownCards {
+  const offered = listed.flatMap((card) => (card.instances?.length ? card.instances : card));
+  const isRearranged = (card: SmiCard): boolean =>
+    !offered.some(({ uuid }) => uuid === card.uuid) &&
+    listed.some(({ uuid }) => uuid === (card.parentUuid ?? card.uuid));
+  const known = new Map([...before].filter(([, card]) => !card || !isRearranged(card)));
+  const uuids = new Set([...known.values()].map((card) => card?.uuid));
+  for (const card of offered) {
+    if (uuids.has(card.uuid) || known.size >= limits.gpusMax) continue;
+    known.set(card.parentUuid || known.has(card.index) ? card.uuid : card.index, card);
+  }
+  return known;
+}
+
+/** The cards come first, so that an index finds the card and not one of its instances. */
+function devicesOf(listed: readonly SmiCard[]): readonly SmiCard[] {
+  return [...listed, ...listed.flatMap(({ instances = [] }) => instances)];
+}
+
 export function workingCard(
   card: SmiCard | undefined,
   listed: readonly SmiCard[],
 ): SmiCard | undefined {
-  return listed.find(({ uuid, isFaulty }) => uuid === card?.uuid && !isFaulty);
+  return devicesOf(listed).find(({ uuid, isFaulty }) => uuid === card?.uuid && !isFaulty);
 }
 
 /** The UUIDs for the ids that CUDA may now take for another card. */
@@ -61,7 +80,7 @@ export function unmixedMask(mask: string, known: KnownCards | undefined): string
 }
 
 function existing(ids: readonly string[] | undefined, listed: readonly SmiCard[]) {
-  const exists = (id: string) => id.startsWith("MIG-") || cardNamed(id, listed) !== undefined;
+  const exists = (id: string) => isMigInstance(id) || cardNamed(id, listed) !== undefined;
   return ids && whileValid(ids, exists);
 }
 

@@ -21,6 +21,10 @@ export interface SmiCard {
   readonly hasDisplay: boolean;
   readonly isMig: boolean;
   readonly isFaulty: boolean;
+  /** The parts into which MIG divides it. Each has this card's index. */
+  readonly instances?: readonly SmiCard[];
+  /** Set for a MIG instance: the UUID of its card. */
+  readonly parentUuid?: string;
 }
 
 export interface SmiProcess {
@@ -54,6 +58,35 @@ export function parseCards(text: string, machineBytes?: number): readonly SmiCar
     };
   });
   return cards.slice(0, limits.gpusMax);
+}
+
+/** Adds the MIG instances from `nvidia-smi -L` to the cards that it lists. */
+export function withInstances(cards: readonly SmiCard[], list: string): readonly SmiCard[] {
+  const sections = list.split(/^GPU /m);
+  return cards.map((card) => {
+    const section = sections.find((each) => each.includes(`(UUID: ${card.uuid})`));
+    if (!card.isMig || section === undefined) return card;
+    const lines = section.matchAll(/^ +MIG ([\w.+-]{1,24}) .*\(UUID: (MIG-[\w/-]{1,64})\)/gm);
+    const instances = [...lines].map(([, profile = "", uuid = ""]) =>
+      instanceOf(card, profile, uuid),
+    );
+    return { ...card, instances };
+  });
+}
+
+/** A profile such as `1g.10gb` has the size, rounded to whole gigabytes. */
+function instanceOf(card: SmiCard, profile: string, uuid: string): SmiCard {
+  const gigabytes = numberOf(/\.(\d{1,4})gb/.exec(profile)?.[1]);
+  return {
+    ...card,
+    uuid,
+    parentUuid: card.uuid,
+    model: `${card.model ?? "NVIDIA"} MIG ${profile}`.slice(-limits.gpuNameCharactersMax),
+    memoryBytesTotal: gigabytes && gigabytes * 1e9,
+    memoryBytes: undefined,
+    load: undefined,
+    isMig: false,
+  };
 }
 
 export function parseProcesses(text: string): readonly SmiProcess[] {

@@ -42,6 +42,8 @@ export interface GpuView {
   readonly idleMs: number | null;
   /** The id of the waiting task or gang for which the node keeps this unreserved card. */
   readonly keptFor?: string;
+  /** MIG divides the card, but the node offers it as one GPU. */
+  readonly isDivided?: boolean;
   readonly tasks: readonly GpuTaskView[];
   readonly others: readonly GpuOtherView[];
 }

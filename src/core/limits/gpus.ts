@@ -5,7 +5,7 @@ export const gpuLimits = {
   /** A starting node waits this long for its cards. After that, only GPU tasks wait. */
   gpuStartWaitMs: 3_000,
   /** Calls of `nvidia-smi` that have not exited. One that hangs in the driver cannot be killed. */
-  gpuQueriesMax: 3,
+  gpuQueriesMax: 4,
   /** These three are beyond any real machine. */
   gpuAnswerCharactersMax: 1_000_000,
   gpuProcessesMax: 2_048,

@@ -7,6 +7,8 @@ export interface GpuCard {
   readonly id: string;
   readonly model?: string;
   readonly memoryBytes?: number;
+  /** For a MIG instance, the index of its card. */
+  readonly parent?: string;
   /**
    * - `outside`: a program outside Blanket uses it, so it is chosen last
    * - `busy`: that use has reached `gpu_busy_memory`, so it is not handed out
@@ -31,8 +33,19 @@ export type GpusFree = readonly number[];
 /** Firmware and error correction take some memory: an A10G of "24 GB" reports 23.8. */
 const memoryTolerance = 1.01;
 
+export function isMigInstance(id: string): boolean {
+  return id.startsWith("MIG-");
+}
+
+/** CUDA gives a process that sees a MIG instance no second GPU. */
+export function isRuledOutByMig({ resources }: Demand, card: GpuCard | undefined): boolean {
+  return card !== undefined && isMigInstance(card.id) && amountOf(resources, "gpus") > 1;
+}
+
 /** Whatever the card's state. A card of unknown size or model passes no filter on that. */
-export function matchesCard({ gpuMemory = 0, gpuModel }: GpuOptions, card?: GpuCard): boolean {
+export function matchesCard(demand: Demand, card?: GpuCard): boolean {
+  const { gpuMemory = 0, gpuModel } = demand;
+  if (isRuledOutByMig(demand, card)) return false;
   if ((card?.memoryBytes ?? 0) * memoryTolerance < gpuMemory) return false;
   return gpuModel?.some((name) => isModel(name, card?.model ?? "")) ?? true;
 }

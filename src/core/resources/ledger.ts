@@ -96,7 +96,7 @@ export function roomWith(idle: Room, taken: Iterable<Reservation>): Room {
   const { capacity, gpus } = idle;
   if (gpus === undefined) return { capacity, used };
   if (used["gpus"] === undefined) return { capacity, used, gpus };
-  return { capacity, used, gpus, gpusFree: gpusLeft(idsOf(idle), taken) };
+  return { capacity, used, gpus, gpusFree: gpusLeft(gpus, taken) };
 }
 
 export function planReservation(demand: Demand, room: Room, ports?: Resources): Reservation {
@@ -118,14 +118,19 @@ function idsOf({ gpus }: Room): readonly string[] {
   return gpus?.cards.map(({ id }) => id) ?? [];
 }
 
-function gpusLeft(gpus: readonly string[], taken: Iterable<Reservation>): GpusFree {
-  const left = gpus.map(() => wholeGpu);
+function gpusLeft({ cards }: GpuCards, taken: Iterable<Reservation>): GpusFree {
+  const left = cards.map(() => wholeGpu);
   const unlisted: string[] = [];
   for (const { amounts, gpus: own = [] } of taken) {
     for (const gpu of own) {
-      const index = gpus.indexOf(gpu);
-      if (index >= 0) left[index] = Math.max((left[index] ?? 0) - gpuShareOf(amounts), 0);
-      else if (!unlisted.includes(gpu)) unlisted.push(gpu);
+      let isListed = false;
+      for (const [index, { id, parent }] of cards.entries()) {
+        // An adopted attempt may have the whole card, and use any of its MIG instances.
+        if (id !== gpu && parent !== gpu) continue;
+        left[index] = Math.max((left[index] ?? 0) - gpuShareOf(amounts), 0);
+        isListed = true;
+      }
+      if (!isListed && !unlisted.includes(gpu)) unlisted.push(gpu);
     }
   }
   // An adopted attempt may be on a GPU that is no longer listed. It counts against an idle one.

@@ -125,7 +125,7 @@ function fitOfGpus(demand: Demand, room: Room): Fit {
   return gpusWithRoom(demand, gpusFreeIn(room), room.gpus?.cards).length < count ? "later" : "now";
 }
 
-function countUsableGpus(filter: GpuOptions, { capacity, gpus }: Room): number {
+function countUsableGpus(filter: Demand, { capacity, gpus }: Room): number {
   if (gpus === undefined) return matchesCard(filter) ? amountOf(capacity, "gpus") : 0;
   let count = 0;
   for (const card of gpus.cards) if (isAvailable(card) && matchesCard(filter, card)) count += 1;

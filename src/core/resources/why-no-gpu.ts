@@ -1,5 +1,5 @@
 import type { GpuOptions } from "./gpu-options.ts";
-import { countIdleGpus, type Demand, isAvailable, matchesCard } from "./gpus.ts";
+import { countIdleGpus, type Demand, isAvailable, isRuledOutByMig, matchesCard } from "./gpus.ts";
 import { amountOf, amountText, wholeGpu } from "./resources.ts";
 import { gpusFreeIn, namesWith, type Room } from "./room.ts";
 
@@ -22,6 +22,14 @@ export function describeCards(rooms: readonly Room[]): string {
   return texts.join(", ") || "GPUs of unknown models";
 }
 
+/** A clause to append, or empty. */
+export function describeMigRule(demand: Demand, rooms: readonly Room[]): string {
+  const applies = rooms.some(({ gpus }) =>
+    gpus?.cards.some((card) => isRuledOutByMig(demand, card)),
+  );
+  return applies ? "; a task with several GPUs cannot use MIG instances" : "";
+}
+
 /** Set if only busy or broken cards keep the node from ever running the task. */
 export function whyUnavailable(demand: Demand, room: Room | undefined): string | undefined {
   if (!room?.gpus || namesWith("never", demand, room).join() !== "gpus") return undefined;
@@ -36,7 +44,7 @@ export function whyUnavailable(demand: Demand, room: Room | undefined): string |
 }
 
 /** The sum of what is free would mislead, because a task cannot combine parts of GPUs. */
-export function describeFreeGpus(filter: GpuOptions, rooms: readonly Room[]): string {
+export function describeFreeGpus(filter: Demand, rooms: readonly Room[]): string {
   const free = rooms.map((room) =>
     gpusFreeIn(room).filter((_left, index) => {
       const card = room.gpus?.cards[index];
@@ -46,7 +54,8 @@ export function describeFreeGpus(filter: GpuOptions, rooms: readonly Room[]): st
   const isAnyOut = rooms.some(({ gpus }) =>
     gpus?.cards.some((card) => !isAvailable(card) && matchesCard(filter, card)),
   );
-  const note = isAnyOut ? ", apart from busy or broken ones (blanket ls gpus)" : "";
+  const apart = isAnyOut ? ", apart from busy or broken ones (blanket ls gpus)" : "";
+  const note = apart + describeMigRule(filter, rooms);
   const most = Math.max(0, ...free.flat());
   if (most === 0) return `none is free${note}`;
   if (most < wholeGpu) return `no GPU has more than ${most / wholeGpu} free${note}`;

@@ -5,6 +5,7 @@ import {
   describeGpuFilter,
   describeFreeGpus,
   describeCards,
+  describeMigRule,
   whyUnavailable,
 } from "./why-no-gpu.ts";
 
@@ -26,7 +27,7 @@ export function whyTooLarge(demand: Demand, rooms: Rooms, noun: string): string 
   }
   const wanted = resourcesText(Object.fromEntries(reserved)) + describeGpuFilter(demand);
   if (known.every((room) => namesWith("never", demand, room).includes("gpus")))
-    return `needs ${wanted}; the live ${noun}s have ${describeCards(known)}`;
+    return `needs ${wanted}; the live ${noun}s have ${describeCards(known)}${describeMigRule(demand, known)}`;
   return `needs ${wanted}; no live ${noun} has all of that`;
 }
 
@@ -44,7 +45,7 @@ export function whyTooLargeHere(demand: Demand, rooms: Rooms): string {
       ? `no ${name === "gpus" ? "GPU" : name}`
       : `only ${had} of the ${wanted} needed`;
   });
-  return `has ${lacks.join(", and ")}`;
+  return `has ${lacks.join(", and ")}${describeMigRule(demand, [room])}`;
 }
 
 /** For a task that must wait although each of these rooms has a free slot. */

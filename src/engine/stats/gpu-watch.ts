@@ -1,4 +1,9 @@
-import { attributeCard, type CardUse, type GpuAttempt } from "../../core/gpu/attribute.ts";
+import {
+  attributeCard,
+  type CardUse,
+  type GpuAttempt,
+  processesOn,
+} from "../../core/gpu/attribute.ts";
 import { identifyCards, renumberedCards, workingCard } from "../../core/gpu/identify.ts";
 import type { SmiCard } from "../../core/gpu/smi.ts";
 import type { GpuUse } from "../../core/gpu/view.ts";
@@ -165,9 +170,10 @@ function takeListing(state: State, listing: Listing): void {
   ];
   state.cards = [...known].map(([id, card]): WatchedCard => {
     if (card === undefined) return { id };
-    if (!workingCard(card, listing.cards)) return { id, card, state: "broken" };
+    if (!workingCard(card, listing.cards) || lacksInstances(card))
+      return { id, card, state: "broken" };
     const { use: before, idleSince = ports.clock.monotonic() } = earlier.get(id) ?? {};
-    const processes = listing.processes.filter(({ uuid }) => uuid === card.uuid);
+    const processes = processesOn({ id, card, processes: listing.processes, attempts });
     const use = attributeCard({ id, card, processes, attempts, before });
     const isKept = attempts.some(
       ({ key, reserved, hasEnded }) =>
@@ -180,9 +186,23 @@ function takeListing(state: State, listing: Listing): void {
   state.failingSince = undefined;
   session.knownGpus = known;
   session.renumberedGpus = renumberedCards(known, listing.cards);
-  const lost = state.cards.filter((each) => each.state === "broken").map(({ id }) => id);
-  const problem = `nvidia-smi cannot reach GPU ${lost.join(", ")}`;
-  publish(state, lost.length === 0 ? undefined : problem.slice(0, limits.gpuProblemCharactersMax));
+  publish(state, whyBroken(state.cards));
+}
+
+/** CUDA cannot use such a card. */
+function lacksInstances(card: SmiCard | undefined): boolean {
+  return card?.instances?.length === 0;
+}
+
+function whyBroken(cards: readonly WatchedCard[]): string | undefined {
+  const broken = cards.filter(({ state }) => state === "broken");
+  const byCause = Map.groupBy(broken, ({ card }) =>
+    lacksInstances(card) ? "MIG is on, but there are no instances on" : "nvidia-smi cannot reach",
+  );
+  const texts = [...byCause].map(
+    ([cause, all]) => `${cause} GPU ${all.map(({ id }) => id).join(", ")}`,
+  );
+  return texts.join("; ").slice(0, limits.gpuProblemCharactersMax) || undefined;
 }
 
 function stateOf({ outsideBytes }: CardUse, { gpuBusyMemoryBytes = Infinity }: EngineOptions) {
@@ -218,7 +238,7 @@ function publish(state: State, problem: string | undefined): void {
   if (text === state.published) return;
   state.published = text;
   workers.ledger.setGpus(gpus);
-  // A card that vanishes stays in the list as broken, so their number never falls.
+  // If MIG leaves fewer cards, the spare slots stay empty.
   workers.growGpuSlots(cards.length, ports.clock.now());
   if (session.served === undefined) return;
   announce();
@@ -232,6 +252,7 @@ function offerOf({ id, card, state }: WatchedCard): GpuCard {
     id,
     ...(card?.model !== undefined && { model: card.model }),
     ...(memoryBytes !== undefined && { memoryBytes }),
+    ...(card?.parentUuid !== undefined && { parent: card.index }),
     ...(state !== undefined && { state }),
   };
 }

@@ -83,6 +83,7 @@ function viewOf(deps: GpusDeps, watched: WatchedCard, keptFor: TaskId | undefine
     ...figuresOf(watched),
     idleMs: isReserved && idleMs >= limits.gpuIdleMs ? idleMs : null,
     ...(keptFor && !isReserved && { keptFor }),
+    ...(watched.card?.isMig && { isDivided: true }),
     tasks,
     others: use?.others ?? [],
   };
@@ -96,9 +97,11 @@ function figuresOf({ card, use }: WatchedCard) {
 
 function tasksOn({ runs, replica }: GpusDeps, card: WatchedCard): readonly GpuTaskView[] {
   const memory = card.use?.attempts;
+  const parent = card.card?.parentUuid && card.card.index;
+  const covers = (gpu: string): boolean => gpu === card.id || gpu === parent;
   return runs.all().flatMap(({ id, attempt, journal: { reserved } }) => {
     const key = attemptKey(id, attempt);
-    const share = reserved?.gpus?.includes(card.id) ? gpuShareOf(reserved.amounts) / wholeGpu : 0;
+    const share = reserved?.gpus?.some(covers) ? gpuShareOf(reserved.amounts) / wholeGpu : 0;
     if (share === 0 && !memory?.has(key)) return [];
     return { id, ...labelsOf(replica, id), share, memoryBytes: memory?.get(key) ?? null };
   });

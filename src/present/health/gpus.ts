@@ -55,6 +55,11 @@ function useFindings({ name, busyMemoryBytes }: GpuNodeView, cards: readonly Gpu
     ({ idleMs }) => idleMs !== null,
     (gpus) => `tasks reserve ${gpus}, but have long been idle`,
   );
+  note(
+    ({ isDivided, state }) => isDivided === true && state !== "broken",
+    (gpus) =>
+      `MIG divides ${gpus}, but tasks get only one instance of each; to offer all, remove gpus from [resources], and list the instances' UUIDs in visible_gpus or remove it`,
+  );
   return findings;
 }
 

@@ -38,7 +38,8 @@ it.each([
 
 it("gives up on calls that hang, and limits their number", async () => {
   const { read } = await open("/bin/sleep 60", 50);
-  const calls = Array.from({ length: limits.gpuQueriesMax }, read);
+  // Each reading makes two calls.
+  const calls = Array.from({ length: limits.gpuQueriesMax / 2 }, read);
   expect(await read()).toEqual(failed("hangs"));
   for (const call of calls) expect(await call).toEqual(failed("no answer"));
 });
@@ -67,4 +68,13 @@ it.each([
 ])("knows whether `%s` shares the machine's memory", async (row, memoryBytesTotal) => {
   const { read } = await open(`echo '0, ${row}'`);
   expect(await read()).toMatchObject({ cards: [{ uuid: "GPU-1111", memoryBytesTotal }] });
+});
+
+it("lists the instances of a MIG card, and fails if it cannot", async () => {
+  const { read, PATH } = await open("echo 0, GPU-a, A100, 1, 1, 1, Disabled, Enabled");
+  expect(await read()).toEqual(failed("MIG"));
+  const instances = ["1g.10gb+me", "1c.3g.40gb"];
+  writeNvidiaSmi(PATH, { cards: [{}, { isMig: true, instances }] });
+  const sizes = [{ memoryBytesTotal: 10e9 }, { memoryBytesTotal: 40e9 }];
+  expect(await read()).toMatchObject({ cards: [{}, { instances: sizes }] });
 });

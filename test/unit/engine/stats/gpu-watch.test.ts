@@ -2,72 +2,29 @@
  * Goal: a node knows its cards and their users, and keeps tasks off busy and broken ones.
  * Method: whole engines on doubles, with a machine that the test changes.
  */
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 
 import { gpuCardsFeature, supportedFeatures } from "../../../../src/core/features.ts";
-import type { ProcessOrigin } from "../../../../src/core/gpu/attribute.ts";
-import { parseCards, parseProcesses } from "../../../../src/core/gpu/smi.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
 import { limits } from "../../../../src/core/limits.ts";
-import type { EngineOptions } from "../../../../src/engine/base/ports.ts";
-import type { GpuReading } from "../../../../src/ports/gpus.ts";
-import { gpuFindings } from "../../../../src/present/health/gpus.ts";
-import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
-import { type FakeGpuMachine, smiAnswers } from "../../../support/nvidia-smi.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
-
-type Machine = FakeGpuMachine & { origins?: Record<number, Partial<ProcessOrigin>> };
-
-let world: EngineWorld;
-let machine: Machine;
-
-const mib = 2 ** 20;
-const ada = { user: "ada", lineage: [], taskIds: [], isInClosedContainer: false };
-const used = { processes: [{ pid: 7, mib: 5_000, name: "/bin/python --key=a/b" }] };
-const configured = { amounts: { gpus: 1 }, gpus: ["0"] };
-
-async function read(): Promise<GpuReading> {
-  const { cards = [], error, hangs, origins = {} } = machine;
-  if (hangs) await Promise.withResolvers().promise;
-  if (error) return { kind: "failed", problem: error };
-  const answers = smiAnswers(cards);
-  const processes = parseProcesses(answers.processes).map((each) =>
-    Object.assign(each, { origin: origins[each.pid] && { ...ada, ...origins[each.pid] } }),
-  );
-  return { kind: "listed", cards: parseCards(answers.cards), processes };
-}
-
-async function start(first: Machine, options: Partial<EngineOptions> = {}): Promise<void> {
-  machine = first;
-  const node = { slots: 4, capacity: { amounts: {}, gpus: [] }, gpuBusyMemoryBytes: 1e9 };
-  world = await createEngineWorld({ ...node, ...options }, (ports) => ({
-    ...ports,
-    gpus: { read },
-  }));
-  onTestFinished(world.dispose);
-}
-
-async function change(next: Machine, forMs = 5_000): Promise<void> {
-  machine = next;
-  for (let ms = 0; ms < forMs; ms += 5_000) await world.clock.run(5_000);
-}
-
-function masked(mask: string | undefined): Partial<EngineOptions> {
-  const gpuMask = { variables: { CUDA_VISIBLE_DEVICES: mask }, isAmd: false };
-  return { capacity: { amounts: {}, gpus: [], gpuMask } };
-}
-
-const submit = () => world.submit({ resources: { gpus: 1 } });
-const gpus = async () => (await world.engine.control.gpus()).gpus;
-const states = async () => (await gpus()).map(({ state }) => state).join();
-const findings = async () => gpuFindings(await world.engine.control.gpus());
-const placed = () =>
-  world.runner.launched.map(({ environment }) => environment["CUDA_VISIBLE_DEVICES"]);
-
-async function end(id: string): Promise<void> {
-  world.runner.end(id);
-  await world.reaches(id, "SUCCESS");
-}
+import {
+  change,
+  configured,
+  end,
+  findings,
+  gpus,
+  machine,
+  masked,
+  mib,
+  placed,
+  restart,
+  start,
+  states,
+  submit,
+  used,
+  world,
+} from "./gpu-world.ts";
 
 it.each([
   [undefined, ["0", "1", "2"]],
@@ -142,7 +99,7 @@ it.each([used, { usedMib: 5_000 }])("gives a card's task what nobody owns: %j", 
   await change({ cards: [card] });
   const own = [{ tasks: [{ id, memoryBytes: 5_000 * mib }], others: [] }];
   expect(await gpus()).toMatchObject(own);
-  world = await world.restart();
+  await restart();
   expect(await gpus()).toMatchObject(own);
 
   await end(id);
@@ -170,7 +127,7 @@ it("marks a reserved card that has long been idle", async () => {
 it("tolerates one failure, holds only GPU tasks after the second, and recovers", async () => {
   await start({ cards: [{}] });
   await change(machine);
-  machine = { error: "mismatch" };
+  await change({ error: "mismatch" }, 0);
   expect(await states()).toBe("free");
   await change(machine, 10_000);
   const { id } = await submit();
@@ -200,10 +157,10 @@ it("starts tasks and stops while a call hangs", async () => {
 
 it("starts without a first answer, and holds only GPU tasks", async () => {
   await start({ cards: [{}] });
-  machine = { hangs: true };
-  const starting = world.restart({ capacity: { amounts: { cpus: 1_000 }, gpus: [] } });
+  await change({ hangs: true }, 0);
+  const starting = restart({ capacity: { amounts: { cpus: 1_000 }, gpus: [] } });
   await world.clock.run(limits.gpuStartWaitMs);
-  world = await starting;
+  await starting;
   expect((await submit()).reason).toContain("nvidia-smi");
   await world.submit({ resources: { cpus: 1_000 } });
   expect(placed()).toEqual([""]);
