@@ -103,6 +103,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
     runningTasks: runs.count,
     async stop({ stopTasks }) {
       session.phase = "stopping";
+      services.gpuWatch.stop();
       // The guard stops first: a store that recovers now must not restart the engine.
       const stopped = [lifecycle.stop(), guard.stop()];
       await services.claimAhead.releaseAll();

@@ -31,6 +31,8 @@ export interface VirtualMember extends Pick<
   | "publish"
   | "drivers"
   | "borrowing"
+  | "gpus"
+  | "gpuBusyMemoryBytes"
   | "hasGpuSlots"
   | "fairShare"
   | "gpusPerOwner"
@@ -135,6 +137,8 @@ export async function startVirtualCluster<Name extends string>(
           publish: members[name].publish,
           drivers: members[name].drivers,
           borrowing: members[name].borrowing,
+          gpus: members[name].gpus,
+          gpuBusyMemoryBytes: members[name].gpuBusyMemoryBytes,
           hasGpuSlots: members[name].hasGpuSlots,
           fairShare: members[name].fairShare,
           gpusPerOwner: members[name].gpusPerOwner,

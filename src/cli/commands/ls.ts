@@ -1,7 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import type { TaskList } from "../../client/follow/task-pages.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
-import { gpuStates } from "../../core/gpu/view.ts";
+import { currentState, gpuStates } from "../../core/gpu/view.ts";
 import { describeUnanswered } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
 import { nodeStates } from "../../core/membership/node-view.ts";
@@ -272,9 +272,16 @@ async function listNodes(client: Client, filter: ListFilter): Promise<List> {
   return { ...listOf(nodes, filter, ({ name }) => name, renderNodes), notes: nodeNotes(nodes) };
 }
 
+/** Each request waits a second for a node that is reading its cards. */
+const gpuRequestsMax = 15;
+
 async function listGpus(client: Client, filter: ListFilter): Promise<List> {
-  const view = await client.gpus().catch(explainOldNode(client, "gpus"));
-  const gpus = view.gpus.filter(({ state }) => fits({ state, tags: [] }, filter));
+  let view = await client.gpus().catch(explainOldNode(client, "gpus"));
+  for (let count = 1; count < gpuRequestsMax; count += 1) {
+    if (!view.gpus.some((gpu) => currentState(gpu) === "unknown")) break;
+    view = await client.gpus();
+  }
+  const gpus = view.gpus.filter((gpu) => fits({ state: currentState(gpu), tags: [] }, filter));
   const list = listOf(gpus, filter, ({ node, id }) => `${node}:${id}`, renderGpus);
   return { ...list, warnings: gpuNotes(view) };
 }

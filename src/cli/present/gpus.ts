@@ -1,11 +1,18 @@
 import { bytesText } from "../../core/bytes.ts";
-import type { GpuOtherView, GpusView, GpuTaskView, GpuView } from "../../core/gpu/view.ts";
+import {
+  currentState,
+  type GpuOtherView,
+  type GpusView,
+  type GpuTaskView,
+  type GpuView,
+} from "../../core/gpu/view.ts";
 import { shortDuration } from "../../present/times.ts";
 import { shortId } from "./short-id.ts";
 import { type Cell, renderTable, type Screen } from "./table.ts";
 
 const colours = {
   free: undefined,
+  unknown: undefined,
   reserved: "green",
   outside: "yellow",
   busy: "yellow",
@@ -31,8 +38,10 @@ export function renderGpus(gpus: readonly GpuView[], screen: Screen): string {
   return renderTable(["NODE", "GPU", "MODEL", "MEMORY", "LOAD", "STATE", "USED BY"], rows, screen);
 }
 
-export function gpuNotes({ nodes, missingNodes }: GpusView): readonly string[] {
+export function gpuNotes({ gpus, nodes, missingNodes }: GpusView): readonly string[] {
+  const slow = new Set(gpus.filter(({ isStale }) => isStale).map(({ node }) => node));
   return [
+    ...[...slow].map((name) => `${name} is still waiting for nvidia-smi; try again in a moment`),
     ...nodes.flatMap(({ name, problem }) => (problem === null ? [] : `${name}: ${problem}`)),
     ...missingNodes.map((name) => `${name} did not report its GPUs: it is unreachable or too old`),
   ];
@@ -44,7 +53,9 @@ function memoryText({ memoryBytes: used, memoryBytesTotal: total }: GpuView): st
   return `${used === null ? "-" : (used / 1e9).toFixed(1)}/${Math.floor(total / 1e8) / 10} GB`;
 }
 
-function stateCell({ state, idleMs, tasks, keptFor }: GpuView): Cell {
+function stateCell(gpu: GpuView): Cell {
+  const { idleMs, tasks, keptFor } = gpu;
+  const state = currentState(gpu);
   if (keptFor !== undefined) {
     const kept = `kept for ${shortId(keptFor)}`;
     return { text: state === "free" ? kept : `${state}, ${kept}`, colour: "yellow" };

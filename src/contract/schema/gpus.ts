@@ -51,6 +51,12 @@ export const gpuSchema = Type.Object(
     isDivided: Type.Optional(
       Type.Boolean({ description: "MIG divides the card, but the node offers it as one GPU." }),
     ),
+    isStale: Type.Optional(
+      Type.Boolean({
+        description:
+          "`nvidia-smi` has not answered yet, so `state` is old and the figures are null. Ask again.",
+      }),
+    ),
     tasks: Type.Immutable(Type.Array(task)),
     others: Type.Immutable(
       Type.Array(other, { description: "The largest programs outside Blanket, except a desktop." }),
@@ -63,6 +69,9 @@ export const gpuNodeSchema = Type.Object({
   name: Type.String({ examples: ["rabbit"] }),
   problem: orNull(Type.String(), "Why the node cannot watch or use some of its cards."),
   busyMemoryBytes: orNull(bytes, "Its `gpu_busy_memory`."),
+  readingMs: Type.Optional(
+    Type.Integer({ description: "How long `nvidia-smi` last took, if it was a second or more." }),
+  ),
 });
 
 export const taskGpuSchema = Type.Object(

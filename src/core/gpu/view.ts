@@ -44,8 +44,15 @@ export interface GpuView {
   readonly keptFor?: string;
   /** MIG divides the card, but the node offers it as one GPU. */
   readonly isDivided?: boolean;
+  /** The node has no current reading. `state` is from the last one, and the figures are null. */
+  readonly isStale?: boolean;
   readonly tasks: readonly GpuTaskView[];
   readonly others: readonly GpuOtherView[];
+}
+
+/** Reservations and broken cards hold without a current reading. */
+export function currentState({ state, isStale }: GpuView): GpuView["state"] | "unknown" {
+  return isStale && state !== "reserved" && state !== "broken" ? "unknown" : state;
 }
 
 export interface GpuNodeView {
@@ -54,6 +61,8 @@ export interface GpuNodeView {
   readonly problem: string | null;
   /** Its `gpu_busy_memory`. */
   readonly busyMemoryBytes: number | null;
+  /** How long `nvidia-smi` last took, if it was slow. */
+  readonly readingMs?: number;
 }
 
 export interface GpuReport {

@@ -1,9 +1,11 @@
 /** Limits on watching a node's GPUs. */
 export const gpuLimits = {
-  /** A driver that is not loaded yet takes seconds. A broken one hangs. */
-  gpuQueryMsMax: 10_000,
+  /** Without persistence mode, each call initialises all cards. A broken driver hangs. */
+  gpuQueryMsMax: 60_000,
+  /** A viewer waits this long for a reading. With persistence mode, one takes far less. */
+  gpuLookWaitMs: 1_000,
   /** A starting node waits this long for its cards. After that, only GPU tasks wait. */
-  gpuStartWaitMs: 3_000,
+  gpuStartWaitMs: 1_000,
   /** Calls of `nvidia-smi` that have not exited. One that hangs in the driver cannot be killed. */
   gpuQueriesMax: 4,
   /** These three are beyond any real machine. */

@@ -186,6 +186,15 @@ export function idleRoom({ capacity, gpus }: Room): Room {
   return { capacity, used: {}, ...(gpus && { gpus }) };
 }
 
+/** Whether the task could ever fit, if all cards became available. Unknown cards may be any. */
+export function mayFitOnCards(demand: Demand, room: Room): boolean {
+  if (namesWith("never", demand, room).some((name) => name !== "gpus")) return false;
+  const { cards = [], problem } = room.gpus ?? {};
+  if (cards.length === 0) return problem !== undefined;
+  const matching = cards.filter((card) => matchesCard(demand, card));
+  return matching.length >= amountOf(demand.resources, "gpus");
+}
+
 export function gpusFreeIn({ capacity, used, gpusFree }: Room): GpusFree {
   if (gpusFree !== undefined) return gpusFree;
   const idle = amountOf(capacity, "gpus") - amountOf(used, "gpus");

@@ -1,4 +1,4 @@
-import type { GpuView } from "../../core/gpu/view.ts";
+import { currentState, type GpuView } from "../../core/gpu/view.ts";
 import { withheldSlots } from "../../core/health/status.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
@@ -124,7 +124,11 @@ export function declareGpuGauges(deps: GpusDeps): void {
   }
 
   metrics.gpuInfo(() =>
-    localGpus(deps).map(({ id, model, state }) => ({ gpu: id, model: model ?? "", state })),
+    localGpus(deps).map((gpu) => ({
+      gpu: gpu.id,
+      model: gpu.model ?? "",
+      state: currentState(gpu),
+    })),
   );
   declare("gpu_memory_bytes", ({ memoryBytesTotal }) => memoryBytesTotal);
   declare("gpu_memory_used_bytes", ({ memoryBytes }) => memoryBytes);

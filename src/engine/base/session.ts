@@ -53,6 +53,13 @@ export interface Session {
   allocations?: readonly AllocationStatus[];
   /** The node has started before the first answer of `nvidia-smi`. */
   isAwaitingGpus?: boolean;
+  /** Absent on a node that has no cards to watch. */
+  gpuUse?: {
+    /** False while a GPU task must wait for a new reading. */
+    isKnown(): boolean;
+    /** Has the cards read for as long as tasks need them. A pick follows each reading. */
+    watch(): void;
+  };
   knownGpus?: KnownCards;
   /** The UUIDs of the GPUs whose ids are no longer their indexes. */
   renumberedGpus?: ReadonlyMap<string, string>;

@@ -2,6 +2,7 @@ import { offerFor } from "../../core/driver/offer.ts";
 import { hasHome } from "../../core/placement/accounts.ts";
 import {
   type Needs,
+  needsGpus,
   needsKey,
   needsOf,
   suits,
@@ -17,7 +18,7 @@ import {
   scanDepthMax,
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
-import { fitOf } from "../../core/resources/room.ts";
+import { fitOf, mayFitOnCards } from "../../core/resources/room.ts";
 import { secretsOf } from "../../core/task-type/run-variables.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { startsFrom } from "../base/session.ts";
@@ -48,6 +49,8 @@ export interface Picker extends Omit<WaitingTasks, "queues" | "takeOut" | "dropB
   freeWorkerFor(needs: Needs, spec?: TaskSpec): Worker | undefined;
   /** This node's part of a new plan. */
   plannedHere(): readonly Start[];
+  /** Whether a waiting task could use this node's GPUs, if they were free. */
+  awaitsOwnGpus(): boolean;
   waiting(): number;
   queues(): readonly QueueSummary[];
   readonly lists: ReadyQueues["lists"];
@@ -92,8 +95,10 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
     freeWorkerFor: (needs, spec) => freeWorkerFor(state, needs, spec),
     plannedHere() {
       refresh(state);
-      return queues.size() > 0 ? planner.ownStarts() : [];
+      if (queues.size() === 0) return [];
+      return planner.ownStarts().filter(({ task }) => !awaitsReading(deps, task.needs));
     },
+    awaitsOwnGpus: () => awaitsOwnGpus(state),
     waiting: queues.size,
     queues: queues.summaries,
     lists: queues.lists,
@@ -137,6 +142,7 @@ function pick(state: State): void {
   if (!mayClaim(deps)) return planner.clear();
   claimOrder.reset();
   refresh(state);
+  if (deps.session.gpuUse && awaitsOwnGpus(state)) deps.session.gpuUse.watch();
   while (pickOnce(state));
   pickAhead(state);
   const waits = [claimOrder.nextIn(), planner.nextIn(), deps.gpuCap.takeRetryMs()];
@@ -264,6 +270,7 @@ function freeWorkerFor(state: State, needs: Needs, spec?: TaskSpec): Worker | un
 /** Whether a free worker of the group could start such a task now, whatever the plan says. */
 function canStart(state: State, group: SlotGroup, needs: Needs, priority: number): boolean {
   const { workers, gpuCap } = state.deps;
+  if (needsKeeper(group) && awaitsReading(state.deps, needs)) return false;
   const fit = fitOf(needs, workers.roomOf(group));
   if (fit === "never" || fit === "later" || !matches(state, group, needs)) return false;
   if (!needs.preemptible) return true;
@@ -272,9 +279,32 @@ function canStart(state: State, group: SlotGroup, needs: Needs, priority: number
   return !gpuCap.mayAdmitSoon().some(wouldPreempt);
 }
 
+/** An old reading must neither start a GPU task, nor stop another task for it. */
+function awaitsReading({ session }: PickerDeps, needs: Needs): boolean {
+  return session.gpuUse?.isKnown() === false && needsGpus(needs);
+}
+
 function runsHere(state: State, needs: Needs): boolean {
   const { workers } = state.deps;
   if (!mayClaim(state.deps) || fitOf(needs, workers.ledger.room()) === "never") return false;
+  return hasSlotFor(state, needs);
+}
+
+function awaitsOwnGpus(state: State): boolean {
+  const { workers, gpuCap } = state.deps;
+  const { queues } = state.waiting;
+  if (!queues.hasSized() || !mayClaim(state.deps)) return false;
+  return [...queues.all()].some(
+    ({ needs, front }) =>
+      needsGpus(needs) &&
+      mayFitOnCards(needs, workers.ledger.room()) &&
+      hasSlotFor(state, needs) &&
+      front.slice(0, scanDepthMax).some(gpuCap.admits),
+  );
+}
+
+function hasSlotFor(state: State, needs: Needs): boolean {
+  const { workers } = state.deps;
   return [...workers.groups()].some(
     (group) =>
       needsKeeper(group) &&

@@ -11,6 +11,7 @@ import type { TaskId } from "../../core/ids.ts";
 import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { GpuCard } from "../../core/resources/gpus.ts";
+import { amountOf } from "../../core/resources/resources.ts";
 import { noCapacity } from "../../core/resources/room.ts";
 import type { GpuReading } from "../../ports/gpus.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -21,6 +22,7 @@ import type { Workers } from "../execution/workers.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { OpenCommands } from "../streams/open-commands.ts";
+import { createGpuReader, type GpuReader } from "./gpu-reader.ts";
 
 interface GpuWatchDeps {
   readonly ports: Pick<EnginePorts, "clock" | "log" | "gpus">;
@@ -44,14 +46,8 @@ export interface WatchedCard {
   readonly idleSince?: number | undefined;
 }
 
-/** Keeps the ledger's cards current, and knows who uses them. It has no timer of its own. */
-export interface GpuWatch {
-  /** False if `sample` does nothing. True also while `nvidia-smi` fails. */
-  isWatching(): boolean;
-  /** Begins to read the cards, unless a reading is recent or under way. */
-  sample(): void;
-  /** Samples, and waits at most this long for the result. */
-  refresh(waitMs: number): Promise<void>;
+/** Keeps the ledger's cards current while they are needed, and knows who uses them. */
+export interface GpuWatch extends Omit<GpuReader, "wake"> {
   /** Call it once a starting node has adopted its attempts, to which the cards' use may belong. */
   adopted(): void;
   /** The cards that the attempt has reserved. */
@@ -67,40 +63,38 @@ interface State {
   readonly deps: GpuWatchDeps;
   cards: readonly WatchedCard[];
   ended: { readonly attempt: GpuAttempt; readonly at: number }[];
-  nextAt: number;
   listing?: Listing | undefined;
   problem?: string | undefined;
-  failingSince?: number | undefined;
-  underWay?: Promise<void> | undefined;
+  hasFailed?: boolean;
   published?: string;
 }
-
-/** A younger reading is shared, so any number of viewers cost the same. */
-const freshMs = 1_000;
-/** Failures count once they have lasted this long, which takes at least two calls. */
-const toleratedMs = 3_000;
-/** Many machines have `nvidia-smi` and no card, so lasting failures are retried less often. */
-const retryMsMax = 60_000;
 
 export function createGpuWatch(deps: GpuWatchDeps): GpuWatch {
   const { ports, options, runs } = deps;
   const configured = (options.capacity?.gpus ?? []).map((id) => ({ id }));
-  const state: State = { deps, cards: configured, ended: [], nextAt: -Infinity };
+  const state: State = { deps, cards: configured, ended: [] };
   if (ports.gpus) runs.onFinish((_id, _attempt, run) => noteEnd(state, run));
 
+  const reader = createGpuReader(ports, {
+    isNeeded: () => isNeeded(state),
+    hasCards: () => state.cards.length > 0,
+    hasProblem: () => state.problem !== undefined,
+    take: (reading) => takeReading(state, reading),
+    // A gang, for example, joins no queue while it finds too few cards.
+    forget: () => publish(state, state.problem, state.cards.map(withoutOutsideUse)),
+  });
+  // After a failure, the cards are either broken or offered unwatched.
+  const isKnown = () => reader.isCurrent() || state.hasFailed === true;
+  if (ports.gpus) deps.session.gpuUse = { isKnown, watch: reader.wake };
+  if (ports.gpus) runs.onStart(() => wakeIfReserved(state, reader));
+  const cards = () => (reader.isCurrent() ? state.cards : state.cards.map(withoutFigures));
+
   return {
-    isWatching: () => ports.gpus !== undefined,
-    sample: () => sample(state),
-    async refresh(waitMs) {
-      sample(state);
-      if (state.underWay === undefined) return;
-      const timeout = Promise.withResolvers<void>();
-      const cancel = ports.clock.after(waitMs, timeout.resolve);
-      await Promise.race([state.underWay, timeout.promise]).finally(cancel);
-    },
+    ...reader,
     adopted() {
       deps.session.isAwaitingGpus = ports.gpus !== undefined && state.published === undefined;
       if (deps.session.isAwaitingGpus) publish(state, "nvidia-smi has not answered yet");
+      wakeIfReserved(state, reader);
       if (state.listing === undefined) return;
       state.cards = state.cards.map(({ id, card }) => ({ id, card }));
       takeListing(state, state.listing);
@@ -109,39 +103,50 @@ export function createGpuWatch(deps: GpuWatchDeps): GpuWatch {
       const run = runs.ofTask(id).find((each) => each.attempt === attempt);
       const reserved = run?.journal.reserved?.gpus ?? [];
       return reserved.map((gpu) =>
-        figuresOf(
-          state.cards.find((each) => each.id === gpu) ?? { id: gpu },
-          attemptKey(id, attempt),
-        ),
+        figuresOf(cards().find((each) => each.id === gpu) ?? { id: gpu }, attemptKey(id, attempt)),
       );
     },
-    cards: () => state.cards,
+    cards,
     problem: () => state.problem,
   };
 }
 
-function sample(state: State): void {
-  const { ports, session } = state.deps;
+function withoutFigures({ id, card, state }: WatchedCard): WatchedCard {
+  return { id, card, state };
+}
+
+function withoutOutsideUse(watched: WatchedCard): WatchedCard {
+  return watched.state === "broken" ? watched : { ...watched, state: undefined };
+}
+
+function wakeIfReserved(state: State, reader: GpuReader): void {
+  if (amountOf(state.deps.workers.ledger.room().used, "gpus") > 0) reader.wake();
+}
+
+function isNeeded(state: State): boolean {
+  const { runs, picker } = state.deps;
+  if (state.ended.length > 0 || runs.all().some((run) => hasCards(state, run))) return true;
+  return picker.awaitsOwnGpus();
+}
+
+function takeReading(state: State, reading: GpuReading): void {
+  const { ports, session, picker } = state.deps;
   const now = ports.clock.monotonic();
-  if (ports.gpus === undefined || state.underWay !== undefined || now < state.nextAt) return;
+  session.isAwaitingGpus = false;
   state.ended = state.ended.filter(({ at }) => now - at < limits.gpuLingerMs);
-  state.underWay = ports.gpus.read().then((reading) => {
-    state.underWay = undefined;
-    session.isAwaitingGpus = false;
-    state.nextAt = ports.clock.monotonic() + freshMs;
-    if (session.phase === "stopping") return;
-    if (reading.kind === "listed") takeListing(state, reading);
-    else takeFailure(state, reading.problem);
-  });
+  state.hasFailed = reading.kind === "failed";
+  if (reading.kind === "listed") takeListing(state, reading);
+  else takeFailure(state, reading.problem);
+  if (session.served !== undefined) picker.pick();
+}
+
+function hasCards(state: State, run: Run): boolean {
+  if ((run.journal.reserved?.gpus ?? []).length > 0) return true;
+  return state.cards.some(({ use }) => use?.attempts.has(attemptKey(run.id, run.attempt)));
 }
 
 function noteEnd(state: State, run: Run | undefined): void {
-  if (run === undefined) return;
-  const key = attemptKey(run.id, run.attempt);
-  const hadCards =
-    (run.journal.reserved?.gpus ?? []).length > 0 ||
-    state.cards.some(({ use }) => use?.attempts.has(key));
-  if (!hadCards) return;
+  if (run === undefined || !hasCards(state, run)) return;
   const attempt = { ...attemptOf(state.deps, run), hasEnded: true };
   state.ended.push({ attempt, at: state.deps.ports.clock.monotonic() });
 }
@@ -183,7 +188,6 @@ function takeListing(state: State, listing: Listing): void {
     return { id, card, use, state: stateOf(use, options), ...idle };
   });
   state.listing = listing;
-  state.failingSince = undefined;
   session.knownGpus = known;
   session.renumberedGpus = renumberedCards(known, listing.cards);
   publish(state, whyBroken(state.cards));
@@ -211,12 +215,7 @@ function stateOf({ outsideBytes }: CardUse, { gpuBusyMemoryBytes = Infinity }: E
 }
 
 function takeFailure(state: State, problem: string): void {
-  const { ports, options } = state.deps;
-  const now = ports.clock.monotonic();
-  state.failingSince ??= now;
-  const failingMs = now - state.failingSince;
-  state.nextAt += Math.min(failingMs / 10, retryMsMax);
-  if (state.listing !== undefined && failingMs < toleratedMs) return;
+  const { options } = state.deps;
   const isConfigured = (options.capacity?.gpus ?? []).length > 0;
   const cardState = isConfigured ? undefined : "broken";
   state.cards = state.cards.map(({ id, card }) => ({ id, card, state: cardState }));
@@ -224,14 +223,14 @@ function takeFailure(state: State, problem: string): void {
   publish(state, problem);
 }
 
-function publish(state: State, problem: string | undefined): void {
-  const { ports, session, workers, announce, picker } = state.deps;
+function publish(state: State, problem: string | undefined, watched = state.cards): void {
+  const { ports, session, workers, announce } = state.deps;
   if (problem !== state.problem) {
     if (problem === undefined) ports.log.info("nvidia-smi reports all GPUs");
     else ports.log.warn(problem);
   }
   state.problem = problem;
-  const cards = state.cards.map(offerOf);
+  const cards = watched.map(offerOf);
   const isBlocking = cards.length === 0 || cards.some((card) => card.state === "broken");
   const gpus = { cards, ...(isBlocking && problem !== undefined && { problem }) };
   const text = JSON.stringify(gpus);
@@ -240,9 +239,7 @@ function publish(state: State, problem: string | undefined): void {
   workers.ledger.setGpus(gpus);
   // If MIG leaves fewer cards, the spare slots stay empty.
   workers.growGpuSlots(cards.length, ports.clock.now());
-  if (session.served === undefined) return;
-  announce();
-  picker.pick();
+  if (session.served !== undefined) announce();
 }
 
 function offerOf({ id, card, state }: WatchedCard): GpuCard {

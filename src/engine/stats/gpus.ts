@@ -25,9 +25,7 @@ export interface GpusDeps {
   readonly keptRooms: KeptRooms;
 }
 
-/** If `nvidia-smi` takes longer, a viewer gets the previous reading. */
-const refreshMs = 1_000;
-const timeoutMs = refreshMs + 1_500;
+const timeoutMs = limits.gpuLookWaitMs + 1_500;
 
 /** Live figures are not gossiped, so this sends one request to each node with GPUs. */
 export async function gatherGpus(deps: GpusDeps): Promise<GpusView> {
@@ -56,10 +54,12 @@ async function ask(deps: GpusDeps, { id, features = [] }: Member): Promise<GpuRe
 
 export async function reportGpus(deps: GpusDeps): Promise<GpuReport> {
   const { options, gpuWatch } = deps;
-  await gpuWatch.refresh(refreshMs);
+  await gpuWatch.look();
   const problem = gpuWatch.problem() ?? null;
   const busyMemoryBytes = options.gpuBusyMemoryBytes ?? null;
-  return { node: { name: options.name, problem, busyMemoryBytes }, gpus: localGpus(deps) };
+  const readingMs = gpuWatch.tookMs();
+  const slow = readingMs >= limits.gpuLookWaitMs && { readingMs };
+  return { node: { name: options.name, problem, busyMemoryBytes, ...slow }, gpus: localGpus(deps) };
 }
 
 export function localGpus(deps: GpusDeps): readonly GpuView[] {
@@ -84,6 +84,7 @@ function viewOf(deps: GpusDeps, watched: WatchedCard, keptFor: TaskId | undefine
     idleMs: isReserved && idleMs >= limits.gpuIdleMs ? idleMs : null,
     ...(keptFor && !isReserved && { keptFor }),
     ...(watched.card?.isMig && { isDivided: true }),
+    ...(!deps.gpuWatch.isCurrent() && { isStale: true }),
     tasks,
     others: use?.others ?? [],
   };

@@ -12,8 +12,6 @@ interface SamplerDeps {
   readonly drivers: Pick<Drivers, "usage">;
   readonly runs: Pick<Runs, "all" | "has" | "onStart">;
   readonly gpuWatch: {
-    isWatching(): boolean;
-    sample(): unknown;
     useOf(id: Run["id"], attempt: number): Parameters<typeof totalGpuUse>[0];
   };
 }
@@ -28,12 +26,11 @@ const pauseFactor = 20;
 const pauseMsPerAttempt = 200;
 const pauseMsMax = 30_000;
 
-/** The node's one sampling loop. It has no timer while there are no cards and no attempts. */
+/** Samples the usage of attempts. It has no timer while there are none. */
 export function createSampler(deps: SamplerDeps): Loop {
   const {
     ports: { clock, files },
     runs,
-    gpuWatch,
   } = deps;
   const timer = createTimer(clock);
   const record = createRecorder(deps);
@@ -51,15 +48,11 @@ export function createSampler(deps: SamplerDeps): Loop {
   function tick(): void {
     const isRound = tickAt >= roundAt;
     tickAt = Infinity;
-    if (isRound) {
-      roundAt = clock.monotonic() + sampleEveryMs;
-      void gpuWatch.sample();
-    }
+    if (isRound) roundAt = clock.monotonic() + sampleEveryMs;
     const running = files.appendUsage ? runs.all().filter(isRunning) : [];
     void record(running, isRound);
     if (running.some((run) => ageMs(deps, run) < newForMs)) tickWithin(newEveryMs);
-    else if (running.length > 0 || gpuWatch.isWatching())
-      tickWithin(Math.max(0, Math.ceil(roundAt - clock.monotonic())));
+    else if (running.length > 0) tickWithin(Math.max(0, Math.ceil(roundAt - clock.monotonic())));
   }
 
   runs.onStart(() => {
@@ -69,8 +62,7 @@ export function createSampler(deps: SamplerDeps): Loop {
   return {
     start() {
       isStarted = true;
-      if (gpuWatch.isWatching() || (files.appendUsage && runs.all().length > 0))
-        tickWithin(newEveryMs);
+      if (files.appendUsage && runs.all().length > 0) tickWithin(newEveryMs);
     },
     stop() {
       isStarted = false;

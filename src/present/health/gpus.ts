@@ -1,4 +1,9 @@
-import type { GpuNodeView, GpusView, GpuView } from "../../core/gpu/view.ts";
+import {
+  currentState,
+  type GpuNodeView,
+  type GpusView,
+  type GpuView,
+} from "../../core/gpu/view.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import { findingOn } from "./finding.ts";
 
@@ -8,7 +13,10 @@ export function gpuFindings(view: GpusView | undefined): readonly Finding[] {
   const { nodes = [], gpus = [] } = view ?? {};
   return nodes.flatMap((node) => {
     const cards = gpus.filter((gpu) => gpu.node === node.name);
-    return problemFindings(node, cards).concat(useFindings(node, cards));
+    return problemFindings(node, cards).concat(
+      speedFindings(node, cards),
+      useFindings(node, cards),
+    );
   });
 }
 
@@ -16,7 +24,8 @@ function problemFindings({ name, problem }: GpuNodeView, cards: readonly GpuView
   if (problem === null) return [];
   const finding = findingOn("node", name);
   if (cards.length === 0) {
-    const advice = "check its driver, or set gpus = 0 in [resources] if it has no card";
+    const advice =
+      "check its driver and persistence mode, or set gpus = 0 in [resources] if it has no card";
     return [finding("warning", "gpus", `${name} offers no GPUs: ${problem}; ${advice}`)];
   }
   const broken = cards.filter(({ state }) => state === "broken");
@@ -26,6 +35,15 @@ function problemFindings({ name, problem }: GpuNodeView, cards: readonly GpuView
   }
   const text = `${name} cannot use ${named(broken)}: ${problem}; check its driver and cards`;
   return [finding("bad", "gpus", text, command)];
+}
+
+function speedFindings({ name, readingMs }: GpuNodeView, cards: readonly GpuView[]): Finding[] {
+  const isStale = cards.some((card) => card.isStale);
+  if (readingMs === undefined && !isStale) return [];
+  const time = readingMs === undefined ? "over 1" : Math.round(readingMs / 1_000);
+  const unchecked = isStale ? ", so the use of its cards was not checked" : "";
+  const text = `nvidia-smi takes ${time}s on ${name}${unchecked}; to start GPU tasks sooner, turn on persistence mode there with nvidia-smi -pm 1`;
+  return [findingOn("node", name)("note", "gpus", text, command)];
 }
 
 function useFindings({ name, busyMemoryBytes }: GpuNodeView, cards: readonly GpuView[]): Finding[] {
@@ -43,7 +61,7 @@ function useFindings({ name, busyMemoryBytes }: GpuNodeView, cards: readonly Gpu
       `programs outside Blanket use ${gpus}; to keep tasks off such cards, set gpu_busy_memory = "1GB" in its config`,
   );
   note(
-    ({ state }) => state === "busy",
+    (gpu) => currentState(gpu) === "busy",
     (gpus) => `no task gets ${gpus}: the use outside reservations has reached gpu_busy_memory`,
   );
   note(

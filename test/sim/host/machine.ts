@@ -5,7 +5,7 @@ import type { NodeId } from "../../../src/core/ids.ts";
 import type { ChannelConfig } from "../../../src/core/notify/channel.ts";
 import type { Capacity } from "../../../src/core/resources/room.ts";
 import type { NodeRetention } from "../../../src/core/task/retention.ts";
-import type { EngineOptions } from "../../../src/engine/base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../../../src/engine/base/ports.ts";
 import { createEngine, type EndReason, type Engine } from "../../../src/engine/engine.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
 import type { Accounts } from "../../../src/ports/accounts.ts";
@@ -127,14 +127,14 @@ export interface MachineWatch extends Witness {
   crashed(error: unknown): void;
 }
 
-export interface MachineOptions {
+export interface MachineOptions extends Pick<EngineOptions, "hasGpuSlots" | "gpusPerOwner"> {
   readonly name: string;
   readonly types: readonly SimType[];
   readonly tags: readonly string[];
   readonly slots: number;
-  readonly hasGpuSlots?: boolean;
+  readonly gpus?: EnginePorts["gpus"];
+  readonly gpuBusyMemoryBytes?: number;
   readonly fairShare?: boolean;
-  readonly gpusPerOwner?: number;
   /** The identity that the next daemon has replaced after damage. */
   readonly formerId?: (() => NodeId | undefined) | undefined;
   readonly confinesTasks?: boolean;
@@ -237,6 +237,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       metrics,
       hash: sha256,
       host: () => host,
+      gpus: options.gpus,
       keyring,
       network: network.attach(process, nodeId(), name),
     };
@@ -250,6 +251,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       retention,
       channels,
       capacity,
+      gpuBusyMemoryBytes: options.gpuBusyMemoryBytes,
       hasGpuSlots: options.hasGpuSlots,
       fairShare: options.fairShare,
       gpusPerOwner: options.gpusPerOwner,

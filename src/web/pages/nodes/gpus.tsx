@@ -1,4 +1,4 @@
-import type { GpuOtherView, GpuView } from "../../../core/gpu/view.ts";
+import { currentState, type GpuOtherView, type GpuView } from "../../../core/gpu/view.ts";
 import { shortIdDigits } from "../../../core/ids.ts";
 import { gpuMemoryText, idleText } from "../../../present/usage.ts";
 import { link } from "../../api/urls.ts";
@@ -6,7 +6,8 @@ import { useQuery } from "../../api/use-query.ts";
 import { Badge, type Tone } from "../../ui/badge.tsx";
 import { Card } from "../../ui/page.tsx";
 
-const states: Readonly<Record<GpuView["state"], readonly [Tone, string]>> = {
+const states: Readonly<Record<GpuView["state"] | "unknown", readonly [Tone, string]>> = {
+  unknown: ["neutral", "Checking…"],
   free: ["success", "Free"],
   reserved: ["active", "Reserved"],
   outside: ["warning", "Used outside"],
@@ -59,7 +60,7 @@ export function Gpus({ only }: { readonly only?: string }) {
 
 function GpuRow({ gpu }: { readonly gpu: GpuView }) {
   const { node, id, model, load, idleMs, keptFor, tasks, others } = gpu;
-  const [tone, state] = states[gpu.state];
+  const [tone, state] = states[currentState(gpu)];
   return (
     <tr>
       <td>

@@ -126,7 +126,7 @@ it("marks a reserved card that has long been idle", async () => {
 
 it("tolerates one failure, holds only GPU tasks after the second, and recovers", async () => {
   await start({ cards: [{}] });
-  await change(machine);
+  await world.clock.run(1_000);
   await change({ error: "mismatch" }, 0);
   expect(await states()).toBe("free");
   await change(machine, 10_000);
@@ -150,7 +150,8 @@ it("finds its cards after a failure at its start", async () => {
 });
 
 it("starts tasks and stops while a call hangs", async () => {
-  await start({ cards: [{}] });
+  await start({ cards: [{}, {}] });
+  await submit();
   await change({ hangs: true });
   expect((await submit()).state).toBe("RUNNING");
 });

@@ -9,10 +9,15 @@ import { gpuFindings } from "../../../../src/present/health/gpus.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 import { type FakeGpuMachine, smiAnswers } from "../../../support/nvidia-smi.ts";
 
-type Machine = FakeGpuMachine & { origins?: Record<number, Partial<ProcessOrigin>> };
+type Machine = FakeGpuMachine & {
+  delayMs?: number;
+  origins?: Record<number, Partial<ProcessOrigin>>;
+};
 
 export let world: EngineWorld;
 export let machine: Machine;
+/** Since the start. */
+export let readings = 0;
 
 export const mib = 2 ** 20;
 const ada = { user: "ada", lineage: [], taskIds: [], isInClosedContainer: false };
@@ -20,7 +25,9 @@ export const used = { processes: [{ pid: 7, mib: 5_000, name: "/bin/python --key
 export const configured = { amounts: { gpus: 1 }, gpus: ["0"] };
 
 async function read(): Promise<GpuReading> {
-  const { cards = [], error, hangs, origins = {} } = machine;
+  const { cards = [], error, hangs, delayMs, origins = {} } = machine;
+  readings += 1;
+  if (delayMs) await new Promise<void>((resolve) => void world.clock.after(delayMs, resolve));
   if (hangs) await Promise.withResolvers().promise;
   if (error) return { kind: "failed", problem: error };
   const answers = smiAnswers(cards);
@@ -41,6 +48,7 @@ export async function start(first: Machine, options: Partial<EngineOptions> = {}
     ...ports,
     gpus: { read },
   }));
+  readings = 0;
   onTestFinished(world.dispose);
 }
 
