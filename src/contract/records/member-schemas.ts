@@ -87,7 +87,11 @@ const member = Type.Object({
   features: Type.Optional(texts),
   capacity: Type.Optional(resources),
   gpus: Type.Optional(
-    Type.Object({ cards: Type.Immutable(Type.Array(gpuCard)), problem: Type.Optional(text) }),
+    Type.Object({
+      cards: Type.Immutable(Type.Array(gpuCard)),
+      problem: Type.Optional(text),
+      isReading: Type.Optional(Type.Boolean()),
+    }),
   ),
   gpusPerOwner: Type.Optional(Type.Number()),
   enforcement: Type.Optional(

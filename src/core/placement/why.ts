@@ -6,7 +6,7 @@ import { fitOf, holdFor, namesWith, type Room, totalOf } from "../resources/room
 import { whyUnavailable } from "../resources/why-no-gpu.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
 import type { TaskCause } from "../task/causes.ts";
-import { isOpenTo, missingTags, type Needs, type SlotKind, suits } from "./eligible.ts";
+import { isOpenTo, missingTags, needsGpus, type Needs, type SlotKind, suits } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem, describeJobsInUse } from "./why-no-driver.ts";
 
 /** The workers of one node that have the same tags. */
@@ -120,8 +120,11 @@ function whyNoGpus(needs: Needs, groups: readonly WorkerGroup[]): string | undef
 /** Why none of these groups starts the task, although each has a free worker; empty if one can. */
 export function whyNotStarted(needs: Needs, idle: readonly WorkerGroup[]): string {
   const rooms = idle.map(({ room }) => room);
-  const canStart = idle.some(({ room, keptFor }) => !keptFor && isFreeFor(needs, room));
-  return canStart ? "" : whyNoRoom(needs, rooms, idle.find(({ keptFor }) => keptFor)?.keptFor);
+  const free = idle.filter(({ room, keptFor }) => !keptFor && isFreeFor(needs, room));
+  if (free.length === 0)
+    return whyNoRoom(needs, rooms, idle.find(({ keptFor }) => keptFor)?.keptFor);
+  const isReading = needsGpus(needs) && free.every(({ room }) => room?.gpus?.isReading);
+  return isReading ? "nvidia-smi has not yet said which GPUs are free" : "";
 }
 
 /**

@@ -20,6 +20,8 @@ export interface GpuCards {
   readonly cards: readonly GpuCard[];
   /** Why cards are broken, or why none was found. */
   readonly problem?: string;
+  /** GPU tasks wait for a slow answer of `nvidia-smi`. */
+  readonly isReading?: boolean;
 }
 
 /** What a task asks of a node's capacity. */

@@ -12,6 +12,8 @@ interface ReaderCallbacks {
   hasCards(): boolean;
   hasProblem(): boolean;
   take(reading: GpuReading): void;
+  /** A reading is slow, and there is no current one. */
+  late(): void;
   /** The last reading has become too old to keep tasks away from this node. */
   forget(): void;
 }
@@ -94,7 +96,10 @@ function read(state: State): void {
   const { clock, gpus } = state.ports;
   if (gpus === undefined || state.underWay !== undefined || state.isStopped) return;
   const askedAt = clock.monotonic();
-  state.timer.set(overdueAfter(state.tookMs), () => void (state.isCurrent = false));
+  state.timer.set(state.isCurrent ? overdueAfter(state.tookMs) : limits.gpuLookWaitMs, () => {
+    state.isCurrent = false;
+    state.callbacks.late();
+  });
   state.underWay = gpus.read().then((reading) => {
     state.underWay = undefined;
     state.answeredAt = clock.monotonic();

@@ -66,6 +66,7 @@ interface State {
   listing?: Listing | undefined;
   problem?: string | undefined;
   hasFailed?: boolean;
+  isLate?: boolean;
   published?: string;
 }
 
@@ -80,6 +81,7 @@ export function createGpuWatch(deps: GpuWatchDeps): GpuWatch {
     hasCards: () => state.cards.length > 0,
     hasProblem: () => state.problem !== undefined,
     take: (reading) => takeReading(state, reading),
+    late: () => noteLate(state),
     // A gang, for example, joins no queue while it finds too few cards.
     forget: () => publish(state, state.problem, state.cards.map(withoutOutsideUse)),
   });
@@ -129,11 +131,18 @@ function isNeeded(state: State): boolean {
   return picker.awaitsOwnGpus();
 }
 
+function noteLate(state: State): void {
+  if (state.listing === undefined) return;
+  state.isLate = true;
+  publish(state, state.problem, state.cards.map(withoutOutsideUse));
+}
+
 function takeReading(state: State, reading: GpuReading): void {
   const { ports, session, picker } = state.deps;
   const now = ports.clock.monotonic();
   session.isAwaitingGpus = false;
   state.ended = state.ended.filter(({ at }) => now - at < limits.gpuLingerMs);
+  state.isLate = false;
   state.hasFailed = reading.kind === "failed";
   if (reading.kind === "listed") takeListing(state, reading);
   else takeFailure(state, reading.problem);
@@ -232,7 +241,11 @@ function publish(state: State, problem: string | undefined, watched = state.card
   state.problem = problem;
   const cards = watched.map(offerOf);
   const isBlocking = cards.length === 0 || cards.some((card) => card.state === "broken");
-  const gpus = { cards, ...(isBlocking && problem !== undefined && { problem }) };
+  const gpus = {
+    cards,
+    ...(isBlocking && problem !== undefined && { problem }),
+    ...(state.isLate && { isReading: true }),
+  };
   const text = JSON.stringify(gpus);
   if (text === state.published) return;
   state.published = text;

@@ -71,6 +71,14 @@ it("holds only the GPU task for one slow reading, and pauses in proportion", asy
   expect(await readingsIn(120_000)).toBe(2);
 });
 
+it("says that a task waits for a slow reading", async () => {
+  await start({ cards: [{}] });
+  await change({ hangs: true });
+  await submit();
+  await change(machine);
+  expect((await submit()).reason).toContain("nvidia-smi");
+});
+
 it("stops announcing outside use that it no longer watches", async () => {
   await start({ cards: [used] });
   await change({ hangs: true }, 70_000);
