@@ -32,6 +32,7 @@ import { planTime } from "./placement/plan-time.ts";
 import { trace } from "./placement/trace.ts";
 import { psStart } from "./ps-start.ts";
 import { asPerson, privateLists } from "./resources/as-person.ts";
+import { idleGpus } from "./resources/idle-gpus.ts";
 import { liveUsage } from "./resources/live-usage.ts";
 import { owners } from "./resources/owners.ts";
 import { sampling } from "./resources/sampling.ts";
@@ -72,6 +73,7 @@ await runBench([
   gangStart,
   liveUsage,
   sampling,
+  idleGpus,
   asPerson,
   privateLists,
   containerOverhead,
