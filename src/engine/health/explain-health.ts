@@ -51,7 +51,7 @@ function describeNoDirectory(spec: TaskSpec, node: string): string {
   return `has no directory ${spec.cwd}${account ? ` that ${account} can enter` : ""}`;
 }
 
-/** Whether the node lacks the home of the task's person, while another that could run it has one. */
+/** Whether the node lacks the home of the task's person, and another that can run it has one. */
 export function lacksHome(
   deps: Omit<ExplainHealthDeps, "health">,
   record: TaskRecord,
