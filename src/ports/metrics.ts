@@ -13,6 +13,8 @@ export interface Metrics {
   resourceGauge(name: ResourceGaugeName, read: () => Readonly<Record<string, number>>): void;
   /** The labels of each series of the gauge `gpu_info`. */
   gpuInfo(read: () => readonly Readonly<Record<"gpu" | "model" | "state", string>>[]): void;
+  /** Each scrape waits for `refresh` before it reads the gauges. */
+  beforeScrape(refresh: () => Promise<void>): void;
   /** Adds one work queue to the gauge `work_queue_depth`. */
   queueGauge(queue: string, read: () => number): void;
   /** Prometheus text format 0.0.4. */

@@ -46,6 +46,7 @@ export function createPlainMetrics(): PlainMetrics {
     namedValues: (name) => peerGauges.get(name)?.() ?? new Map(),
     resourceGauge() {},
     gpuInfo() {},
+    beforeScrape() {},
     queueGauge: (queue, read) => void queues.set(queue, read),
     queueDepth: (queue) => queues.get(queue)?.(),
     text() {

@@ -46,7 +46,7 @@ async function measureNode(
   const before = countCalls();
   for (let ms = 0; ms < idleMs; ms += gpuPace.pollMs) {
     await sleep(gpuPace.pollMs);
-    await (await fetch(`${node.url}/metrics`)).text();
+    await (await fetch(`${node.url}/task/`)).text();
   }
   // This also warms up the keeper.
   const plainMs = await timeTask(node, {});
@@ -55,7 +55,7 @@ async function measureNode(
   const watchedStartMs = await timeTask(node, { gpus: 1 });
   return [
     {
-      what: "calls an hour, while it is scraped",
+      what: "calls an hour, while its tasks are listed",
       value: (calls * 3_600_000) / idleMs,
       unit: "",
       budget: { atMost: 4 },

@@ -29,6 +29,7 @@ export function createPrometheusMetrics(): Metrics {
     return new Histogram({ name: prefixed(name), help, buckets: [...buckets], registers });
   });
   const reads = new Map<GaugeName, () => number>();
+  const refreshes: (() => Promise<void>)[] = [];
   const labelled = new Map<string, () => string>();
   const resourceGauge = labelledGauge(registers, "resource", resourceGauges);
   registerProcessMetrics(register);
@@ -62,7 +63,9 @@ export function createPrometheusMetrics(): Metrics {
     },
     gpuInfo: gpuInfoGauge(registers),
     queueGauge: queueDepthGauge(labelled),
+    beforeScrape: (refresh) => void refreshes.push(refresh),
     async text() {
+      await Promise.all(refreshes.map((refresh) => refresh()));
       const texts = [...labelled.values()].map((text) => text());
       return [await register.metrics(), ...texts].join("\n");
     },

@@ -4,6 +4,8 @@ export const gpuLimits = {
   gpuQueryMsMax: 60_000,
   /** A viewer waits this long for a reading. With persistence mode, one takes far less. */
   gpuLookWaitMs: 1_000,
+  /** Half of Prometheus's default timeout. */
+  gpuScrapeWaitMs: 5_000,
   /** A starting node waits this long for its cards. After that, only GPU tasks wait. */
   gpuStartWaitMs: 1_000,
   /** Calls of `nvidia-smi` that have not exited. One that hangs in the driver cannot be killed. */

@@ -1,5 +1,6 @@
 import { currentState, type GpuView } from "../../core/gpu/view.ts";
 import { withheldSlots } from "../../core/health/status.ts";
+import { limits } from "../../core/limits.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import { toRoomView } from "../../core/resources/room.ts";
@@ -123,6 +124,9 @@ export function declareGpuGauges(deps: GpusDeps): void {
     });
   }
 
+  metrics.beforeScrape(async () => {
+    if (!deps.gpuWatch.isCurrent()) await deps.gpuWatch.look(limits.gpuScrapeWaitMs);
+  });
   metrics.gpuInfo(() =>
     localGpus(deps).map((gpu) => ({
       gpu: gpu.id,

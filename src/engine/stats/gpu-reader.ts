@@ -27,7 +27,7 @@ export interface GpuReader {
   /** Reads unless a reading is recent, and waits at most this long for the result. */
   refresh(waitMs: number): Promise<void>;
   /** Refreshes for a viewer. */
-  look(): Promise<void>;
+  look(waitMs?: number): Promise<void>;
   /** How long the last reading took. */
   tookMs(): number;
   stop(): void;
@@ -70,9 +70,9 @@ export function createGpuReader(ports: Ports, callbacks: ReaderCallbacks): GpuRe
       if (!state.isCurrent) read(state);
     },
     refresh: (waitMs) => refresh(state, waitMs),
-    look() {
+    look(waitMs = limits.gpuLookWaitMs) {
       state.lookedAt = ports.clock.monotonic();
-      return refresh(state, limits.gpuLookWaitMs);
+      return refresh(state, waitMs);
     },
     tookMs: () => state.tookMs,
     stop() {

@@ -90,8 +90,6 @@ describe.each(releases)("$version", (release) => {
     // Nodes send directly until their gossip streams are open, so each try needs a new broadcast.
     const read = async (node: TestNode) => {
       await node.submit(script("true", { tags: ["nobody"] }));
-      // An idle node has the figures of its cards only after somebody has looked.
-      if (has040) await getText(node, "/gpus");
       return describeMetrics(await getText(node, "/metrics"));
     };
 

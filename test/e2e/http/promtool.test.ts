@@ -80,11 +80,7 @@ test(
     const environment = { PATH: `${bin}:${process.env["PATH"]}` };
     const node = await startTestNode({ args: ["--config", config], environment });
     onTestFinished(() => node.dispose());
-    const scrape = async () => {
-      // An idle node has the figures of its cards only after somebody has looked.
-      await (await node.request("GET", "/gpus")).text();
-      return (await node.request("GET", "/metrics")).text();
-    };
+    const scrape = async () => (await node.request("GET", "/metrics")).text();
 
     const alone = await scrape();
     expect(findings(alone)).toBe(only);
