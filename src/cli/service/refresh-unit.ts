@@ -4,7 +4,7 @@
 /** An installed unit keeps its own values of these. */
 const chosen = /^(?:Environment |User$|WorkingDirectory$|StateDirectoryMode$|Limit)/;
 /** Each line of these adds to a list. */
-const lists = /^(?:After|Wants|WantedBy)$/;
+const lists = /^(?:After|Wants|WantedBy|ExecStartPre)$/;
 
 interface Directive {
   readonly section: string;

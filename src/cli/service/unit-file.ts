@@ -36,6 +36,21 @@ const releaseControllers = [
   "done",
 ].join("; ");
 
+/** They provide network mounts and the directory of users. */
+const bootUnits = "remote-fs.target nss-user-lookup.target autofs.service";
+
+/**
+ * `After=` is not enough: no target waits for a mount with `nofail`, and a user's unit cannot name
+ * system units. A restart after the boot does not wait.
+ */
+const awaitMounts = [
+  `while systemctl is-system-running | grep -qE "initializing|starting" && systemctl list-jobs --no-legend "*.mount" ${bootUnits} | grep -qw start`,
+  "do sleep 1",
+  "done",
+].join("; ");
+/** By default, systemd fails a start that takes 90 seconds. */
+const awaitMountsSecondsMax = 80;
+
 export function variablesOf(service: Service): Readonly<Record<string, string>> {
   const { searchPath, dataDirectory, configFile, localAccess, errorFile } = service;
   return {
@@ -58,10 +73,13 @@ export function renderUnit(service: Service): string {
     "[Unit]",
     "Description=Blanket",
     ...(service.hosts ?? []).map((host) => `ConditionHost=|${host}`),
+    ...(isSystem ? [`After=${bootUnits}`] : []),
     // A user's service manager has no network targets.
     ...(isSystem ? ["Wants=network-online.target", "After=network-online.target"] : []),
     "",
     "[Service]",
+    "# At boot, wait for the mounts that tasks may need.",
+    `ExecStartPre=-/usr/bin/env timeout ${awaitMountsSecondsMax} /bin/sh -c '${awaitMounts}'`,
     `ExecStart=${command(service.launcher)} node`,
     "SyslogIdentifier=blanket",
     ...(isSystem
@@ -87,6 +105,8 @@ export function renderUnit(service: Service): string {
     "# These exit codes mean a wrong setting, which a restart cannot fix.",
     "RestartPreventExitStatus=2 5",
     "LimitNOFILE=65536",
+    // InfiniBand pins its buffers. A user's service manager cannot raise the limit.
+    ...(isSystem ? ["LimitMEMLOCK=infinity"] : []),
     "",
     "[Install]",
     `WantedBy=${isSystem ? "multi-user" : "default"}.target`,

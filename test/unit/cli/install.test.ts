@@ -29,6 +29,15 @@ describe("refreshUnit", () => {
     expect(refreshUnit(wanted, wanted)).toEqual({ text: wanted, replaced: [] });
   });
 
+  test("adds the waits for a boot beside an admin's own", () => {
+    const installed = "[Unit]\nAfter=nas.mount\n[Service]\nExecStartPre=/wake\nLimitMEMLOCK=1G\n";
+    const { text, replaced } = refreshUnit(installed, wanted);
+    expect(replaced).toEqual([]);
+    expect(text).toContain("After=remote-fs.target nss-user-lookup.target autofs.service\n");
+    expect(text.match(/^ExecStartPre=/gm)).toHaveLength(2);
+    expect(text.match(/^LimitMEMLOCK=.*/gm)).toEqual(["LimitMEMLOCK=1G"]);
+  });
+
   test("brings fixes, and keeps what people have chosen", () => {
     const installed = renderUnit({ ...service, account: "ci", searchPath: ["/old"] })
       .replace("KillMode=process\n", 'Environment = A=1 \\\n  "B=two words"\nNice=5\n')
