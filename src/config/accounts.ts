@@ -17,7 +17,7 @@ export interface Account extends UnixUser {
 const notFound = 2;
 
 /** Runs a system program, independent of the node's PATH. */
-async function output(program: string, args: readonly string[]): Promise<string> {
+export async function systemOutput(program: string, args: readonly string[]): Promise<string> {
   const env = { PATH: "/usr/bin:/bin:/run/current-system/sw/bin" };
   const options = { env, cwd: "/", timeout: limits.accountLookupMsMax };
   return (await promisify(execFile)(program, args, options)).stdout.trim();
@@ -26,7 +26,7 @@ async function output(program: string, args: readonly string[]): Promise<string>
 /** Uses getent(1), which also knows LDAP and other sources. `key` is a name or a number. */
 async function entryOf(database: string, key: string): Promise<readonly string[] | undefined> {
   try {
-    return (await output("getent", ["--", database, key])).split(":");
+    return (await systemOutput("getent", ["--", database, key])).split(":");
   } catch (error) {
     if ((error as { readonly code?: unknown }).code === notFound) return undefined;
     throw error;
@@ -38,7 +38,7 @@ export async function findAccount(user: string): Promise<Account | undefined> {
   const entry = await entryOf("passwd", user);
   if (entry === undefined) return undefined;
   const [name = "", , userId, groupId, , home = "", shell] = entry;
-  const groupIds = (await output("id", ["-G", "--", name])).split(" ").map(Number);
+  const groupIds = (await systemOutput("id", ["-G", "--", name])).split(" ").map(Number);
   const ids = { userId: Number(userId), groupId: Number(groupId), groupIds };
   return { name, ...ids, home, shell: shell || "/bin/sh" };
 }

@@ -41,6 +41,8 @@ export interface InstallationRecord {
   readonly destination?: string;
   /** The version that `upgrade --rollback` returns to, such as `0.3.0-3fa94c01b2d7`. */
   readonly previous?: string;
+  /** Lingering was off before, so `uninstall` turns it off again. */
+  readonly hasEnabledLingering?: boolean;
 }
 
 /** Older releases know only the default paths, and cannot try an `add` or go to another version. */

@@ -1,3 +1,7 @@
+import { homedir, userInfo } from "node:os";
+
+import { lingers } from "../../config/logind.ts";
+import { orUndefined } from "../../core/errors.ts";
 import { Command } from "../command.ts";
 import type { FlagTable } from "../flags/flag-table.ts";
 import { nodeFlags } from "../flags/node-flags.ts";
@@ -5,6 +9,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { assertHasNode, assertLinux } from "../install/node-support.ts";
+import { enableLingering, keepSharedMemory } from "../service/logout.ts";
 import { planService, type ServicePlan } from "../service/plan-service.ts";
 import { renderUnit, stateDirectory } from "../service/unit-file.ts";
 import { writeUnit, type UnitChange } from "../service/write-unit.ts";
@@ -34,7 +39,7 @@ const serviceFlags = {
 export class Service extends Command {
   static override summary = "Install a systemd service that runs a node.";
   static override description = [
-    "Writes the unit for this installation to /etc/systemd/system/blanket.service, or with --user to ~/.config/systemd/user/blanket.service. It does not run systemctl; it prints the commands that start the service.",
+    "Writes the unit for this installation to /etc/systemd/system/blanket.service, or with --user to ~/.config/systemd/user/blanket.service. It prints the commands that start the service. If a logout would harm tasks, it sets RemoveIPC=no for logind, or with --user turns on lingering, and says so.",
     "The unit records the data directory, the config file, your current PATH, and other variables that the node uses, such as GPU masks and proxies. It sets local_access to owner, unless the config file sets that key. Put all other node settings in the config file. See docs/install.md#as-a-systemd-service.",
   ].join("\n\n");
   static override usage = "service install";
@@ -61,9 +66,28 @@ export class Service extends Command {
     const plan = await planService({ isUser, runAs, data, config }, process.env);
     const unit = renderUnit(plan.service);
     for (const warning of plan.warnings) say(`blanket: warning: ${warning}`);
-    if (flags.print) await print(unit);
-    else await print(nextSteps(plan, writeUnit(plan.unitPath, unit, flags.force)));
+    if (flags.print) return print(unit);
+    const change = writeUnit(plan.unitPath, unit, flags.force);
+    await protectFromLogout(plan);
+    return print(nextSteps(plan, change));
   }
+}
+
+async function protectFromLogout(plan: ServicePlan): Promise<void> {
+  if (plan.service.account === undefined) {
+    const change = homeOwner() && (await enableLingering());
+    if (change) say(`blanket: ${change} \`loginctl disable-linger\` undoes that.`);
+    return;
+  }
+  const { change, warning } = await keepSharedMemory(plan);
+  if (change) say(`blanket: ${change} Delete that file when you remove the service.`);
+  if (warning) say(`blanket: warning: ${warning}`);
+}
+
+/** Undefined if HOME is not the caller's home, whose units their service manager reads. */
+function homeOwner(): string | undefined {
+  const user = orUndefined(() => userInfo());
+  return user?.homedir === homedir() ? user.username : undefined;
 }
 
 function nextSteps(plan: ServicePlan, change: UnitChange) {
@@ -79,6 +103,8 @@ function nextSteps(plan: ServicePlan, change: UnitChange) {
     ...(change === "replaced" ? [`${systemctl} restart blanket`] : []),
   ];
   const done = change === "unchanged" ? `${unitPath} is up to date.` : `Wrote ${unitPath}.`;
+  const owner = homeOwner();
+  const needsLingering = isUser && (owner === undefined || !lingers(owner));
   const lingering =
     "\nTo start it at boot and keep it running after you log out, enable lingering:\n\n    loginctl enable-linger\n";
   const access =
@@ -86,5 +112,5 @@ function nextSteps(plan: ServicePlan, change: UnitChange) {
       ? ""
       : `\nOnly ${isUser ? "you" : `user ${service.account}`} and root can call the node without a token. To admit other users, set local_group in the config file.\n`;
   const indented = commands.map((command) => `    ${command}\n`).join("");
-  return `${done} To start the service, run:\n\n${indented}${isUser ? lingering : ""}${access}`;
+  return `${done} To start the service, run:\n\n${indented}${needsLingering ? lingering : ""}${access}`;
 }

@@ -31,6 +31,7 @@ export interface ServicePlan {
   readonly isAccountMissing: boolean;
   /** The config file sets `accounts`. */
   readonly hasAccounts: boolean;
+  readonly taskUser: string | undefined;
   readonly warnings: readonly string[];
 }
 
@@ -53,7 +54,7 @@ export async function planService(
     systemDirectory: "/etc",
     userId: process.getuid?.(),
   };
-  const { hasTaskUser, hasAccounts, leftOut, ...settings } = {
+  const { taskUser, hasAccounts, leftOut, ...settings } = {
     launcher: join(directory, "bin/blanket"),
     searchPath: searchPath(environment),
     ...findFiles(options, environment, places),
@@ -63,9 +64,10 @@ export async function planService(
   if (options.isUser) {
     const unitPath = join(userConfigDirectory(environment, places), "systemd/user/blanket.service");
     const service = { ...settings, account: undefined };
-    return { service, unitPath, isAccountMissing: false, hasAccounts, warnings };
+    return { service, unitPath, isAccountMissing: false, hasAccounts, taskUser, warnings };
   }
-  const chosen = options.runAs ?? options.formerAccount ?? (hasTaskUser ? "root" : undefined);
+  const chosen =
+    options.runAs ?? options.formerAccount ?? (taskUser === undefined ? undefined : "root");
   const name = hasAccounts ? "root" : await accountName(chosen);
   const account = await findAccount(name);
   const service = { ...settings, account: name };
@@ -74,6 +76,7 @@ export async function planService(
     unitPath: "/etc/systemd/system/blanket.service",
     isAccountMissing: account === undefined,
     hasAccounts,
+    taskUser,
     warnings: [...warnings, ...(hasAccounts ? openPaths(service) : deniedPaths(service, account))],
   };
 }
@@ -106,7 +109,7 @@ function findFiles(options: ServiceOptions, environment: Environment, places: Pl
     leftOut: warnings,
     configFile: file?.path,
     localAccess: file?.values["local_access"] === undefined ? ("owner" as const) : undefined,
-    hasTaskUser: settings["task_user"] !== undefined,
+    taskUser: typeof settings["task_user"] === "string" ? settings["task_user"] : undefined,
     hasAccounts: [settings["accounts"]].flat().some(Boolean),
     dataDirectory:
       given === undefined ? implicit : readPath(given, "--data", places.currentDirectory),

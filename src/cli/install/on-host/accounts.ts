@@ -9,7 +9,7 @@ import { findWritable } from "../../../config/writable.ts";
 import { counted } from "../../../present/count.ts";
 import { findDenied, permissions } from "../../service/permissions.ts";
 import { stateDirectory } from "../../service/unit-file.ts";
-import { failure } from "../request.ts";
+import { failure, type Settings } from "../request.ts";
 import type { Changes, Owner } from "./changes.ts";
 import { type Installation, run } from "./installation.ts";
 import { clientOf } from "./own-node.ts";
@@ -26,11 +26,17 @@ export function formerOwner(site: Installation): Owner | undefined {
 }
 
 /** Changes nothing, so that a dry run finds the same. @throws INSTALL_FAILED */
-export async function checkAccounts(site: Installation): Promise<void> {
+export async function checkAccounts(site: Installation, settings: Settings): Promise<void> {
+  const { taskUser } = site.config;
+  const willCreate = site.hasAccounts && taskUser === defaultTaskUser;
+  // The node would start, but never become ready.
+  if (taskUser && !willCreate) await assertExists(taskUser, "task_user");
   if (!site.hasAccounts) return;
   if (site.config.accounts.length === 0)
     throw failure(`${site.unitPath} does not use ${site.configFile}; correct its BLANKET_CONFIG.`);
-  for (const entry of site.config.accounts) await assertExists(entry);
+  // Somebody who has left since must not prevent a repair.
+  if ("accounts" in settings)
+    for (const entry of site.config.accounts) await assertExists(entry, "--accounts");
   assertRootOnly(site);
   if (formerOwner(site) === undefined || daemonOf(site) === undefined) return;
   const { node, queues } = await clientOf(site).status();
@@ -40,12 +46,12 @@ export async function checkAccounts(site: Installation): Promise<void> {
     );
 }
 
-async function assertExists(entry: string): Promise<void> {
+async function assertExists(entry: string, source: string): Promise<void> {
   const name = entry.replace(/^@/, "");
   const kind = name === entry ? "user" : "group";
   const found = kind === "user" ? await findAccount(name) : await findGroupId(name);
   if (found === undefined)
-    throw failure(`it has no ${kind} ${name}; create it with ${kind}add, or fix --accounts.`);
+    throw failure(`it has no ${kind} ${name}; create it with ${kind}add, or fix ${source}.`);
 }
 
 function assertRootOnly({ prefix, configFile, config }: Installation): void {

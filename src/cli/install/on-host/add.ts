@@ -17,6 +17,7 @@ import type { Changes } from "./changes.ts";
 import { configure, draftConfig } from "./configure.ts";
 import { configFileOf, type Installation, run, writeRecord } from "./installation.ts";
 import { chooseLayout } from "./layout.ts";
+import { protectFromLogout } from "./logout.ts";
 import { clientOf, peersOf, startNode, untilReady } from "./own-node.ts";
 import { daemonOf, keepersEnded } from "./processes.ts";
 import { type Supervisor, supervisorOf, systemctl, whyNoService, writeUnit } from "./supervisor.ts";
@@ -32,7 +33,7 @@ export async function add(request: AddRequest, changes: Changes, note: Note): Pr
     ? await firstDraft(request, running, note)
     : await draftConfig(request, { layout: readRecord(request.prefix) ?? {} }, request.settings);
   const clusterFile = await checkHost(draft.site, request, running?.layout.dataDirectory);
-  await checkAccounts(draft.site);
+  await checkAccounts(draft.site, request.settings);
   assertSleepsApplies(draft.site, request);
   if (request.isDryRun) return planOf(draft.site, isNew);
 
@@ -136,8 +137,9 @@ async function install(site: Installation, request: AddRequest, changes: Changes
   changes.link(site.current, basename(ownDirectory));
   const own =
     site.layout.destination ?? `${process.env["SUDO_USER"] ?? userInfo().username}@${hostname()}`;
+  await protectFromLogout(site, changes, note);
   writeRecord(site, changes, { destination: request.destination ?? own });
-  const supervisor = supervisorOf(site, await whyNoService(site, true));
+  const supervisor = supervisorOf(site, await whyNoService(site));
   if (supervisor.whyDetached !== undefined) {
     note(
       `the node runs detached and will not survive a reboot, because ${supervisor.whyDetached}.`,

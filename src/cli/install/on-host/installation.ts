@@ -8,7 +8,12 @@ import { promisify } from "node:util";
 
 import { findAccount, type Account } from "../../../config/accounts.ts";
 import { findConfigFile } from "../../../config/find-config-file.ts";
-import { type InstallationRecord, ownDirectory, recordName } from "../../../config/installed.ts";
+import {
+  type InstallationRecord,
+  ownDirectory,
+  readRecord,
+  recordName,
+} from "../../../config/installed.ts";
 import { thisMachine } from "../../../config/machine.ts";
 import { commandPlaces, userConfigDirectory } from "../../../config/places.ts";
 import type { NodeConfig } from "../../../contract/config/config.ts";
@@ -135,9 +140,19 @@ export function isOwnUnit(unit = ""): boolean {
 export function writeRecord(site: Installation, changes: Changes, news: Layout): void {
   const { unit, configFile, service, config } = site;
   const { account, destination, previous } = { ...site.layout, ...news };
+  // It may have been recorded since `site` was read.
+  const { hasEnabledLingering } = { ...readRecord(site.prefix), ...news };
   const variables = { PATH: service.searchPath.join(":"), ...service.inherited };
   const places = { unit, configFile, dataDirectory: config.dataDirectory };
-  const record = { format: 1, ...places, variables, account, destination, previous };
+  const record = {
+    format: 1,
+    ...places,
+    variables,
+    account,
+    destination,
+    previous,
+    hasEnabledLingering,
+  };
   changes.file(join(site.prefix, recordName), `${JSON.stringify(record, undefined, 2)}\n`);
 }
 

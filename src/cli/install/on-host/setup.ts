@@ -33,7 +33,7 @@ async function carryOut(request: Request & Visit, changes: Changes): Promise<Out
   if (request.action === "add") return add(request, changes, note);
   const site = await readInstallation(request, readRecord(request.prefix) ?? {});
   if (request.action === "upgrade") return upgrade(site, request, changes, note);
-  return uninstall(site, request.isPurged);
+  return uninstall(site, request.isPurged, note);
 }
 
 function note(text: string): void {

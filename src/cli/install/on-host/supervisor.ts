@@ -1,10 +1,11 @@
 // Starts and stops an installation's node: through systemd, or else as a detached process.
 
 import { spawn } from "node:child_process";
-import { existsSync, openSync, readFileSync, rmSync, statSync } from "node:fs";
+import { openSync, readFileSync, rmSync, statSync } from "node:fs";
 import { homedir, userInfo } from "node:os";
 import { join } from "node:path";
 
+import { hasSystemd, lingers } from "../../../config/logind.ts";
 import { orUndefined } from "../../../core/errors.ts";
 import { refreshUnit } from "../../service/refresh-unit.ts";
 import { renderUnit, stateDirectory } from "../../service/unit-file.ts";
@@ -23,17 +24,12 @@ export interface Supervisor {
   stop(): Promise<void>;
 }
 
-/** Finds out whether a service can outlive this login. If `mayEnable`, it asks for that. */
-export async function whyNoService(
-  { isSystem }: Installation,
-  mayEnable: boolean,
-): Promise<string | undefined> {
-  if (!existsSync("/run/systemd/system")) return "the host has no systemd";
+/** Finds out whether a service can outlive this login. */
+export async function whyNoService({ isSystem }: Installation): Promise<string | undefined> {
+  if (!hasSystemd()) return "the host has no systemd";
   if (isSystem) return undefined;
   const { username } = userInfo();
-  const lingers = (): boolean => existsSync(`/var/lib/systemd/linger/${username}`);
-  if (mayEnable && !lingers()) await succeeds("loginctl", "--no-ask-password", "enable-linger");
-  if (!lingers())
+  if (!lingers(username))
     return `user services end at logout; run \`sudo loginctl enable-linger ${username}\` there, and then \`blanket add\` again`;
   // Without pam_systemd, a login does not get this variable.
   process.env["XDG_RUNTIME_DIR"] ||= `/run/user/${userInfo().uid}`;
@@ -57,7 +53,7 @@ export function systemctl(
 
 export async function installedSupervisor(site: Installation): Promise<Supervisor> {
   const isService = isOwnUnit(site.unitText);
-  return supervisorOf(site, isService ? await whyNoService(site, false) : "it has no unit");
+  return supervisorOf(site, isService ? await whyNoService(site) : "it has no unit");
 }
 
 /** Writes the unit, or brings it up to date. */

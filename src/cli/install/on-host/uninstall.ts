@@ -7,13 +7,18 @@ import { recordName } from "../../../config/installed.ts";
 import { orUndefined } from "../../../core/errors.ts";
 import { counted } from "../../../present/count.ts";
 import { stateDirectory } from "../../service/unit-file.ts";
-import { failure, type Outcome } from "../request.ts";
+import { failure, type Note, type Outcome } from "../request.ts";
 import { configFileOf, type Installation } from "./installation.ts";
+import { restoreLogout } from "./logout.ts";
 import { clientOf } from "./own-node.ts";
 import { daemonOf, keepersEnded } from "./processes.ts";
 import { installedSupervisor, systemctl } from "./supervisor.ts";
 
-export async function uninstall(site: Installation, isPurged: boolean): Promise<Outcome> {
+export async function uninstall(
+  site: Installation,
+  isPurged: boolean,
+  note: Note,
+): Promise<Outcome> {
   const { config, service, unitPath, command } = site;
   const { name: node, dataDirectory } = config;
   if (isPurged) assertMayPurge(site);
@@ -38,6 +43,7 @@ export async function uninstall(site: Installation, isPurged: boolean): Promise<
     rmSync(unitPath);
     await systemctl(site, "daemon-reload");
   }
+  await restoreLogout(site, note);
   if (orUndefined(() => readlinkSync(command)) === service.launcher) passCommandOn(site);
   // The script of version 0.3.0 does not know the last two.
   const records = [recordName, "machine-id"].map((name) => join(site.prefix, name));

@@ -12,6 +12,7 @@ import { isAsleep } from "../../../present/sleep.ts";
 import { failure, type Note, type Outcome, type Upgrade, type Visit } from "../request.ts";
 import type { Changes } from "./changes.ts";
 import { configFileOf, configOf, type Installation, writeRecord } from "./installation.ts";
+import { protectFromLogout } from "./logout.ts";
 import { assertKeepsTasks, peersOf, selfOf, startNode, untilReady } from "./own-node.ts";
 import { daemonOf } from "./processes.ts";
 import { installedSupervisor, type WhyExited, writeUnit } from "./supervisor.ts";
@@ -80,6 +81,7 @@ async function leaveRunning(
 
 /** Fixes to the unit reach the host here. */
 async function refreshedSupervisor(site: Installation, changes: Changes, note: Note) {
+  await protectFromLogout(site, changes, note);
   const supervisor = await installedSupervisor(site);
   if (supervisor.whyDetached === undefined) await writeUnit(site, changes, note);
   return supervisor;
