@@ -3,8 +3,14 @@ import { loadavg, userInfo } from "node:os";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 
 import { networkFileSystemOf } from "../config/machine.ts";
+import type { NodeConfig } from "../contract/config/config.ts";
 import { orUndefined } from "../core/errors.ts";
+import { networkDataText } from "../core/health/disk.ts";
+import type { Clock } from "../ports/clock.ts";
 import type { HostStatus } from "../ports/control/status.ts";
+import type { Log } from "../ports/log.ts";
+import type { LocalUsers } from "./local/local-users.ts";
+import { type LoginFacts, watchLogins } from "./local/login-watch.ts";
 
 /** Reads facts of this process and its machine, for `/ops/status/` and metrics. */
 export interface HostProbe {
@@ -20,7 +26,30 @@ const windowMs = 60_000;
 /** How long a disk's figures are believed. */
 const diskMs = 5_000;
 
-export function createHostProbe(dataDirectory: string, taskUser = ownUser()): HostProbe {
+/** Also watches the machine's users and logind, and logs what needs attention. */
+export async function probeHost(
+  deps: { readonly clock: Clock; readonly log: Log },
+  { dataDirectory, name }: NodeConfig,
+  users: LocalUsers,
+): Promise<HostProbe> {
+  const logins = await watchLogins(deps, users);
+  const host = createHostProbe(dataDirectory, users.taskUser?.name, logins.read);
+  const { networkFileSystem } = host.read();
+  if (networkFileSystem) deps.log.warn(networkDataText(name, networkFileSystem));
+  return {
+    ...host,
+    stop() {
+      logins.stop();
+      host.stop();
+    },
+  };
+}
+
+export function createHostProbe(
+  dataDirectory: string,
+  taskUser = ownUser(),
+  logins?: () => LoginFacts,
+): HostProbe {
   const openFilesMax = readOpenFilesMax();
   const networkFileSystem = networkFileSystemOf(dataDirectory);
   const delays = monitorEventLoopDelay({ resolution: sampleEveryMs });
@@ -55,6 +84,7 @@ export function createHostProbe(dataDirectory: string, taskUser = ownUser()): Ho
         ...(networkFileSystem && { networkFileSystem }),
         openFilesMax,
         taskUser,
+        ...logins?.(),
       };
     },
     stop: () => void delays.disable(),

@@ -28,7 +28,6 @@ import { peerAddressOf } from "../contract/config/peer-address.ts";
 import type { RunUser } from "../contract/keeper/as-user.ts";
 import { knownSecrets } from "../core/access/keyring.ts";
 import { supportedFeatures } from "../core/features.ts";
-import { networkDataText } from "../core/health/disk.ts";
 import type { NodeId } from "../core/ids.ts";
 import { commit, version } from "../core/version.ts";
 import { checkStoredIsolation } from "../engine/access/isolation.ts";
@@ -50,9 +49,10 @@ import { shownConfig } from "./config/shown-config.ts";
 import { enterDataDirectory, owningMachine } from "./data-owner.ts";
 import { openDrivers } from "./drivers.ts";
 import { withFullDisk } from "./full-disk.ts";
-import { createHostProbe, type HostProbe } from "./host.ts";
+import { probeHost } from "./host.ts";
 import { claimIdentity, readFormerId } from "./identity.ts";
 import { keepAlive } from "./keep-alive.ts";
+import { assertHasTaskUser, restartingWhen, withoutStarts } from "./local/absent-task-user.ts";
 import { createListedAccounts } from "./local/listed-accounts.ts";
 import { openLocalPolicy } from "./local/local-policy.ts";
 import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
@@ -97,7 +97,11 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   try {
     await checkRemoval(config, options.rejoin);
     await assertPortsFree(config);
-    return await keepAlive(build(config, { ...options, environment }, stops, stop));
+    const users = await findLocalUsers(config);
+    if (options.temporary) assertHasTaskUser(users);
+    const node = await keepAlive(build(config, { ...options, environment }, users, stops, stop));
+    const again = () => startNode({ ...options, rejoin: undefined });
+    return users.taskUserFound ? restartingWhen(node, users.taskUserFound, again) : node;
   } catch (error) {
     await stop();
     if (options.temporary) await removeData(config);
@@ -114,12 +118,12 @@ async function assertPortsFree({ http, hookListen, listen }: NodeConfig): Promis
 async function build(
   config: NodeConfig,
   options: NodeOptions,
+  users: LocalUsers,
   stops: Stops,
   stop: () => Promise<void>,
 ): Promise<RunningNode> {
   const { name, slotsMin } = config;
   const slots = { slots: config.slots, ...(slotsMin !== undefined && { slotsMin }) };
-  const users = await findLocalUsers(config);
   // Another store module may connect to a database server.
   if (config.storeModule !== "level") trustMachineCas(options.environment);
   const { nodeId, cluster, ports, queues } = await openPorts(config, options, users, stops);
@@ -226,10 +230,11 @@ async function openPorts(
   const log = createPinoLog({ level: "info" });
   for (const note of config.notes) log.info(note);
   const metrics = createPrometheusMetrics();
-  const host = probeHost(log, config, users.taskUser?.name, stops);
+  const host = await probeHost({ clock, log }, config, users);
+  stops.push(async () => host.stop());
   const plugins = createPlugins(log, config, environment);
   const queues = createQueues(log, config, plugins);
-  if (users.taskUser) await checkTaskUser(log, dataDirectory, users.taskUser);
+  await checkTaskUser(log, dataDirectory, users);
   if (users.isListed) await assertNoForeignLinks(dataDirectory);
   const store = await openStore({ log, clock, metrics }, config, plugins);
   stops.push(() => store.close());
@@ -239,7 +244,8 @@ async function openPorts(
   const user = await admitTaskUser(dataDirectory, users);
   const home = { ...config, isTemporary: temporary !== undefined, rejoin: options.rejoin };
   const { cluster, nodeId, privateKey } = await claimMembership({ clock, log, store }, home);
-  const runner = createRunner({ clock, log }, home, environment["LD_LIBRARY_PATH"], user);
+  const keeper = createRunner({ clock, log }, home, environment["LD_LIBRARY_PATH"], user);
+  const runner = users.taskUserFound ? withoutStarts(keeper, users) : keeper;
   await runner.start();
   stops.push(() => runner.disconnect());
   const onStop = (stop: Stops[number]): void => void stops.push(stop);
@@ -279,19 +285,6 @@ async function openPorts(
     machineLoad: createLoadProbe(),
   };
   return { nodeId, cluster, ports, queues };
-}
-
-function probeHost(
-  log: EnginePorts["log"],
-  { dataDirectory, name }: NodeConfig,
-  taskUser: string | undefined,
-  stops: Stops,
-): HostProbe {
-  const host = createHostProbe(dataDirectory, taskUser);
-  stops.push(async () => host.stop());
-  const { networkFileSystem } = host.read();
-  if (networkFileSystem) log.warn(networkDataText(name, networkFileSystem));
-  return host;
 }
 
 async function claimMembership(

@@ -70,8 +70,6 @@ describe("with accounts", () => {
   afterAll(() => lab?.stop());
 
   it.each([
-    ['accounts = ["@lba"]\ntask_user = "worker"', /@lba.*no such group/],
-    ['accounts = ["alcie"]\ntask_user = "worker"', /alcie.*no such user/],
     ['accounts = ["root"]\ntask_user = "worker"', /root.*system account/],
     ['accounts = ["bob"]\ntask_user = "bob"', /bob.*is task_user/],
     ['accounts = ["@"]', /accounts.*not the name/],

@@ -1,6 +1,7 @@
 import { Type, type Static } from "typebox";
 
 import { checks, severities, subjectKinds } from "../../core/health/finding.ts";
+import { logoutRisks } from "../../core/health/logout.ts";
 import { isolationStates } from "../../core/membership/isolation.ts";
 import { pluginKinds } from "../../core/plugin/plugin.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
@@ -66,6 +67,19 @@ const Status = Type.Object(
     ),
     openFilesMax: Type.Integer(),
     taskUser: Type.Optional(Type.String({ description: "The Unix user that runs tasks." })),
+    logoutRisk: Type.Optional(
+      Type.Enum([...logoutRisks], { description: "Set if a logout would harm tasks." }),
+    ),
+    unresolvedNames: Type.Optional(
+      Type.Array(
+        Type.Object({
+          setting: Type.String({ examples: ["accounts"] }),
+          name: Type.String({ examples: ["@lab"] }),
+          reason: Type.String(),
+        }),
+        { description: "The users and groups in the settings that the node cannot look up." },
+      ),
+    ),
     node: Type.String({ description: "The node's name.", examples: ["rabbit"] }),
     ready: Type.Boolean(),
     syncing: Type.Boolean(),

@@ -25,6 +25,14 @@ export function isOwner(owners: Owners, { userId, groupIds }: UnixUser): boolean
   return owners.groupId !== undefined && groupIds.includes(owners.groupId);
 }
 
+/** A user or group in a node's settings that it cannot look up. */
+export interface UnresolvedName {
+  /** `accounts`, `local_group` or `task_user`. */
+  readonly setting: string;
+  readonly name: string;
+  readonly reason: string;
+}
+
 /** The setting `accounts`, resolved on one machine. */
 export interface AccountList {
   readonly names: readonly string[];

@@ -13,16 +13,23 @@ import { createUserCache } from "./user-cache.ts";
 /** Also creates or deletes `local.token`. @throws STORE_UNAVAILABLE */
 export async function openLocalPolicy(
   { clock, log }: { readonly clock: Clock; readonly log: Log },
-  { localAccess: mode, dataDirectory, insecure }: NodeConfig,
+  { localAccess: mode, localGroup, dataDirectory, insecure }: NodeConfig,
   { nodeUserId, groupId, taskUser, isListed }: LocalUsers,
 ): Promise<LocalPolicy> {
-  if (mode !== "owner" && groupId !== undefined) {
+  if (mode !== "owner" && localGroup !== undefined) {
     log.warn(`local_group has no effect, because local_access is "${mode}" and not "owner"`);
   }
   if (mode !== "all" && insecure) {
     log.warn("insecure is set, so callers that local_access excludes can still run commands");
   }
-  const owners = { nodeUserId, groupId, taskUserId: taskUser?.userId };
+  const owners = {
+    nodeUserId,
+    // The group may be found later.
+    get groupId() {
+      return groupId();
+    },
+    taskUserId: taskUser?.userId,
+  };
   const users = {
     userOf: createUserCache(clock),
     ...(isListed && { accounts: { isListed, owners } }),

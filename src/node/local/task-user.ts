@@ -4,7 +4,6 @@ import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 
 import { diskFault, ifExists } from "../../adapters/files-disk/fault.ts";
-import type { Account } from "../../config/accounts.ts";
 import { findWritable } from "../../config/writable.ts";
 import { asUser, type RunUser } from "../../contract/keeper/as-user.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -16,6 +15,9 @@ const passable = 0o710;
 /** With accounts, everybody may. */
 const passableByAll = 0o711;
 
+/** A node can be built twice in one process. */
+let originalUmask: number | undefined;
+
 /**
  * Call it before opening the store, whose files a process of that user would inherit.
  * @throws CONFIG_INVALID
@@ -23,8 +25,9 @@ const passableByAll = 0o711;
 export async function checkTaskUser(
   log: Log,
   dataDirectory: string,
-  account: Account,
+  { taskUser: account, taskUserFound }: LocalUsers,
 ): Promise<void> {
+  if (account === undefined || taskUserFound !== undefined) return;
   await assertLinksProtected(account.name);
   const parents = [dataDirectory, await fs.realpath(dataDirectory)].flatMap(parentsOf);
   await checkParents(log, account.name, { ...account, umask: 0o077 }, [...new Set(parents)]);
@@ -54,15 +57,18 @@ export async function assertNoForeignLinks(dataDirectory: string): Promise<void>
  */
 export async function admitTaskUser(
   dataDirectory: string,
-  { taskUser: account, isListed }: LocalUsers,
+  { taskUser: account, taskUserFound, isListed }: LocalUsers,
 ): Promise<RunUser | undefined> {
   const fault = (error: unknown): never => {
     throw diskFault(error, dataDirectory);
   };
   if (account === undefined) return close(dataDirectory).then(() => undefined, fault);
   const { userId, groupId, groupIds } = account;
-  const user = { userId, groupId, groupIds, umask: process.umask(0o077) };
-  await open(dataDirectory, user, isListed !== undefined).catch(fault);
+  originalUmask ??= process.umask(0o077);
+  const user = { userId, groupId, groupIds, umask: originalUmask };
+  // A stand-in must not take the directories from the tasks that are still running.
+  if (taskUserFound === undefined)
+    await open(dataDirectory, user, isListed !== undefined).catch(fault);
   return user;
 }
 

@@ -1,4 +1,6 @@
+import type { UnresolvedName } from "../../core/access/local-access.ts";
 import type { UnusedUploads } from "../../core/health/disk.ts";
+import type { LogoutRisk } from "../../core/health/logout.ts";
 import type { IsolationStatus } from "../../core/membership/isolation.ts";
 import type { RecordWarnings } from "../../core/peer/record-size.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
@@ -23,6 +25,8 @@ export interface HostStatus {
   readonly openFilesMax: number;
   /** The Unix user that runs tasks. */
   readonly taskUser?: string;
+  readonly logoutRisk?: LogoutRisk;
+  readonly unresolvedNames?: readonly UnresolvedName[];
 }
 
 /** The node's health, for `/ops/status/`. */

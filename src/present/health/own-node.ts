@@ -1,5 +1,7 @@
+import type { UnresolvedName } from "../../core/access/local-access.ts";
 import { networkDataText, type UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
+import type { LogoutRisk } from "../../core/health/logout.ts";
 import type { IsolationStatus } from "../../core/membership/isolation.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RecordWarnings } from "../../core/peer/record-size.ts";
@@ -34,6 +36,9 @@ export interface OwnFacts {
     readonly restore?: "loading" | "paused";
     readonly tasks: { readonly HELD?: number };
     readonly openFilesMax: number;
+    readonly logoutRisk?: LogoutRisk;
+    readonly unresolvedNames?: readonly UnresolvedName[];
+    readonly taskUser?: string;
     readonly network: { readonly addresses: readonly string[] };
     readonly plugins?: readonly PluginStatus[];
     readonly runner: {
@@ -65,6 +70,8 @@ export function ownFindings(facts: OwnFacts): readonly Finding[] {
     filesRule,
     portRule,
     accessRule,
+    namesRule,
+    logoutRule,
     confinementRule,
     heldRule,
   ];
@@ -160,6 +167,31 @@ function accessRule({ config }: OwnFacts, finding: Build): readonly Finding[] {
   const risk = config["taskUser"] ? "administer it, and so can its tasks" : "run commands as root";
   const text = `the node runs as root with local_access = "all", so any local user can ${risk}; set local_access = "owner"`;
   return [finding("note", "access", text)];
+}
+
+function namesRule({ status }: OwnFacts, finding: Build): readonly Finding[] {
+  return (status.unresolvedNames ?? []).map(({ setting, name, reason }) => {
+    const effect = setting === "task_user" ? "its tasks wait" : "that entry admits nobody";
+    const text = `${status.node} has ${name} in ${setting}, but ${reason}; ${effect} until the node finds it, so check the name and the directory of users`;
+    return finding("warning", "access", text);
+  });
+}
+
+/** Only a note for a personal node in a terminal, which may not be meant to outlast the login. */
+function logoutRule({ status, config }: OwnFacts, finding: Build): readonly Finding[] {
+  const { node, logoutRisk, isolation, taskUser = "USER" } = status;
+  const linger = `run \`loginctl enable-linger ${taskUser}\` there`;
+  const keepIpc =
+    "set RemoveIPC=no in its logind.conf, as `blanket upgrade` and `blanket service install` do";
+  const texts: Readonly<Record<LogoutRisk, string>> = {
+    "ends-session": `${node} runs in a login, and KillUserProcesses=yes ends it and its tasks at logout; run \`blanket add --self\` there`,
+    "ends-services": `${node} and its tasks end when its user logs out; ${linger}`,
+    "removes-ipc": `a logout from ${node} deletes the shared memory of that user's tasks; ${isolation ? keepIpc : linger}`,
+  };
+  // A later release may report other risks.
+  const text = logoutRisk && texts[logoutRisk];
+  const isUnattended = config["cgroupDelegated"] === true || isolation !== undefined;
+  return text ? [finding(isUnattended ? "warning" : "note", "node", text)] : [];
 }
 
 function confinementRule({ status: { unconfined } }: OwnFacts): readonly Finding[] {

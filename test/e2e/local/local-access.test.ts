@@ -96,9 +96,7 @@ describe("a node that runs as root", () => {
   });
 
   it.each([
-    ['task_user = "no-such-user"', /task_user .* no such user/],
     ['task_user = "root"', /task_user .* unprivileged/],
-    ['local_group = "no-such-group"', /local_group .* no such group/],
     ['local_access = "owners"', /local_access .* all, owner or token/],
     ['task_user = "nobody"', /task_user .* cannot enter .*private/],
   ])("refuses to start with %s", (config, message) => {

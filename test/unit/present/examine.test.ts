@@ -72,6 +72,18 @@ it("warns of another build, and of data on a network file system", () => {
   expect(text).toMatch(/Needs attention: node, disk\.\n$/);
 });
 
+it.each([
+  [{ logoutRisk: "ends-session" }, "add --self"],
+  [{ logoutRisk: "ends-services" }, "enable-linger ada"],
+  [{ logoutRisk: "removes-ipc" }, "enable-linger ada"],
+  [{ unresolvedNames: [{ setting: "accounts", name: "@lab", reason: "no" }] }, "@lab in accounts"],
+])("warns of a service with %j", (more, text) => {
+  const status = { ...sound.status, taskUser: "ada", ...more };
+  expect(examine({ ...sound, status, config: { cgroupDelegated: true } }, now)).toContainEqual(
+    expect.objectContaining({ severity: "warning", text: expect.stringContaining(text) }),
+  );
+});
+
 it("does not end with no problems while tasks are held", () => {
   const facts = { ...sound, status: { ...sound.status, tasks: { HELD: 2, RUNNING: 1 } } };
   const text = renderFindings(examine(facts, now), { colour: false });
