@@ -8,7 +8,7 @@ stages="python systems windows compat soak faults vm properties proof"
 projects() { vitest run --config test/vitest.config.ts "$@"; }
 
 stage_python() { sh scripts/test-tools.sh cpython && npm run -s test:python; }
-stage_systems() { sh scripts/test-tools.sh docker pbs sshd && npm run -s test:systems; }
+stage_systems() { sh scripts/test-tools.sh docker pbs sshd sssd && npm run -s test:systems; }
 stage_windows() { sh scripts/test-tools.sh sshd && npm run -s test:windows; }
 stage_compat() { npm run -s test:compat; }
 stage_soak() { npm run -s soak -- --minutes 10; }

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Usage: test-tools.sh NAME...
 # Names: cpython cron docker jupyter mcp nginx node22 pbs promtool pytest python rocksdb sshd
-#   typescript wine
+#   sssd typescript wine
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
@@ -79,6 +79,12 @@ for name; do
   cron) debian usr/sbin/cron cron ;;
   docker) unpack docker.io containerd runc tini docker-registry ;;
   sshd) unpack openssh-server libwrap0 ;;
+  sssd)
+    unpack slapd libltdl7 libwrap0 sssd-common sssd-ldap sssd-krb5-common libnss-sss libc-ares2 \
+      libbasicobjects0 libcollection4 libdhash1 libpath-utils1 libref-array1 libini-config5 \
+      liblmdb0 libtalloc2 libtdb1 libtevent0 libldb2 libnl-3-200 libnl-route-3-200 libpopt0 \
+      libsss-idmap0 libsss-nss-idmap0 libsss-certmap0
+    ;;
   jupyter) venv jupyterlab==4.7.0 jupyter-server==2.21.3 ipykernel==7.4.0 ;;
   mcp) venv mcp==2.4.1 ;;
   nginx) debian usr/sbin/nginx nginx ;;

@@ -18,6 +18,7 @@ export async function testTool(
     | "python"
     | "rocksdb"
     | "sshd"
+    | "sssd"
     | "typescript"
     | "wine",
 ) {
