@@ -5,7 +5,7 @@ import { supportedFeatures } from "../../../../src/core/features.ts";
 import { createFakeAccounts } from "../../../doubles/accounts.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
-const nodesOf = ({ runs }) => [...new Set(runs.map(({ node }) => node))].toSorted();
+const nodesOf = ({ runs }) => [...new Set<string>(runs.map(({ node }) => node))].toSorted();
 const everyNode = { array: { items: { kind: "nodes" } } };
 
 describe("a local directory", () => {
@@ -106,7 +106,7 @@ describe("a person's home", () => {
     ["a gang with too few", ["otter"], { gang: 3 }, trio.toSorted()],
   ])("decides the nodes of %s", async ([, homes, fields, nodes]) => {
     const lab = await start(homes);
-    const job = await lab.job("job", { ...ada, ...fields });
+    const job = await lab.job("job", { ...ada, ...(fields as object) });
     expect(await lab.ended(job)).toMatchObject({ state: "SUCCESS" });
     expect(nodesOf(lab)).toEqual(nodes);
   });
