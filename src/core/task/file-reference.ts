@@ -1,3 +1,5 @@
+import type { NodeId } from "../ids.ts";
+
 export type Slice = readonly [start: number, end: number];
 
 /** An uploaded file: its path in the task's directory and a reference to its content. */
@@ -27,12 +29,11 @@ export type FileReference = {
   readonly slice?: Slice;
   /** The task's sealed environment. It is in no view, and is never placed in a directory. */
   readonly isEnvironment?: true;
-  /** With `isEnvironment`: the caller's directory, if no other with its path will do. */
+  /** With `isEnvironment`: the caller's directory, if it is on a node's own disk. */
   readonly directory?: LocalDirectory;
 };
 
-/** A directory on a disk of the node with this name. */
-export type LocalDirectory = { readonly path: string; readonly node: string; readonly id: string };
+export type LocalDirectory = { readonly path: string; readonly node: NodeId; readonly id: string };
 
 /** An upload as REST has it: a part of a tree names the list of times, which is not a file. */
 export type ListedUpload = Omit<FileReference, "isTimes"> & { readonly times?: string };

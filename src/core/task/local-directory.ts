@@ -1,27 +1,58 @@
 // Keeps a task of `run --here --detach` away from other machines' copies of its directory.
 // @see docs/protocol.md#local-directories
 
-import type { Person } from "../access/owner.ts";
 import { runsAs } from "../access/person.ts";
-import type { Hash } from "../ids.ts";
-import { pinnedNode } from "../schedule/runs.ts";
+import { isGang } from "../gang/gang.ts";
+import type { Hash, NodeId } from "../ids.ts";
+import { type Member, roomOfMember } from "../membership/member.ts";
+import type { SeenMember } from "../membership/view.ts";
+import { hasTags, type Needs, needsGpus, needsOf } from "../placement/eligible.ts";
+import { configuredDriver } from "../placement/why-no-driver.ts";
+import { fitOf } from "../resources/room.ts";
 import { type LocalDirectory, sealedEnvironmentOf } from "./file-reference.ts";
+import { requiredDirectory } from "./sealed-environment.ts";
 import type { TaskSpec } from "./spec.ts";
 
 /** The id of the caller's directory. It is a sealed variable, because older nodes ignore those. */
 export const directoryIdVariable = "BLANKET_CWD_ID";
 
-export type DirectoryNeed = Pick<TaskSpec, "cwd" | "files" | "tags"> & Person;
-
-/** Undefined if any directory with the task's path will do, as after an edit that names a node. */
-export function boundDirectory(spec: DirectoryNeed): LocalDirectory | undefined {
-  const directory = sealedEnvironmentOf(spec)?.directory;
-  if (directory === undefined || directory.path !== spec.cwd) return undefined;
-  return pinnedNode(spec.tags) === undefined ? directory : undefined;
+export interface DirectoryNeed {
+  readonly path: string;
+  readonly account?: string;
+  /** Undefined if any directory with that path will do. */
+  readonly bound?: LocalDirectory | undefined;
 }
 
-/** A reboot or a new clone changes the id, so the first node is known by its name. */
-export function isOtherCopy(bound: LocalDirectory, node: string, id: string | undefined): boolean {
+type FindMember = (node: NodeId) => SeenMember | undefined;
+
+/** Undefined if the task requires no directory. */
+export function directoryNeed(spec: TaskSpec, find: FindMember): DirectoryNeed | undefined {
+  const [path, account] = [requiredDirectory(spec), runsAs(spec)];
+  if (path === undefined) return undefined;
+  const own = sealedEnvironmentOf(spec)?.directory;
+  const holder = own?.path === path && !needsSeveralNodes(spec) ? find(own.node) : undefined;
+  const isBound = holder && holder.status !== "retired" && isEquipped(holder.member, needsOf(spec));
+  return { path, ...(account && { account }), ...(isBound && { bound: own }) };
+}
+
+function needsSeveralNodes(spec: TaskSpec): boolean {
+  return isGang(spec) || spec.member?.gang !== undefined || spec.array?.items.kind === "nodes";
+}
+
+/** It may be off, cordoned or waiting for `nvidia-smi`. That is no reason to run other files. */
+function isEquipped(member: Member, needs: Needs): boolean {
+  const { groups, gpus, types, drivers = [] } = member;
+  if (types[needs.type] === undefined) return false;
+  const driver = configuredDriver(needs);
+  if (driver !== undefined && !drivers.some(({ name }) => name === driver)) return false;
+  if (!groups.some(({ slots, tags }) => slots > 0 && hasTags(needs.tags, new Set(tags))))
+    return false;
+  if (needsGpus(needs) && gpus?.problem !== undefined) return true;
+  return fitOf(needs, roomOfMember(member, undefined)) !== "never";
+}
+
+/** A reboot or a new clone changes the directory's id, but not that of its node. */
+export function isOtherCopy(bound: LocalDirectory, node: NodeId, id: string | undefined): boolean {
   return id !== undefined && id !== bound.id && node !== bound.node;
 }
 
@@ -31,8 +62,8 @@ export function hasSameInode(a: string, b: string): boolean {
 }
 
 /** Equal for tasks that need the same directory. One person's home may be closed to another. */
-export function directoryKey(need: DirectoryNeed): string {
-  return [runsAs(need), need.cwd, boundDirectory(need)?.id].filter(Boolean).join(":");
+export function directoryKey({ account, path, bound }: DirectoryNeed): string {
+  return [account, path, bound?.id].filter(Boolean).join(":");
 }
 
 /** How a node names a directory that it lacks to the others. */

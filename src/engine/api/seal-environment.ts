@@ -1,3 +1,4 @@
+import { runsAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { sealedFeature } from "../../core/features.ts";
 import { hexOf } from "../../core/ids.ts";
@@ -40,11 +41,9 @@ export async function submitSealed(
   const survey = await deps.surveyDirectory(submission, environment[directoryIdVariable]);
   const sealed = { ...upload, ...(survey.own && { directory: survey.own }) };
   // Checked first, so that this node can claim the task as it creates it.
-  const isAbsent = await deps.absentDirectories.check({
-    ...submission,
-    ...submission.person,
-    files: [sealed],
-  });
+  const account = runsAs(submission.person ?? {});
+  const need = { path: submission.cwd ?? "", ...(account && { account }), bound: survey.own };
+  const isAbsent = await deps.absentDirectories.check(need);
   const accepted = await deps.submitter.submit({ ...submission, sealed }, submittedBy);
   if (!accepted.created) return accepted;
   const { name } = deps.options;
@@ -53,6 +52,18 @@ export async function submitSealed(
   if (isAbsent && !survey.others.includes(name))
     warnings.push(`${name} has no directory ${spec.cwd}, so the task waits for a node that has it`);
   return { ...accepted, warnings };
+}
+
+/** Submits a task whose client will send its environment when it attaches. */
+export async function submitHere(
+  deps: SealDeps,
+  submission: QueuedSubmission,
+  submittedBy: string,
+): Promise<Accepted> {
+  const survey = await deps.surveyDirectory(submission, undefined);
+  const accepted = await deps.submitter.submit(submission, submittedBy);
+  const more = directoryWarnings(deps, accepted.record.decided.spec, survey);
+  return { ...accepted, warnings: [...accepted.warnings, ...more] };
 }
 
 async function sealEnvironment(

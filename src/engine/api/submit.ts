@@ -12,7 +12,7 @@ import type { UploadPruner } from "../retention/unused-uploads.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { arrayVariables } from "./array-input.ts";
 import { assertDeclared } from "./input-rules.ts";
-import { type SealDeps, submitSealed } from "./seal-environment.ts";
+import { type SealDeps, submitHere, submitSealed } from "./seal-environment.ts";
 
 interface SubmitApiDeps extends FindUploadsDeps, SealDeps, InputsDeps {
   readonly ports: EnginePorts;
@@ -38,12 +38,15 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
       await assertDeclared(deps, { ...submission, environment });
     }
   }
+  function accept({ sealedEnvironment, ...submission }: QueuedSubmission, submittedBy: string) {
+    if (sealedEnvironment) return submitSealed(deps, submission, sealedEnvironment, submittedBy);
+    if (submission.here && submission.cwd) return submitHere(deps, submission, submittedBy);
+    return submitter.submit(submission, submittedBy);
+  }
   return {
-    async submit({ sealedEnvironment, ...submission }, submittedBy) {
+    async submit(submission, submittedBy) {
       await assertAcceptable(submission);
-      const { record, created, warnings } = await (sealedEnvironment
-        ? submitSealed(deps, submission, sealedEnvironment, submittedBy)
-        : submitter.submit(submission, submittedBy));
+      const { record, created, warnings } = await accept(submission, submittedBy);
       if (record.decided.spec.after === undefined)
         return { task: presenter.show(record), created, warnings };
       // Dependencies that have already ended should show in the response.

@@ -7,6 +7,7 @@ import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { isSensor } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { withOwnFiles } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -121,7 +122,8 @@ export function sleeperWaitOf(
 
 function rankedWaitMs(deps: ClaimOrderDeps, task: WaitingTask): number {
   const { members, options } = deps;
-  const nodes = members.preferred(task.needs);
+  const [record, all] = [deps.replica.live(task.id)?.working, members.preferred(task.needs)];
+  const nodes = record === undefined ? all : withOwnFiles(deps, record, all);
   const waitMs = sleeperWaitOf(deps, task, nodes);
   if (waitMs === 0 || members.sleeps(options.nodeId)) return waitMs + waitMsFor(deps, task, nodes);
   const stayingOn = nodes.filter((node) => !members.sleeps(node));

@@ -9,7 +9,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { requiredDirectory } from "../../core/task/sealed-environment.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { type WallTimeDeps, whyOutlastsNode } from "../execution/wall-time.ts";
-import { lacksDirectory, lacksHome } from "../health/explain-health.ts";
+import { withOwnFiles } from "../health/explain-health.ts";
 import type { Gangs } from "../query/gangs.ts";
 import { type ClaimOrderDeps, handoverWaitOf, sleeperWaitOf } from "./claim-order.ts";
 import { includesPart, type Part } from "./expectations.ts";
@@ -38,19 +38,21 @@ export function termsOf(
   const { members } = deps;
   const { spec } = record.decided;
   const failedOn = deps.health.failedNodes.of(record);
+  const willing = withOwnFiles(deps, record, nodes).filter(
+    (node) => !endsSooner(deps, record, node),
+  );
   const gang = gangOf(deps, task);
   const sleeperWaitMs = sleeperWaitOf(deps, task, nodes);
   // A gang may need every node, and holds the others while it waits.
   const mayYield = gang === undefined && waitedMs < retryYieldMs;
   const isTooEarlyFor = (node: NodeId): boolean =>
-    (mayYield && yieldsRetry(node, nodes, failedOn)) ||
+    (mayYield && yieldsRetry(node, willing, failedOn)) ||
     (waitedMs < sleeperWaitMs && members.sleeps(node));
   const ruledOut =
     waitedMs < handoverWaitOf(deps, task)
       ? nodes
       : nodes.filter(
-          (node) =>
-            gang?.lacks(node) === false || isTooEarlyFor(node) || refuses(deps, record, node),
+          (node) => gang?.lacks(node) === false || isTooEarlyFor(node) || !willing.includes(node),
         );
   const canPreempt = !isCleanupOfVictim(deps, spec);
   const skips = (node: NodeId, action: Action): boolean =>
@@ -93,11 +95,9 @@ export function hasLargeFiles({ options }: TermsDeps, { files }: TaskSpec): bool
   return files.length > 0 && largeBlobs(files, options.largeBytes).length > 0;
 }
 
-function refuses(deps: TermsDeps, record: TaskRecord, node: NodeId): boolean {
-  if (lacksHome(deps, record, node)) return true;
-  // This node does not queue the other tasks that it refuses.
-  if (node === deps.options.nodeId) return false;
-  return lacksDirectory(deps, record, node) || whyOutlastsNode(deps, record, node) !== undefined;
+/** This node does not queue the tasks that would outlast it. */
+function endsSooner(deps: TermsDeps, record: TaskRecord, node: NodeId): boolean {
+  return node !== deps.options.nodeId && whyOutlastsNode(deps, record, node) !== undefined;
 }
 
 /** The next victim would need a cleanup too, and so on without end. */

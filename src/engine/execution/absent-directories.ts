@@ -1,15 +1,16 @@
 import { limits } from "../../core/limits.ts";
 import {
-  boundDirectory,
+  directoryNeed,
   type DirectoryNeed,
   directoryDigest,
   directoryKey,
   isOtherCopy,
 } from "../../core/task/local-directory.ts";
-import { requiredDirectory } from "../../core/task/sealed-environment.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import type { Members } from "../membership/members.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 import type { Replica } from "../replica/replica.ts";
 import { lookAtDirectory } from "./person.ts";
@@ -19,6 +20,7 @@ interface AbsentDirectoriesDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
+  readonly members: Members;
   readonly announce: Announce;
 }
 
@@ -28,23 +30,22 @@ interface AbsentDirectoriesDeps {
  */
 export interface AbsentDirectories extends Loop {
   /** True until this node has found the task's directory, so that it preempts nothing in vain. */
-  includes(spec: DirectoryNeed): boolean;
+  includes(spec: TaskSpec): boolean;
   /** Looks now, and remembers the answer. */
-  check(spec: DirectoryNeed): Promise<boolean>;
+  check(need: DirectoryNeed): Promise<boolean>;
 }
 
 /** A shared file system may be mounted after the node has started. */
 const checkEveryMs = 5_000;
 
 interface Entry {
-  /** One of the tasks that need the directory. */
   readonly need: DirectoryNeed;
   readonly state: "unknown" | "absent" | "present";
 }
 
 /** `appeared` is called when tasks that were left to others can run here. */
 export function createAbsentDirectories(
-  { ports, options, session, replica, announce }: AbsentDirectoriesDeps,
+  { ports, options, session, replica, members, announce }: AbsentDirectoriesDeps,
   appeared: () => void,
 ): AbsentDirectories {
   /** By `directoryKey`. */
@@ -67,21 +68,19 @@ export function createAbsentDirectories(
   }
 
   async function check(need: DirectoryNeed): Promise<boolean> {
-    const [bound, found] = [
-      boundDirectory(need),
-      await lookAtDirectory(ports, need, need.cwd ?? ""),
-    ];
+    const { path, bound } = need;
+    const found = await lookAtDirectory(ports, need, path);
     const isAbsent =
-      !found || (bound !== undefined && isOtherCopy(bound, options.name, found.localId));
+      !found || (bound !== undefined && isOtherCopy(bound, options.nodeId, found.localId));
     remember(need, isAbsent ? "absent" : "present");
     return isAbsent;
   }
 
   async function checkAll(): Promise<void> {
     const unfinished = [...replica.rows.bucket("open"), ...replica.rows.bucket("claimed")];
-    const wanted = new Set(
-      unfinished.map(({ record }) => record && directoryKey(record.decided.spec)),
-    );
+    const specs = unfinished.flatMap(({ record }) => record?.decided.spec ?? []);
+    const needs = specs.flatMap((spec) => directoryNeed(spec, members.find) ?? []);
+    const wanted = new Set(needs.map(directoryKey));
     const absent = [...entries].filter(([, { state }]) => state === "absent");
     for (const key of entries.keys()) if (!wanted.has(key)) entries.delete(key);
     if (absent.some(([key]) => !wanted.has(key))) publish();
@@ -91,13 +90,14 @@ export function createAbsentDirectories(
   return {
     ...createPeriodic(ports.clock, checkEveryMs, () => (entries.size > 0 ? checkAll() : undefined)),
     includes(spec) {
-      if (requiredDirectory(spec) === undefined) return false;
-      const state = entries.get(directoryKey(spec))?.state;
+      const need = directoryNeed(spec, members.find);
+      if (need === undefined) return false;
+      const state = entries.get(directoryKey(need))?.state;
       if (state !== undefined) return state !== "present";
-      remember(spec, "unknown");
-      void check(spec);
+      remember(need, "unknown");
+      void check(need);
       return true;
     },
-    check: async (spec) => requiredDirectory(spec) !== undefined && check(spec),
+    check,
   };
 }

@@ -9,6 +9,7 @@ import type { Environment } from "../../core/task-type/environment.ts";
 import { isVariableName } from "../../core/task-type/variable.ts";
 import { scriptVariables } from "../../core/task/caller-process.ts";
 import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
+import { directoryNeed } from "../../core/task/local-directory.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import {
   type Envelope,
@@ -70,7 +71,8 @@ export function createUnsealHook(
 ): StartHook {
   async function prepare({ task, request }: StartingAttempt): Promise<Prepared> {
     const { spec } = task.working.decided;
-    if (await deps.absentDirectories.check(spec)) return { kind: "unstarted" };
+    const need = directoryNeed(spec, deps.members.find);
+    if (need && (await deps.absentDirectories.check(need))) return { kind: "unstarted" };
     try {
       const given = await unsealEnvironment(deps, task.working);
       const added = callerVariables(deps.options, spec, request.environment, given);

@@ -11,9 +11,8 @@ import type { NodeId } from "../../core/ids.ts";
 import { hasHome } from "../../core/placement/accounts.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
-import { boundDirectory, directoryDigest } from "../../core/task/local-directory.ts";
+import { directoryDigest, directoryNeed } from "../../core/task/local-directory.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { requiredDirectory } from "../../core/task/sealed-environment.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
@@ -35,19 +34,34 @@ export function whyAvoided(
   const needs = needsOf(spec);
   if (!members.eligible(needs).includes(node)) return undefined;
   if (lacksDirectory({ ports, members }, record, node))
-    return describeNoDirectory(spec, members.nameOf(node));
+    return describeNoDirectory(members, spec, node);
   if (lacksHome({ ports, members }, record, node))
     return `has no home directory for ${runsAs(spec)}`;
   const preferred = members.preferred(needs);
   const fence = fenceInForce(members.find(node)?.member.fences, needs.type);
   if (fence !== undefined && !preferred.includes(node)) return describeFence(toFenceView(fence));
-  if (!yieldsRetry(node, preferred, health.failedNodes.of(record))) return undefined;
+  const others = withOwnFiles({ ports, members }, record, preferred);
+  if (!yieldsRetry(node, others, health.failedNodes.of(record))) return undefined;
   return `failed it before, and leaves it to other nodes for up to ${retryYieldMs / 1_000}s`;
 }
 
-function describeNoDirectory(spec: TaskSpec, node: string): string {
-  const [holder = node, account] = [boundDirectory(spec)?.node, runsAs(spec)];
-  if (holder !== node) return `does not share the directory ${spec.cwd} with ${holder}`;
+/** Those of the nodes that lack neither the task's directory nor its person's home. */
+export function withOwnFiles(
+  deps: Omit<ExplainHealthDeps, "health">,
+  record: TaskRecord,
+  nodes: readonly NodeId[],
+): readonly NodeId[] {
+  const { cwd, account } = record.decided.spec;
+  if (cwd === undefined && account === undefined) return nodes;
+  return nodes.filter(
+    (node) => !lacksDirectory(deps, record, node) && !lacksHome(deps, record, node),
+  );
+}
+
+function describeNoDirectory(members: Members, spec: TaskSpec, node: NodeId): string {
+  const [holder = node, account] = [directoryNeed(spec, members.find)?.bound?.node, runsAs(spec)];
+  if (holder !== node)
+    return `does not share the directory ${spec.cwd} with ${members.nameOf(holder)}`;
   return `has no directory ${spec.cwd}${account ? ` that ${account} can enter` : ""}`;
 }
 
@@ -71,16 +85,17 @@ export function lacksHome(
 }
 
 /** Whether the node has announced that it lacks the directory that the task requires. */
-export function lacksDirectory(
+function lacksDirectory(
   { ports, members }: Omit<ExplainHealthDeps, "health">,
   { decided: { spec } }: TaskRecord,
   node: NodeId,
 ): boolean {
   const { absentDirectories: absent, features } = members.find(node)?.member ?? {};
-  if (!absent?.length || requiredDirectory(spec) === undefined) return false;
+  const need = absent?.length && directoryNeed(spec, members.find);
+  if (!need) return false;
   // An older node knows only the path.
-  const need = features?.includes(localDirectoriesFeature) ? spec : { ...spec, files: [] };
-  return absent.includes(directoryDigest(ports.hash, need));
+  const bound = features?.includes(localDirectoriesFeature) ? need.bound : undefined;
+  return absent.includes(directoryDigest(ports.hash, { ...need, bound }));
 }
 
 /**

@@ -1,12 +1,11 @@
-// Finds out whose disk the directory of `run --here --detach` is on, and who has another copy.
+// Finds out whose disk the directory of `run --here` is on, and who has another copy.
 
 import { runsAs } from "../../core/access/person.ts";
 import { localDirectoriesFeature } from "../../core/features.ts";
-import { isGang } from "../../core/gang/gang.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
-import type { FileReference, LocalDirectory } from "../../core/task/file-reference.ts";
-import { boundDirectory, hasSameInode, isOtherCopy } from "../../core/task/local-directory.ts";
+import type { LocalDirectory } from "../../core/task/file-reference.ts";
+import { directoryNeed, hasSameInode, isOtherCopy } from "../../core/task/local-directory.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { QueuedSubmission } from "../../core/task/submission.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -65,23 +64,12 @@ async function survey(
   const ids = await Promise.all(nodes.map(idOn));
   const found = nodes.flatMap((node, index) => {
     const id = ids[index];
-    return id === undefined ? [] : { path, node: members.nameOf(node), id };
+    return id === undefined ? [] : { path, node, id };
   });
   const own = found.find(({ id }) => id === (callerId ?? ids[0]));
   const differs = ({ node, id }: LocalDirectory): boolean =>
     own ? isOtherCopy(own, node, id) : callerId !== undefined && !hasSameInode(callerId, id);
-  return { own, others: found.filter(differs).map(({ node }) => node) };
-}
-
-/** A task that needs other nodes than the one with its directory must make do with their copies. */
-export function bindIfRunnable(
-  deps: LocalDirectoriesDeps,
-  spec: TaskSpec,
-  sealed: FileReference,
-): FileReference {
-  const { directory, ...unbound } = sealed;
-  if (directory === undefined || isGang(spec) || spec.array?.items.kind === "nodes") return unbound;
-  return eligibleNames(deps, spec).includes(directory.node) ? sealed : unbound;
+  return { own, others: found.filter(differs).map(({ node }) => members.nameOf(node)) };
 }
 
 export function directoryWarnings(
@@ -95,7 +83,7 @@ export function directoryWarnings(
       .filter((name) => eligible.includes(name))
       .toSorted()
       .join(", ");
-  const [bound, copies] = [boundDirectory(spec), listed(others)];
+  const [bound, copies] = [directoryNeed(spec, deps.members.find)?.bound, listed(others)];
   const differs = `${spec.cwd} is a different directory on ${copies}`;
   if (bound === undefined)
     return copies ? [`${differs}; if the task runs there, it uses those files, not yours`] : [];
@@ -104,7 +92,7 @@ export function directoryWarnings(
     copies &&
       `${differs}, so the task will not run there; to use every node, send your files with \`-f .\` instead of --here`,
     older &&
-      `the task may use another copy of ${spec.cwd} on a node with an older release (${older}); upgrade, or add -t node:${bound.node}`,
+      `the task may use another copy of ${spec.cwd} on a node with an older release (${older}); upgrade, or add -t node:${deps.members.nameOf(bound.node)}`,
   ].filter(Boolean);
 }
 

@@ -40,7 +40,6 @@ import { assertDriversRunPerson } from "./check-person.ts";
 import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
-import { bindIfRunnable } from "./local-directories.ts";
 import { usesWarnings } from "./plan-uses.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
@@ -139,7 +138,7 @@ async function checkAll(
   assertClusterSupports(deps, { requires: requiredBy(submission) });
   const checked = await linkedSpec(deps, submission, submittedBy, owner, person);
   const plain = { ...checked, ...(owner && { owner }), ...(submittedFrom && { submittedFrom }) };
-  const linked = sealed ? withSealedEnvironment(plain, bindIfRunnable(deps, plain, sealed)) : plain;
+  const linked = sealed ? withSealedEnvironment(plain, sealed) : plain;
   const asked =
     publishTo === undefined
       ? linked

@@ -71,6 +71,42 @@ describe("a local directory", () => {
     expect(await cluster.ended(again)).toMatchObject({ node: "otter", attempt: 1 });
   });
 
+  it("holds for a task whose tag is corrected, and whose node is cordoned", async () => {
+    const cluster = await start(copies);
+    await cluster.at((control) => control.cordon("rabbit", true));
+    const { task } = await cluster.submit({ tags: ["typo"] });
+    await cluster.at((control) => control.edit(task.id, { tags: [] }));
+    await cluster.pass(20_000);
+    await cluster.at((control) => control.cordon("rabbit", false));
+    expect(await cluster.ended(task)).toMatchObject({ node: "rabbit" });
+  });
+
+  it("holds while its node is off", async () => {
+    const cluster = await start(copies);
+    await cluster.submit({ notBefore: cluster.machines.rabbit.clock.now() + 5_000 });
+    cluster.machines.rabbit.killDaemon();
+    await cluster.pass(60_000);
+    await cluster.start("rabbit");
+    expect(await cluster.started("job")).toMatchObject({ node: "rabbit" });
+  });
+
+  it("lets no retry wait for the nodes with other copies", async () => {
+    const cluster = await start(copies);
+    cluster.script["job"] = { exits: [1] };
+    const { task } = await cluster.submit({});
+    await cluster.ended(task);
+    await cluster.pass(20_000);
+    await cluster.retry(task);
+    await cluster.pass(3_000);
+    expect(cluster.runs).toHaveLength(2);
+  });
+
+  it("gives a warning to a task that is not detached", async () => {
+    const cluster = await start(copies);
+    const { warnings } = await cluster.submit({ here: true, sealedEnvironment: undefined });
+    expect(warnings).toEqual(warns("badger, otter"));
+  });
+
   it("is not safe from an older node, and the submission says so", async () => {
     const features = supportedFeatures.filter((name) => name !== "local-directories");
     const cluster = await start({ rabbit: copies.rabbit });
