@@ -20,6 +20,9 @@ export const batchesFeature = "batches";
 /** A task requires it from its first checkpoint with files. */
 export const checkpointFilesFeature = "checkpoint-files";
 
+/** The option `checkpointPaths`, and the key `checkpoint_paths`. */
+export const checkpointPathsFeature = "checkpoint-paths";
+
 /** The node lists the commands that `exec` has open in its tasks. */
 export const commandsFeature = "commands";
 
@@ -40,6 +43,9 @@ export const hooksFeature = "hooks";
 
 /** The node sends the tarball of one item of a pack. */
 export const itemsFeature = "items";
+
+/** The option `killGraceMs`, and the key `kill_grace` of `[[schedule]]`. */
+export const killGraceFeature = "kill-grace";
 
 /** The node answers the request `directory`, and runs no task in another copy of its directory. */
 export const localDirectoriesFeature = "local-directories";
@@ -158,6 +164,8 @@ export const supportedFeatures: readonly string[] = [
   sleepsFeature,
   shortChainsFeature,
   localDirectoriesFeature,
+  killGraceFeature,
+  checkpointPathsFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -63,6 +63,8 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     ports: [],
     addresses: {},
     outputs: [],
+    killGrace: null,
+    checkpointPaths: [],
     oomPolicy: null,
     gpuMemory: null,
     gpuModel: [],

@@ -38,6 +38,18 @@ export const userFieldFlags = {
     summary:
       "Stop the task after this long, such as 90m; 0 means never. Overrides the type's timeout.",
   },
+  "kill-grace": {
+    kind: "text",
+    value: "DURATION",
+    summary:
+      "When the task is stopped, wait this long between SIGTERM and SIGKILL, such as 2m. Overrides the type's.",
+  },
+  checkpoint: {
+    kind: "texts",
+    value: "PATH",
+    summary:
+      "If an attempt does not succeed, save this file, directory or glob for the next attempt or a retry; repeatable. Pass '' for none.",
+  },
   pool: {
     kind: "text",
     value: "POOL",
@@ -159,6 +171,9 @@ const readers: {
   notBefore: (flags, now) => readStart(flags.in, flags.at, now),
   expires: ({ expires }, now) => ifGiven(expires, (text) => readExpiry(text, now)),
   timeout: ({ timeout }) => ifGiven(timeout, (text) => readDurationFlag("--timeout", text) / 1_000),
+  killGrace: (flags) =>
+    ifGiven(flags["kill-grace"], (text) => readDurationFlag("--kill-grace", text) / 1_000),
+  checkpointPaths: ({ checkpoint }) => checkpoint && readGlobs(checkpoint),
   onLost: (flags) => ifGiven(flags["on-lost"], readOnLost),
   retries: ({ retries }) =>
     ifGiven(retries, (text) => readWholeNumber("--retries", text, 0, limits.attemptsMax - 1)),
@@ -183,7 +198,7 @@ const readers: {
   driver: ({ driver }) => driver,
   image: ({ image }) => image,
   driverOptions: ({ "driver-option": given }) => given && readPairs("--driver-option", given),
-  outputs: ({ output }) => output?.filter((glob) => glob !== "").map((glob) => withSlashes(glob)),
+  outputs: ({ output }) => output && readGlobs(output),
 };
 
 /** Returns the request fields for the flags that were given. @throws COMMAND_INVALID */
@@ -194,6 +209,10 @@ export function readUserFields(flags: Flags, now: number): UserFieldsBody {
 
 function ifGiven<T>(text: string | undefined, read: (text: string) => T): T | undefined {
   return text === undefined ? undefined : read(text);
+}
+
+function readGlobs(texts: readonly string[]): readonly string[] {
+  return texts.filter((glob) => glob !== "").map((glob) => withSlashes(glob));
 }
 
 function readPairs(flag: string, texts: readonly string[]): Record<string, string> {

@@ -76,6 +76,9 @@ function optionArguments(isRestricted: boolean): Readonly<Record<string, object>
     retries:
       !isRestricted &&
       whole("Further attempts after a failure. 0 keeps the type's.", limits.attemptsMax - 1),
+    killGrace: !isRestricted && text("The time between SIGTERM and SIGKILL, such as 2m."),
+    checkpointPaths:
+      !isRestricted && texts("Paths to keep for the next attempt or a retry, such as ckpt/."),
     labels: false,
     priority: false,
     notBefore: false,

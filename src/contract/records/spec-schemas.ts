@@ -66,6 +66,8 @@ export const userFields = Type.Object({
     }),
   ),
   outputs: Type.Optional(texts),
+  killGraceMs: Type.Optional(milliseconds),
+  checkpointPaths: Type.Optional(texts),
   resources: Type.Optional(resources),
   oomPolicy: Type.Optional(Type.Union([Type.Literal("kill"), Type.Literal("continue")])),
   gpuMemory: Type.Optional(count),

@@ -20,6 +20,7 @@ import { Rfc3339 } from "../routes/shared.ts";
 import { notifySchema, readNotify } from "../schema/notify.ts";
 import { invalid } from "../schema/text-checks.ts";
 import { parseDriver, parseDriverOption, parseImage } from "./driver-fields.ts";
+import { stopFields } from "./stop-fields.ts";
 import { streamFields } from "./stream-fields.ts";
 
 /**
@@ -150,6 +151,7 @@ const restFields = {
     parse: (given) => parseLine("stdin", given, limits.uploadPathBytesMax),
   }),
   ...streamFields,
+  ...stopFields,
   notify: restField({
     field: "notify",
     body: notifySchema,

@@ -41,6 +41,12 @@ const taskKeys = {
   labels: pairs("Added to the type's labels."),
   priority: integer("Overrides the type's priority."),
   timeout: amount("Overrides the type's timeout."),
+  kill_grace: amount("Overrides the type's kill_grace."),
+  checkpoint_paths: Type.Optional(
+    Type.Array(Type.String({ holds: "path" }), {
+      description: "Replaces the type's checkpoint_paths.",
+    }),
+  ),
   retries: integer("Overrides the type's number of retries."),
   on_lost: choice(["hold", "rerun", "skip"], "Overrides the type's on_lost."),
   notify: Type.Optional(notifyTable),
@@ -129,7 +135,8 @@ function checkFitsType(type: TaskType, { definition: { task } }: TypeSchedule, n
     );
 }
 
-const restNames = /\b(?:catchUpWindow|startAt|endAt|keepRuns|gpuMemory|gpuModel)\b/g;
+const restNames =
+  /\b(?:catchUpWindow|startAt|endAt|keepRuns|gpuMemory|gpuModel|killGrace|checkpointPaths)\b/g;
 
 function readSchedule(type: TaskType, name: string, table: Tables[number]): TypeSchedule {
   const { definition, task } = parseSchedule({

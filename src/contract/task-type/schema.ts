@@ -248,6 +248,13 @@ export const taskTypeSchema = Type.Object(
           "Pairs of a glob, relative to this file, and a destination in the task's directory. Matches are copied recursively when the task starts. Default: none.",
       }),
     ),
+    checkpoint_paths: Type.Optional(
+      Type.Array(Type.String({ holds: "path" }), {
+        maxItems: limits.checkpointPathsMax,
+        description:
+          "Files, directories or globs that are saved for the next attempt when one ends without success. Default: none.",
+      }),
+    ),
     outputs: Type.Optional(
       Type.Array(Type.String({ holds: "path" }), {
         maxItems: limits.outputPatternsMax,

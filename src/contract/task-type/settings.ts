@@ -54,6 +54,7 @@ export function readSettings(name: string, document: TaskTypeDocument, note: Not
     retention: readRetention(document.retention ?? {}, note),
     ...(document.notify && { notify: readNotify(fromNotifyTable(document.notify), note) }),
     ...readOutputs(document, note),
+    ...readCheckpointPaths(document, note),
     ...readResourceKeys(document, note),
     ...readDriver(document),
   };
@@ -120,6 +121,13 @@ function readStreams(
 
 function readCwd({ cwd }: TaskTypeDocument, note: Note): Pick<Settings, "cwd"> {
   return cwd === undefined ? {} : readAsSubmitted("cwd", { cwd }, note);
+}
+
+function readCheckpointPaths(
+  { checkpoint_paths: checkpointPaths }: TaskTypeDocument,
+  note: Note,
+): Pick<Settings, "checkpointPaths"> {
+  return checkpointPaths ? readAsSubmitted("checkpoint_paths", { checkpointPaths }, note) : {};
 }
 
 function readLabels({ labels }: TaskTypeDocument, note: Note): Pick<Settings, "labels"> {

@@ -35,6 +35,12 @@ export const optionKeys = {
   },
   expires: { type: null, schedule: null, also: ["end", "end_at"], instead: onSubmit("--expires") },
   timeoutMs: { type: "timeout", schedule: "timeout" },
+  killGraceMs: { type: "kill_grace", schedule: "kill_grace", also: ["grace"] },
+  checkpointPaths: {
+    type: "checkpoint_paths",
+    schedule: "checkpoint_paths",
+    also: ["checkpoint", "checkpoints"],
+  },
   onLost: { type: "on_lost", schedule: "on_lost" },
   retries: { type: "retry.attempts", schedule: "retries", also: ["retry", "attempts"] },
   cwd: {

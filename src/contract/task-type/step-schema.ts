@@ -113,6 +113,7 @@ export const stepSchema = Type.Object(
     executor: typeKeys.executor,
     timeout: typeKeys.timeout,
     kill_grace: typeKeys.kill_grace,
+    checkpoint_paths: typeKeys.checkpoint_paths,
     tags: typeKeys.tags,
     priority: typeKeys.priority,
     description: typeKeys.description,

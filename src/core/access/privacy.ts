@@ -100,6 +100,8 @@ const emptyFields: Omit<TaskView, keyof PublicFields> = {
   ports: [],
   notify: null,
   outputs: [],
+  killGrace: null,
+  checkpointPaths: [],
   oomPolicy: null,
   image: null,
   driverOptions: {},

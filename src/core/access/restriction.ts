@@ -233,6 +233,11 @@ export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free
   gpuModel: assertGpusKept,
   cwd: never("the directory can decide what the command runs", ", and leave out --here"),
   pool: never("other task types share its permits", ", or set [concurrency] in the type's file"),
+  killGraceMs: never("it makes other tasks wait", ", or set kill_grace in the type's file"),
+  checkpointPaths: never(
+    "the files can decide what the next attempt runs",
+    ", or set checkpoint_paths in the type's file",
+  ),
   tty: ofStreams,
   interactive: ofStreams,
   here: ofStreams,

@@ -48,6 +48,8 @@ const inheritedFields = fieldsWhere({
   ports: false,
   notify: false,
   outputs: false,
+  killGraceMs: false,
+  checkpointPaths: false,
   resources: false,
   oomPolicy: false,
   gpuMemory: false,

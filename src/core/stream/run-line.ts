@@ -40,6 +40,7 @@ function optionFlags(spec: TaskSpec): Readonly<Record<UserFieldName, readonly Fl
     labels: pairs("--label", spec.labels),
     priority: [["--priority", spec.priority || undefined]],
     timeoutMs: [["--timeout", timeoutMs / 1_000 || undefined]],
+    killGraceMs: [["--kill-grace", spec.killGraceMs && spec.killGraceMs / 1_000]],
     onLost: [["--on-lost", onLost === "hold" ? undefined : onLost]],
     pool: [["--pool", spec.pool]],
     resources: resources.map(resourceFlag),
@@ -64,6 +65,7 @@ function optionFlags(spec: TaskSpec): Readonly<Record<UserFieldName, readonly Fl
     retries: [],
     stdin: [],
     preemptible: [],
+    checkpointPaths: [],
   };
 }
 

@@ -60,6 +60,7 @@ export interface TaskType extends TypeDriver, GpuOptions, Pick<UserFields, "cwd"
   /** 0 means none. */
   readonly timeoutMs: number;
   readonly killGraceMs: number;
+  readonly checkpointPaths?: readonly string[];
   /** Sorted and deduplicated. */
   readonly tags: readonly string[];
   readonly priority: number;

@@ -80,6 +80,8 @@ const placementFields: ReadonlySet<string> = new Set<keyof TaskEdit>([
     ports: false,
     notify: true,
     outputs: false,
+    killGraceMs: true,
+    checkpointPaths: false,
     resources: true,
     oomPolicy: true,
     gpuMemory: true,

@@ -1,7 +1,9 @@
 import type { TaskDriver } from "../driver/choice.ts";
 import {
+  checkpointPathsFeature,
   gpuCardsFeature,
   gpuSharesFeature,
+  killGraceFeature,
   oomPolicyFeature,
   preemptibleFeature,
   streamsFeature,
@@ -37,6 +39,8 @@ export interface UserFields extends TaskDriver, GpuOptions {
   readonly expires?: number;
   /** Overrides the type's timeout; 0 means none. */
   readonly timeoutMs?: number;
+  /** Overrides the type's time between SIGTERM and SIGKILL. */
+  readonly killGraceMs?: number;
   readonly onLost: OnLost;
   /** Overrides the number of attempts in the type's retry policy. 0 is a single attempt. */
   readonly retries?: number;
@@ -56,6 +60,8 @@ export interface UserFields extends TaskDriver, GpuOptions {
   readonly notify?: NotifyRule;
   /** Globs of the files that dependents receive. Replaces the type's. Absent if there are none. */
   readonly outputs?: readonly string[];
+  /** Globs of the files that the next attempt gets. Replaces the type's. Never empty in a spec. */
+  readonly checkpointPaths?: readonly string[];
   /** In a spec: the type's, with the submission's keys on top. Absent if there are none. */
   readonly resources?: Resources;
   /** Absent for the default of `oomPolicyOf`. */
@@ -108,6 +114,7 @@ const rules: Readonly<Record<UserFieldName, FieldRule>> = {
   notBefore: { scope: "group", feature: null, isTime: true },
   expires: { scope: "group", feature: null, isTime: true },
   timeoutMs: { scope: "members", feature: null },
+  killGraceMs: { scope: "members", feature: killGraceFeature },
   onLost: { scope: "members", feature: null },
   retries: { scope: "members", feature: null },
   cwd: { scope: "members", feature: "cwd" },
@@ -118,6 +125,7 @@ const rules: Readonly<Record<UserFieldName, FieldRule>> = {
   ports: { scope: "members", feature: streamsFeature },
   notify: { scope: "group", feature: "notify", isWhole: true },
   outputs: { scope: "members", feature: "outputs" },
+  checkpointPaths: { scope: "members", feature: checkpointPathsFeature, canBeOff: true },
   resources: { scope: "members", feature: "resources" },
   oomPolicy: { scope: "members", feature: oomPolicyFeature },
   gpuMemory: { scope: "members", feature: gpuCardsFeature, canBeOff: true },
@@ -142,7 +150,7 @@ export function fieldsWhere(
 }
 
 /** The name of an option in requests and responses. */
-export type RestFieldName = Exclude<UserFieldName, "timeoutMs"> | "timeout";
+export type RestFieldName = Exclude<UserFieldName, `${string}Ms`> | "timeout" | "killGrace";
 
 /** The options as the REST API returns them. `inEffect` includes what the task's type says. */
 export function userFieldsView(
@@ -161,6 +169,7 @@ export function userFieldsView(
     cwd: fields.cwd ?? null,
     stdin: fields.stdin ?? null,
     ...streamFieldsView(fields),
+    ...stopFieldsView(fields),
     notify: fields.notify === undefined ? null : toNotifyView(fields.notify),
     outputs: fields.outputs ?? [],
     ...resourceFieldsView(fields),
@@ -189,6 +198,10 @@ function resourceFieldsView({
 
 function streamFieldsView({ tty, interactive, here, ports = [] }: UserFields) {
   return { tty: tty === true, interactive: interactive === true, here: here === true, ports };
+}
+
+function stopFieldsView({ killGraceMs, checkpointPaths = [] }: UserFields) {
+  return { killGrace: killGraceMs === undefined ? null : killGraceMs / 1_000, checkpointPaths };
 }
 
 export type UserFieldsView = Readonly<ReturnType<typeof userFieldsView>>;
@@ -255,7 +268,12 @@ export function switchedOff(source: Partial<UserFields>): UserFieldChanges {
 }
 
 /** An edit that clears the options that a sensor does not inherit. */
-export const notForSensors = { gpuMemory: null, gpuModel: null, preemptible: null } as const;
+export const notForSensors = {
+  gpuMemory: null,
+  gpuModel: null,
+  preemptible: null,
+  checkpointPaths: null,
+} as const;
 
 /** The features that the options set in `source` require. */
 export function featuresOfFields(source: Partial<UserFields>): readonly string[] {

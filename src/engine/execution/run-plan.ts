@@ -134,7 +134,7 @@ function planAllowedRun(
       ...(type.secrets.length === 0 ? {} : { masked: type.secrets }),
       directory,
       timeoutMs: spec.timeoutMs ?? type.timeoutMs,
-      killGraceMs: type.killGraceMs,
+      killGraceMs: spec.killGraceMs ?? type.killGraceMs,
       ...(run.traits.isLocal && runLimits(spec.resources, oomPolicyOf(spec))),
       ...(tableOf(spec.driver) && { input: driverInput(type, run, inherited()) }),
       ...ioOf(spec),

@@ -188,13 +188,14 @@ function specFrom(
 
 /** Those of a workflow are defaults for its steps. */
 function commandOptionsOf(type: TaskType): Partial<UserFields> {
-  const { steps, cwd, tty, ports, oomPolicy } = type;
+  const { steps, cwd, tty, ports, oomPolicy, checkpointPaths } = type;
   if (steps !== undefined) return {};
   return {
     ...(cwd !== undefined && { cwd }),
     ...(tty && { tty }),
     ...(ports && { ports }),
     ...(oomPolicy && { oomPolicy }),
+    ...(checkpointPaths && { checkpointPaths }),
     ...pickGpuOptions(type),
   };
 }

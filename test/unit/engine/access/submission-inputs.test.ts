@@ -77,6 +77,8 @@ const fields: Record<keyof UserFields, unknown> = {
   notify: { on: ["failure"], to: ["ops"] },
   outputs: ["*"],
   resources: { cpus: 2_000 },
+  killGraceMs: 120_000,
+  checkpointPaths: ["ckpt"],
   oomPolicy: "continue",
   gpuMemory: 20e9,
   gpuModel: ["h100"],
