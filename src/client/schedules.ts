@@ -18,8 +18,9 @@ type Amount = string | number;
 
 /** The task of each run. Upload its files first, and list them in `uploads`. */
 export type ScheduleTask = Pick<TemplateView, "type"> &
-  Partial<Omit<TemplateView, "timeout" | "resources" | "gpuMemory" | "gpuModel">> & {
+  Partial<Omit<TemplateView, "timeout" | "killGrace" | "resources" | "gpuMemory" | "gpuModel">> & {
     readonly timeout?: Amount;
+    readonly killGrace?: Amount;
     readonly gpuMemory?: Amount;
     readonly gpuModel?: string | readonly string[];
     readonly resources?: Readonly<Record<string, Amount>>;

@@ -56,7 +56,7 @@ export class Edit extends Command {
   static override summary = "Change a waiting task, or the timeout of a running one.";
   static override description = [
     "You can edit a task until a worker claims it, and again between attempts. While it runs, you can change only its name, labels and timeout; for any other change, the command reports the claim and exits with code 5.",
-    "An edit is atomic: either all changes apply or none do. To clear --name, --cwd, --pool, --driver, --image, --oom-policy, --gpu-memory, --gpu-model, a driver option or a resource such as --memory, pass an empty value. Without flags, the task opens in $VISUAL, $EDITOR or vi. If someone else edits the task in the meantime, your edit is rejected and saved to a temporary file.",
+    "An edit is atomic: either all changes apply or none do. To clear --name, --cwd, --pool, --driver, --image, --kill-grace, --checkpoint, --oom-policy, --gpu-memory, --gpu-model, a driver option or a resource such as --memory, pass an empty value. Without flags, the task opens in $VISUAL, $EDITOR or vi. If someone else edits the task in the meantime, your edit is rejected and saved to a temporary file.",
   ].join("\n\n");
   static override examples = [
     "blanket edit 9ab0 --tags linux",
@@ -113,14 +113,19 @@ export function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
   };
 }
 
-/** The readers of these two flags refuse the empty value that clears them. */
+/** The readers of these flags refuse the empty value that clears them. */
 function readOptions(flags: GivenFlags<typeof editFlags>) {
-  const { "oom-policy": oomPolicy, "gpu-memory": gpuMemory } = flags;
-  const filled = { "oom-policy": oomPolicy || undefined, "gpu-memory": gpuMemory || undefined };
+  const { "oom-policy": oomPolicy, "gpu-memory": gpuMemory, "kill-grace": killGrace } = flags;
+  const filled = {
+    "oom-policy": oomPolicy || undefined,
+    "gpu-memory": gpuMemory || undefined,
+    "kill-grace": killGrace || undefined,
+  };
   return {
     ...readUserFields({ ...flags, ...filled }, Date.now()),
     ...(oomPolicy === "" && { oomPolicy: null }),
     ...(gpuMemory === "" && { gpuMemory: null }),
+    ...(killGrace === "" && { killGrace: null }),
   };
 }
 

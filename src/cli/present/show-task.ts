@@ -10,6 +10,7 @@ import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
 import { accountText, privateText } from "../../present/owners.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
+import { checkpointPathsText, killGraceText } from "../../present/stop-options.ts";
 import { age, ranFor } from "../../present/times.ts";
 import { usageText } from "../../present/usage.ts";
 import { colourOf, paint } from "./colour.ts";
@@ -257,6 +258,14 @@ function timeoutText({ timeout, group }: TaskView): string {
   return formatDuration(timeout * 1_000) + scope;
 }
 
+function stopRows(task: TaskView): readonly Row[] {
+  const rows: readonly Row[] = [
+    ["kill grace", killGraceText(task)],
+    ["saves", harmless(checkpointPathsText(task))],
+  ];
+  return rows.filter(([, value]) => value !== "");
+}
+
 function optionRows(task: TaskView): readonly Row[] {
   const { tags, priority, key, onLost, retryOf } = task;
   // A 0.1.0 node sends none of these.
@@ -272,6 +281,7 @@ function optionRows(task: TaskView): readonly Row[] {
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),
     ...(key === null ? [] : [["key", harmless(key)] as const]),
     ["timeout", timeoutText(task)],
+    ...stopRows(task),
     ...(retries ? [["retries", String(retries)] as const] : []),
     ["if lost", onLost],
     ...(notify ? [["notify", describeNotify(notify)] as const] : []),

@@ -6,6 +6,7 @@ import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { privateText } from "../../present/owners.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
+import { checkpointPathsText, killGraceText } from "../../present/stop-options.ts";
 import { age, shortDuration } from "../../present/times.ts";
 import { colourOf, paint } from "../present/colour.ts";
 import { describeNotification, describeNotify } from "../present/notifications.ts";
@@ -62,6 +63,8 @@ function taskRows(task: TemplateView): readonly Row[] {
     resources,
     gpuMemory,
     gpuModel,
+    killGrace,
+    checkpointPaths,
     driverOptions = {},
     ...others
   } = rest;
@@ -79,6 +82,8 @@ function taskRows(task: TemplateView): readonly Row[] {
     ["labels", pairs(labels).join(", ")],
     ["runs in", cwd],
     ["timeout", timeout !== undefined && (timeout === 0 ? "none" : seconds(timeout))],
+    ["kill grace", killGraceText({ killGrace })],
+    ["saves", checkpointPathsText({ checkpointPaths })],
     ["if lost", onLost],
     ["notify", notify && describeNotify(notify)],
     ...Object.entries(others).map(([field, value]): Row => [field, String(value)]),

@@ -18,11 +18,16 @@ import type { Trouble } from "./trouble.ts";
 export const scheduleStates = ["ACTIVE", "PAUSED", "HELD", "FINISHED"] as const;
 
 /** A schedule's task as `POST /task/` takes it, and the files that were uploaded with it. */
-export type TemplateView = Omit<TaskTemplate, "timeoutMs" | "files" | "notify" | "resources"> & {
+export type TemplateView = Omit<
+  TaskTemplate,
+  "timeoutMs" | "killGraceMs" | "files" | "notify" | "resources"
+> & {
   readonly notify?: NotifyView;
   readonly resources?: ResourcesView;
   /** In seconds. */
   readonly timeout?: number;
+  /** In seconds. */
+  readonly killGrace?: number;
   readonly uploads?: readonly Omit<ListedUpload, "sizeBytes">[];
 };
 
@@ -131,7 +136,7 @@ export function toScheduleView(
 /** Parsing the result gives the same definition. Nothing in it is masked. */
 export function toDefinitionView(definition: ScheduleDefinition): DefinitionView {
   const { when, timezone, overlap, catchUp, keepRuns, startAt, endAt } = definition;
-  const { timeoutMs, files, notify, resources, ...task } = definition.task;
+  const { timeoutMs, killGraceMs, files, notify, resources, ...task } = definition.task;
   const uploads = listedUploads(files).map(({ sizeBytes: _size, ...upload }) => upload);
   return {
     when,
@@ -139,6 +144,7 @@ export function toDefinitionView(definition: ScheduleDefinition): DefinitionView
     task: {
       ...task,
       ...(timeoutMs === undefined ? {} : { timeout: timeoutMs / 1_000 }),
+      ...(killGraceMs === undefined ? {} : { killGrace: killGraceMs / 1_000 }),
       ...(notify && { notify: toNotifyView(notify) }),
       ...(resources && { resources: toResourcesView(resources) }),
       ...(uploads.length === 0 ? {} : { uploads }),

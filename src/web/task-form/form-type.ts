@@ -51,6 +51,7 @@ export function formType(view: TaskTypeView): FormType {
     defaults: {
       priority: textOf(file["priority"]) ?? "0",
       timeout: durationText(parseDuration(textOf(view.timeout) ?? "1h") ?? 0),
+      killGrace: durationText(parseDuration(textOf(file["kill_grace"]) ?? "10s") ?? 0),
       retries: String(Number(tableOf(file["retry"])["attempts"] ?? 1) - 1),
       onLost: textOf(file["on_lost"]) ?? "hold",
       cwd: textOf(file["cwd"]) ?? "",
@@ -60,6 +61,7 @@ export function formType(view: TaskTypeView): FormType {
       ...textsOf({
         resources: toResourcesView(declaredResources(file)),
         ...readGpuKeys(file),
+        checkpointPaths: file["checkpoint_paths"],
         preemptible: file["preemptible"] === true,
       }),
     },

@@ -1,8 +1,5 @@
 // The options of a task. The forms that submit, edit and schedule a task are built from this table.
 
-import { restrictedFields } from "../../core/access/restriction.ts";
-import type { UserFieldName } from "../../core/task/user-fields.ts";
-
 /** An optional field of a submission, with its flag in the CLI. */
 export interface Option {
   readonly label: string;
@@ -345,42 +342,6 @@ const resourceNames = [
   "pool",
 ] as const;
 const driverNames = ["image", "driver", "driverOptions"] as const;
-
-/** The rows of the table that set each option of a task. */
-const rowsOfField: Readonly<Record<UserFieldName, readonly OptionName[]>> = {
-  name: ["name"],
-  labels: ["labels"],
-  priority: ["priority"],
-  notBefore: ["notBefore"],
-  expires: ["expires"],
-  timeoutMs: ["timeout"],
-  killGraceMs: ["killGrace"],
-  checkpointPaths: ["checkpointPaths"],
-  onLost: ["onLost"],
-  retries: ["retries"],
-  cwd: ["cwd"],
-  stdin: ["stdin"],
-  tty: ["tty"],
-  interactive: [],
-  here: [],
-  ports: ["ports"],
-  notify: ["to", "on", "overdue", "afterFailures"],
-  outputs: ["outputs"],
-  resources: ["cpus", "memory", "gpus", "pids", "named"],
-  oomPolicy: ["oomPolicy"],
-  gpuMemory: ["gpuMemory"],
-  gpuModel: ["gpuModel"],
-  preemptible: ["preemptible"],
-  pool: ["pool"],
-  driver: ["driver"],
-  image: ["image"],
-  driverOptions: ["driverOptions"],
-};
-
-/** A token that is restricted to some types cannot set these. `stdin` depends on its uploads. */
-export const refusedIfRestricted: readonly OptionName[] = Object.entries(rowsOfField)
-  .filter(([field]) => field !== "stdin" && restrictedFields[field as UserFieldName] !== "free")
-  .flatMap(([, rows]) => rows);
 
 export const sections = [
   {

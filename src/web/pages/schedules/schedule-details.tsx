@@ -9,6 +9,7 @@ import {
   expectedTicks,
   templateText,
 } from "../../../present/schedule.ts";
+import { checkpointPathsText, killGraceText } from "../../../present/stop-options.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { Badge } from "../../ui/badge.tsx";
@@ -213,6 +214,8 @@ function Template({ schedule: { task, owner, account } }: { readonly schedule: S
           ["Labels", lines(labels)],
           ["Directory", cwd],
           ["Timeout", timeout !== undefined && (timeout === 0 ? "None" : seconds(timeout))],
+          ["Kill grace", killGraceText(task)],
+          ["Checkpoint paths", checkpointPathsText(task)],
           ["Notifies", notify?.to.join(", ")],
         ]}
       />

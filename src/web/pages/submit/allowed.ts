@@ -1,6 +1,7 @@
 import { inputRulesOf } from "../../../core/access/restriction.ts";
 import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
-import { type OptionName, refusedIfRestricted } from "../../task-form/options.ts";
+import type { OptionName } from "../../task-form/options.ts";
+import { refusedIfRestricted } from "../../task-form/restricted.ts";
 
 /** What the node accepts from the user's token, in addition to a type's declared variables. */
 export interface Allowed {

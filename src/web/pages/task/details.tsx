@@ -5,6 +5,7 @@ import { fromResourcesView, resourcesText } from "../../../core/resources/resour
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { accountText } from "../../../present/owners.ts";
 import { gpuChoiceText } from "../../../present/resource-input.ts";
+import { checkpointPathsText, killGraceText } from "../../../present/stop-options.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { isRestricted } from "../../app/caller.ts";
 import { Badge } from "../../ui/badge.tsx";
@@ -301,6 +302,8 @@ function Options({ task }: Props) {
           ["Pool", task.pool && <PoolLink name={task.pool} />],
           ["Priority", task.priority],
           ["Timeout", task.timeout === 0 ? "none" : formatDuration(task.timeout * 1_000)],
+          ["Kill grace", killGraceText(task)],
+          ["Checkpoint paths", codeOf(checkpointPathsText(task))],
           ["Retries", task.retries],
           ["If lost", task.onLost],
           ["GPU choice", gpuChoiceText(task)],

@@ -76,7 +76,7 @@ export function EditDialog(props: { readonly task: TaskView; readonly onClose: (
             isEdit
             names={names}
             texts={draft.options}
-            defaults={{ timeout: "As in its type" }}
+            defaults={{ timeout: "As in its type", killGrace: "As in its type" }}
             problems={refusal.problems}
             onChange={(options) => setDraft((last) => ({ ...last, options }))}
           />

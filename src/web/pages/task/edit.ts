@@ -9,13 +9,8 @@ import {
   variableChanges,
   type VariableRow,
 } from "../../task-form/changes.ts";
-import {
-  editOptions,
-  type OptionName,
-  options,
-  refusedIfRestricted,
-  type Texts,
-} from "../../task-form/options.ts";
+import { editOptions, type OptionName, options, type Texts } from "../../task-form/options.ts";
+import { refusedIfRestricted } from "../../task-form/restricted.ts";
 import { textsOf } from "../../task-form/texts.ts";
 
 /** The edit form, as it is typed. */

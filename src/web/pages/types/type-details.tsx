@@ -226,7 +226,14 @@ function links(page: string, names: readonly string[]) {
 function About({ type }: TypeProps) {
   const all = useQuery("GET /schedule/", isRestricted() ? undefined : {}, { everyMs: 30_000 });
   const schedules = (all.data ?? []).filter(({ task }) => task.type === type.name);
-  const { timeout, tags, secrets, executor } = documentOf(type);
+  const {
+    timeout,
+    tags,
+    secrets,
+    executor,
+    kill_grace: grace,
+    checkpoint_paths: saved,
+  } = documentOf(type);
   const isCluster = type.source === "cluster";
   return (
     <Card title="About">
@@ -252,6 +259,8 @@ function About({ type }: TypeProps) {
           ],
           ["Executor", textOf(executor)],
           ["Timeout", typeof timeout === "number" && timeout > 0 ? `${timeout}s` : textOf(timeout)],
+          ["Kill grace", typeof grace === "number" ? `${grace}s` : textOf(grace)],
+          ["Checkpoint paths", textOf(saved)],
           ["Runs in", "cwd" in type && textOf(type.cwd)],
           ["Driver", type.valid && declaredDriver(type)],
           ["Resources", resourcesText(declaredResources(type))],

@@ -13,7 +13,7 @@ import { BlanketError } from "../../../../src/core/errors.ts";
 import { runLine } from "../../../../src/core/stream/run-line.ts";
 import { assertOthersMayEdit } from "../../../../src/core/task/sealed-environment.ts";
 import { userFieldViewNames } from "../../../../src/core/task/user-fields.ts";
-import { refusedIfRestricted } from "../../../../src/web/task-form/options.ts";
+import { refusedIfRestricted } from "../../../../src/web/task-form/restricted.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 // Each value is the same in a request, in a file and in a task's view.
