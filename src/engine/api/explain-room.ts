@@ -65,10 +65,10 @@ function countLackingNodes({ gangs }: ExplainRoomDeps, { id, decided }: TaskReco
 function outlookOn(deps: ExplainRoomDeps, room: AnnouncedRoom) {
   const outlook = outlookOf(room.host(), room.kept(), deps.members.time());
   if (outlook === undefined) return undefined;
-  // Only a task's type has its grace period.
+  // A task without a grace period of its own has that of its type.
   const knowsGraces = [...outlook.blockers, ...outlook.victims].every(({ id }) => {
     const spec = deps.replica.live(id)?.working.decided.spec;
-    return spec !== undefined && typeOfTask(deps.ports, spec) !== undefined;
+    return spec !== undefined && (spec.killGraceMs ?? typeOfTask(deps.ports, spec)) !== undefined;
   });
   return {
     node: room.nodeName,
@@ -134,7 +134,8 @@ function waysInto(deps: ExplainRoomDeps, room: AnnouncedRoom, spec: TaskSpec): K
   // A pack's timeout counts for each item and each retry, and it cannot be preemptible.
   if (type === undefined || spec.member?.pack)
     return { ...other, timeout: null, preemptible: false };
-  const timeoutMs = advisedTimeoutMs(kept, type.killGraceMs, deps.members.time());
+  const graceMs = spec.killGraceMs ?? type.killGraceMs;
+  const timeoutMs = advisedTimeoutMs(kept, graceMs, deps.members.time());
   const mayRestart = !neverPreempted(spec) && (!type.forbidsRetries || type.preemptible === true);
   const asVictim = { priority: spec.priority, isPreemptible: mayRestart };
   return {

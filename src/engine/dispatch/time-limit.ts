@@ -15,7 +15,7 @@ export interface TimeLimitDeps {
 export function timeLimitOf(deps: TimeLimitDeps, spec: TaskSpec, started?: Started): TimeLimit {
   const type = typeOfTask(deps.ports, spec);
   const timeoutMs = spec.timeoutMs ?? started?.timeoutMs ?? type?.timeoutMs;
-  const graceMs = type?.killGraceMs ?? 0;
+  const graceMs = spec.killGraceMs ?? type?.killGraceMs ?? 0;
   if (!timeoutMs) return { timeoutMs: Infinity, graceMs };
   return { timeoutMs: commandsOf(deps, spec) * (timeoutMs + graceMs) - graceMs, graceMs };
 }
