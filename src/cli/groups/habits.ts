@@ -8,7 +8,7 @@ import { placeholder } from "./item-placeholder.ts";
 
 // Habits from GNU parallel and Slurm that would silently do something else here.
 
-type Fields = Pick<NewTask, "array" | "environment" | "outputs">;
+type Fields = Pick<NewTask, "array" | "environment" | "outputs" | "checkpointPaths">;
 
 /** `command` is given by `run`. @throws COMMAND_INVALID */
 export function checkHabits(fields: Fields, flags: GroupFlags, command?: readonly string[]): void {
@@ -17,7 +17,7 @@ export function checkHabits(fields: Fields, flags: GroupFlags, command?: readonl
 
 /** Uses of a column that have no effect: in a flag, or as a variable in another case. */
 export function columnWarnings(
-  { environment = {}, outputs = [] }: Fields,
+  { environment = {}, ...fields }: Fields,
   { cwd = "" }: GroupFlags,
   command: readonly string[],
   columns: Columns,
@@ -35,7 +35,7 @@ export function columnWarnings(
   });
   const texts = [
     ["--cwd", cwd],
-    ...outputs.map((glob) => ["--output", glob]),
+    ...globFlags(fields),
     ...Object.entries(environment).map(([name, value]) => [`-e ${name}`, value]),
   ] as const;
   const flags = texts.flatMap(([flag, text]) =>
@@ -54,10 +54,10 @@ export function habitWarnings(
 ): readonly string[] {
   const warnings = command === undefined ? [] : separatorWarnings(command);
   if (fields.array === undefined) return warnings;
-  for (const glob of fields.outputs ?? []) {
+  for (const [flag, glob] of globFlags(fields)) {
     const form = formsIn(glob)[0];
     if (form === undefined) continue;
-    throw invalidFlag("--output", glob, `${form} is not replaced there, so use * instead`);
+    throw invalidFlag(flag, glob, `${form} is not replaced there, so use * instead`);
   }
   const [inCwd] = formsIn(flags.cwd ?? "");
   if (inCwd !== undefined) {
@@ -70,6 +70,13 @@ export function habitWarnings(
     ...(command === undefined ? [] : itemWarnings(command.join(" "), range, flags)),
     ...variableWarnings(fields),
     ...paddingWarnings(range ?? ""),
+  ];
+}
+
+function globFlags({ outputs = [], checkpointPaths = [] }: Fields) {
+  return [
+    ...outputs.map((glob) => ["--output", glob] as const),
+    ...checkpointPaths.map((glob) => ["--checkpoint", glob] as const),
   ];
 }
 

@@ -2,7 +2,7 @@ import { Type } from "typebox";
 
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
-import { outputPatternProblem } from "../../core/output/patterns.ts";
+import { checkpointPathProblem } from "../../core/task/checkpoint-option.ts";
 import { invalid } from "../schema/text-checks.ts";
 
 /** The options that say how a task is stopped, and what it keeps for its next attempt. */
@@ -46,7 +46,7 @@ function parseKillGrace(given: number | string): number {
 }
 
 function parseCheckpointPath(given: string): string {
-  const problem = outputPatternProblem(given);
+  const problem = checkpointPathProblem(given);
   if (problem === undefined) return given;
   const path = JSON.stringify(given.slice(0, 80));
   throw invalid("checkpointPaths", `the checkpoint path ${path} ${problem}.`);

@@ -13,7 +13,13 @@ import { taskTypeWords } from "./messages.ts";
 import { readSchedules } from "./schedules.ts";
 import { taskTypeSchema, type TaskTypeDocument } from "./schema.ts";
 import { checkExposure, checkSecrets } from "./secrets.ts";
-import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./settings.ts";
+import {
+  checkCheckpointPaths,
+  checkMemoryGrowth,
+  readDuration,
+  readSettings,
+  type Settings,
+} from "./settings.ts";
 import { adviseInType } from "./spellings.ts";
 import { relaxSteps, stepShapeProblems, type StepTable, type StepTables } from "./step-schema.ts";
 import type { Note } from "./variables.ts";
@@ -67,7 +73,10 @@ export function parseTaskType(name: string, document: unknown): TaskTypeReading 
   const cleanup = readCleanup(document.cleanup, settings, report);
   const schedules = readSchedules(type, document.schedule ?? [], note);
   const hooks = readHooks(type, document, note);
-  if (type.steps === undefined) checkMemoryGrowth(type, note);
+  if (type.steps === undefined) {
+    checkMemoryGrowth(type, note);
+    checkCheckpointPaths(type, note);
+  }
   const runLimits = readRunLimits(document, note);
   if (problems.length > 0) return refused(problems);
   const tables = [document, ...Object.values((document.steps ?? {}) as StepTables)];

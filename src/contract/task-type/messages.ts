@@ -18,7 +18,7 @@ export const taskTypeWords: KeyWords = { unknown, misfit };
 
 function unknown(path: string): string | undefined {
   if (path === "checkpoint") {
-    return "checkpoints need no settings: remove checkpoint, and run `blanket checkpoint` in the command.";
+    return 'write checkpoint_paths = ["ckpt/"] to save files for the next attempt, or run `blanket checkpoint` in the command.';
   }
   if (path === "schedule.paused") {
     return "a type file cannot pause a schedule: run `blanket schedule pause`, or write start_paused to create it paused.";
@@ -39,6 +39,10 @@ const misfits: ReadonlyMap<string, string> = new Map([
   ["steps", "must be a table: start each step with [steps.NAME]."],
   ["resources", "must be a table: start it with [resources]."],
   ["labels", 'must be a table, such as { team = "data" }.'],
+  [
+    "checkpoint_paths",
+    `must be an array of up to ${limits.checkpointPathsMax} paths, such as ["ckpt/"].`,
+  ],
   ["gpu_memory", 'must be a size, such as "20GB".'],
   ["gpu_model", 'must be names in quotes, such as ["h100", "4090"], or [] for any model.'],
   ["container", 'must be a table: start it with [container], and add image = "…".'],

@@ -10,6 +10,7 @@ import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
 import { checkScheduleName, isScheduleName, parseSchedule } from "../rest/schedule.ts";
 import { fromNotifyTable, notifyTable } from "../schema/notify.ts";
 import { gpuKeys } from "./gpu-keys.ts";
+import { checkCheckpointPaths } from "./settings.ts";
 
 const text = (description: string) => Type.Optional(Type.String({ description }));
 const integer = (description: string) => Type.Optional(Type.Integer({ description }));
@@ -128,6 +129,8 @@ export function readSchedules(type: TaskType, tables: Tables, note: Note): reado
 function checkFitsType(type: TaskType, { definition: { task } }: TypeSchedule, note: Note): void {
   if (type.steps !== undefined && task.outputs?.length)
     note("outputs", "a workflow has no files of its own: move outputs into a step.");
+  if (task.checkpointPaths ?? task.cwd)
+    checkCheckpointPaths(type.steps === undefined ? { ...type, ...task } : task, note);
   if (type.labels && Object.keys({ ...type.labels, ...task.labels }).length > limits.labelsMax)
     note(
       "labels",

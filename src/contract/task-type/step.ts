@@ -26,7 +26,13 @@ import { checkPer } from "./concurrency.ts";
 import { checkDriverKeys, readDriver } from "./drivers/keys.ts";
 import { quoted } from "./messages.ts";
 import { checkExposure } from "./secrets.ts";
-import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./settings.ts";
+import {
+  checkCheckpointPaths,
+  checkMemoryGrowth,
+  readDuration,
+  readSettings,
+  type Settings,
+} from "./settings.ts";
 import { readApproval, readConditions, readTemplates } from "./step-controls.ts";
 import { eachSourceOf, itemsStepOf, readArray, readGang } from "./step-items.ts";
 import type { StepTable } from "./step-schema.ts";
@@ -197,8 +203,9 @@ function checkKeys({ name, table, note }: StepSource): void {
       "wait_for is repeated until it succeeds: remove retry, and set poll and timeout.",
     );
   }
-  if (!hasWork && table.cleanup !== undefined) {
-    note("cleanup", "wait_for is repeated until it succeeds, and has no cleanup: remove cleanup.");
+  for (const key of ["cleanup", "checkpoint_paths"] as const) {
+    if (hasWork || table[key] === undefined) continue;
+    note(key, `wait_for is repeated until it succeeds, and has no ${key}: remove ${key}.`);
   }
   if (table.poll !== undefined && table.wait_for === undefined) {
     note("poll", "poll applies only to wait_for: add wait_for, or remove poll.");
@@ -313,6 +320,7 @@ function readWork(
   if (table.command !== undefined) {
     const command = commandOf(settings, source, "command");
     const cleanup = readCleanup(table.cleanup, settings, source.report);
+    checkCheckpointPaths(settings, source.note);
     return inline({ ...settings, command, ...cleanup }, outputs, own);
   }
   if (table.type === undefined) return undefined;

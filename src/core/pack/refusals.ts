@@ -29,7 +29,7 @@ function conflictOf({ pack, items, spec, uses }: PlanStep, plan: Plan): string |
 
 /** The fields of a spec, or of a step in a type file, that may rule out packs. */
 type Settings = Partial<
-  Pick<TaskSpec, "driver" | "retry" | "ports" | "oomPolicy" | "preemptible">
+  Pick<TaskSpec, "driver" | "retry" | "ports" | "oomPolicy" | "preemptible" | "checkpointPaths">
 > & {
   readonly [
     key in "workflow" | "array" | "pool" | "concurrency" | "cleanup" | "tty" | "creates"
@@ -55,6 +55,7 @@ export function packConflict(
     "retry.memory_growth": retry?.memoryPercent,
     "the OOM policy continue": spec.oomPolicy === "continue",
     preemptible: spec.preemptible,
+    "checkpoint paths": spec.checkpointPaths?.length,
     "one member on every node": kind === "nodes",
     "a placeholder in uses": uses?.files.some((path) => path.includes("{{")),
     "items that are files": kind === "uploads" || kind === "parts" || kind === "glob",

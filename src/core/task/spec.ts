@@ -20,6 +20,7 @@ import type { Needs } from "../placement/eligible.ts";
 import type { PoolRule } from "../pool/rule.ts";
 import { withImpliedGpu } from "../resources/gpu-options.ts";
 import { withStreamOptions } from "../stream/options.ts";
+import { assertCheckpointFits } from "./checkpoint-option.ts";
 import { type FileReference, hasTimes, undated } from "./file-reference.ts";
 import type { Retention } from "./retention.ts";
 import { changeUserFields, switchedOff, type UserFields } from "./user-fields.ts";
@@ -188,6 +189,7 @@ export function withOptionsApplied(given: TaskSpec): TaskSpec {
     ...(given.notify?.to.length === 0 && { notify: null }),
     ...(given.outputs?.length === 0 && { outputs: null }),
   });
+  assertCheckpointFits(spec);
   const { retries, retry, stdin, files, labels = {} } = spec;
   if (
     stdin !== undefined &&
