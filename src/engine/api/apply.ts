@@ -4,10 +4,12 @@ import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
 import {
   alwaysFeature,
+  checkpointPathsFeature,
   hooksFeature,
   pipelinesFeature,
   shmSizeFeature,
   streamsFeature,
+  killGraceFeature,
   oomPolicyFeature,
   optionKeysFeature,
   packsFeature,
@@ -155,6 +157,10 @@ function featuresOfKeys(type: TaskType): readonly string[] {
       ? [streamsFeature]
       : []),
     ...([type, ...steps].some((each) => each.oomPolicy) ? [oomPolicyFeature] : []),
+    ...([type, ...steps, ...scheduled].some((each) => each.checkpointPaths)
+      ? [checkpointPathsFeature]
+      : []),
+    ...(scheduled.some((each) => each.killGraceMs !== undefined) ? [killGraceFeature] : []),
     ...rulesOf(type).flatMap(featuresOfRule),
     ...[type, ...steps, ...overrides, ...scheduled].flatMap(featuresOfGpus),
   ];
