@@ -12,12 +12,8 @@ import { readResources } from "../resources/parse-resources.ts";
 import { amountOf, gpuShareKey, type Resources } from "../resources/resources.ts";
 import { undeclaredVariables } from "../task-type/environment.ts";
 import { pathBelow } from "../task/spec.ts";
-import {
-  pickUserFields,
-  type UserFieldChanges,
-  type UserFieldName,
-  type UserFields,
-} from "../task/user-fields.ts";
+import type { UserFieldChanges, UserFieldName, UserFields } from "../task/user-fields.ts";
+import { fixedOptionsOf } from "./options.ts";
 import { overlapsIncluded, type StepRules, stepRulesOf } from "./step-rules.ts";
 
 /** What a task type accepts from a restricted token. */
@@ -91,7 +87,7 @@ export function inputRulesOf(name: string, document: object): InputRules {
       resources: readResources((document as RuleKeys).resources ?? {}, "task", () => undefined),
     }),
     driver: declaredDriver(document),
-    fixed: isWorkflow ? {} : pickUserFields(document, ["cwd", "tty", "ports"]),
+    fixed: isWorkflow ? {} : fixedOptionsOf(document),
   };
 }
 
@@ -215,6 +211,7 @@ function never(because: string, instead: string): FieldCheck {
 }
 
 const ofStreams = never("it opens a way into the task", "");
+const ofGrace = never("it makes other tasks wait", ", or set kill_grace in the type's file");
 const ofDriver = never("it decides what the command runs", ", or set it in the type's file");
 
 /** What a restricted token may do with each option. A free one cannot change what runs. */
@@ -233,7 +230,7 @@ export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free
   gpuModel: assertGpusKept,
   cwd: never("the directory can decide what the command runs", ", and leave out --here"),
   pool: never("other task types share its permits", ", or set [concurrency] in the type's file"),
-  killGraceMs: never("it makes other tasks wait", ", or set kill_grace in the type's file"),
+  killGraceMs: (rules, input) => ofGrace(rules, input, "killGrace"),
   checkpointPaths: never(
     "the files can decide what the next attempt runs",
     ", or set checkpoint_paths in the type's file",

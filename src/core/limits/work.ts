@@ -104,6 +104,8 @@ export const workLimits = {
   listedFetchesMax: 4,
   /** Patterns in a task's `outputs`. Each is tested against the files in its directory. */
   outputPatternsMax: 100,
+  /** The grace that a caller who is no admin can set. A preemption or a drain waits that long. */
+  killGraceMsMax: 600_000,
   /** Keys in a `[resources]` table. A node's table is gossiped with its other facts. */
   resourcesMax: 16,
   resourceNameBytesMax: 32,

@@ -1,4 +1,5 @@
 import { actionsOf, type UserAction, withAction } from "../../../core/access/actions.ts";
+import { assertKillGrace } from "../../../core/access/options.ts";
 import {
   type Actor,
   assertMayChange,
@@ -79,12 +80,13 @@ function withMine(actor: Actor, { mine, ...filter }: TaskFilter): TaskFilter {
   return { ...filter, owners };
 }
 
-/** Refuses a priority above the actor's limit, and lowers one that comes from the task's type. */
-async function capped<Task extends Pick<Submission, "type" | "priority">>(
+/** Refuses a grace or a priority above the actor's limit, and lowers the priority of a type. */
+async function capped<Task extends Pick<Submission, "type" | "priority" | "killGraceMs">>(
   deps: OwnerApiDeps,
   actor: Actor,
   task: Task,
 ): Promise<Task> {
+  assertKillGrace(actor, task);
   const { maxPriority } = actor;
   if (task.priority !== undefined) assertPriority(actor, task.priority);
   if (task.priority !== undefined || maxPriority === undefined) return task;
@@ -152,6 +154,7 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
     remove: async (id, ...rest) => api.remove(await own(id), ...rest),
     async edit(reference, edit, revisions, by) {
       if (edit.priority !== undefined) assertPriority(actor, edit.priority ?? 0);
+      assertKillGrace(actor, edit);
       const record = await editable(reference, edit);
       return recorded("edited", api.edit)(record.id, edit, revisions, by, {
         ...changerOf(deps, actor, record),
@@ -162,6 +165,7 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
       const record = await editable(reference, options.edit ?? {});
       const { id, decided } = record;
       assertPriority(actor, options.edit?.priority ?? decided.spec.priority);
+      assertKillGrace(actor, { ...decided.spec, ...options.edit });
       const task = await api.retry(id, by, isForced, revisions, {
         ...options,
         ...changerOf(deps, actor, record),
