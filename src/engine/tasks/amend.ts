@@ -1,7 +1,7 @@
-// Edits of a running task. They change only fields that do not decide what runs.
+// Edits of a running task. They change only fields that do not decide what this attempt runs.
 
 import { BlanketError } from "../../core/errors.ts";
-import { amendFeature } from "../../core/features.ts";
+import { amendFeature, missingFeatures } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { noTimeLimit, type Occupant, without } from "../../core/placement/host.ts";
@@ -29,7 +29,7 @@ export interface AmendDeps extends RetimeDeps {
   readonly keptRooms: KeptRooms;
 }
 
-const amendable = ["name", "labels", "timeoutMs"];
+const amendable = ["name", "labels", "timeoutMs", "checkpointPaths"];
 
 export function isAmendment(edit: TaskEdit): boolean {
   const fields = changedFields(edit);
@@ -56,7 +56,9 @@ export function amendedSpec(deps: AmendDeps, record: TaskRecord, edit: TaskEdit)
   }
   assertNodeSupports(deps, decided.spec);
   assertClusterSupports(deps, { requires: [amendFeature] }, "editing a running task");
-  return editSpec(decided.spec, edit);
+  const spec = editSpec(decided.spec, edit);
+  assertClusterSupports(deps, { requires: missingFeatures(spec, decided.spec.requires) });
+  return spec;
 }
 
 /**

@@ -372,7 +372,10 @@ function alreadyClaimed({ members }: EditorDeps, record: TaskRecord): BlanketErr
   if (owner === undefined || isStartUnknown) return illegal(record, "edited");
   const [node, state] = [members.nameOf(owner), ownState(record)];
   const startedAt = started === undefined ? null : rfc3339(started.at);
-  const advice = value.phase === "CLAIMED" ? "change only its name, labels or timeout, or " : "";
+  const advice =
+    value.phase === "CLAIMED"
+      ? "change only its checkpoint paths, name, labels or timeout, or "
+      : "";
   const when = startedAt === null ? "just now" : `and started it at ${startedAt}`;
   return new BlanketError(
     "TRANSITION_ILLEGAL",

@@ -30,7 +30,10 @@ export function isUnderWay({ group, state }: TaskView): boolean {
 export function editableOptions(task: TaskView, isRestricted: boolean): OptionName[] {
   const { group } = task;
   return editOptions
-    .filter((name) => !isUnderWay(task) || ["name", "labels", "timeout"].includes(name))
+    .filter(
+      (name) =>
+        !isUnderWay(task) || ["name", "labels", "timeout", "checkpointPaths"].includes(name),
+    )
     .filter((name) => group === null || groupEditable.includes(options[name].inside ?? name))
     .filter((name) => !isRestricted || !refusedIfRestricted.includes(name));
 }
