@@ -28,8 +28,8 @@ if TYPE_CHECKING:
 
 # That many fit into the 8 KiB that proxies allow for a request line.
 IDS_PER_REQUEST = 200
-# A cancel is answered once the processes have exited.
-CANCEL_TIMEOUT_SECONDS = 300
+# A cancel is answered once the processes have exited, which a grace can delay by 10 minutes.
+CANCEL_TIMEOUT_SECONDS = 900
 WARNINGS_REMEMBERED_MAX = 100
 SEALED_FEATURE = "sealed-environment"
 OLDER_NODE = "a node runs an older version; upgrade it"

@@ -52,6 +52,8 @@ class CallOptions(TypedDict, total=False):
     pool: str | None
     priority: int | None
     timeout: Duration | None
+    kill_grace: Duration | None
+    checkpoint_paths: LocalPath | Sequence[LocalPath] | None
     retries: int | None
     not_before: Time | None
     expires: Time | None
@@ -166,6 +168,8 @@ def fields_of(options: Mapping[str, Any]) -> Json:
     for name in ("cpus", "memory", "gpus", "pids"):
         if name in fields:
             fields.setdefault("resources", {})[name] = fields.pop(name)
+    if isinstance(fields.get("checkpointPaths"), str):
+        fields["checkpointPaths"] = [fields["checkpointPaths"]]
     if isinstance(fields.get("array"), dict):
         fields["array"] = camel_case(fields["array"])
     return fields
