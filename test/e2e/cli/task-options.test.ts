@@ -62,6 +62,7 @@ describe("every field that REST takes has a flag", () => {
     notBefore: [["--at", "2090-01-01T00:00:00Z"], { notBefore: "2090-01-01T00:00:00.000Z" }],
     expires: [["--expires", "2091-01-01T00:00:00Z"], { expires: "2091-01-01T00:00:00.000Z" }],
     timeout: [["--timeout", "90m"], { timeout: 5_400 }],
+    killGrace: [["--kill-grace", "2m"], { killGrace: 120 }],
     onLost: [["--on-lost", "Rerun"], { onLost: "rerun" }],
     retries: [["--retries", "2"], { retries: 2 }],
     cwd: [["--cwd", "/srv"], { cwd: "/srv" }],
@@ -93,6 +94,7 @@ describe("every field that REST takes has a flag", () => {
           "cwd",
           "drivers",
           "gpu-cards",
+          "kill-grace",
           "notify",
           "oom-policy",
           "outputs",
@@ -110,19 +112,21 @@ describe("every field that REST takes has a flag", () => {
   it("and this test knows all of them", () => {
     // The type is an argument. Keys, files, dependencies and arrays have their own tests.
     const others = ["type", "key", "files", "uploads", ...groupFieldNames];
-    // So do -i, --here and -d, in test/e2e/streams. The other two have the next test.
-    others.push("interactive", "here", "sealedEnvironment", "tty", "ports");
+    // So do -i, --here and -d, in test/e2e/streams. The other three have the next test.
+    others.push("interactive", "here", "sealedEnvironment", "tty", "ports", "checkpointPaths");
     for (const { properties } of [SubmitBody, EditBody]) {
       const names = Object.keys(properties).filter((name) => !others.includes(name));
       expect(names.toSorted()).toEqual(Object.keys(fields).toSorted());
     }
   });
 
-  it("also a terminal and ports, in submit and edit", async () => {
+  it("also a terminal, ports and checkpoint paths, in submit and edit", async () => {
     const words = ["--json", "--in", "1h", "--tty", "--expose", "web,api=8888"];
+    words.push("--checkpoint", "ckpt/", "--checkpoint", "*.{pt,json}");
     const { id, ...task } = await taskOf("submit", "bash_task", ...words);
     expect(task).toMatchObject({ tty: true, ports: ["web", "api=8888"], resources: {} });
-    const edited = await taskOf("edit", id, "--json", "--expose", "");
+    expect(task.checkpointPaths).toEqual(["ckpt/", "*.{pt,json}"]);
+    const edited = await taskOf("edit", id, "--json", "--expose", "", "--checkpoint", "");
     expect(edited).toMatchObject({ tty: true, ports: [], requires: ["drivers", "streams"] });
   });
 
@@ -142,7 +146,7 @@ describe("every field that REST takes has a flag", () => {
     expect(await taskOf("edit", id, "--json", ...flags)).toMatchObject({ ...expected, labels });
 
     const clear = ["--name", "", "--cwd", "", "--unlabel", "old", "--rm-file", "blanket.stdin"];
-    clear.push("--cpus", "", "--memory", "", "--pids", "", "--oom-policy", "");
+    clear.push("--cpus", "", "--memory", "", "--pids", "", "--oom-policy", "", "--kill-grace", "");
     clear.push("--gpus", "", "--gpu-memory", "", "--gpu-model", "", "--no-preemptible");
     clear.push("--pool", "", "--driver", "", "--image", "", "--driver-option", "pull=");
     const cleared = await taskOf("edit", id, "--json", ...clear, "--notify", "", "--output", "");

@@ -26,6 +26,8 @@ const samples = {
   tags: "gpu, linux",
   priority: "-5",
   timeout: "3630s",
+  killGrace: "2m",
+  checkpointPaths: "ckpt/\n*.pt",
   retries: "2",
   notBefore: "2099-01-02T03:04:05",
   expires: "2099-02-03T04:05:06",

@@ -23,6 +23,7 @@ const ofGroup = { name: "mine", labels: { team: "a" }, notify: { on: ["lost"], t
 const ofCommand = {
   priority: 7,
   timeout: 90,
+  killGrace: 120,
   onLost: "skip",
   retries: 2,
   cwd: "/srv",
@@ -49,7 +50,7 @@ function without(fields: object, ...names: readonly string[]) {
 
 function asToml(fields: object, table: "type" | "schedule"): string {
   const lines = Object.entries(fields).map(([name, value]) => {
-    const key = optionKeys[name === "timeout" ? "timeoutMs" : name][table];
+    const key = optionKeys[name in optionKeys ? name : `${name}Ms`][table];
     const written = key === "retry.attempts" ? value + 1 : value;
     return `${key} = ${JSON.stringify(written).replaceAll('":', '" = ')}`;
   });
@@ -73,7 +74,8 @@ async function start(...[names = ["rabbit"], ...rest]: Parameters<typeof startGr
 
 describe("every option", () => {
   it("has a sample", () => {
-    const names = Object.keys({ ...ofClient, ...times, ...samples });
+    // It excludes `cwd`, so stop-options.test.ts follows it.
+    const names = ["checkpointPaths", ...Object.keys({ ...ofClient, ...times, ...samples })];
     expect(names.toSorted()).toEqual(userFieldViewNames.toSorted());
   });
 
@@ -115,8 +117,8 @@ describe("every option", () => {
     );
     expect(await at((control) => control.runSchedule("job", "test"))).toMatchObject([ofSchedule]);
 
-    // A task does not copy its type's table for the driver.
-    const ofType = without(ofSchedule, "name", "driverOptions");
+    // A task does not copy its type's table for the driver, or its grace.
+    const ofType = without(ofSchedule, "name", "driverOptions", "killGrace");
     const command = 'command = "a"\nconcurrency.limit = 9';
     await apply("typed", `${command}\n${asToml(ofType, "type")}`);
     expect(await submit({ type: "typed" })).toMatchObject(ofType);
