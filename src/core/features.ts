@@ -29,6 +29,9 @@ export const commandsFeature = "commands";
 /** The node compares member lists by digest, and reads probes in their compact form. */
 export const compactProbesFeature = "compact-probes";
 
+/** The node preempts its preemptible tasks when it is drained. */
+export const drainPreemptsFeature = "drain-preempts";
+
 /** Uploads with their modification times. The node also keeps the text of their links. */
 export const fileTimesFeature = "file-times";
 
@@ -166,6 +169,7 @@ export const supportedFeatures: readonly string[] = [
   localDirectoriesFeature,
   killGraceFeature,
   checkpointPathsFeature,
+  drainPreemptsFeature,
 ];
 
 /** A spec, or anything else that may require features. */

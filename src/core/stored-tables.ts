@@ -31,7 +31,7 @@ import type { StoredWorker } from "./worker.ts";
  * - `name`: the name under which the node was admitted
  * - `formerId`: the identity that damage replaced, until this node has met a member
  * - `workerNumber`: the last number assigned to a user's worker
- * - `cordoned`, `leaving`, `synced`: 0 or 1
+ * - `cordoned`, `draining`, `leaving`, `synced`: 0 or 1
  * - `keysSealed`: the last key-space epoch that this node sealed
  * - `summaries`: the start up to which `summary` and `changed` are complete
  * - `schema`: the layout version, written by the store itself

@@ -281,6 +281,7 @@ function preemptionCounts(record: TaskRecord | undefined): readonly string[] {
   const { spec, value } = record.decided;
   return [
     "preempted",
+    ...(record.preemption?.drain ? ["preempted by a drain"] : []),
     ...(spec.member ? ["preempted in a group"] : []),
     ...(permitRule(spec) ? ["preempted in a pool"] : []),
     ...(spec.retry.attempts > 1 ? ["preempted with retries"] : []),

@@ -8,6 +8,7 @@ import { explainOldNode } from "../connect/failures.ts";
 import { progressText } from "../present/removal.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";
+import type { PreemptionNews } from "./drain-preemptions.ts";
 
 /** How often progress is printed if stderr is not a terminal. */
 const lineEveryMs = 5_000;
@@ -17,6 +18,7 @@ const silenceMsMax = 60_000;
 export async function evacuate(
   client: Client,
   names: readonly string[],
+  news: PreemptionNews,
 ): Promise<readonly NodeView[]> {
   const nodes = await client.evacuateNodes(names).catch(explainOldNode(client, "evacuate"));
   const progress = createProgress();
@@ -24,6 +26,10 @@ export async function evacuate(
   let votes = 0;
   async function isSafe(): Promise<boolean> {
     const all = await Promise.all(nodes.map((node) => progressOf(client, node)));
+    for (const line of (await Promise.all(nodes.map((node) => news(node)))).flat()) {
+      progress.end();
+      say(line);
+    }
     if (all.every((each) => each?.isSafe)) return true;
     votes = Math.max(...all.map((each) => each?.votes ?? 0));
     const text = nodes

@@ -7,6 +7,7 @@ import type { RemovalPreview } from "../../core/membership/removal.ts";
 import { stopLossText } from "../../present/commands.ts";
 import { scheduleLossTexts } from "../../present/schedule.ts";
 import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-nodes.ts";
+import { type PreemptionNews, watchPreemptions } from "../actions/drain-preemptions.ts";
 import { evacuate } from "../actions/evacuate.ts";
 import { previewIfSupported } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
@@ -24,6 +25,7 @@ export class Drain extends Command {
   static override summary = "Cordon nodes and wait for their running tasks to end.";
   static override description = [
     "Use this before you stop a node for maintenance. Ctrl-C stops the wait, but the node stays cordoned until you run `blanket uncordon`.",
+    "Preemptible tasks are stopped without using a retry, and start again on another node. If no other node can run them, they wait.",
     "The runs of @always schedules are cancelled, and restart elsewhere or after `uncordon`. Commands of `exec` and `shell` that are still open are named, but not waited for.",
     "Add --evacuate if the nodes will not return. It also moves their votes, logs, results and uploads to the other nodes, and waits until they are safe to remove. The move continues after Ctrl-C; repeat the command to wait again, or run `blanket uncordon` to cancel it.",
   ].join("\n\n");
@@ -36,8 +38,9 @@ export class Drain extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Drain);
+    const news = await watchPreemptions(connect(flags), args.node);
     if (flags.evacuate) {
-      for (const node of await evacuate(connect(flags), args.node)) {
+      for (const node of await evacuate(connect(flags), args.node, news)) {
         const loss = await stopLoss(connect(flags), node);
         const line = `${node.name} is safe to remove: stop it, then run \`blanket rm node ${node.name}\`\n`;
         await print(flags.json ? asJson(node) : line);
@@ -46,13 +49,16 @@ export class Drain extends Command {
       }
       return;
     }
+    // All at once, so that no task moves to the next of them. Errors are reported in turn below.
+    const drains = new Map(args.node.map((given) => [given, connect(flags).drainNode(given)]));
+    await Promise.allSettled(drains.values());
     const losses = new Map<string, string | undefined>();
     await changeNodes(
       args.node,
       flags,
       async (client, given) => {
-        const node = await client.drainNode(given);
-        await untilIdle(client, node.name);
+        const node = await (drains.get(given) ?? client.drainNode(given));
+        await untilIdle(client, node, news);
         await reportHoldings(client, node);
         const loss = await stopLoss(client, node);
         losses.set(node.id, loss);
@@ -105,10 +111,12 @@ async function reportLeftBehind(client: Client, { id, name }: NodeView): Promise
   );
 }
 
-async function untilIdle(client: Client, name: string): Promise<void> {
+async function untilIdle(client: Client, node: NodeView, news: PreemptionNews): Promise<void> {
+  const { name } = node;
   let told: number | undefined;
   await until(async () => {
     const running = await countRunning(client, name);
+    for (const line of await news(node)) say(line);
     if (running > 0 && running !== told) say(`${name} is still running ${taskCount(running)}`);
     told = running;
     return running === 0;

@@ -33,8 +33,9 @@ function subject(event: EventView): string {
 }
 
 function taskSubject(event: TaskEvent): string {
-  const { id, type, state, node, preemptedBy } = event;
-  const end = preemptedBy ? `preempted by ${shortId(preemptedBy)}` : endText(event);
+  const { id, type, state, node, preemptedBy, preemptedByDrain: drained } = event;
+  const by = drained ? `the drain of ${drained}` : preemptedBy && shortId(preemptedBy);
+  const end = by ? `preempted by ${by}` : endText(event);
   return words(shortId(id), type, state, node && `on ${node}`, end);
 }
 

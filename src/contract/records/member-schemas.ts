@@ -50,6 +50,7 @@ const member = Type.Object({
   types: namedTexts,
   invalidTypes: Type.Optional(namedTexts),
   cordoned: Type.Boolean(),
+  draining: Type.Optional(Type.Boolean()),
   leaving: Type.Optional(Type.Boolean()),
   sleeps: Type.Optional(Type.Boolean()),
   temporary: Type.Optional(

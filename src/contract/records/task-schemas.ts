@@ -197,7 +197,9 @@ export const taskRecord = compiledOnce(
         state: Type.Optional(text),
       }),
     ),
-    preemption: Type.Optional(Type.Object({ attempt: count, by: taskId })),
+    preemption: Type.Optional(
+      Type.Object({ attempt: count, by: taskId, drain: Type.Optional(text) }),
+    ),
     retryOf: Type.Optional(taskId),
     ready: Type.Optional(Type.Object({ attempt: count, boot: count })),
     takeover: Type.Optional(count),

@@ -90,6 +90,9 @@ export const Node = Type.Object(
     }),
     syncing: Type.Boolean(),
     cordoned: Type.Boolean(),
+    draining: Type.Optional(
+      Type.Literal(true, { description: "Present from a drain until the node is uncordoned." }),
+    ),
     leaving: Type.Optional(
       Type.Literal(true, { description: "Present while the node is being evacuated." }),
     ),
@@ -243,7 +246,7 @@ export const uncordonNode = changesNode(
 );
 export const drainNode = changesNode(
   "drain",
-  "Cordon a node before shutting it down. Its running tasks continue, except `@always` runs.",
+  "Cordon a node, preempt its preemptible tasks and cancel its `@always` runs. Others continue.",
 );
 
 const nodeList = {

@@ -151,7 +151,11 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("take-over"), id: Type.Optional(taskId) }),
   Type.Object({ kind: Type.Literal("test-channel"), name: text }),
   Type.Object({ kind: Type.Literal("deliveries") }),
-  Type.Object({ kind: Type.Literal("cordon"), isCordoned: Type.Boolean() }),
+  Type.Object({
+    kind: Type.Literal("cordon"),
+    isCordoned: Type.Boolean(),
+    isDraining: Type.Optional(Type.Boolean()),
+  }),
 ]);
 
 const delivery = Type.Object({

@@ -35,6 +35,8 @@ export interface TaskEvent {
   readonly signal: string | null;
   /** The task for which this attempt is being stopped, or was. */
   readonly preemptedBy?: string;
+  /** The node for whose drain this attempt is being stopped, or was. */
+  readonly preemptedByDrain?: string;
 }
 
 /** Progress reported by a running task. */

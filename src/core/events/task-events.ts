@@ -1,6 +1,6 @@
 import type { NodeId } from "../ids.ts";
 import { finalOutcome } from "../task/late-outcome.ts";
-import { preemptedBy } from "../task/preemption.ts";
+import { currentPreemption } from "../task/preemption.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { isFinal, taskState, type TaskState } from "../task/state.ts";
 import type { TaskEvent } from "./event.ts";
@@ -35,9 +35,11 @@ export function taskEvents(
   return names.map((event) => ({ event, ...facts, ...preemptionOf(record) }));
 }
 
-function preemptionOf(record: TaskRecord): Pick<TaskEvent, "preemptedBy"> {
-  const by = preemptedBy(record);
-  return by && record.decided.value.phase !== "CLOSED" ? { preemptedBy: by } : {};
+function preemptionOf(record: TaskRecord): Pick<TaskEvent, "preemptedBy" | "preemptedByDrain"> {
+  const preemption = currentPreemption(record);
+  if (preemption === undefined || record.decided.value.phase === "CLOSED") return {};
+  const { by, drain } = preemption;
+  return drain === undefined ? { preemptedBy: by } : { preemptedByDrain: drain };
 }
 
 function namesFor(

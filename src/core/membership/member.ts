@@ -52,6 +52,8 @@ export interface Member {
   readonly invalidTypes?: Readonly<Record<string, string>>;
   /** An operator has told the node to accept no new tasks. */
   readonly cordoned: boolean;
+  /** It is cordoned, and preempts its preemptible tasks. */
+  readonly draining?: boolean;
   /** The node hands over its votes and files: it is being evacuated, or is temporary. */
   readonly leaving?: boolean;
   /** It has the setting `sleeps`. */

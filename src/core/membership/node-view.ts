@@ -22,6 +22,8 @@ export interface NodeView {
   readonly relay?: string;
   readonly syncing: boolean;
   readonly cordoned: boolean;
+  /** Present from a drain until `uncordon`: the node preempts its preemptible tasks. */
+  readonly draining?: true;
   /** Present while the node is being evacuated. */
   readonly leaving?: true;
   /** Present if it has the setting `sleeps`. */

@@ -170,8 +170,8 @@ export type NodeRequest =
   | { readonly kind: "test-channel"; readonly name: string }
   /** Responds with `deliveries`. Needs the feature `hooks`. */
   | { readonly kind: "deliveries" }
-  /** Cordons or uncordons the node. Responds with `done`. */
-  | { readonly kind: "cordon"; readonly isCordoned: boolean };
+  /** Cordons or uncordons the node. Responds with `done`. Older nodes ignore `isDraining`. */
+  | { readonly kind: "cordon"; readonly isCordoned: boolean; readonly isDraining?: boolean };
 
 /** The response to an {@link RpcRequest}. */
 export type RpcResponse =

@@ -1,11 +1,14 @@
 // @see docs/protocol.md#preemption
-import type { TaskId } from "../ids.ts";
 import type { Outcome, Value } from "../register/value.ts";
-import type { TaskRecord } from "./record.ts";
+import type { Preemption, TaskRecord } from "./record.ts";
 
-/** The task by which the last attempt is being preempted, or was. */
-export function preemptedBy({ preemption, decided }: TaskRecord): TaskId | undefined {
-  return preemption?.attempt === decided.value.n ? preemption.by : undefined;
+/** Set if the last attempt is being preempted, or was. */
+export function currentPreemption({ preemption, decided }: TaskRecord): Preemption | undefined {
+  return preemption?.attempt === decided.value.n ? preemption : undefined;
+}
+
+export function describePreempter({ by, drain }: Preemption): string {
+  return drain === undefined ? `task ${by.slice(0, 8)}` : `the drain of ${drain}`;
 }
 
 /**
@@ -13,14 +16,22 @@ export function preemptedBy({ preemption, decided }: TaskRecord): TaskId | undef
  * stands: the command had ended by itself, or its end is not confirmed.
  */
 export function withPreemption(record: TaskRecord, outcome: Outcome): Outcome {
-  const by = preemptedBy(record);
-  if (by === undefined || outcome.kind !== "stopped") return outcome;
+  const preemption = currentPreemption(record);
+  if (preemption === undefined || outcome.kind !== "stopped") return outcome;
   const isSaved = record.checkpoint?.attempt === record.decided.value.n;
-  const reason = `preempted by task ${by.slice(0, 8)}${isSaved ? "" : " (saved no checkpoint)"}`;
+  const reason = `preempted by ${describePreempter(preemption)}${isSaved ? "" : " (saved no checkpoint)"}`;
   return { ...outcome, cause: "preempted", reason };
 }
 
 /** The attempts that count against the retry policy. */
 export function triesUsed({ ended = 0, preempted = 0 }: Value): number {
   return ended - preempted;
+}
+
+/** Whether the attempt runs, is not being stopped yet, and could return to the queue. */
+export function yieldsToDrain(record: TaskRecord, attempt: number): boolean {
+  const { spec, value } = record.decided;
+  if (!spec.preemptible || record.forced || record.started[attempt] === undefined) return false;
+  if (value.phase !== "CLAIMED" || value.n !== attempt) return false;
+  return !value.stop && currentPreemption(record) === undefined;
 }

@@ -72,8 +72,7 @@ export interface TaskRecord {
   readonly imported?: Imported;
   readonly checkpoint?: Checkpoint;
   readonly job?: Job;
-  /** The last attempt that its owner chose to stop, for the waiting task `by`. */
-  readonly preemption?: { readonly attempt: number; readonly by: TaskId };
+  readonly preemption?: Preemption;
   /** In a gang: the latest attempt that has reached the barrier, and its owner's boot. */
   readonly ready?: { readonly attempt: number; readonly boot: number };
   /**
@@ -125,4 +124,13 @@ export function firstRecord(hash: Hash, task: NewTask): TaskRecord {
 /** The record as it would be with this spec, for planning. It must not be stored. */
 export function withSpec(record: TaskRecord, spec: TaskSpec): TaskRecord {
   return { ...record, decided: { ...record.decided, spec } };
+}
+
+/** The last attempt that its owner chose to stop. */
+export interface Preemption {
+  readonly attempt: number;
+  /** The waiting task. Older nodes require an id, so in a drain it is the victim's own. */
+  readonly by: TaskId;
+  /** The name of the node, if it is being drained. */
+  readonly drain?: string;
 }

@@ -1,6 +1,7 @@
 import { toAllocationView } from "../../core/allocation/allocation.ts";
 import { type DriverOffer, toDriverView } from "../../core/driver/offer.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { drainPreemptsFeature } from "../../core/features.ts";
 import { toFenceView, withheldSlots } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { buildFields } from "../../core/membership/build.ts";
@@ -70,8 +71,12 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
     if (id === options.nodeId) await deps.localStatus.cordon(isCordoned);
     else await callNode(deps, id, { kind: "cordon", isCordoned }, "done");
     // Gossip may not have delivered the change yet.
-    const { leaving, fences, ...view } = show(id);
-    const kept = { ...(leaving && { leaving }), ...(fences && { fences }) };
+    const { draining, leaving, fences, ...view } = show(id);
+    const kept = {
+      ...(draining && { draining }),
+      ...(leaving && { leaving }),
+      ...(fences && { fences }),
+    };
     return { ...view, cordoned: isCordoned, ...(isCordoned && kept) };
   }
 
@@ -98,7 +103,9 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
     liftIsolation: deps.isolationRecord.lift,
     cordon,
     async drain(nameOrId) {
-      const node = await cordon(nameOrId, true);
+      const id = findNode(deps, nameOrId);
+      await markDraining(deps, id);
+      const node = asDrained(show(id));
       await drainAlwaysRuns(deps, node);
       return node;
     },
@@ -108,7 +115,7 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
       assertEvacuable(deps, ids);
       await Promise.all(ids.map((id) => markLeaving(deps, id)));
       await Promise.all(ids.map((id) => drainAlwaysRuns(deps, show(id))));
-      return ids.map((id) => Object.assign(show(id), { cordoned: true, leaving: true } as const));
+      return ids.map((id) => Object.assign(asDrained(show(id)), { leaving: true } as const));
     },
     evacuationProgress: async (nameOrId) => progressOf(deps, findNode(deps, nameOrId)),
     async previewRemoval(names) {
@@ -138,6 +145,17 @@ function findGone(deps: NodeApiDeps, nameOrId: string, show: (id: NodeId) => Nod
   const isLockedOut = rejecting.length > members.others().length;
   if (isLockedOut && show(id).rejectsSecret === true) throw lockedOut(deps, show(id));
   return id;
+}
+
+async function markDraining(deps: NodeApiDeps, id: NodeId): Promise<void> {
+  if (id === deps.options.nodeId) await deps.localStatus.drain();
+  else await callNode(deps, id, { kind: "cordon", isCordoned: true, isDraining: true }, "done");
+}
+
+/** Gossip may not have delivered the change yet. An older node is only cordoned. */
+function asDrained(node: NodeView): NodeView {
+  const preempts = node.features.includes(drainPreemptsFeature);
+  return { ...node, cordoned: true, ...(preempts && { draining: true }) };
 }
 
 async function markLeaving(deps: NodeApiDeps, id: NodeId): Promise<void> {
@@ -237,6 +255,7 @@ function localView({ ports, options, session, workers }: NodeApiDeps): NodeView 
     evidence: "self",
     syncing: session.isSyncing,
     cordoned: session.isCordoned,
+    ...(session.isDraining && { draining: true }),
     ...leavingField(session.isLeaving, session.isCordoned),
     ...sleepsFact(options),
     ...borrowingFields(session),
@@ -328,6 +347,7 @@ function peerView(deps: NodeApiDeps, seen: SeenMember): NodeView {
     ...connectionView(network, members, seen),
     syncing: member.syncing,
     cordoned: member.cordoned,
+    ...(member.draining && { draining: true }),
     ...leavingField(member.leaving, member.cordoned),
     ...sleepsFact(member),
     ...borrowingFields(member),

@@ -28,6 +28,8 @@ export interface Session {
   /** Set once REST listens. */
   served: ServedAt | undefined;
   isCordoned: boolean;
+  /** The node preempts its preemptible tasks. Implies `isCordoned`. */
+  isDraining: boolean;
   /** The node is being evacuated, which implies `isCordoned`, or it is temporary. */
   isLeaving: boolean;
   /** The node has joined but not finished its first sync, so an unknown task may exist. */
@@ -79,6 +81,7 @@ export function createSession(): Session {
     tokenKey: "",
     served: undefined,
     isCordoned: false,
+    isDraining: false,
     isLeaving: false,
     isSyncing: false,
     isRecovered: false,

@@ -13,7 +13,7 @@ import {
 } from "../../core/placement/host.ts";
 import { isStopping } from "../../core/register/value.ts";
 import { idleRoom, type Keeping } from "../../core/resources/room.ts";
-import { preemptedBy } from "../../core/task/preemption.ts";
+import { currentPreemption } from "../../core/task/preemption.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { needsKeeper, type Workers } from "../execution/workers.ts";
@@ -130,7 +130,7 @@ function markStops({ replica }: HostsDeps, host: Host): Host {
   const stopping = host.occupants.filter(({ id }) => {
     const record = replica.live(id)?.working;
     if (record?.decided.value.phase !== "CLAIMED") return false;
-    return isStopping(record.decided.value) || preemptedBy(record) !== undefined;
+    return isStopping(record.decided.value) || currentPreemption(record) !== undefined;
   });
   return withStopping(host, stopping);
 }

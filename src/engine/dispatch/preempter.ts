@@ -1,9 +1,10 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { Start } from "../../core/placement/plan.ts";
 import { backoffMs } from "../../core/retry.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { yieldsToDrain } from "../../core/task/preemption.ts";
+import type { Preemption, TaskRecord } from "../../core/task/record.ts";
 import type { Resettable } from "../base/lifecycle.ts";
-import type { EnginePorts } from "../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Run, Runs } from "../execution/runs.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
@@ -11,6 +12,7 @@ import type { Picker } from "./picker.ts";
 
 interface PreempterDeps {
   readonly ports: EnginePorts;
+  readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
   readonly runs: Runs;
@@ -18,7 +20,8 @@ interface PreempterDeps {
 }
 
 /**
- * Stops this node's preemptible attempts as the plan says. It sleeps while there are none.
+ * Stops this node's preemptible attempts as the plan says, and all of them in a drain. It sleeps
+ * while there are none.
  * @see docs/protocol.md#preemption
  */
 export interface Preempter extends Resettable {
@@ -70,7 +73,8 @@ function wake(state: State): void {
     const hasAny = runs.all().some(({ id }) => replica.live(id)?.working.decided.spec.preemptible);
     signal(state);
     if (!hasAny) return;
-    for (const start of picker.plannedHere()) preempt(state, start);
+    if (session.isDraining) preemptAll(state);
+    else for (const start of picker.plannedHere()) preempt(state, start);
     wake(state);
   });
 }
@@ -86,14 +90,23 @@ function preempt(state: State, { task, victims }: Start): void {
   if (now < notBefore) return;
   const next = now + backoffMs(repeatBackoffMs, count);
   state.repeats.set(waiting, { ended, count: count + 1, notBefore: next });
-  for (const { id } of victims) mark(state, id, task.id);
+  for (const { id } of victims) mark(state, id, { by: task.id });
 }
 
-function mark(state: State, id: TaskId, by: TaskId): void {
+/** An attempt that is still starting wakes the preempter again once it runs. */
+function preemptAll(state: State): void {
+  const { options, replica, runs } = state.deps;
+  for (const { id, attempt } of runs.all()) {
+    const record = replica.live(id)?.working;
+    if (record && yieldsToDrain(record, attempt)) mark(state, id, { by: id, drain: options.name });
+  }
+}
+
+function mark(state: State, id: TaskId, why: Omit<Preemption, "attempt">): void {
   const { ports, replica } = state.deps;
   const task = replica.live(id);
   if (task === undefined) return;
-  const preemption = { attempt: task.working.decided.value.n, by };
+  const preemption = { attempt: task.working.decided.value.n, ...why };
   ports.log.info("preempting an attempt", { task: id, ...preemption });
   replica.commit(task, { ...task.working, preemption }).then(
     () => signal(state),

@@ -58,6 +58,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         types: Object.fromEntries(types.map(({ name, digest }) => [name, digest])),
         invalidTypes: Object.fromEntries(invalid.map(({ name, digest }) => [name, digest])),
         cordoned: isCordoned,
+        draining: session.isDraining,
         leaving: session.isLeaving,
         ...sleepsFact(options),
         ...(session.temporary && { temporary: session.temporary }),

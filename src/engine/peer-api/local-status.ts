@@ -17,13 +17,17 @@ interface LocalStatusDeps {
 
 /** The persistent flags that this node announces to the others. */
 export interface LocalStatus {
-  /** Stops or resumes taking new work. Resuming also ends an evacuation, and lifts all fences. */
+  /** Stops or resumes taking new work. Resuming ends a drain or evacuation, and all fences. */
   cordon(isCordoned: boolean): Promise<void>;
-  /** Cordons this node and marks it as leaving. */
+  /** Cordons this node, which then preempts its preemptible tasks. */
+  drain(): Promise<void>;
+  /** Drains this node and marks it as leaving. */
   leave(): Promise<void>;
   /** Ends the first sync after joining: the node now has every record. */
   markSynced(): void;
 }
+
+type Flags = Pick<Session, "isCordoned" | "isDraining" | "isLeaving">;
 
 export function createLocalStatus({
   ports,
@@ -33,9 +37,14 @@ export function createLocalStatus({
   picker,
   announce,
 }: LocalStatusDeps): LocalStatus {
-  async function set(isCordoned: boolean, isLeaving: boolean): Promise<void> {
-    await ports.store.write([flag("cordoned", isCordoned), flag("leaving", isLeaving)]);
+  async function set({ isCordoned, isDraining, isLeaving }: Flags): Promise<void> {
+    await ports.store.write([
+      flag("cordoned", isCordoned),
+      flag("draining", isDraining),
+      flag("leaving", isLeaving),
+    ]);
     session.isCordoned = isCordoned;
+    session.isDraining = isDraining;
     session.isLeaving = isLeaving || session.temporary !== undefined;
     if (!isCordoned) health.fences.clear();
     announce();
@@ -50,8 +59,14 @@ export function createLocalStatus({
   }
 
   return {
-    cordon: (isCordoned) => set(isCordoned, isCordoned && session.isLeaving),
-    leave: () => set(true, true),
+    cordon: (isCordoned) =>
+      set({
+        isCordoned,
+        isDraining: isCordoned && session.isDraining,
+        isLeaving: isCordoned && session.isLeaving,
+      }),
+    drain: () => set({ isCordoned: true, isDraining: true, isLeaving: session.isLeaving }),
+    leave: () => set({ isCordoned: true, isDraining: true, isLeaving: true }),
     markSynced() {
       if (!session.isSyncing) return;
       // If the write fails, the node is still syncing, and the next sync calls this again.
@@ -64,6 +79,6 @@ export function createLocalStatus({
   };
 }
 
-function flag(key: "synced" | "cordoned" | "leaving", isSet: boolean): StoreOperation {
+function flag(key: "synced" | "cordoned" | "draining" | "leaving", isSet: boolean): StoreOperation {
   return { kind: "put", table: "meta", key, value: isSet ? 1 : 0 };
 }

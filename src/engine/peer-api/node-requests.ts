@@ -117,7 +117,9 @@ async function dispatch(
     case "test-channel":
       return { kind: "channel-test", ...(await sendTest(deps, request.name)) };
     case "cordon":
-      await deps.localStatus.cordon(request.isCordoned);
+      await (request.isDraining
+        ? deps.localStatus.drain()
+        : deps.localStatus.cordon(request.isCordoned));
       return { kind: "done" };
   }
 }

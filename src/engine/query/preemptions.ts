@@ -1,6 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { Reason } from "../../core/task/causes.ts";
-import { preemptedBy } from "../../core/task/preemption.ts";
+import { currentPreemption, describePreempter } from "../../core/task/preemption.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -21,12 +21,12 @@ export function createExplainPreemption({ replica, members }: PreemptionsDeps): 
   });
   return (record, reason) => {
     const cause = "preempting";
-    const by = stopOf(record)?.by;
-    if (by) return { cause, text: `stopping for task ${by.slice(0, 8)}, and will wait again` };
+    const own = stopOf(record);
+    if (own) return { cause, text: `stopping for ${describePreempter(own)}, and will wait again` };
     if (record.decided.value.phase !== "OPEN") return reason;
     for (const id of stopping) {
       const stop = stopOf(replica.live(id)?.published);
-      if (stop?.by !== record.id) continue;
+      if (stop?.by !== record.id || stop.drain !== undefined) continue;
       const victim = `the preemptible task ${id.slice(0, 8)} on ${members.nameOf(stop.node)}`;
       return { cause, text: `waiting for ${victim} to stop` };
     }
@@ -37,6 +37,8 @@ export function createExplainPreemption({ replica, members }: PreemptionsDeps): 
 }
 
 function stopOf(record: TaskRecord | undefined) {
-  const [by, value] = [record && preemptedBy(record), record?.decided.value];
-  return by && value?.phase === "CLAIMED" && !value.stop ? { by, node: value.owner } : undefined;
+  const value = record?.decided.value;
+  const preemption = record && currentPreemption(record);
+  if (preemption === undefined || value?.phase !== "CLAIMED" || value.stop) return undefined;
+  return { ...preemption, node: value.owner };
 }

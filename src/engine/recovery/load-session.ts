@@ -41,7 +41,8 @@ export async function loadSession(
   workers.numberFrom(Number(workerNumber ?? 0));
   session.tokenKey = typeof tokenKey === "string" ? tokenKey : hexOf(random.bytes(32));
   session.isCordoned = cordoned === 1;
-  // Version 0.1.0 uncordons without clearing `leaving`.
+  // Older versions uncordon without clearing these.
+  session.isDraining = session.isCordoned && (await store.get("meta", "draining")) === 1;
   session.isLeaving = session.isCordoned && (await store.get("meta", "leaving")) === 1;
   if (options.temporary !== undefined) {
     session.temporary = temporaryFrom(options.temporary, clock.now());

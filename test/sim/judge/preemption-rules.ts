@@ -15,16 +15,20 @@ export function createPreemptionRule(tasks: TaskBook, votes: Votes): PreemptionR
   /** The highest of each ordinary task, because a node may not have seen the last edit. */
   const priorities = new Map<TaskId, number>();
   const cancelled = new Set<TaskId>();
+  /** At any time, because a mark can reach the disk together with the end of its drain. */
+  const drained = new Set<Machine>();
 
   function markFault(machine: Machine, { id, preemption, decided: { spec } }: TaskRecord) {
     if (preemption === undefined) return undefined;
-    const { attempt, by } = preemption;
+    const { attempt, by, drain } = preemption;
     const run = tasks
       .of(id)
       .runs.findLast((each) => each.attempt === attempt && each.machine === machine);
     if (run === undefined || run.preemptedBy !== undefined) return undefined;
     run.preemptedBy = by;
     if (!spec.preemptible) return `${id} is preempted, and has not agreed (I44)`;
+    if (drain !== undefined)
+      return drained.has(machine) ? undefined : `${id} is preempted, but not drained (I44)`;
     const priority = priorities.get(by);
     if (priority === undefined) return `${id} is preempted for ${by}, which is not ordinary (I44)`;
     if (priority >= spec.priority) return undefined;
@@ -41,6 +45,7 @@ export function createPreemptionRule(tasks: TaskBook, votes: Votes): PreemptionR
   }
 
   return (machine, records) => {
+    if (machine.disk().get("meta", "draining") === 1) drained.add(machine);
     for (const { id, decided } of records) {
       const { priority, preemptible } = decided.spec;
       if (!preemptible) priorities.set(id, Math.max(priority, priorities.get(id) ?? priority));

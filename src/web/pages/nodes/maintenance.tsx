@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 
+import { drainPreemptsFeature } from "../../../core/features.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../../core/membership/removal.ts";
 import { stopLossText } from "../../../present/commands.ts";
@@ -21,11 +22,11 @@ const occupying = "CLAIMED,RUNNING,HELD";
 export function NodeActions({ node }: { readonly node: NodeView }) {
   // An open dialog keeps its meaning if someone else cordons the node.
   const [asked, setAsked] = useState<"Drain" | "Evacuate">();
-  const { id, name, cordoned, leaving } = node;
+  const { id, name, cordoned, draining, leaving } = node;
   if (!can("admin")) return null;
   if (!isPresent(node)) return node.state === "dead" && !node.sleeps ? <Recover /> : null;
-  // A cordoned node is draining already, so only the evacuation is left to offer.
-  const verb = cordoned ? "Evacuate" : "Drain";
+  // For a draining node, only the evacuation is left to offer.
+  const verb = draining ? "Evacuate" : "Drain";
 
   async function toggle(): Promise<string> {
     await api(`PUT /node/:id/${cordoned ? "uncordon" : "cordon"}`, { id });
@@ -68,8 +69,10 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
           ) : (
             <>
               <p class="muted">
-                It takes no new tasks, and its running tasks continue until they end. The runs of
-                @always schedules are stopped. This page shows when you can stop it.
+                It takes no new tasks, and its running tasks continue until they end.{" "}
+                {node.features.includes(drainPreemptsFeature) &&
+                  "Preemptible tasks are stopped, and wait until a node can run them. "}
+                The runs of @always schedules are stopped. This page shows when you can stop it.
               </p>
               <label class="check">
                 <input type="checkbox" name="evacuate" />
@@ -83,7 +86,7 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
   );
 }
 
-/** A drain is a cordon followed by a wait, so every cordoned node shows how far it is. */
+/** A node that is only cordoned empties too, so it also shows how far it is. */
 export function DrainProgress(props: NodeProps) {
   const { node } = props;
   if (!isPresent(node)) return null;
