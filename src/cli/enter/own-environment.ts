@@ -4,14 +4,15 @@ import type { Client } from "../../client/client.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError, orUndefined, undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { withoutDefaultThreads } from "../../core/resources/cpu-variables.ts";
 import { callerText, callerVariable, softLimitsIn } from "../../core/task/caller-process.ts";
 import { commandText, withTypedCommand } from "../../present/task-name.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
 
 /** The variables that `run --here` sends. */
 export function ownEnvironment(): Record<string, string> {
-  const all = Object.entries({ PATH: "/usr/bin:/bin", ...beforeLauncher(), ...process.env });
-  const own = all.filter(([name]) => !name.startsWith("BLANKET_"));
+  const all = withoutDefaultThreads({ PATH: "/usr/bin:/bin", ...beforeLauncher(), ...process.env });
+  const own = Object.entries(all).filter(([name]) => !name.startsWith("BLANKET_"));
   // Node.js decodes bytes that are not UTF-8 as this character.
   const changed = own.filter(([, value]) => value.includes("\uFFFD"));
   sayWarnings(changed.map(([name]) => `${name} is not UTF-8, so the task gets a changed value`));

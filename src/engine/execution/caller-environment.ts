@@ -28,8 +28,8 @@ import { fetchBlobs } from "../files/fetch-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import type { AbsentDirectories } from "./absent-directories.ts";
-import { existsFor, inheritedBy } from "./person.ts";
-import { defaultVariables } from "./run-plan.ts";
+import { existsFor } from "./person.ts";
+import { weakVariables } from "./run-plan.ts";
 import type { Prepared, StartHook, StartingAttempt } from "./start-hooks.ts";
 
 export interface UnsealDeps {
@@ -46,7 +46,7 @@ export function callerVariables(
   planned: RunRequest["environment"],
   given: Environment,
 ): Environment {
-  const weak: Environment = { ...defaultVariables(spec), ...inheritedBy(options, spec) };
+  const weak = weakVariables(options, spec);
   // The caller's GPU mask may be of another machine, so it must not alter the node's or a job's.
   const hasGpuMask = tableOf(spec.driver) !== undefined || Object.keys(planned).some(isGpuVariable);
   const kept = Object.entries(given).filter(

@@ -5,6 +5,7 @@ import { unmixedMask } from "../../core/gpu/identify.ts";
 import { isPack } from "../../core/group/plan.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
+import { cpuVariables, threadVariables } from "../../core/resources/cpu-variables.ts";
 import { gpuVariableNames, withGpus } from "../../core/resources/gpu-mask.ts";
 import { type Reservation, runLimits } from "../../core/resources/ledger.ts";
 import { oomPolicyOf } from "../../core/resources/oom-policy.ts";
@@ -116,8 +117,7 @@ function planAllowedRun(
   };
   const { variables: forShells, ...apart } = planShells(options, run, merged);
   const { own, gpuNames } = planGpus(deps, run, { ...forShells, ...merged, ...fixed });
-  const inherited = () =>
-    Object.keys(options.baseEnvironment).filter((name) => !Object.hasOwn(own, name));
+  const inherited = () => inheritedNames(options, spec, own);
   return {
     kind: "ready",
     type,
@@ -130,7 +130,7 @@ function planAllowedRun(
       id: record.id,
       attempt,
       argv,
-      environment: { ...defaultVariables(spec), ...inheritedBy(options, spec), ...own },
+      environment: { ...weakVariables(options, spec), ...own },
       ...(type.secrets.length === 0 ? {} : { masked: type.secrets }),
       directory,
       timeoutMs: spec.timeoutMs ?? type.timeoutMs,
@@ -203,8 +203,20 @@ export function planCommand({ strictEnvironment }: EngineOptions, type: TaskType
   };
 }
 
+/** The variables that the type, the task and the caller of `run --here` may replace. */
+export function weakVariables(options: EngineOptions, spec: TaskSpec): Environment {
+  const ofNode = inheritedBy(options, spec);
+  return { ...defaultVariables(spec), ...ofNode, ...threadVariables(spec.resources, ofNode) };
+}
+
+/** The variables that describe only this machine, and that a container therefore lacks. */
+function inheritedNames({ baseEnvironment }: EngineOptions, spec: TaskSpec, own: Environment) {
+  const ofTask = { ...threadVariables(spec.resources, baseEnvironment), ...own };
+  return Object.keys(baseEnvironment).filter((name) => !Object.hasOwn(ofTask, name));
+}
+
 /** Python would lose its buffered output when it is stopped. A pager would wait for a key. */
-export function defaultVariables({ tty, interactive }: TaskSpec): DriverRequest["environment"] {
+function defaultVariables({ tty, interactive }: TaskSpec): DriverRequest["environment"] {
   return {
     PYTHONUNBUFFERED: "1",
     ...(tty && { TERM: "xterm-256color", ...(!interactive && { PAGER: "cat" }) }),
@@ -246,6 +258,7 @@ function blanketVariables(
     // An external worker has its own directory, and uploads the file from there.
     BLANKET_OUTPUT: run.traits.usesDirectory ? `${directory}/${resultFileName}` : resultFileName,
     ...(record.checkpoint && { BLANKET_CHECKPOINT: record.checkpoint.text }),
+    ...cpuVariables(record.decided.spec.resources),
     ...failedDirectory(deps, run),
     ...scheduleVariables(record.decided.spec),
     BLANKET_APP_TASK_ID: record.id,
