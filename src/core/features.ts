@@ -35,6 +35,9 @@ export const drainPreemptsFeature = "drain-preempts";
 /** Uploads with their modification times. The node also keeps the text of their links. */
 export const fileTimesFeature = "file-times";
 
+/** The node gives a gang's member `BLANKET_INTERFACE` and the ports of rank 0. */
+export const gangVariablesFeature = "gang-variables";
+
 /** The options `gpuMemory` and `gpuModel`, and the requests about a node's cards. */
 export const gpuCardsFeature = "gpu-cards";
 
@@ -170,6 +173,7 @@ export const supportedFeatures: readonly string[] = [
   killGraceFeature,
   checkpointPathsFeature,
   drainPreemptsFeature,
+  gangVariablesFeature,
 ];
 
 /** A spec, or anything else that may require features. */

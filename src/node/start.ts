@@ -59,6 +59,7 @@ import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
 import { findMachineRisks } from "./local/machine-risks.ts";
 import { admitTaskUser, checkTaskUser, assertNoForeignLinks } from "./local/task-user.ts";
 import { createLoadProbe } from "./machine-load.ts";
+import { interfaceOf } from "./network-interface.ts";
 import { ownBuild, readInstallation } from "./own-build.ts";
 import { withUsableFamilies } from "./peer-port.ts";
 import { createPlugins } from "./plugins.ts";
@@ -281,6 +282,7 @@ async function openPorts(
     metrics,
     hash: sha256,
     host: host.read,
+    interfaceOf,
     plugins: plugins.statuses,
     machineLoad: createLoadProbe(),
   };

@@ -38,9 +38,9 @@ function variableOf(name: string): string {
   return `PORT_${name.toUpperCase().replaceAll("-", "_")}`;
 }
 
-export function portVariables(ports: Numbers = {}): Record<string, string> {
+export function portVariables(ports: Numbers = {}, prefix = ""): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(ports).map(([name, number]) => [variableOf(name), String(number)]),
+    Object.entries(ports).map(([name, number]) => [prefix + variableOf(name), String(number)]),
   );
 }
 

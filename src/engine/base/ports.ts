@@ -59,6 +59,8 @@ export interface EnginePorts {
   readonly keyring: KeyringStore;
   readonly hash: Hash;
   readonly host: () => HostStatus;
+  /** The network interface on which `peer` reaches this machine as `host`. Throws if unknown. */
+  readonly interfaceOf?: (host: string, peer: string) => Promise<string>;
   readonly plugins?: () => readonly PluginStatus[];
   /** The load since the previous call; undefined for the first. Needed only with `slotsMin`. */
   readonly machineLoad?: (keeperPid: number | null) => Promise<MachineLoad | undefined>;

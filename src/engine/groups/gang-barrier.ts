@@ -1,13 +1,18 @@
+import { undefinedIf } from "../../core/errors.ts";
 import { liveTry, verdictAtBarrier } from "../../core/gang/gang.ts";
-import type { GangTry } from "../../core/gang/try.ts";
+import type { GangTry, Placement } from "../../core/gang/try.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { quorum } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
+import { portVariables } from "../../core/stream/ports.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
+import { finalOutcome } from "../../core/task/late-outcome.ts";
 import { ownerAwayMs } from "../../core/task/lost-owner.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import type { Runs } from "../execution/runs.ts";
 import type { Prepared, StartHook, StartingAttempt } from "../execution/start-hooks.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -17,11 +22,13 @@ interface GangBarrierDeps {
   readonly session: Session;
   readonly replica: Replica;
   readonly members: Members;
+  readonly runs: Runs;
 }
 
 /** A node that disagrees with the gang's voters would otherwise claim and release without pause. */
 const releaseDelayMs = 100;
 const quorumCheckMs = 5_000;
+const portsCheckMs = 50;
 
 /** Holds a claimed member of a gang until the gang's register has decided for or against it. */
 export function createGangBarrier(deps: GangBarrierDeps): StartHook {
@@ -45,8 +52,11 @@ export function createGangCleanupHook({ replica }: GangBarrierDeps): StartHook {
   };
 }
 
-function readyOn(go: NonNullable<GangTry["go"]>): Prepared {
-  return { kind: "ready", environment: { BLANKET_HOSTS: go.map(({ host }) => host).join(",") } };
+function readyOn(go: readonly Placement[], more?: Environment): Prepared {
+  return {
+    kind: "ready",
+    environment: { BLANKET_HOSTS: go.map(({ host }) => host).join(","), ...more },
+  };
 }
 
 async function waitAtBarrier(
@@ -63,10 +73,56 @@ async function waitAtBarrier(
     // The store is reloaded after a failed write, and recovery then releases the attempt.
     return { kind: "abandoned" };
   }
-  const go = await decision(deps, starting, group);
-  if (go !== undefined) return readyOn(go);
+  let go = await decision(deps, starting, group);
+  const own = go && (await interfaceVariable(deps, starting, go));
+  // The gang may be stopped while this member waits for rank 0.
+  for (; go !== undefined; go = await decision(deps, starting, group)) {
+    const exposed = await portsOfRank0(deps, starting, group);
+    if (exposed) return readyOn(go, { ...own, ...portVariables(exposed, "BLANKET_RANK0_") });
+    await sleep(ports.clock, portsCheckMs);
+  }
   if (!starting.signal().aborted) await sleep(ports.clock, releaseDelayMs);
   return { kind: "unstarted" };
+}
+
+async function interfaceVariable(
+  { ports }: GangBarrierDeps,
+  { task }: StartingAttempt,
+  go: readonly Placement[],
+): Promise<Environment> {
+  const rank = task.working.decided.spec.member?.index ?? 0;
+  const host = go[rank]?.host;
+  if (host === undefined || ports.interfaceOf === undefined) return {};
+  const peer = go.find((other) => other.host !== host)?.host ?? host;
+  try {
+    return { BLANKET_INTERFACE: await ports.interfaceOf(host, peer) };
+  } catch (error) {
+    ports.log.warn("could not set BLANKET_INTERFACE", { task: task.id, host, error });
+    return {};
+  }
+}
+
+/**
+ * Undefined until they are known. The other ranks read them from the start of rank 0, because
+ * older nodes record them there too.
+ */
+async function portsOfRank0(
+  { replica, runs }: GangBarrierDeps,
+  { task, attempt }: StartingAttempt,
+  group: TaskId,
+): Promise<Readonly<Record<string, number>> | undefined> {
+  if (task.working.decided.spec.ports === undefined) return {};
+  const gang = replica.live(group)?.published?.decided.spec.progress?.gang;
+  const id = gang?.members[0];
+  const placement = gang?.go?.[0];
+  if (id === undefined || placement === undefined) return undefined;
+  if (id === task.id)
+    return runs.ofTask(id).find((run) => run.attempt === attempt)?.journal.reserved?.ports ?? {};
+  const record = await replica.fetch(id).catch(undefinedIf("RECORD_DAMAGED", "STORE_UNAVAILABLE"));
+  const started = record?.started[placement.attempt];
+  if (started !== undefined) return started.ports ?? {};
+  // With `creates`, it can succeed without running. After any other end, the gang stops.
+  return record && finalOutcome(record)?.kind === "success" ? {} : undefined;
 }
 
 /** Resolves with the gang's placements if this attempt is among them. */

@@ -2,6 +2,7 @@ import { withPerson } from "../../core/access/person.ts";
 import { orderIn } from "../../core/cleanup/order.ts";
 import { chooseDriver, tableOf } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { gangVariablesFeature } from "../../core/features.ts";
 import { isGang } from "../../core/gang/gang.ts";
 import { describeTooFew } from "../../core/gang/lineup.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
@@ -254,11 +255,28 @@ function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
     ...perWarnings(spec),
     ...oomPolicyWarnings(spec),
     ...usesWarnings(deps, spec),
+    ...gangVariableWarnings(deps, spec),
     ...(spec.workflow && !spec.workflow.given ? [olderRules] : []),
     ...(deps.named.get("pause", spec.type) ? [describePausedType(spec.type)] : []),
     ...unknown.map(
       (name) => `${describeNoChannel(name)}, so its messages will wait; see \`blanket notify ls\``,
     ),
+  ];
+}
+
+/** Not a required feature, because most gangs run well on older nodes. */
+function gangVariableWarnings(
+  { ports, members }: SubmitterDeps,
+  spec: TaskSpec,
+): readonly string[] {
+  const steps = spec.workflow && ports.types.lookup(spec.type)?.type?.steps;
+  if (!isGang(spec) && !steps?.some(({ gang }) => gang !== undefined)) return [];
+  const older = members
+    .eligible(needsOf(spec))
+    .filter((id) => members.find(id)?.member.features?.includes(gangVariablesFeature) === false);
+  if (older.length === 0) return [];
+  return [
+    `ranks on ${older.map(members.nameOf).join(", ")} get no BLANKET_INTERFACE or BLANKET_RANK0_PORT_NAME; if the command needs them, upgrade Blanket there`,
   ];
 }
 

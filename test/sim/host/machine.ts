@@ -237,6 +237,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       metrics,
       hash: sha256,
       host: () => host,
+      interfaceOf: async (address) => `if-${address}`,
       gpus: options.gpus,
       keyring,
       network: network.attach(process, nodeId(), name),

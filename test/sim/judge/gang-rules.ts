@@ -34,7 +34,24 @@ export function gangStartFault(
   };
   if (members.filter(isReady).length < go.length) return "not all members were ready (I29)";
   const hosts = go.map(({ host }) => host).join(",");
-  return environment["BLANKET_HOSTS"] === hosts ? undefined : "it has other hosts (I29)";
+  if (environment["BLANKET_HOSTS"] !== hosts) return "it has other hosts (I29)";
+  if (environment["BLANKET_INTERFACE"] !== `if-${own.host}`)
+    return "it has another interface (I29)";
+  member.environment = environment;
+  return portFault(
+    member,
+    members.find((each) => placeOf(each).index === 0),
+  );
+}
+
+function portFault({ environment }: Stored, first: Stored): string | undefined {
+  const wrong = Object.keys(environment)
+    .filter((name) => name.startsWith("PORT_"))
+    .find(
+      (name) =>
+        !first.environment || environment[`BLANKET_RANK0_${name}`] !== first.environment[name],
+    );
+  return wrong && `it lacks the ${wrong} of rank 0 (I29)`;
 }
 
 /** Why a member that has just reached its first disk must not exist (I23, I29). */

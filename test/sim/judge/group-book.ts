@@ -17,6 +17,8 @@ export interface Stored {
   readonly tries: Map<number, GangTry>;
   /** Of a gang's member: the attempts that have reached the barrier. */
   readonly readyAttempts: Set<number>;
+  /** Of a gang's member: the variables with which its command last started. */
+  environment?: Readonly<Record<string, string>>;
   /** The texts of its checkpoints. */
   readonly checkpoints: Set<string>;
   /** Of a group: some state of each round. It says which earlier members count in that round. */

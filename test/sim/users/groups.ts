@@ -47,7 +47,16 @@ export function ganged({ chance }: World, plain: Submission): Submission {
     ORDER: plain.environment["ORDER"] ?? "",
     ...varyingEnvironment(chance.pick([50, 500, 2_000]), chance.pick([0, 0, 0.2])),
   };
-  return { ...plain, environment, gang: chance.pick([1, 2, 2, 3, 3, 5]) };
+  const exposed = { ports: ["master"] };
+  const shape = chance.pick([
+    { gang: 1 },
+    { gang: 2 },
+    { gang: 2, ...exposed },
+    { gang: 3 },
+    { gang: 3, ...exposed },
+    { gang: 5 },
+  ]);
+  return { ...plain, environment, ...shape };
 }
 
 function anyArray(chance: Chance, total: number): ArrayRequest {
