@@ -167,8 +167,12 @@ async function saySkipped(
   if (line !== undefined) say(line);
 }
 
+/** Each costs a request, and `retry all` may have thousands. */
+const restartsCheckedMax = 20;
+
 async function sayResumed(client: Client, tasks: readonly Retried[], isDryRun: boolean) {
-  for (const task of tasks) {
+  for (const [index, task] of tasks.entries()) {
+    if (index >= restartsCheckedMax && !task.group && task.checkpoint === null) continue;
     const line = await resumeLine(client, task, isDryRun);
     if (line !== undefined) say(line);
   }

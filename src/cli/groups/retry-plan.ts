@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { bytesText } from "../../core/bytes.ts";
 import type { StepRetryView } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
@@ -7,6 +8,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { counted, countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { itemLines } from "../../present/item-notes.ts";
+import { lostWorkText } from "../../present/starts-over.ts";
 import { changeLines } from "../../present/step-changes.ts";
 import { sizeText, taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
@@ -25,36 +27,51 @@ export function retrySentence(task: Retried, isDryRun: boolean): string {
     : taskSentence(task, Date.now());
 }
 
-/** Says that the retry does not start over. In a dry run, `task` is the original. */
+/** Says that the retry resumes, or loses a long run. In a dry run, `task` is the original. */
 export async function resumeLine(
   source: Pick<Client, "tasks">,
   task: Retried,
   isDryRun: boolean,
 ): Promise<string | undefined> {
-  const { id, group, checkpoint, state } = task;
+  const { id, group, checkpoint, checkpointBytes, state } = task;
   const start = `${shortId(id)} ${isDryRun ? "would resume" : "resumes"} from`;
   const advice = "to start over, retry with --fresh";
+  const restart = `${shortId(id)} ${isDryRun ? "would start" : "starts"}`;
   if (group) {
-    const isResumed = await hasMemberToResume(source, task);
-    return isResumed ? `${start} the checkpoints of its members; ${advice}` : undefined;
+    const members = await membersToRerun(source, task);
+    if (members.some((one) => one.checkpoint !== null))
+      return `${start} the checkpoints of its members; ${advice}`;
+    const [loss] = members.flatMap((one) => lostWorkText(one, task) ?? []);
+    return loss && `${restart} those members over: one ${loss}`;
+  }
+  if (checkpoint === null) {
+    const original = isDryRun ? task : await originalOf(source, task);
+    const loss = original && lostWorkText(original, task);
+    return loss && `${restart} over: the last attempt ${loss}`;
   }
   if (typeof checkpoint !== "string" || (isDryRun && state === "SUCCESS")) return undefined;
+  if (checkpoint === "" && checkpointBytes)
+    return `${start} the checkpoint's files (${bytesText(checkpointBytes)}); ${advice}`;
   const text = checkpoint === "" ? "" : ` ${JSON.stringify(harmless(checkpoint.slice(0, 60)))}`;
   return `${start} the checkpoint${text}; ${advice}`;
 }
 
+/** The retry has been accepted, so a failure here must not fail the command. */
+async function originalOf(source: Pick<Client, "tasks">, { retryOf }: Retried) {
+  if (retryOf === null) return undefined;
+  return (await source.tasks({ ids: [retryOf] }).catch(() => [])).at(0);
+}
+
 /** Looks only at the newest members, and not into nested groups. */
-async function hasMemberToResume(source: Pick<Client, "tasks">, { id, group, steps }: Retried) {
+async function membersToRerun(source: Pick<Client, "tasks">, { id, group, steps }: Retried) {
   const names = steps.flatMap(({ name, why }) => (why === "unfinished" ? name : []));
-  if (names.length === 0) return false;
+  if (names.length === 0) return [];
   const states = group?.gang ? undefined : actionStates.retry;
   const query = { parent: id, states, reverseSort: true, limit: limits.listDefault };
   // The retry has been accepted, so a failure here must not fail the command.
   const members = await source.tasks(query).catch(() => []);
   const newest = new Map(members.toReversed().map((one) => [`${one.step}/${one.index}`, one]));
-  return [...newest.values()].some(
-    (one) => one.checkpoint !== null && names.includes(one.step ?? ""),
-  );
+  return [...newest.values()].filter((one) => names.includes(one.step ?? ""));
 }
 
 /** `steps` is empty if the group starts from nothing, or if the node is too old to tell. */

@@ -1,6 +1,7 @@
-// @see docs/protocol.md#preemption
 import type { Outcome, Value } from "../register/value.ts";
 import type { Preemption, TaskRecord } from "./record.ts";
+// @see docs/protocol.md#preemption
+import { checkpointAdvice, losesLongRun } from "./starts-over.ts";
 
 /** Set if the last attempt is being preempted, or was. */
 export function currentPreemption({ preemption, decided }: TaskRecord): Preemption | undefined {
@@ -18,9 +19,19 @@ export function describePreempter({ by, drain }: Preemption): string {
 export function withPreemption(record: TaskRecord, outcome: Outcome): Outcome {
   const preemption = currentPreemption(record);
   if (preemption === undefined || outcome.kind !== "stopped") return outcome;
-  const isSaved = record.checkpoint?.attempt === record.decided.value.n;
-  const reason = `preempted by ${describePreempter(preemption)}${isSaved ? "" : " (saved no checkpoint)"}`;
+  const notes = checkpointNotes(record, outcome);
+  const details = notes.length === 0 ? "" : ` (${notes.join("; ")})`;
+  const reason = `preempted by ${describePreempter(preemption)}${details}`;
   return { ...outcome, cause: "preempted", reason };
+}
+
+function checkpointNotes(record: TaskRecord, { at }: Outcome): readonly string[] {
+  const { spec, value } = record.decided;
+  if (record.checkpoint?.attempt === value.n) return [];
+  const usesCheckpoints = record.checkpoint !== undefined || Boolean(spec.checkpointPaths?.length);
+  const ranMs = at - (record.started[value.n]?.at ?? at);
+  const advice = !usesCheckpoints && losesLongRun(spec, ranMs) ? [checkpointAdvice] : [];
+  return ["saved no checkpoint", ...advice];
 }
 
 /** The attempts that count against the retry policy. */

@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { itemLines } from "../../../present/item-notes.ts";
+import { lostWorkText } from "../../../present/starts-over.ts";
 import { changeLines } from "../../../present/step-changes.ts";
 import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
@@ -67,6 +68,8 @@ function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
       return ["Retrying what did not succeed.", ...changeLines(steps), ...itemLines(steps)].join(
         "\n",
       );
+    const loss = lostWorkText(task, retried);
+    if (loss) return `Submitted a retry that starts over: the last attempt ${loss}.`;
     return `Submitted a retry${retried.checkpoint === null ? "" : " that resumes from the checkpoint"}.`;
   };
   const cancel = (force?: true) => async () => {

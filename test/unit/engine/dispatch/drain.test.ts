@@ -1,8 +1,9 @@
-/** Goal: a drain moves preemptible tasks, and says so. Method: clusters in virtual time. */
 import { expect, it } from "vitest";
 
 import { watchPreemptions } from "../../../../src/cli/actions/drain-preemptions.ts";
 import { taskEvents } from "../../../../src/core/events/task-events.ts";
+/** Goal: a drain moves preemptible tasks, and says so. Method: clusters in virtual time. */
+import { withPreemption } from "../../../../src/core/task/preemption.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 
 /** The task runs on otter, and rabbit is asked. */
@@ -91,3 +92,21 @@ it("warns if an older node only cordons", async () => {
   const node = await at((control) => control.cordon("otter", true));
   expect(await news(node)).toEqual([expect.stringContaining("older version")]);
 });
+
+it.each([
+  [{}, 600_000, true],
+  [{}, 1_000, false],
+  [{ cwd: "/srv" }, 600_000, false],
+  [{ checkpointPaths: ["ckpt"] }, 600_000, false],
+])("advises --checkpoint for %j after %d ms: %s", (spec, at, isAdvised) => {
+  expect(reasonOf(spec, { at }).includes("--checkpoint")).toBe(isAdvised);
+});
+
+function reasonOf(spec, outcome) {
+  const record = {
+    decided: { spec, value: { n: 1 } },
+    started: { 1: { at: 0 } },
+    preemption: { attempt: 1, by: "0e4f61d2" },
+  };
+  return withPreemption(record, { kind: "stopped", ...outcome }).reason;
+}
