@@ -97,6 +97,8 @@ export interface RunEnd {
   readonly reason?: string;
   /** The limit that it reached. An older keeper or daemon drops this, but refuses a new `cause`. */
   readonly breach?: TaskCause;
+  /** It was stopped, and the grace ran out. Files that it was writing may be incomplete. */
+  readonly isKilled?: true;
   /** Absent if the command never ran or could not be measured. */
   readonly usage?: Usage;
 }

@@ -23,13 +23,14 @@ export function backoffMs({ first, max, growth = 2 }: Backoff, waits: number): n
 
 /** Converts the keeper's report into the outcome that the register stores. */
 export function outcomeOf(end: RunEnd): Outcome {
-  const { at, exitCode, signal, reason, usage } = end;
+  const { at, exitCode, signal, reason, isKilled, usage } = end;
   return {
     kind: outcomeKind(end),
     at,
     ...(exitCode === undefined ? {} : { exitCode }),
     ...(signal === undefined ? {} : { signal }),
     ...(reason === undefined ? {} : { reason, cause: endCause(end) }),
+    ...(isKilled && { isKilled }),
     ...(usage === undefined ? {} : { usage }),
   };
 }

@@ -4,6 +4,8 @@ import type { RunControl } from "../core/driver/control.ts";
 import type { RunEnd, RunFacts } from "../core/journal.ts";
 import { limits } from "../core/limits.ts";
 import { pidsLimitReached, survivedKills } from "../core/resources/breach.ts";
+import { graceRanOut } from "../core/stop/grace.ts";
+import type { Stop } from "../core/stop/stop.ts";
 import { execPrefix } from "../core/stream/request.ts";
 import type { Reason } from "../core/task/causes.ts";
 import { type JournalLine, type PastRun, runKey } from "./journal-lines.ts";
@@ -39,6 +41,8 @@ export interface Run extends RunName {
   /** Set when the command's own process has exited. */
   exit: ChildExit | undefined;
   stopCause: "stopped" | "timedout" | "lapsed" | "breached" | undefined;
+  /** Set once it is cancelled or has timed out. */
+  stop?: Stop;
   /** A cancellation or timeout that came after the command had exited. */
   lateStopCause: "stopped" | "timedout" | undefined;
   /** The program names, by pid, of the processes that outlived the command and had to be killed. */
@@ -50,7 +54,7 @@ export interface Run extends RunName {
   secrets: readonly string[];
   /** Its variables, for `exec`. The same holds for them. */
   started: Pick<StartLine, "environment" | "masked"> | undefined;
-  /** Deadline for SIGKILL, in `performance.now()` time. */
+  /** Deadline for SIGKILL, in `performance.now()` time. `stop` may bring it forward. */
   killAtMs: number;
   /** Pids of other users' processes, which the keeper is not permitted to signal. */
   readonly beyondReach: Set<number>;
@@ -212,7 +216,9 @@ export function endOf(run: Run, at: number, loss: Loss | undefined): RunEnd {
   const reason = reasons.length === 0 ? {} : { reason: reasons.join(" ") };
   // An inherited run that was never sampled has no figures, and a client's are not the work's.
   const isMeasured = !run.control && (run.isChild || run.meter.sampledAtMs !== undefined);
-  return { ...how, at, ...reason, ...breach, ...(isMeasured ? { usage: usageOf(run.meter) } : {}) };
+  const usage = isMeasured && { usage: usageOf(run.meter) };
+  const killed = run.stop?.isKilled === true && { isKilled: true as const };
+  return { ...how, at, ...reason, ...breach, ...killed, ...usage };
 }
 
 function causeOf(run: Run, loss: Loss | undefined): Pick<RunEnd, "cause"> & ChildExit {
@@ -236,7 +242,7 @@ function breachesOf(run: Run, cause: RunEnd["cause"]): readonly Reason[] {
 
 function reasonsOf(run: Run, cause: RunEnd["cause"], loss: Loss | undefined): readonly string[] {
   const { beyondReach, killedLeftovers, oomKills, breach } = run;
-  const reasons = run.dismissal === undefined ? [] : [run.dismissal];
+  const reasons = stopReasons(run);
   if (cause === "lost") reasons.push("The keeper was killed, so the exit status is unknown.");
   if (cause === "lapsed")
     reasons.push("The attempt's lease expired because its node was cut off from the cluster.");
@@ -252,6 +258,13 @@ function reasonsOf(run: Run, cause: RunEnd["cause"], loss: Loss | undefined): re
   }
   if (run.teardownFailure !== undefined) reasons.push(run.teardownFailure);
   return reasons;
+}
+
+function stopReasons(run: Run): string[] {
+  const { stop, dismissal, killGraceMs } = run;
+  if (dismissal !== undefined) return [dismissal];
+  const wouldMoreHelp = stop?.isKilled && !stop.isHurried && killGraceMs > 0 && !isExec(run);
+  return wouldMoreHelp ? [graceRanOut(killGraceMs)] : [];
 }
 
 export function leftoverText(names: readonly string[]): string {

@@ -1,14 +1,22 @@
 import { isLive, type ProcessStat } from "../contract/proc/stat.ts";
 import { limits } from "../core/limits.ts";
+import {
+  advanceStop,
+  createStop,
+  firstRound,
+  limitStop,
+  type StopDeps,
+} from "../core/stop/stop.ts";
 import type { Controls } from "./control/controls.ts";
+import { describe } from "./process/describe.ts";
 import { isInGroup, type ProcessScan } from "./process/process-scan.ts";
 import { nameOf, readProcess, signal } from "./process/processes.ts";
-import { isSparing, startTicksOf, type Run } from "./run.ts";
+import { isExec, isSparing, startTicksOf, type Run } from "./run.ts";
 import { setLongTimeout } from "./timer.ts";
 
 /** Ensures that none of a run's processes is alive when its end is reported. */
 export interface Terminator {
-  /** Sends TERM to all of its processes, and KILL to those that are left after `graceMs`. */
+  /** Sends TERM to its program, then to its other processes, and KILL after their grace. */
   stop(run: Run, cause: "stopped" | "timedout", graceMs: number): void;
   /** Their leases have expired: sends KILL now, whatever grace they were given. */
   kill(runs: readonly Run[]): void;
@@ -68,7 +76,7 @@ export function createTerminator(
     const leftMs = killIfDue(run, alive, areLeftovers);
     if (leftMs <= 0) return lookAgain(run, nextLookMs);
     // A child's exit raises SIGCHLD, so there is no need to poll before its grace is over.
-    const isNewsTold = run.isChild && isCommandAlive;
+    const isNewsTold = run.isChild && isCommandAlive && (run.stop?.phase ?? "told") === "told";
     lookAgain(run, Math.max(1, isNewsTold ? leftMs : Math.min(leftMs, nextLookMs)));
   }
 
@@ -159,7 +167,9 @@ function beginStop(
   if (run.phase !== "running") return false;
   if (run.isGone || hasExited(run)) {
     run.lateStopCause ??= cause;
-    if (run.isGone || run.stopCause !== undefined) return false;
+    if (run.isGone) return false;
+  }
+  if (run.stopCause === undefined && run.lateStopCause !== undefined) {
     // The command's own outcome stands, but its leftovers get no more time.
     run.killAtMs = 0;
     // Otherwise the scan follows when SIGCHLD is handled.
@@ -167,7 +177,11 @@ function beginStop(
   }
   const isFirst = run.stopCause === undefined;
   run.stopCause ??= cause;
-  run.killAtMs = Math.min(run.killAtMs, performance.now() + graceMs);
+  if (run.killAtMs === 0) return true;
+  run.stop ??= createStop(run.killGraceMs);
+  limitStop(run.stop, graceMs, performance.now());
+  // If an earlier keeper began this stop, the program has outlived its shell and is no leftover.
+  run.killAtMs = run.stop.endAtMs;
   if (isFirst && graceMs > 0) ask();
   return true;
 }
@@ -189,17 +203,27 @@ function askToEnd(
   controls: Controls,
   lookAgain: (run: Run, delayMs: number) => void,
 ): void {
-  if (run.control === undefined) return terminate(run, scan.survivors(run).processes);
+  if (run.control === undefined) {
+    const { processes } = scan.survivors(run);
+    const isSession = isExec(run) || run.output?.tap?.needsHangup === true;
+    if (run.stop === undefined || isSession) return terminate(run, processes, true);
+    return firstRound(run.stop, stopDeps(run), processes);
+  }
   controls.stop(run, () => {
     run.killAtMs = 0;
     lookAgain(run, firstLookMs);
   });
 }
 
-/** Returns the time that is left of the grace. Kills the processes if there is none. */
+/** Returns the time until the next signal is due. Kills the processes if there is none. */
 function killIfDue(run: Run, alive: readonly ProcessStat[], areLeftovers: boolean): number {
   const now = performance.now();
   if (areLeftovers) run.killAtMs = Math.min(run.killAtMs, now + limits.leftoverGraceMs);
+  if (run.stop !== undefined && run.killAtMs > 0) {
+    const leftMs = advanceStop(run.stop, stopDeps(run), alive, now);
+    if (leftMs > 0) return leftMs;
+    run.killAtMs = 0;
+  }
   if (run.killAtMs <= now) {
     if (areLeftovers) noteLeftovers(run, alive);
     signalAll(run, alive, "SIGKILL");
@@ -214,11 +238,25 @@ function noteLeftovers(run: Run, alive: readonly ProcessStat[]): void {
   }
 }
 
+function stopDeps(run: Run): StopDeps<ProcessStat> {
+  return {
+    describe,
+    terminate: (processes, areAll) => terminate(run, processes, areAll),
+    pause: ({ pid }) => void signal(pid, "SIGSTOP"),
+    isOnTerminal: run.output?.tap?.isTerminal === true,
+  };
+}
+
 /** A stopped process handles TERM only after CONT. */
-function terminate(run: Run, alive: readonly ProcessStat[]): void {
-  signalAll(run, alive, "SIGTERM");
-  if (run.output?.tap?.needsHangup) signalAll(run, alive, "SIGHUP");
-  signalAll(run, alive, "SIGCONT");
+function terminate(run: Run, processes: readonly ProcessStat[], areAll: boolean): void {
+  const send = areAll ? signalAll : signalEach;
+  send(run, processes, "SIGTERM");
+  if (run.output?.tap?.needsHangup) send(run, processes, "SIGHUP");
+  send(run, processes, "SIGCONT");
+}
+
+function signalEach(run: Run, processes: readonly ProcessStat[], name: NodeJS.Signals): void {
+  for (const { pid } of processes) if (signal(pid, name) === "denied") run.beyondReach.add(pid);
 }
 
 /** Signals the group first, so that a shell does not see its child die, and then the others. */

@@ -70,6 +70,7 @@ export function endOf(fields: Fields, name: string): RunEnd {
     ...(end["exitCode"] === undefined ? {} : { exitCode: countOf(end, "exitCode") }),
     ...(end["signal"] === undefined ? {} : { signal: textOf(end, "signal") }),
     ...(end["reason"] === undefined ? {} : { reason: textOf(end, "reason") }),
+    ...(end["isKilled"] === true && { isKilled: true as const }),
     ...(end["usage"] === undefined ? {} : { usage: usageOf(objectOf(end["usage"], "usage")) }),
   };
   const stated = end["breach"] ?? olderCause({ ...given, state: "ERROR" });

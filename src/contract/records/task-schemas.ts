@@ -39,6 +39,7 @@ export const outcome = Type.Object({
   cause: Type.Optional(cause),
   result: Type.Optional(namedTexts),
   outputs: Type.Optional(Type.Object({ sha256: text, sizeBytes: count })),
+  isKilled: Type.Optional(Type.Literal(true)),
   usage: Type.Optional(Type.Object({ cpuMs: count, memoryBytesPeak: count })),
   pack: Type.Optional(
     Type.Object({

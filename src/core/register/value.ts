@@ -53,6 +53,8 @@ export interface Outcome {
   readonly result?: Readonly<Record<string, string>>;
   /** The blob with the task's declared outputs, as an uncompressed tar file. */
   readonly outputs?: { readonly sha256: string; readonly sizeBytes: number };
+  /** It was stopped, and the grace ran out. Files that it was writing may be incomplete. */
+  readonly isKilled?: true;
   /** Absent if nothing measured the attempt. */
   readonly usage?: Usage;
   readonly pack?: PackEnd;

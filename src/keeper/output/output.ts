@@ -30,6 +30,7 @@ export interface Output {
 export interface Tap {
   /** The command's stdin. */
   readonly input: number | string;
+  readonly isTerminal: boolean;
   /** An interactive shell ignores SIGTERM, so it is also told that its terminal has gone. */
   readonly needsHangup: boolean;
   /** Call it when the command has started. */

@@ -1,11 +1,21 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 
+import type { ProcessStat } from "../../contract/proc/stat.ts";
 import type { RunEnd } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { ItemDetails, Manifest } from "../../core/pack/report.ts";
 import { outcomeOf } from "../../core/retry.ts";
+import { graceRanOut } from "../../core/stop/grace.ts";
+import {
+  advanceStop,
+  createStop,
+  firstRound,
+  limitStop,
+  type StopDeps,
+} from "../../core/stop/stop.ts";
 import type { Reason } from "../../core/task/causes.ts";
-import { listProcesses, nameOf, signal, withDescendants } from "../process/processes.ts";
+import { describe } from "../process/describe.ts";
+import { nameOf, signal } from "../process/processes.ts";
 import type { Command } from "../process/spawner.ts";
 import { leftoverText } from "../run.ts";
 import type { Child, Children } from "./children.ts";
@@ -25,8 +35,6 @@ interface ItemRunner {
   isStopping(): boolean;
 }
 
-/** The keeper sends TERM to all processes of a pack, but its scan may miss one that is this new. */
-const unseenMs = 250;
 const waitMsMax = 100;
 /** Limits are checked this often at first, because most items are short. */
 const checkMsMin = 10;
@@ -61,17 +69,13 @@ export function createItemRunner(
     const item: Running = { child, startMs, checkAtMs: startMs + checkMsMin };
     const isOver = () => child.exit ?? item.breach ?? isStopping();
     if (!(await until(deps, item, isOver, timeoutMs || Infinity))) {
-      terminate(child.pid);
-      await finish(deps, item, killGraceMs);
-      return endOf(guard, item, "timedout");
+      return endOf(guard, item, "timedout", await stopItem(deps, item, killGraceMs));
     }
-    if (isStopping()) {
-      if (!child.exit && performance.now() - startMs < unseenMs) signal(-child.pid, "SIGTERM");
-      await finish(deps, item, killGraceMs);
-      return endOf(guard, item, "stopped");
-    }
+    // To the keeper this runner is the program, so the item has got no signal yet.
+    if (isStopping()) return endOf(guard, item, "stopped", await stopItem(deps, item, killGraceMs));
     const killed = child.isGone ? [] : await finish(deps, item, limits.leftoverGraceMs);
-    return endOf(guard, item, "exited", item.breach ? [] : killed);
+    const hasLeftovers = killed.length > 0 && !item.breach;
+    return endOf(guard, item, "exited", hasLeftovers ? leftoverText(killed) : undefined);
   }
 
   return {
@@ -131,16 +135,16 @@ function endOf(
   guard: ItemLimits,
   item: Running,
   cause: "exited" | "timedout" | "stopped",
-  leftovers: readonly string[] = [],
+  remark: string | undefined,
 ): ItemEnd {
   const kill = guard.takeKill() ?? item.breach;
   const refusal = guard.takeRefusedFork();
   const exit = kill && cause === "exited" ? { signal: "SIGKILL" } : item.child.exit;
   const isSuccess = cause === "exited" && exit?.exitCode === 0;
-  if (isSuccess && leftovers.length === 0) return { kind: "success", exitCode: 0 };
+  if (isSuccess && remark === undefined) return { kind: "success", exitCode: 0 };
   const breaches = (isSuccess ? [] : [kill, refusal]).filter((one) => one !== undefined);
   const reasons = breaches.map(({ text }) => text);
-  if (leftovers.length > 0) reasons.push(leftoverText(leftovers));
+  if (remark !== undefined) reasons.push(remark);
   const end: RunEnd = {
     cause,
     at: 0,
@@ -152,12 +156,36 @@ function endOf(
   return outcome as ItemEnd;
 }
 
-/** Signals the item's group, and its processes that have left it, as `timeout` and `setsid` do. */
-function terminate(group: number): void {
-  const { processes } = listProcesses();
-  const children = processes.filter(({ parent }) => parent === process.pid);
-  const found = withDescendants(children, processes);
-  const outside = found.filter((one) => one.group !== group).map(({ pid }) => pid);
-  for (const target of [-group, ...outside])
+/** Stops an item as the keeper stops a task. Returns a reason if the grace ran out. */
+async function stopItem(
+  deps: ItemRunnerDeps,
+  item: Running,
+  graceMs: number,
+): Promise<string | undefined> {
+  const { child } = item;
+  const signals: StopDeps<ProcessStat> = {
+    describe,
+    terminate: (processes, areAll) =>
+      terminate(processes, areAll && !child.exit ? child.pid : undefined),
+    pause: ({ pid }) => void signal(pid, "SIGSTOP"),
+    isOnTerminal: false,
+  };
+  const stop = createStop(graceMs);
+  limitStop(stop, graceMs, performance.now());
+  firstRound(stop, signals, itemProcesses());
+  const isOver = () => child.isGone ?? item.breach;
+  while (!isOver()) {
+    const leftMs = advanceStop(stop, signals, itemProcesses(), performance.now());
+    if (leftMs === 0) break;
+    await until(deps, item, isOver, Math.min(leftMs, waitMsMax));
+  }
+  await finish(deps, item, 0);
+  return stop.isKilled && graceMs > 0 ? graceRanOut(graceMs) : undefined;
+}
+
+/** Signals the group, if one is given, and the processes that are not in it. */
+function terminate(processes: readonly ProcessStat[], group: number | undefined): void {
+  const outside = processes.filter((one) => one.group !== group).map(({ pid }) => pid);
+  for (const target of group === undefined ? outside : [-group, ...outside])
     for (const name of ["SIGTERM", "SIGCONT"] as const) signal(target, name);
 }

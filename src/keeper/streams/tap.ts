@@ -105,6 +105,7 @@ function tapOf(calls: PipeCalls, state: State, opening: TapOpening, canReturn: b
 
   return {
     input: ends.child.input,
+    isTerminal: io.terminal !== undefined,
     needsHangup: io.terminal !== undefined && io.isInteractive === true,
     began() {
       if (io.isInteractive && !io.isUnattended)
