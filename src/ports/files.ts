@@ -47,6 +47,20 @@ export type PackedOutputs =
   /** These patterns match nothing, so nothing was stored. */
   | { readonly kind: "unmatched"; readonly patterns: readonly string[] };
 
+export interface CheckpointSelection {
+  readonly patterns: readonly string[];
+  readonly bytesMax: number;
+  /** See `entriesToSave`. */
+  readonly only?: readonly string[] | undefined;
+}
+
+export interface PackedCheckpoint {
+  /** Undefined if the attempt wrote none of the files. */
+  readonly blob: StoredBlob | undefined;
+  /** Pipes, sockets, and links that lead to no file in the directory. */
+  readonly leftOut: readonly string[];
+}
+
 /** A file under a task's directory. */
 export interface ResultFile {
   readonly kind: "file";
@@ -251,6 +265,12 @@ export interface Files extends BlobFiles {
     bytesMax: number,
     format?: OutputsFormat,
   ): Promise<PackedOutputs>;
+  /** The same for `entriesToSave`. A pattern need not match. */
+  packCheckpoint(
+    id: TaskId,
+    attempt: number,
+    wanted: CheckpointSelection,
+  ): Promise<PackedCheckpoint>;
   /**
    * Whether the attempt's directory may have an entry `blanket.output`. Synchronous, so that an
    * outcome without one shares its write with the next claim. Never throws.

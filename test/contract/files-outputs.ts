@@ -83,6 +83,30 @@ export function describeOutputs(name: string, open: () => Promise<FilesHarness>)
       expect(await files.ids()).toStrictEqual([]);
     });
 
+    it("are a checkpoint once the attempt has written one of them", async () => {
+      const { files, write } = await open();
+      const wanted = { patterns: ["out", "not-yet"], bytesMax: 1e6 };
+      const start = (task, attempt, blob) =>
+        files.prepare({
+          ...plan,
+          id: task,
+          attempt,
+          files: [{ ...blob, path: ".", unpack: true }],
+        });
+      await files.prepare(plan);
+      expect((await files.packCheckpoint(id, 1, wanted)).blob).toBeUndefined();
+      await write(id, "out/old/a", "1");
+      await start(id, 2, (await files.packCheckpoint(id, 1, wanted)).blob);
+      expect((await files.packCheckpoint(id, 2, wanted)).blob).toBeUndefined();
+
+      await write(id, "out/b", "2");
+      await start(dependent, 1, (await files.packCheckpoint(id, 2, wanted)).blob);
+      expect(await pathsIn(files, "out")).toEqual(["out/b", "out/old/a"]);
+      await start(dependent, 2, (await files.packCheckpoint(id, 2, { ...wanted, only: [] })).blob);
+      expect(await pathsIn(files, "out")).toEqual(["out/b"]);
+      expect(await files.open(dependent, "out/old")).toBeUndefined();
+    });
+
     it("may exist elsewhere on the node", async () => {
       const { files, source } = await open();
       const directory = await source("made", "x");

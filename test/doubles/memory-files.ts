@@ -14,6 +14,7 @@ import { isTaskId, type TaskId } from "../../src/core/ids.ts";
 import { holeFor, type LogHole } from "../../src/core/log/hole.ts";
 import type { LogTail } from "../../src/core/log/tail.ts";
 import { createBlobUses } from "../../src/core/output/blob-uses.ts";
+import { entriesToSave } from "../../src/core/output/checkpoint-paths.ts";
 import { resultFileName } from "../../src/core/output/result.ts";
 import { selectOutputs } from "../../src/core/output/select.ts";
 import type { ExportedTask } from "../../src/core/task/exported-task.ts";
@@ -70,6 +71,7 @@ export function createMemoryFiles(
   const attempts = new Map<TaskId, number>();
   const kept: ExportedTask[] = [];
   const tails = new Map<TaskId, LogTail>();
+  const uploads = new WeakMap<MemoryFile, string>();
   const holes = new Map<string, LogHole>();
 
   function nameOf(id: TaskId, attempt?: number): string {
@@ -83,8 +85,10 @@ export function createMemoryFiles(
     return there;
   }
 
-  function write(id: TaskId, path: string, content: string | Uint8Array): void {
-    directory(id).set(path, { bytes: bytesOf(content), modifiedAt: clock.now() });
+  function write(id: TaskId, path: string, content: string | Uint8Array, upload?: string): void {
+    const file = { bytes: bytesOf(content), modifiedAt: clock.now() };
+    directory(id).set(path, file);
+    if (upload !== undefined) uploads.set(file, upload);
   }
 
   async function place(plan: DirectoryPlan): Promise<void> {
@@ -95,11 +99,25 @@ export function createMemoryFiles(
       if (blob === undefined) {
         throw new BlanketError("FILE_UNKNOWN", `the upload ${sha256} is not here.`, { sha256 });
       }
-      if (!unpack && !isTimes) write(plan.id, path, blob.bytes);
+      if (!unpack && !isTimes) write(plan.id, path, blob.bytes, sha256);
       for (const [inner, { bytes }] of unpack ? await untarred(blob.bytes, 0) : []) {
-        write(plan.id, posix.join(path, inner), bytes);
+        write(plan.id, posix.join(path, inner), bytes, sha256);
       }
     }
+  }
+
+  async function select(id: TaskId, attempt: number, patterns, bytesMax: number) {
+    const there: Directory = directories.get(nameOf(id, attempt)) ?? new Map();
+    const selection = await selectOutputs(patterns, {
+      names: async (path) => entriesUnder(there, path && `${path}/`).map(({ name }) => name),
+      isDirectory: async (path) => !there.has(path),
+    });
+    function pack(entries: typeof selection.entries) {
+      const paths = new Set(entries.map(({ path }) => path));
+      const selected = new Map([...there].filter(([path]) => paths.has(path)));
+      return files.storeBlob(tarOf(entriesOf(selected)), bytesMax);
+    }
+    return { ...selection, there, pack };
   }
 
   function include(plan: DirectoryPlan, glob: string, destination: string): void {
@@ -239,15 +257,16 @@ export function createMemoryFiles(
       return [...new Set(names.map((name) => name.replace(/@\d+$/, "")))].filter(isTaskId);
     },
     async packOutputs(id, attempt, patterns, bytesMax) {
-      const there: Directory = directories.get(nameOf(id, attempt)) ?? new Map();
-      const { entries, unmatched } = await selectOutputs(patterns, {
-        names: async (path) => entriesUnder(there, path && `${path}/`).map(({ name }) => name),
-        isDirectory: async (path) => !there.has(path),
-      });
+      const { entries, unmatched, pack } = await select(id, attempt, patterns, bytesMax);
       if (unmatched.length > 0) return { kind: "unmatched", patterns: unmatched };
-      const paths = new Set(entries.map(({ path }) => path));
-      const selected = new Map([...there].filter(([path]) => paths.has(path)));
-      return { kind: "packed", blob: await files.storeBlob(tarOf(entriesOf(selected)), bytesMax) };
+      return { kind: "packed", blob: await pack(entries) };
+    },
+    async packCheckpoint(id, attempt, { patterns, bytesMax, only }) {
+      const { there, entries, pack } = await select(id, attempt, patterns, bytesMax);
+      const inputs = [...there].filter(([, file]) => uploads.has(file));
+      const untouched = new Map(inputs.map(([path, file]) => [path, uploads.get(file)]));
+      const saved = entriesToSave(entries, untouched, only);
+      return { blob: saved && (await pack(saved)), leftOut: [] };
     },
     hasResultFile: (id, attempt) =>
       nodeAt(directories.get(nameOf(id, attempt)), resultFileName) !== undefined,

@@ -140,11 +140,18 @@ function treeAccess(
 function outputAccess(
   blobs: Blobs,
   { pathOf }: TaskDirectories,
-): Pick<Files, "packOutputs" | "openInTar" | "compress" | "hasResultFile" | "pathExists"> {
+): Pick<
+  Files,
+  "packOutputs" | "packCheckpoint" | "openInTar" | "compress" | "hasResultFile" | "pathExists"
+> {
   return {
     async packOutputs(id, attempt, patterns, bytesMax, format) {
       const { packOutputs } = await import("./outputs.ts");
       return packOutputs(blobs, pathOf(id, attempt), patterns, bytesMax, format);
+    },
+    async packCheckpoint(id, attempt, wanted) {
+      const { packCheckpoint } = await import("./outputs.ts");
+      return packCheckpoint(blobs, pathOf(id, attempt), wanted);
     },
     openInTar: async (tar, path) => (await import("./open-in-tar.ts")).openInTar(tar, path),
     async *compress(bytes) {

@@ -3,14 +3,21 @@ import { join, posix } from "node:path";
 import { accessOf, closedBitsOf, type ArchiveEntry } from "../../archive/entry.ts";
 import { linksBelow, resolveLink } from "../../archive/inner-link.ts";
 import { tarOf } from "../../archive/pack.ts";
-import { BlanketError, errnoOf } from "../../core/errors.ts";
+import { BlanketError, errnoOf, undefinedIf } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
+import { entriesToSave } from "../../core/output/checkpoint-paths.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { selectOutputs, type SelectedEntry } from "../../core/output/select.ts";
-import type { OutputsFormat, PackedOutputs } from "../../ports/files.ts";
+import type {
+  CheckpointSelection,
+  OutputsFormat,
+  PackedOutputs,
+  PackedCheckpoint,
+} from "../../ports/files.ts";
 import type { Blobs } from "./blobs/blobs.ts";
 import { diskFault, ifAccessible } from "./fault.ts";
+import { readInputs } from "./inputs/input-list.ts";
 import { exists } from "./live-files.ts";
 import { openVisited } from "./open-result.ts";
 import { linkTarget, lstatBelow } from "./owner-access.ts";
@@ -24,18 +31,50 @@ export async function packOutputs(
   bytesMax: number,
   format: OutputsFormat = "dated",
 ): Promise<PackedOutputs> {
-  // A task may have deleted its directory, or replaced it with a link.
-  if (!exists(root) || !(await lstatBelow(root, root)).isDirectory()) {
-    return { kind: "unmatched", patterns };
-  }
-  const tree = createTaskTree(root);
-  const { entries, unmatched } = await selectOutputs(patterns, {
-    names: (path) => reading(root, path, tree.names(path)),
-    isDirectory: async (path) => (await reading(root, path, tree.lstat(path))).isDirectory(),
-  });
+  const { tree, entries, unmatched } = await select(root, patterns);
   if (unmatched.length > 0) return { kind: "unmatched", patterns: unmatched };
   const tar = tarOf(entriesOf(tree, entries, format));
   return { kind: "packed", blob: await blobs.storeBlob(tar, bytesMax) };
+}
+
+/** See `Files.packCheckpoint`. */
+export async function packCheckpoint(
+  blobs: Pick<Blobs, "storeBlob">,
+  root: string,
+  { patterns, bytesMax, only }: CheckpointSelection,
+): Promise<PackedCheckpoint> {
+  const { tree, entries } = await select(root, patterns);
+  const list = await readInputs(root);
+  const paths = new Set(entries.map(({ path }) => path));
+  const untouched = new Map<string, string>();
+  const leftOut = new Set<string>();
+  for (const path of paths) {
+    const found = await reading(root, path, tree.lstat(path));
+    const input = list?.unchanged(path, found);
+    if (input !== undefined) untouched.set(path, input.upload);
+    if (found.isFile() || found.isDirectory()) continue;
+    // A logger's socket, or its link to a cache, must not cost the whole save.
+    if (!(await entryAt(tree, path, paths).catch(undefinedIf("FILE_UNKNOWN")))) leftOut.add(path);
+  }
+  const saved = entriesToSave(
+    entries.filter(({ path }) => !leftOut.has(path)),
+    untouched,
+    only,
+  );
+  const blob = saved && (await blobs.storeBlob(tarOf(entriesOf(tree, saved, "dated")), bytesMax));
+  return { blob, leftOut: [...leftOut].map((path) => shownName(path)) };
+}
+
+async function select(root: string, patterns: readonly string[]) {
+  const tree = createTaskTree(root);
+  // A task may have deleted its directory, or replaced it with a link.
+  if (!exists(root) || !(await lstatBelow(root, root)).isDirectory())
+    return { tree, entries: [], unmatched: patterns };
+  const selection = await selectOutputs(patterns, {
+    names: (path) => reading(root, path, tree.names(path)),
+    isDirectory: async (path) => (await reading(root, path, tree.lstat(path))).isDirectory(),
+  });
+  return { tree, ...selection };
 }
 
 async function* entriesOf(

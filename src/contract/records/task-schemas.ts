@@ -50,13 +50,17 @@ export const outcome = Type.Object({
   ),
 });
 
+const savedTree = Type.Optional(
+  Type.Object({ sha256: text, sizeBytes: count, isKept: Type.Optional(Type.Literal(true)) }),
+);
+
 const checkpoint = Type.Object({
   attempt: count,
   number: count,
   text,
-  tree: Type.Optional(
-    Type.Object({ sha256: text, sizeBytes: count, isKept: Type.Optional(Type.Literal(true)) }),
-  ),
+  tree: savedTree,
+  previous: savedTree,
+  shared: savedTree,
 });
 
 const cleanupOrder = compiledOnce(
@@ -189,6 +193,7 @@ export const taskRecord = compiledOnce(
     removed: Type.Boolean(),
     // An operator abandoned the task with `--force`.
     forced: Type.Boolean(),
+    saving: Type.Optional(count),
     job: Type.Optional(
       Type.Object({
         attempt: count,

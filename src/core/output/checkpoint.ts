@@ -5,18 +5,39 @@ import type { FileReference } from "../task/file-reference.ts";
  * checkpoints wins. That depends on the field names: `compareData` compares fields in alphabetical
  * order, so `attempt` comes before `number`, and every other field must come after that.
  */
-export interface Checkpoint {
+export interface Checkpoint extends SavedFiles {
   readonly attempt: number;
   /** Increases with each checkpoint. */
   readonly number: number;
   readonly text: string;
-  /** The blob with the saved files, as an uncompressed tar file. */
-  readonly tree?: {
-    readonly sha256: string;
-    readonly sizeBytes: number;
-    /** Absent if release 0.2.0 saved it, which deletes the blob when the task ends. */
-    readonly isKept?: true;
-  };
+  /** In a gang: the files of rank 0, which `tree` overlays. */
+  readonly shared?: SavedTree;
+}
+
+export interface SavedFiles {
+  readonly tree?: SavedTree;
+  /** The files before `tree`, kept because a kill may have torn those. */
+  readonly previous?: SavedTree;
+}
+
+/** A blob with saved files, as an uncompressed tar file. */
+export interface SavedTree {
+  readonly sha256: string;
+  readonly sizeBytes: number;
+  /** Absent if release 0.2.0 saved it, which deletes the blob when the task ends. */
+  readonly isKept?: true;
+}
+
+/** A part that is absent keeps its value. */
+export function nextCheckpoint(
+  before: Checkpoint | undefined,
+  attempt: number,
+  parts: { readonly text?: string | undefined; readonly files?: SavedFiles | undefined },
+): Checkpoint {
+  const { number = 0, text = "", shared } = before ?? {};
+  const { tree, previous } = parts.files ?? before ?? {};
+  const files = { ...(tree && { tree }), ...(previous && { previous }), ...(shared && { shared }) };
+  return { attempt, number: number + 1, text: parts.text ?? text, ...files };
 }
 
 /** For a new task, whose attempts count from 1 again and must supersede this checkpoint. */
@@ -24,11 +45,18 @@ export function passedOn(checkpoint: Checkpoint): Checkpoint {
   return { ...checkpoint, attempt: 0 };
 }
 
-/** A checkpoint's files as an upload. It must come last, so that it overrides the others. */
+/** A checkpoint's files as uploads. They must come last, so that they override the others. */
 export function checkpointFiles(
-  checkpoint: Pick<Checkpoint, "tree"> | undefined,
+  checkpoint: Pick<Checkpoint, "tree" | "shared"> | undefined,
 ): readonly FileReference[] {
-  if (checkpoint?.tree === undefined) return [];
-  const { sha256, sizeBytes } = checkpoint.tree;
-  return [{ path: ".", sha256, sizeBytes, unpack: true }];
+  return [checkpoint?.shared, checkpoint?.tree].flatMap(uploadsOf);
+}
+
+/** The same, with those that a later attempt may return to. */
+export function keptCheckpointFiles(checkpoint: Checkpoint | undefined): readonly FileReference[] {
+  return [...uploadsOf(checkpoint?.previous), ...checkpointFiles(checkpoint)];
+}
+
+function uploadsOf(tree: SavedTree | undefined): readonly FileReference[] {
+  return tree ? [{ path: ".", sha256: tree.sha256, sizeBytes: tree.sizeBytes, unpack: true }] : [];
 }

@@ -1,8 +1,8 @@
 import type { Outcome } from "../register/value.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import { finalOutcome } from "../task/late-outcome.ts";
-import { type TaskRecord, startingFiles } from "../task/record.ts";
-import { checkpointFiles } from "./checkpoint.ts";
+import type { TaskRecord } from "../task/record.ts";
+import { checkpointFiles, keptCheckpointFiles } from "./checkpoint.ts";
 
 /** The packed outputs of a task that has ended, including those of a late outcome. */
 export function outputsOf(record: TaskRecord): Outcome["outputs"] {
@@ -31,8 +31,11 @@ export function referencedFiles(record: TaskRecord): readonly FileReference[] {
 }
 
 function withCheckpoint(record: TaskRecord): readonly FileReference[] {
-  const { value } = record.decided;
-  const files = startingFiles(record);
+  const {
+    checkpoint,
+    decided: { value, spec },
+  } = record;
+  const files = checkpoint ? [...spec.files, ...keptCheckpointFiles(checkpoint)] : spec.files;
   const cleanup = value.phase === "CLOSED" ? value.cleanup : undefined;
   return cleanup ? [...files, ...checkpointFiles(cleanup.checkpoint)] : files;
 }

@@ -54,6 +54,7 @@ export const taskCauses = [
   "gpus-unavailable",
   "gpu-cap",
   "preempting",
+  "saving-checkpoint",
   "held-by-submitters",
   "driver",
 ] as const;

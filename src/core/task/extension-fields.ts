@@ -36,6 +36,7 @@ const known: ReadonlySet<string> = new Set<keyof TaskRecord>([
   "job",
   "preemption",
   "ready",
+  "saving",
   "takeover",
 ]);
 

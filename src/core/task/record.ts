@@ -31,7 +31,7 @@ export interface Started {
 /** The files that the task's next attempt starts with. */
 export function startingFiles({ decided, checkpoint }: TaskRecord): readonly FileReference[] {
   const { files } = decided.spec;
-  return checkpoint?.tree === undefined ? files : [...files, ...checkpointFiles(checkpoint)];
+  return checkpoint === undefined ? files : [...files, ...checkpointFiles(checkpoint)];
 }
 
 /** The latest value that this node knows to be decided, and the epoch that decided it. */
@@ -71,6 +71,8 @@ export interface TaskRecord {
   /** Set if the task ran in another cluster, or was restored from an export of this one. */
   readonly imported?: Imported;
   readonly checkpoint?: Checkpoint;
+  /** The last attempt that gave up its slot and resources to save its `checkpointPaths`. */
+  readonly saving?: number;
   readonly job?: Job;
   readonly preemption?: Preemption;
   /** In a gang: the latest attempt that has reached the barrier, and its owner's boot. */

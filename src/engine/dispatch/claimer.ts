@@ -1,6 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { backoffMs } from "../../core/retry.ts";
 import { claimableAt } from "../../core/task/claimable-at.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { Tokens } from "../access/tokens.ts";
 import type { Resettable } from "../base/lifecycle.ts";
@@ -10,7 +11,9 @@ import type { ChangeResult, Decisions } from "../consensus/decisions.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import { makeDirectory, planAttempt, type AttemptPlan } from "../execution/attempt-plan.ts";
+import { hasNewestCheckpoint, mayHaveSaved } from "../execution/newest-checkpoint.ts";
 import type { Runs } from "../execution/runs.ts";
+import type { Prepared } from "../execution/start-hooks.ts";
 import type { Worker, Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
@@ -69,7 +72,8 @@ export function createClaimer(deps: ClaimerDeps): Claimer {
 function takeTask(state: State, task: LiveTask, worker: Worker): boolean {
   const { deps, reloads } = state;
   const { options, workers, decisions } = deps;
-  const { value } = task.working.decided;
+  const planned = task.working;
+  const { value } = planned.decided;
   const claim = planAttempt(deps, task, value.n + 1, worker);
   if (claim === undefined) return false;
   workers.occupy(worker, task.id, claim.journal.reserved);
@@ -86,13 +90,20 @@ function takeTask(state: State, task: LiveTask, worker: Worker): boolean {
       // Recovery has taken over, and the worker may have a newer claim on the same task.
       if (state.reloads !== reloads) return;
       if (result.kind !== "undecided") state.undecided.delete(task.id);
-      if (isWon(result)) deps.runs.launch(claim, directory ?? makeDirectory(deps, claim));
+      if (isWon(result)) deps.runs.launch(claim, directory ?? prepare(deps, claim, planned));
       else onClaimFailed(state, claim, result);
     },
     // No cleanup is needed: worker assignments are reloaded when the store recovers.
     (error: unknown) => deps.ports.log.warn("could not store a claim", { task: task.id, error }),
   );
   return true;
+}
+
+function prepare(deps: ClaimerDeps, claim: AttemptPlan, planned: TaskRecord): Promise<Prepared> {
+  if (!mayHaveSaved(planned)) return makeDirectory(deps, claim);
+  return hasNewestCheckpoint(deps, claim.task, planned).then((isNewest) =>
+    isNewest ? makeDirectory(deps, claim) : { kind: "unstarted" },
+  );
 }
 
 function isWon(result: ChangeResult): boolean {

@@ -1,6 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { attemptKey, type RunEnd } from "../../core/journal.ts";
 import { interrupted } from "../../core/membership/temporary.ts";
+import { savesPaths, withNote } from "../../core/output/checkpoint-paths.ts";
 import { itemCodes } from "../../core/pack/pack.ts";
 import { neverStarted, type Command } from "../../core/register/commands.ts";
 import { isClaimedBy, isStopping, type Outcome } from "../../core/register/value.ts";
@@ -20,6 +21,7 @@ import { hasAnythingToCollect } from "../execution/collect-outputs.ts";
 import { collectAttempt } from "../execution/collect-pack.ts";
 import { collectLate, storeLateOutcome } from "../execution/late-outcome.ts";
 import type { Runs } from "../execution/runs.ts";
+import { savePaths } from "../execution/save-paths.ts";
 import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
@@ -121,11 +123,15 @@ function ended(
   }
   if (collected.get(task) === attempt) return;
   const grows = growsMemory(task.working.decided.spec.retry, outcome);
-  if (!grows && !hasAnythingToCollect(deps, task.working, outcome)) {
+  if (
+    !grows &&
+    !savesPaths(task.working, outcome) &&
+    !hasAnythingToCollect(deps, task.working, outcome)
+  ) {
     return concludeWith(deps, task, attempt, outcome);
   }
   collected.set(task, attempt);
-  void collectAndConclude(deps, task, attempt, outcome);
+  void collectAndConclude(deps, task, attempt, exit);
 }
 
 /** The keeper does not know why it was told to stop an attempt. */
@@ -161,7 +167,18 @@ async function collectAndConclude(
     task.working.decided.value.n === attempt &&
     !isStopping(task.working.decided.value);
   const record = task.working;
-  const outcome = await collectAttempt(deps, { record, attempt, outcome: exit, isWanted });
+  const explained = withStopCause(deps, record, exit);
+  let outcome = await collectAttempt(deps, { record, attempt, outcome: explained, isWanted });
+  const isOwned = (): boolean => isCurrent() && claimedHere(deps, task.id, attempt) === task;
+  if (isOwned() && savesPaths(task.working, outcome)) {
+    const vacated = () => deps.picker.pick();
+    // An interruption counts as a loss, but says nothing about how the program ended.
+    const note = await savePaths(deps, { task, attempt, outcome: exit, isOwned, vacated });
+    // The reason of a preemption says whether there is a checkpoint.
+    if (outcome.cause === "preempted")
+      outcome = { ...outcome, ...withPreemption(task.working, exit) };
+    if (note !== undefined) outcome = withNote(outcome, note);
+  }
   if (growsMemory(record.decided.spec.retry, outcome) && isWanted()) {
     await growMemory(deps, task, attempt).catch((error: unknown) =>
       deps.ports.log.warn("could not raise a memory limit", { task: task.id, error }),

@@ -1,6 +1,7 @@
 import { withheldSlots } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { type Member, roomOfMember } from "../../core/membership/member.ts";
+import { isSaving } from "../../core/output/checkpoint-paths.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import {
   type Host,
@@ -89,7 +90,7 @@ function ownHost(deps: HostsDeps): Host {
 function otherHost(deps: HostsDeps, member: Member, records: readonly TaskRecord[]): Host {
   const empty = { id: member.id, idle: roomOfMember(member, undefined), slots: slotsOf(member) };
   const arrivals = records
-    .filter(({ decided }) => !isRemoteDriver(deps, decided.spec.driver))
+    .filter((record) => !isRemoteDriver(deps, record.decided.spec.driver) && !isSaving(record))
     .map((record) => {
       const { spec, value } = record.decided;
       const gpus = record.started[value.n]?.gpus;

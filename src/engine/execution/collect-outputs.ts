@@ -163,7 +163,7 @@ export async function copyToSecondNode(
  * Recovery runs before this node has reached its peers. And if the voters are out of reach, the
  * outcome can be decided only after one of them is back.
  */
-function isPeerExpected({ members }: CollectDeps, record: TaskRecord): boolean {
+export function isPeerExpected({ members }: CollectDeps, record: TaskRecord): boolean {
   const all = members.all();
   if (all.length === 0 || members.whyUndecided(votersOf(record)) !== undefined) return true;
   return all.some(({ member: { id } }) => {

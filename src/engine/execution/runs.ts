@@ -42,9 +42,9 @@ interface RunsDeps {
 export interface Run {
   readonly id: TaskId;
   readonly attempt: number;
-  /** Undefined if the attempt was adopted and its worker no longer exists. */
-  readonly worker: Worker | undefined;
-  readonly journal: JournalStarting;
+  /** Undefined after `vacate`, or if the attempt was adopted and its worker no longer exists. */
+  worker: Worker | undefined;
+  journal: JournalStarting;
   readonly traits: DriverTraits;
   /** Once this is true, only the driver knows whether the attempt is running. */
   launched: boolean;
@@ -79,11 +79,13 @@ export interface Runs {
   stop(id: TaskId, attempt: number, graceMs?: number): void;
   /** Gives a running attempt the timeout that its task was edited to have. */
   retime(record: TaskRecord): void;
+  /** Frees the worker and the resources of an ended attempt, whose new entry must be on disk. */
+  vacate(run: Run, journal: JournalStarting): void;
   /** Forgets an attempt that has ended, and frees its worker. */
   finish(id: TaskId, attempt: number): void;
   /** `listener` is called when a command has started, or a running one was adopted. */
   onStart(listener: () => void): void;
-  /** `listener` is called before the attempt's worker and resources are freed. */
+  /** `listener` is called by `vacate` and by `finish`, before they free anything. */
   onFinish(listener: (id: TaskId, attempt: number, run: Run | undefined) => void): void;
   has(id: TaskId, attempt: number): boolean;
   /** Returns more than one attempt only while a superseded one is being stopped. */
@@ -117,15 +119,22 @@ interface State extends RunCallbacks {
   readonly deps: RunsDeps;
   readonly runs: Map<string, Run>;
   readonly startListeners: (() => void)[];
+  readonly finishListeners: Parameters<Runs["onFinish"]>[0][];
   readonly progress: ProgressBoard;
 }
 
 export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
   const runs = new Map<string, Run>();
   const finished: Pick<Run, "id" | "attempt">[] = [];
-  const finishListeners: Parameters<Runs["onFinish"]>[0][] = [];
   const progress = createBoard(deps, runs, callbacks);
-  const state: State = { ...callbacks, deps, runs, progress, startListeners: [] };
+  const state: State = {
+    ...callbacks,
+    deps,
+    runs,
+    progress,
+    startListeners: [],
+    finishListeners: [],
+  };
   return {
     progress,
     launch: (claim, directory) => void launch(state, claim, directory),
@@ -146,6 +155,12 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
       if (run?.launched) deps.drivers.stop(id, attempt, graceMs ?? run.journal.killGraceMs);
     },
     retime: (record) => retime(state, record),
+    vacate(run, journal) {
+      if (runs.get(attemptKey(run.id, run.attempt)) !== run) return;
+      free(state, run.id, run.attempt, run);
+      run.worker = undefined;
+      run.journal = journal;
+    },
     finish(id, attempt) {
       const run = runs.get(attemptKey(id, attempt));
       run?.stopNotes?.();
@@ -154,12 +169,10 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
       deps.leases.end(id, attempt);
       // The counts of a pack's group must not fall back until its end is published.
       if (!isClaimedPack(deps.replica.live(id)?.published)) progress.forget(id);
-      for (const listener of finishListeners) listener(id, attempt, run);
-      if (run?.worker !== undefined) deps.workers.release(run.worker, id);
-      else deps.workers.ledger.giveBack(run?.journal.reserved);
+      free(state, id, attempt, run);
     },
     onStart: (listener) => void state.startListeners.push(listener),
-    onFinish: (listener) => void finishListeners.push(listener),
+    onFinish: (listener) => void state.finishListeners.push(listener),
     has: (id, attempt) => runs.has(attemptKey(id, attempt)),
     ofTask: (id) => [...runs.values()].filter((run) => run.id === id),
     all: () => [...runs.values()],
@@ -174,6 +187,12 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
       progress.clear();
     },
   };
+}
+
+function free({ deps, finishListeners }: State, id: TaskId, attempt: number, run?: Run): void {
+  for (const listener of finishListeners) listener(id, attempt, run);
+  if (run?.worker !== undefined) deps.workers.release(run.worker, id);
+  else deps.workers.ledger.giveBack(run?.journal.reserved);
 }
 
 export function isWithKeeper({ launched, traits }: Run): boolean {
@@ -315,7 +334,8 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
   const fact = startedFact(run, options.nodeId, pid, at);
   const starts = newestAttempts({ ...task.working.started, [attempt]: fact });
   const next = { ...task.working, started: starts };
-  if (members.isAlone() && run.traits.isDurable) {
+  // After a power cut, only the stored start shows that the directory is worth saving.
+  if (members.isAlone() && run.traits.isDurable && !next.decided.spec.checkpointPaths) {
     task.working = next;
     const { published: before } = task;
     const record = { ...(before ?? next), started: next.started };

@@ -9,6 +9,7 @@ import type { StateOf } from "../../core/group/member-state.ts";
 import type { Plan } from "../../core/group/plan.ts";
 import type { GroupOutbox, Progress } from "../../core/group/progress.ts";
 import type { TaskId } from "../../core/ids.ts";
+import { withRankZero } from "../../core/output/checkpoint-paths.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { MemberStates } from "../query/member-states.ts";
 import type { Stalls } from "../query/stalls.ts";
@@ -210,5 +211,6 @@ export async function outboxRecords(
     if (found !== undefined) items.set(number, found);
   }
   const records = memberRecords(deps.ports.hash, group, plan, items);
-  return Promise.all(records.map((member) => withCheckpoint(deps, group, member)));
+  const resumed = await Promise.all(records.map((member) => withCheckpoint(deps, group, member)));
+  return withRankZero(resumed);
 }

@@ -11,6 +11,7 @@ import type { Restraint } from "../../core/group/restraint.ts";
 import { describeStatus, groupStatus } from "../../core/group/status.ts";
 import type { GroupView } from "../../core/group/view.ts";
 import type { TaskId } from "../../core/ids.ts";
+import { isSaving } from "../../core/output/checkpoint-paths.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { waitingCause, whyWaiting } from "../../core/placement/why.ts";
 import { describePausedType } from "../../core/pool/view.ts";
@@ -214,6 +215,8 @@ function reasonFor(
   if (isFinal(state)) return null;
   if (value.phase === "OPEN" && value.restored === "active")
     return { cause: "restored", text: restoredReason };
+  if (state === "RUNNING" && isSaving(record))
+    return { cause: "saving-checkpoint", text: "saving its checkpoint" };
   const text = jobStatusOf(record.job, value);
   return deps.explainPreemption(
     record,

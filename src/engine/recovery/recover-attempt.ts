@@ -5,9 +5,11 @@ import {
   type JournalStarting,
   type RunFacts,
 } from "../../core/journal.ts";
+import { savesPaths } from "../../core/output/checkpoint-paths.ts";
 import { decideRecovery, type Recovery, type RunSeen } from "../../core/recovery.ts";
-import { isClaimedBy, type Value } from "../../core/register/value.ts";
+import { isClaimedBy, type Outcome, type Value } from "../../core/register/value.ts";
 import { triesUsed } from "../../core/task/preemption.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import type { DriverFacts } from "../../ports/driver.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -190,10 +192,9 @@ function applyRecovery(
     case "change": {
       const { command, run } = recovery;
       const outcome = "outcome" in command ? command.outcome : undefined;
-      // The report of a lost pack may still say which of its items succeeded.
-      const isLostPack = outcome?.kind === "lost" && task.working.decided.spec.member?.pack;
-      if (run !== undefined || isLostPack) adopt(deps, task.id, attempt, entry, run);
-      if (isLostPack) deps.completer.ended(task.id, attempt, { ...outcome, cause: "lost" });
+      const mustCollect = outcome?.kind === "lost" && leavesWork(task.working.decided.spec);
+      if (run !== undefined || mustCollect) adopt(deps, task.id, attempt, entry, run);
+      if (mustCollect) collectLost(deps, task, attempt, outcome);
       else deps.completer.conclude(task, attempt, command);
       return;
     }
@@ -204,6 +205,22 @@ function applyRecovery(
     case "nothing":
       return;
   }
+}
+
+/** A lost attempt may have left a checkpoint, or a report of the items that succeeded. */
+function leavesWork({ member, checkpointPaths }: TaskSpec): boolean {
+  return member?.pack !== undefined || checkpointPaths !== undefined;
+}
+
+function collectLost(
+  deps: RecoverAttemptDeps,
+  task: LiveTask,
+  attempt: number,
+  outcome: Outcome,
+): void {
+  deps.completer.ended(task.id, attempt, { ...outcome, cause: "lost" });
+  // Without a lease, the voters could start the next attempt before the checkpoint is saved.
+  if (savesPaths(task.working, outcome)) deps.leases.adopt(task, attempt);
 }
 
 /** The driver reports later whether the attempt starts, and how it ends. */
@@ -240,7 +257,8 @@ function adopt(
   run: RunSeen | undefined,
 ): void {
   if (journal?.kind !== "starting") return;
-  const worker = reserve(deps, id, journal);
+  const isVacated = deps.replica.live(id)?.working.saving === attempt;
+  const worker = isVacated && !journal.reserved ? undefined : reserve(deps, id, journal);
   const { traits } = deps.drivers.of(journal);
   deps.runs.adopt({ id, attempt, worker, journal, traits, launched: true }, run);
 }

@@ -11,7 +11,7 @@ import { isGroup } from "../../core/group/plan.ts";
 import { type TaskId, idOfKey } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
-import { type Checkpoint, passedOn } from "../../core/output/checkpoint.ts";
+import { type Checkpoint, checkpointFiles, passedOn } from "../../core/output/checkpoint.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { voterWarnings } from "../../core/placement/voter-warning.ts";
 import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
@@ -183,9 +183,10 @@ async function checkpointToResume(
 ): Promise<Checkpoint | undefined> {
   const { id, checkpoint } = original;
   if (checkpoint === undefined || ownState(original) === "SUCCESS") return undefined;
-  const { tree } = checkpoint;
-  const away = tree ? await fetchBlobs(deps, [tree], votersOf(original)) : [];
-  if (!tree || (await deps.ports.files.hasBlob(tree.sha256))) return passedOn(checkpoint);
+  const files = checkpointFiles(checkpoint);
+  const away = await fetchBlobs(deps, files, votersOf(original));
+  const found = await Promise.all(files.map(({ sha256 }) => deps.ports.files.hasBlob(sha256)));
+  if (found.every(Boolean)) return passedOn(checkpoint);
   if (away.length === 0) return undefined;
   const nodes = away.map(deps.members.nameOf);
   const message = `no reachable node has the checkpoint files of ${id}; try again when ${nodes.join(" or ")} is back, or start over with --fresh.`;

@@ -2,7 +2,7 @@ import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { checkpointFilesFeature, supports } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
-import { checkpointFiles } from "../../core/output/checkpoint.ts";
+import { checkpointFiles, keptCheckpointFiles } from "../../core/output/checkpoint.ts";
 import { epochOf } from "../../core/task/chain.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
@@ -64,7 +64,7 @@ async function pack(
 }
 
 /** The errors of packing speak of uploads and outputs. */
-function inCheckpointTerms(error: unknown, bytesMax: number): unknown {
+export function inCheckpointTerms(error: unknown, bytesMax: number): unknown {
   if (!(error instanceof BlanketError) || error.code !== "UPLOAD_TOO_LARGE") return error;
   const message =
     "bytesMax" in error.details
@@ -105,10 +105,12 @@ async function follow(
   before: TaskRecord | undefined,
 ): Promise<void> {
   const { files } = deps.ports;
-  const [old, tree] = [before?.checkpoint?.tree, record.checkpoint?.tree];
+  const tree = record.checkpoint?.tree;
+  const kept = new Set(keptCheckpointFiles(record.checkpoint).map(({ sha256 }) => sha256));
   const isClosed = record.decided.value.phase === "CLOSED";
   // The blob of a closed task stays while its record refers to it.
-  if (old && (isClosed || old.sha256 !== tree?.sha256)) await files.releaseBlob(old.sha256);
+  for (const { sha256 } of keptCheckpointFiles(before?.checkpoint))
+    if (isClosed || !kept.has(sha256)) await files.releaseBlob(sha256);
   // A move copies the files that its proposer knew, and the attempt may have saved others since.
   const isMoved = before !== undefined && epochOf(record) > epochOf(before);
   if (tree && isMoved && !isClosed && (await files.hasBlob(tree.sha256))) {

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { checkpointFilesFeature } from "../../core/features.ts";
 import { attemptKey } from "../../core/journal.ts";
-import type { Checkpoint } from "../../core/output/checkpoint.ts";
+import { nextCheckpoint } from "../../core/output/checkpoint.ts";
 import { assertNotPack } from "../../core/pack/refusals.ts";
 import type { NodeRequest } from "../../core/peer/rpc.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
@@ -101,7 +101,11 @@ async function storeCheckpoint(
   if (ownedTask(deps, request) !== task) {
     throw attemptNotOwned(deps, await recordOf(deps, id), attempt);
   }
-  const checkpoint = nextCheckpoint(task.working.checkpoint, request, saved);
+  const parts = {
+    text,
+    files: files && (saved ? { tree: { ...saved, isKept: true as const } } : {}),
+  };
+  const checkpoint = nextCheckpoint(task.working.checkpoint, attempt, parts);
   const record = { ...task.working, checkpoint };
   await replica.commit(task, record);
   if (await storeOnVoters(deps, record, votersOf(record))) return record;
@@ -110,14 +114,4 @@ async function storeCheckpoint(
     `too few voters of ${id} confirmed the checkpoint, so it could be lost if ${options.name} fails; send it again.`,
     { id },
   );
-}
-
-function nextCheckpoint(
-  before: Checkpoint | undefined,
-  { attempt, text, files }: CheckpointRequest,
-  saved: Checkpoint["tree"],
-): Checkpoint {
-  const tree = files === undefined ? before?.tree : saved && { ...saved, isKept: true as const };
-  const number = (before?.number ?? 0) + 1;
-  return { attempt, number, text: text ?? before?.text ?? "", ...(tree && { tree }) };
 }

@@ -1,6 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskId, idOfKey, type TaskId } from "../../core/ids.ts";
-import { passedOn } from "../../core/output/checkpoint.ts";
+import { type Checkpoint, passedOn } from "../../core/output/checkpoint.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
 import { importObstacle } from "../../core/task/exported-task.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
@@ -44,9 +44,14 @@ export async function importUnfinished(
   assertClusterSupports(deps, spec);
   assertSpecSize(spec);
   await storeUploads(deps, startingFiles(record), uploads);
-  const checkpoint = record.checkpoint && passedOn(record.checkpoint);
+  const checkpoint = record.checkpoint && passedOn(withoutPrevious(record.checkpoint));
   const result = await deps.keyedSubmitter.submitPaused(id, spec, checkpoint);
   return { record: requireSame(id, spec, result.record), created: result.created };
+}
+
+/** An export has only the files that the next attempt starts with. */
+function withoutPrevious({ previous: _previous, ...checkpoint }: Checkpoint): Checkpoint {
+  return checkpoint;
 }
 
 function assertImportable({ id, decided }: TaskRecord): void {

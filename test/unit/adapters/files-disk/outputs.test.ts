@@ -131,3 +131,20 @@ it("a private file or directory stays private", async () => {
   expect(await Promise.all(["keys", "keys/id", "run"].map(modeOf))).toEqual([0o700, 0o600, 0o700]);
   expect((await modeOf("team")) & 0o007).toBe(0);
 });
+
+it("a checkpoint is saved without its pipes and stray links, which are named", async () => {
+  const { files, plan, root, outside } = await start();
+  await writeFile(join(root, "out/model"), "weights");
+  await symlink(join(root, "out/model"), join(root, "out/last"));
+  await symlink("deleted", join(root, "out/best"));
+  await symlink(join(outside, "private"), join(root, "out/log"));
+  execFileSync("mkfifo", [join(root, "out/pipe")]);
+  const { blob, leftOut } = await files.packCheckpoint(plan.id, 1, {
+    patterns: ["out"],
+    bytesMax: 1e5,
+  });
+  expect(leftOut).toEqual(["out/best", "out/log", "out/pipe"]);
+  await files.prepare({ ...plan, attempt: 2, files: [{ path: ".", ...blob, unpack: true }] });
+  expect(await readFile(join(root, "out/last"), "utf8")).toBe("weights");
+  await expect(lstat(join(root, "out/log"))).rejects.toMatchObject({ code: "ENOENT" });
+});

@@ -1,0 +1,48 @@
+// A checkpoint is not in the register, so a node can win a claim without having heard of it.
+
+import { compareData } from "../../core/compare.ts";
+import { checkpointFilesFeature } from "../../core/features.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { awaitQuorum } from "../base/await-quorum.ts";
+import type { EngineOptions } from "../base/ports.ts";
+import { otherVoters } from "../consensus/other-voters.ts";
+import type { Members } from "../membership/members.ts";
+import { fetchRecords } from "../membership/record-rpc.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
+
+interface NewestCheckpointDeps {
+  readonly options: EngineOptions;
+  readonly members: Members;
+  readonly replica: Replica;
+}
+
+/** Whether an earlier attempt of this open task may have saved files. */
+export function mayHaveSaved({ decided: { spec, value } }: TaskRecord): boolean {
+  if (value.n === 0) return false;
+  return spec.checkpointPaths !== undefined || !!spec.requires?.includes(checkpointFilesFeature);
+}
+
+/**
+ * Whether a quorum of voters knows no later checkpoint than that of `planned`. A later one is
+ * stored for the next claim. Never rejects.
+ */
+export async function hasNewestCheckpoint(
+  { options, members, replica }: NewestCheckpointDeps,
+  task: LiveTask,
+  planned: TaskRecord,
+): Promise<boolean> {
+  const { others, needed } = otherVoters(options.nodeId, votersOf(task.working));
+  let { checkpoint } = planned;
+  const answered = await awaitQuorum(others, needed, async (voter) => {
+    const { records, isWhole } = await fetchRecords(members.rpc, voter, [task.id]);
+    const theirs = records[0]?.checkpoint;
+    if (compareData(checkpoint, theirs) < 0) checkpoint = theirs;
+    return isWhole;
+  });
+  if (replica.live(task.id) !== task) return false;
+  if (checkpoint && compareData(task.working.checkpoint, checkpoint) < 0) {
+    await replica.commit(task, { ...task.working, checkpoint }).catch(() => undefined);
+    return false;
+  }
+  return answered.length >= needed && compareData(planned.checkpoint, task.working.checkpoint) >= 0;
+}

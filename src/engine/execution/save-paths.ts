@@ -1,0 +1,131 @@
+// Saves a task's `checkpointPaths` between the end of its processes and its outcome.
+// @see docs/protocol.md#checkpoint-paths
+
+import { BlanketError } from "../../core/errors.ts";
+import { attemptKey } from "../../core/journal.ts";
+import { limits } from "../../core/limits.ts";
+import { filesAfter, ownUploads } from "../../core/output/checkpoint-paths.ts";
+import { checkpointFiles, nextCheckpoint, type SavedFiles } from "../../core/output/checkpoint.ts";
+import type { Outcome } from "../../core/register/value.ts";
+import { backoffMs } from "../../core/retry.ts";
+import { sleep } from "../../core/sleep.ts";
+import { votersOf } from "../../core/task/record.ts";
+import { errorMessage } from "../base/session.ts";
+import { fetchBlobs } from "../files/fetch-blobs.ts";
+import { replicateBlobs } from "../files/replicate-blobs.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
+import { storeOnVoters } from "../replication/seed-voters.ts";
+import { inCheckpointTerms } from "../tasks/checkpoint-files.ts";
+import { type CollectDeps, isPeerExpected } from "./collect-outputs.ts";
+import type { Runs } from "./runs.ts";
+
+interface SavePathsDeps extends CollectDeps {
+  readonly replica: Replica;
+  readonly runs: Runs;
+}
+
+interface Ending {
+  readonly task: LiveTask;
+  readonly attempt: number;
+  readonly outcome: Outcome;
+  /** Whether the attempt still belongs to this daemon. A cancellation does not change that. */
+  isOwned(): boolean;
+  /** Its slot and resources have become free. */
+  vacated(): void;
+}
+
+const retryBackoffMs = { first: 500, max: 10_000 };
+/** Voters that are in reach and refuse this often probably have no room. */
+const refusalsMax = 4;
+
+/**
+ * Returns what the outcome's reason must add. Never rejects, and can be repeated after a crash.
+ * Resolves only when a quorum has the checkpoint, or the attempt is no longer this daemon's.
+ */
+export async function savePaths(deps: SavePathsDeps, ending: Ending): Promise<string | undefined> {
+  const { task } = ending;
+  const note = await save(deps, ending).catch((error: unknown) => {
+    const message = errorMessage(inCheckpointTerms(error, deps.options.uploadBytesMax));
+    const reason = deps.secrets.mask(task.working.decided.spec, message);
+    deps.ports.log.warn("could not save a checkpoint", { task: task.id, reason });
+    const stays = task.working.checkpoint?.tree ? ", so the earlier one stays" : "";
+    return `its checkpoint was not saved${stays}: ${reason}`;
+  });
+  if (task.working.checkpoint?.attempt === ending.attempt) await storeOnQuorum(deps, ending);
+  return note && deps.secrets.mask(task.working.decided.spec, note);
+}
+
+async function save(deps: SavePathsDeps, ending: Ending): Promise<string | undefined> {
+  const { ports, options, replica } = deps;
+  const { task, attempt, outcome } = ending;
+  await vacate(deps, ending);
+  const { blob: written, leftOut } = await ports.files.packCheckpoint(task.id, attempt, {
+    patterns: task.working.decided.spec.checkpointPaths ?? [],
+    bytesMax: options.uploadBytesMax,
+    only: ownUploads(task.working),
+  });
+  const files = filesAfter(task.working, outcome, written && { ...written, isKept: true });
+  const note = describeLeftOut(leftOut);
+  if (files === undefined) return note;
+  if (written === undefined && !(await fetchSaved(deps, task, files))) return note;
+  await replicate(deps, ending, files);
+  if (!ending.isOwned()) return undefined;
+  const checkpoint = nextCheckpoint(task.working.checkpoint, attempt, { files });
+  await replica.commit(task, { ...task.working, checkpoint });
+  if (written !== undefined) return note;
+  return "its checkpoint was saved after a kill and may be damaged, so the next attempt gets the one before";
+}
+
+function describeLeftOut([first, ...others]: readonly string[]): string | undefined {
+  if (first === undefined) return undefined;
+  const more = others.length > 0 ? `, and ${others.length} more like it` : "";
+  return `its checkpoint lacks ${first.slice(0, limits.omissionCharsMax)}, which is no file inside the task's directory${more}`;
+}
+
+/** The journal comes first, or a restart would reserve what another task has taken since. */
+async function vacate({ runs, replica }: SavePathsDeps, ending: Ending): Promise<void> {
+  const { task, attempt } = ending;
+  const run = runs.ofTask(task.id).find((each) => each.attempt === attempt);
+  if (run === undefined) return;
+  if (!run.traits.usesDirectory) {
+    const message = "the node cannot read the files of its worker; use tags to avoid that worker.";
+    throw new BlanketError("FILE_UNKNOWN", message);
+  }
+  const { reserved: _reserved, ...value } = run.journal;
+  const key = attemptKey(task.id, attempt);
+  const more = [{ kind: "put", table: "journal", key, value }] as const;
+  await replica.commit(task, { ...task.working, saving: attempt }, { more });
+  runs.vacate(run, value);
+  ending.vacated();
+}
+
+/** The files may be on a node that is off. */
+async function fetchSaved(deps: SavePathsDeps, task: LiveTask, files: SavedFiles) {
+  await fetchBlobs(deps, checkpointFiles(files), votersOf(task.working));
+  return files.tree !== undefined && deps.ports.files.hasBlob(files.tree.sha256);
+}
+
+/** Waits for voters that are out of reach, because the outcome needs them too. */
+async function replicate(deps: SavePathsDeps, ending: Ending, files: SavedFiles): Promise<void> {
+  const [{ task }, blobs] = [ending, checkpointFiles(files)];
+  for (let waits = 0, refusals = 0; ending.isOwned(); waits += 1) {
+    // No record refers to the blob yet.
+    for (const { sha256 } of blobs) await deps.ports.files.keepBlob(sha256);
+    if (await replicateBlobs(deps, votersOf(task.working), blobs)) return;
+    refusals = isPeerExpected(deps, task.working) ? 0 : refusals + 1;
+    if (refusals > refusalsMax) {
+      const names = votersOf(task.working).map(deps.members.nameOf).join(", ");
+      const message = `too few of its voters (${names}) could store it; check their disks.`;
+      throw new BlanketError("TASK_UNDECIDED", message);
+    }
+    await sleep(deps.ports.clock, backoffMs(retryBackoffMs, waits));
+  }
+}
+
+async function storeOnQuorum(deps: SavePathsDeps, ending: Ending): Promise<void> {
+  for (let waits = 0; ending.isOwned(); waits += 1) {
+    const { published } = ending.task;
+    if (published && (await storeOnVoters(deps, published, votersOf(published)))) return;
+    await sleep(deps.ports.clock, backoffMs(retryBackoffMs, waits));
+  }
+}
