@@ -32,6 +32,7 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
     "task of another owner starts",
     "preempted",
     "start after a preemption",
+    "start from saved paths",
     "one of several nodes keeps room",
     "large task starts despite a stream",
   ],

@@ -12,6 +12,7 @@ import { createTimeline } from "../support/timeline.ts";
 import { keySpace, type Cluster, type History } from "./cluster.ts";
 import { createDisturbances } from "./faults/disturbances.ts";
 import { createMachine, type Machine, type MachineWatch } from "./host/machine.ts";
+import { savedBy, statePath } from "./host/program.ts";
 import { createTransfers, type TransferWatch } from "./host/sim-transfers.ts";
 import { throughBytes } from "./host/through-bytes.ts";
 import { Finding } from "./judge/finding.ts";
@@ -309,6 +310,12 @@ function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWat
         machine().files().write(request.id, output.path, output.content);
       if (isLastPreempted(request.id)) count("start after a preemption", () => request.id);
       judge.started(machine(), request);
+      if ("SAVES" in request.environment) {
+        const files = machine().files();
+        if (statePath in files.contents(request.id))
+          count("start from saved paths", () => request.id);
+        files.write(request.id, ...savedBy(request));
+      }
       if (judge.tasks.of(request.id).runs.at(-1).isAfterQuorum)
         count("start after a lost quorum", () => request.id);
     },

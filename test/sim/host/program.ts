@@ -50,3 +50,11 @@ export function programOf({ id, attempt, environment }: RunRequest): Program {
     isDeaf: environment["DEAF"] === "yes",
   };
 }
+
+export const statePath = "ckpt/state";
+
+/** The file that a program with `SAVES` writes at its start. In a gang, rank 0 has the state. */
+export function savedBy({ attempt, environment }: RunRequest): [path: string, text: string] {
+  const { BLANKET_RANK: rank = "0", BLANKET_GANG_TRY: text = String(attempt) } = environment;
+  return [rank === "0" ? statePath : `ckpt/shard-${rank}`, text];
+}

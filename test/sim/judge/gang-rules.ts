@@ -69,6 +69,10 @@ export function newGangMemberFault(gang: Stored, member: Stored): string | undef
 function resumeFault(gang: Stored, { record }: Stored): string | undefined {
   const last = gang.members.find((each) => each.record.id === record.retryOf);
   if (last === undefined) return undefined;
+  const { shared, tree, text } = record.checkpoint ?? {};
+  // It has only the files of rank 0, which checkpoint-rules.ts checks.
+  if (shared !== undefined && tree === undefined && text === "" && !last.alwaysEndedSaved)
+    return undefined;
   if (record.checkpoint === undefined)
     return last.alwaysEndedSaved ? "it lacks the checkpoint of its rank (I35)" : undefined;
   const isOwn = placeOf(last).index === record.decided.spec.member.index;

@@ -14,6 +14,7 @@ import { acceptanceFault } from "./acceptance.ts";
 import { createAmendJudge } from "./amend-rules.ts";
 import { answerFault, saysNever } from "./answer-rules.ts";
 import { createChainJudge } from "./chain-rules.ts";
+import { createCheckpointJudge } from "./checkpoint-rules.ts";
 import { createCleanupJudge } from "./cleanup-judge.ts";
 import { hasKeyOrName, isUnreadable, unreadable } from "./copies.ts";
 import { denialFault } from "./denial.ts";
@@ -98,6 +99,7 @@ export function createJudge(cluster: Cluster): Judge {
   const shutdowns = createShutdowns(tasks);
   const pools = createPoolJudge(cluster, tasks, votes);
   const cleanups = createCleanupJudge(tasks, votes);
+  const checkpoints = createCheckpointJudge(cluster, tasks);
   const amendments = createAmendJudge(votes);
   const preemptionFault = createPreemptionRule(tasks, votes);
   const hookFault = createHookRule(votes.isForgotten);
@@ -160,6 +162,7 @@ export function createJudge(cluster: Cluster): Judge {
           groups.started(machine, request) ??
           pools.started(machine, request) ??
           cleanups.started(id) ??
+          checkpoints.started(machine, request) ??
           shareFault(machine, id)
         );
       });
@@ -195,6 +198,7 @@ export function createJudge(cluster: Cluster): Judge {
                 schedules.stored(chains.whole(each.value)) ??
                 groups.stored(each.value) ??
                 cleanups.stored(each.value) ??
+                checkpoints.stored(each.value) ??
                 amendments.stored(each.value))
               : undefined,
           )

@@ -1,6 +1,7 @@
 import type { Bugs } from "./bug.ts";
 import { chainBugs } from "./chain-bugs.ts";
 import { changeBugs } from "./change-bugs.ts";
+import { checkpointBugs } from "./checkpoint-bugs.ts";
 import { cleanupBugs } from "./cleanup-bugs.ts";
 import { gangBugs } from "./gang-bugs.ts";
 import { groupBugs } from "./group-bugs.ts";
@@ -42,6 +43,7 @@ export const bugs: Bugs = {
   ...gangBugs,
   ...shareBugs,
   ...preemptionBugs,
+  ...checkpointBugs,
   ...placementBugs,
   ...loadBugs,
   ...transferBugs,

@@ -40,4 +40,22 @@ const resumedGang: Story = {
   },
 };
 
-export const gangStories = { "competing-gangs": competingGangs, "resumed-gang": resumedGang };
+/** A gang with checkpoint paths times out in each of its tries. */
+const savingGang: Story = {
+  machines: 3,
+  async tell(scene) {
+    const [first] = (await begin(scene)) as [Machine];
+    const order = orderOf("hasty", "gang", { gang: 3, runMs: 20_000 });
+    const environment = { ...order.environment, SAVES: "yes" };
+    const submission = { ...order, environment, checkpointPaths: ["ckpt"], retries: 3 };
+    await scene.ask(first, (control) => control.submit(submission, "user"));
+    await scene.pass(30_000);
+    await scene.rest();
+  },
+};
+
+export const gangStories = {
+  "competing-gangs": competingGangs,
+  "resumed-gang": resumedGang,
+  "saving-gang": savingGang,
+};

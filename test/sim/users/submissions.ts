@@ -50,7 +50,8 @@ export function createSubmissions(
           )
         : plain;
       const shared = world.hasPreemption ? competing(chance, varied) : varied;
-      const submission = { ...shared, ...driverOf(world, shared) };
+      const saves = orders % 2 === 0 && (world.hasPreemption || shared.gang !== undefined);
+      const submission = { ...shared, ...(saves && saving(shared)), ...driverOf(world, shared) };
       if (submission.key !== undefined) keyed.push([scope, submission]);
       if (keyed.length > keyedMax) keyed.shift();
       return submission;
@@ -116,6 +117,11 @@ function competing(chance: Chance, given: Submission): Submission {
     DEAF: chance.holds(0.2) ? "yes" : "no",
   };
   return { ...task, preemptible: true, environment: { ...environment, ...program } };
+}
+
+function saving({ array, environment }: Submission): Partial<Submission> {
+  if (array?.pack !== undefined) return {};
+  return { checkpointPaths: ["ckpt"], environment: { ...environment, SAVES: "yes" } };
 }
 
 /** The driver `crontab` reserves no resources, and runs no gangs or preemptible tasks. */
