@@ -5,6 +5,7 @@ import {
   missingFeatures,
   describeFeatures,
 } from "../../core/features.ts";
+import type { NodeId } from "../../core/ids.ts";
 import type { Member } from "../../core/membership/member.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Members } from "./members.ts";
@@ -29,6 +30,16 @@ export function assertClusterSupports(
 /** @throws FEATURE_UNSUPPORTED */
 export function assertNodeSupports({ options }: FeatureGateDeps, required: Requirements): void {
   assertAllSupport([options], required);
+}
+
+/** By what the node last announced, even if it is away. @throws FEATURE_UNSUPPORTED */
+export function assertMemberSupports(
+  { members }: FeatureGateDeps,
+  node: NodeId,
+  required: Requirements,
+): void {
+  const member = members.find(node)?.member;
+  if (member !== undefined) assertAllSupport([member], required);
 }
 
 export function featuresSomeNodeLacks(

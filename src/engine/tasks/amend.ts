@@ -14,7 +14,11 @@ import { ownState } from "../../core/task/state.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Run, Runs } from "../execution/runs.ts";
 import { callNode } from "../membership/call-node.ts";
-import { assertClusterSupports, assertNodeSupports } from "../membership/feature-gate.ts";
+import {
+  assertClusterSupports,
+  assertMemberSupports,
+  assertNodeSupports,
+} from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { AnnouncedRoom, KeptRooms } from "../query/kept-reason.ts";
 
@@ -57,7 +61,10 @@ export function amendedSpec(deps: AmendDeps, record: TaskRecord, edit: TaskEdit)
   assertNodeSupports(deps, decided.spec);
   assertClusterSupports(deps, { requires: [amendFeature] }, "editing a running task");
   const spec = editSpec(decided.spec, edit);
-  assertClusterSupports(deps, { requires: missingFeatures(spec, decided.spec.requires) });
+  const added = { requires: missingFeatures(spec, decided.spec.requires) };
+  assertClusterSupports(deps, added);
+  // An owner that is away still ends this attempt.
+  if (decided.value.phase === "CLAIMED") assertMemberSupports(deps, decided.value.owner, added);
   return spec;
 }
 

@@ -188,6 +188,7 @@ it("lets a restricted token retry a type with the keys, but not change them", as
 it("refuses both beside a node without the features", async () => {
   const { machines, pass, apply, submit, script, job, started, edit, ...cluster } = await start([
     "rabbit",
+    "badger",
     "otter",
   ]);
   const added = new Set(["kill-grace", "checkpoint-paths"]);
@@ -195,8 +196,8 @@ it("refuses both beside a node without the features", async () => {
   machines.otter.install(machines.otter.features().filter((name) => !added.has(name)));
   await cluster.start("otter");
   await pass(10_000);
-  script["long"] = { runMs: 60_000 };
-  const running = await job("long");
+  script["long"] = { runMs: 600_000 };
+  const running = await job("long", { tags: ["otter"] });
   await started("long");
   for (const request of [
     () => submit(saving),
@@ -208,4 +209,8 @@ it("refuses both beside a node without the features", async () => {
   ])
     await expect(request()).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED" });
   await apply("job", `${command}kill_grace = "1m"`);
+
+  machines.otter.killDaemon();
+  await pass(60_000);
+  await expect(edit(running, saving)).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED" });
 });
