@@ -2,6 +2,7 @@ import { Compile } from "typebox/compile";
 
 import { isTable } from "../../core/input/is-table.ts";
 import type { TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
+import { checkCheckpointPaths } from "../../core/task/checkpoint-option.ts";
 import { relax } from "../schema/relax.ts";
 import { firstProblems, schemaProblems } from "../schema/schema-problems.ts";
 import { readCleanup } from "./cleanup.ts";
@@ -13,13 +14,7 @@ import { taskTypeWords } from "./messages.ts";
 import { readSchedules } from "./schedules.ts";
 import { taskTypeSchema, type TaskTypeDocument } from "./schema.ts";
 import { checkExposure, checkSecrets } from "./secrets.ts";
-import {
-  checkCheckpointPaths,
-  checkMemoryGrowth,
-  readDuration,
-  readSettings,
-  type Settings,
-} from "./settings.ts";
+import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./settings.ts";
 import { adviseInType } from "./spellings.ts";
 import { relaxSteps, stepShapeProblems, type StepTable, type StepTables } from "./step-schema.ts";
 import type { Note } from "./variables.ts";

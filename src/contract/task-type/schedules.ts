@@ -7,10 +7,10 @@ import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.t
 import { scheduleSourceOf } from "../../core/task-type/applied.ts";
 import { checkSubmission } from "../../core/task-type/environment.ts";
 import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
+import { checkCheckpointPaths } from "../../core/task/checkpoint-option.ts";
 import { checkScheduleName, isScheduleName, parseSchedule } from "../rest/schedule.ts";
 import { fromNotifyTable, notifyTable } from "../schema/notify.ts";
 import { gpuKeys } from "./gpu-keys.ts";
-import { checkCheckpointPaths } from "./settings.ts";
 
 const text = (description: string) => Type.Optional(Type.String({ description }));
 const integer = (description: string) => Type.Optional(Type.Integer({ description }));

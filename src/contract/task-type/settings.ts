@@ -194,18 +194,6 @@ export function checkMemoryGrowth({ retry, resources }: Settings, note: Note): v
     note(key, `${key} needs a limit to start from: set resources.memory.`);
 }
 
-/** `settings` are those of a type, a step or a schedule's run, with what they inherit. */
-export function checkCheckpointPaths(
-  { checkpointPaths = [], cwd }: Pick<Settings, "checkpointPaths" | "cwd">,
-  note: Note,
-): void {
-  if (checkpointPaths.length === 0 || cwd === undefined) return;
-  note(
-    "checkpoint_paths",
-    `with cwd, the files already stay in ${cwd}: remove cwd, or write checkpoint_paths = [].`,
-  );
-}
-
 function readFiles(document: TaskTypeDocument, note: Note): TaskType["filesToInclude"] {
   return (document.files_to_include ?? []).map(([glob = "", destination = "."], index) => {
     const key = `files_to_include[${index}]`;

@@ -19,6 +19,7 @@ import type {
 import { readActions } from "../../core/task-type/template-actions.ts";
 import type { Template } from "../../core/task-type/template.ts";
 import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
+import { checkCheckpointPaths } from "../../core/task/checkpoint-option.ts";
 import { changeUserFields, notForSensors } from "../../core/task/user-fields.ts";
 import { readCleanup } from "./cleanup.ts";
 import { readCommand } from "./command.ts";
@@ -26,13 +27,7 @@ import { checkPer } from "./concurrency.ts";
 import { checkDriverKeys, readDriver } from "./drivers/keys.ts";
 import { quoted } from "./messages.ts";
 import { checkExposure } from "./secrets.ts";
-import {
-  checkCheckpointPaths,
-  checkMemoryGrowth,
-  readDuration,
-  readSettings,
-  type Settings,
-} from "./settings.ts";
+import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./settings.ts";
 import { readApproval, readConditions, readTemplates } from "./step-controls.ts";
 import { eachSourceOf, itemsStepOf, readArray, readGang } from "./step-items.ts";
 import type { StepTable } from "./step-schema.ts";

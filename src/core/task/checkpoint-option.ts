@@ -32,6 +32,18 @@ export function assertCheckpointFits({
     throw refused("an interactive task has no next attempt, so it cannot have checkpoint paths");
 }
 
+/** The same in a file: for a type, a step or a schedule's run, with what they inherit. */
+export function checkCheckpointPaths(
+  { checkpointPaths = [], cwd }: Options,
+  note: (key: string, message: string) => void,
+): void {
+  if (checkpointPaths.length === 0 || cwd === undefined) return;
+  note(
+    "checkpoint_paths",
+    `with cwd, the files already stay in ${cwd}: remove cwd, or write checkpoint_paths = [].`,
+  );
+}
+
 function refused(problem: string): BlanketError {
   const message = `${problem}; leave out --checkpoint, or pass --checkpoint '' to remove existing ones.`;
   return new BlanketError("FIELD_INVALID", message, { field: "checkpointPaths" });
