@@ -13,7 +13,7 @@ export function outputPatternProblem(pattern: string): string | undefined {
     return `has braces with more than ${alternativesMax} combinations; use a wildcard`;
   }
   if (alternatives.some((path) => path.startsWith("/") || path.split("/").includes(".."))) {
-    return "is outside the task's directory; use a relative path without ..";
+    return `is outside the task's directory; use a relative path without ".."`;
   }
   return undefined;
 }
