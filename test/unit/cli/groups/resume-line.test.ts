@@ -13,7 +13,7 @@ function lineFor(before, after = {}) {
 }
 
 it("names the flag after a long run of a task or a member", async () => {
-  expect(await lineFor({})).toMatch(/starts over.*1h.*--checkpoint/);
+  expect(await lineFor({})).toMatch(/starts over.*60m.*--checkpoint/);
   const array = { group: { kind: "array" }, steps: [{ name: "", why: "unfinished" }] };
   expect(await lineFor({}, array)).toMatch(/members over.*--checkpoint/);
 });
