@@ -19,7 +19,10 @@ export function describePreempter({ by, drain }: Preemption): string {
 export function withPreemption(record: TaskRecord, outcome: Outcome): Outcome {
   const preemption = currentPreemption(record);
   if (preemption === undefined || outcome.kind !== "stopped") return outcome;
-  const notes = checkpointNotes(record, outcome);
+  const notes = [
+    ...(outcome.isKilled ? ["killed when its --kill-grace ran out"] : []),
+    ...checkpointNotes(record, outcome),
+  ];
   const details = notes.length === 0 ? "" : ` (${notes.join("; ")})`;
   const reason = `preempted by ${describePreempter(preemption)}${details}`;
   return { ...outcome, cause: "preempted", reason };

@@ -102,6 +102,11 @@ it.each([
   expect(reasonOf(spec, { at }).includes("--checkpoint")).toBe(isAdvised);
 });
 
+it("says if the grace of a preempted attempt ran out", () => {
+  expect(reasonOf({}, { at: 1, isKilled: true })).toContain("--kill-grace");
+  expect(reasonOf({}, { at: 1 })).not.toContain("--kill-grace");
+});
+
 function reasonOf(spec, outcome) {
   const record = {
     decided: { spec, value: { n: 1 } },
