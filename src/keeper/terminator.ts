@@ -76,7 +76,7 @@ export function createTerminator(
     const leftMs = killIfDue(run, alive, areLeftovers);
     if (leftMs <= 0) return lookAgain(run, nextLookMs);
     // A child's exit raises SIGCHLD, so there is no need to poll before its grace is over.
-    const isNewsTold = run.isChild && isCommandAlive && (run.stop?.phase ?? "told") === "told";
+    const isNewsTold = run.isChild && isCommandAlive && !watchesOthers(run);
     lookAgain(run, Math.max(1, isNewsTold ? leftMs : Math.min(leftMs, nextLookMs)));
   }
 
@@ -106,6 +106,11 @@ export function createTerminator(
     },
     watch: (run) => sweep(run),
   };
+}
+
+/** Whether its stop waits for processes other than the command, whose exits raise no SIGCHLD. */
+function watchesOthers({ stop }: Run): boolean {
+  return stop !== undefined && stop.phase !== "told";
 }
 
 /** Whether a command that has just exited has left nothing to look for. */
@@ -242,7 +247,7 @@ function stopDeps(run: Run): StopDeps<ProcessStat> {
   return {
     describe,
     terminate: (processes, areAll) => terminate(run, processes, areAll),
-    pause: ({ pid }) => void signal(pid, "SIGSTOP"),
+    signal,
     isOnTerminal: run.output?.tap?.isTerminal === true,
   };
 }

@@ -6,5 +6,5 @@ export function longestStopMs(killGraceMs: number): number {
 }
 
 export function graceRanOut(killGraceMs: number): string {
-  return `Killed because it still ran ${formatDuration(killGraceMs)} after SIGTERM; allow more time with --kill-grace.`;
+  return `Killed when its --kill-grace of ${formatDuration(killGraceMs)} ran out.`;
 }

@@ -3,7 +3,7 @@
 // runtime that catches SIGTERM only to exit. All times are on one monotonic clock.
 
 import { longestStopMs } from "./grace.ts";
-import { stopOrder, type TaskProcess } from "./order.ts";
+import { type StopOrder, stopOrder, type TaskProcess } from "./order.ts";
 
 export interface LiveProcess {
   readonly pid: number;
@@ -15,12 +15,15 @@ export interface StopDeps<Process> {
   readonly describe: (process: Process) => Omit<TaskProcess, "pid" | "parent">;
   /** Sends SIGTERM. If they are all of the task, its process group may be signalled as a whole. */
   readonly terminate: (processes: readonly Process[], areAll: boolean) => void;
-  readonly pause: (process: Process) => void;
+  readonly signal: (pid: number, name: "SIGSTOP" | "SIGCONT") => unknown;
   readonly isOnTerminal: boolean;
 }
 
-/** All but "kept" and "pipeline" have got SIGTERM, and "released" only after the grace. */
-type Role = "program" | "trap" | "told" | "kept" | "pipeline" | "released";
+/**
+ * All but "kept" and "pipeline" have got SIGTERM. "released" got it when the grace ended. A
+ * "leftover" got it after the program's exit, and has no handler that could save anything.
+ */
+type Role = "program" | "trap" | "told" | "kept" | "pipeline" | "released" | "leftover";
 
 export interface Stop {
   /** The task's own grace. */
@@ -83,10 +86,13 @@ export function firstRound<Process extends LiveProcess>(
   deps: StopDeps<Process>,
   alive: readonly Process[],
 ): void {
-  const first = planRound(stop, deps, alive, false);
+  const { first, paused } = planRound(stop, deps, alive, false);
   const areAll = first.length === alive.length;
   if (!areAll) stop.phase = "keeping";
   deps.terminate(first, areAll);
+  // The program may need a process that `blanket signal` has stopped.
+  const signalled = new Set([...first, ...paused].map(({ pid }) => pid));
+  for (const { pid } of alive) if (!signalled.has(pid)) deps.signal(pid, "SIGCONT");
 }
 
 /**
@@ -106,7 +112,8 @@ export function advanceStop<Process extends LiveProcess>(
     stop.phase = "told";
   }
   if (now >= stop.dueAtMs) {
-    stop.isKilled ||= alive.length > 0;
+    const inheritedRole = inheritedRoles(stop, alive);
+    stop.isKilled ||= alive.some((one) => inheritedRole(one) !== "leftover");
     return 0;
   }
   if (stop.phase !== "keeping") return stop.dueAtMs - now;
@@ -132,7 +139,9 @@ function nextRound<Process extends LiveProcess>(
     for (const one of next) stop.roles.set(keyOf(one), "released");
   } else {
     stop.drainedAtMs ??= now + drainMs;
-    next = planRound(stop, deps, next, now < stop.drainedAtMs);
+    const { first } = planRound(stop, deps, next, now < stop.drainedAtMs);
+    for (const one of first) if (!one.catchesTerm) stop.roles.set(keyOf(one), "leftover");
+    next = first;
     if (has("program") || has("trap")) stop.drainedAtMs = undefined;
   }
   if (next.length === 0) return;
@@ -140,24 +149,25 @@ function nextRound<Process extends LiveProcess>(
   deps.terminate(next, false);
 }
 
-/** Gives each process its role, and returns those that get SIGTERM now. */
+/** Gives each process its role, and pauses those that must not go on. */
 function planRound<Process extends LiveProcess>(
   stop: Stop,
-  { describe, pause, isOnTerminal }: StopDeps<Process>,
+  { describe, signal, isOnTerminal }: StopDeps<Process>,
   processes: readonly Process[],
   isDraining: boolean,
-): readonly Process[] {
+): StopOrder<Process & TaskProcess> {
   const inheritedRole = inheritedRoles(stop, processes);
   const due = processes.filter((one) => !isDraining || inheritedRole(one) !== "pipeline");
   const described = due.map((one) => ({ ...one, ...describe(one) }));
-  const { programs, first, paused, pipeline, traps } = stopOrder(described, isOnTerminal);
+  const order = stopOrder(described, isOnTerminal);
+  const { programs, first, paused, pipeline, traps } = order;
   for (const one of due) stop.roles.set(keyOf(one), "kept");
   for (const one of pipeline) stop.roles.set(keyOf(one), "pipeline");
   for (const one of first) stop.roles.set(keyOf(one), "told");
   for (const one of traps) stop.roles.set(keyOf(one), "trap");
   for (const one of programs) stop.roles.set(keyOf(one), "program");
-  for (const one of paused) pause(one);
-  return first;
+  for (const one of paused) signal(one.pid, "SIGSTOP");
+  return order;
 }
 
 /** The processes that have yet to get SIGTERM. The commands of a shell's trap never get it. */
@@ -168,7 +178,8 @@ function untold<Process extends LiveProcess>(
   const inheritedRole = inheritedRoles(stop, alive);
   return alive.filter((one) => {
     const role = inheritedRole(one);
-    return role !== "told" && role !== "trap" && roleOf(stop, one) !== "program";
+    if (role === "program") return roleOf(stop, one) === undefined;
+    return role === undefined || role === "kept" || role === "pipeline";
   });
 }
 

@@ -167,7 +167,7 @@ async function stopItem(
     describe,
     terminate: (processes, areAll) =>
       terminate(processes, areAll && !child.exit ? child.pid : undefined),
-    pause: ({ pid }) => void signal(pid, "SIGSTOP"),
+    signal,
     isOnTerminal: false,
   };
   const stop = createStop(graceMs);
