@@ -112,7 +112,7 @@ function withOutcome(situation: Situation, outcome: ScriptOutcome): Verdict | un
       return ended({ cause, at, reason: "The attempt's lease expired, so its job killed it." });
     case "timedout":
     case "stopped":
-      return ended({ cause, at, exitCode });
+      return ended({ cause, at, exitCode, ...(exitCode === 128 + 9 && { isKilled: true }) });
     // A command that handles TERM and exits with 0 has still not done its work.
     case "signalled":
       return explained(situation, { cause: "exited", at, signal: "SIGTERM" }, "was terminated");

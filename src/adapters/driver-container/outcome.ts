@@ -56,7 +56,7 @@ export function outcomeOf(client: RunEnd, evidence: Evidence): RunEnd {
 }
 
 function commandEnd(
-  { cause, exitCode, signal }: RunEnd,
+  { cause, exitCode, signal, isKilled }: RunEnd,
   evidence: Evidence,
 ): { readonly how: Omit<RunEnd, "at">; readonly reason?: string } {
   const { runtime, report, limits } = evidence;
@@ -66,6 +66,7 @@ function commandEnd(
     cause,
     ...(exitCode !== undefined && { exitCode }),
     ...(signal !== undefined && { signal }),
+    ...(isKilled && { isKilled }),
   };
   if (cause !== "exited") return { how: client };
   if (oomKillsOf(evidence) > 0 && survival(evidence) === undefined) {
