@@ -1,8 +1,9 @@
-// The room that a node keeps for a task that fits nowhere. @see docs/protocol.md#placement
 import { compareData } from "../compare.ts";
 import { amountOf } from "../resources/resources.ts";
 import { fitOf, holdFor, namesWith } from "../resources/room.ts";
 import { firstPassing } from "../sorted-list.ts";
+// The room that a node keeps for a task that fits nowhere. @see docs/protocol.md#placement
+import { longestStopMs } from "../stop/grace.ts";
 import { suits } from "./eligible.ts";
 import {
   beforeStops,
@@ -88,12 +89,12 @@ export function mayBackfill(
   const isPreemptible = needs.preemptible === true;
   if (kept.canPreempt && mayPreempt(kept.task, { priority, isPreemptible })) return true;
   const isShort = limit.timeoutMs <= backfillMsMax;
-  return isShort && now + limit.timeoutMs + limit.graceMs < kept.until;
+  return isShort && now + limit.timeoutMs + longestStopMs(limit.graceMs) < kept.until;
 }
 
 /** The longest timeout in whole minutes with which a task may still backfill a minute from now. */
 export function advisedTimeoutMs(kept: KeptRoom, graceMs: number, now: number): number | undefined {
-  const minutes = Math.floor((kept.until - now - graceMs) / 60_000) - 1;
+  const minutes = Math.floor((kept.until - now - longestStopMs(graceMs)) / 60_000) - 1;
   return minutes < 1 ? undefined : Math.min(backfillMsMax, minutes * 60_000);
 }
 
@@ -119,8 +120,8 @@ export function outlookOf(node: Host, kept: KeptRoom, now: number): Outlook | un
   const ending = firstToEnd(rest, task, (each) => timeoutAt(each, now));
   if (ending === undefined) return undefined;
   const blockers = fewestToEnd(rest, ending, (left) => fits(left, task.needs));
-  const ends = blockers.map((each) => deadlineOf(each) + each.limit.graceMs);
-  const stopMs = Math.max(0, ...victims.map(({ limit }) => limit.graceMs));
+  const ends = blockers.map((each) => deadlineOf(each) + longestStopMs(each.limit.graceMs));
+  const stopMs = Math.max(0, ...victims.map(({ limit }) => longestStopMs(limit.graceMs)));
   const isOverdue = ends.some((end) => end < now);
   return { blockers, victims, startsBy: isOverdue ? Infinity : Math.max(now, ...ends) + stopMs };
 }

@@ -1,5 +1,6 @@
 import { decodeCodes } from "../../core/pack/pack.ts";
 import type { TimeLimit } from "../../core/placement/host.ts";
+import { longestStopMs } from "../../core/stop/grace.ts";
 import type { Started } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
@@ -17,7 +18,8 @@ export function timeLimitOf(deps: TimeLimitDeps, spec: TaskSpec, started?: Start
   const timeoutMs = spec.timeoutMs ?? started?.timeoutMs ?? type?.timeoutMs;
   const graceMs = spec.killGraceMs ?? type?.killGraceMs ?? 0;
   if (!timeoutMs) return { timeoutMs: Infinity, graceMs };
-  return { timeoutMs: commandsOf(deps, spec) * (timeoutMs + graceMs) - graceMs, graceMs };
+  const stopMs = longestStopMs(graceMs);
+  return { timeoutMs: commandsOf(deps, spec) * (timeoutMs + stopMs) - stopMs, graceMs };
 }
 
 /** A pack's timeout applies to each item, and it retries an item without giving up its place. */

@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import { sleep } from "../../core/sleep.ts";
+import { longestStopMs } from "../../core/stop/grace.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { isWithKeeper, type Run, type Runs } from "../execution/runs.ts";
 import type { Collector } from "./collect.ts";
@@ -30,7 +31,8 @@ async function stopAndWait({ ports, runs }: FreeSpaceDeps, run: Run): Promise<vo
   const { id, attempt, journal } = run;
   if (!isWithKeeper(run)) return;
   runs.stop(id, attempt);
-  for (let waitedMs = 0; waitedMs < journal.killGraceMs + killWaitMs; waitedMs += stopPollMs) {
+  const waitMsMax = longestStopMs(journal.killGraceMs) + killWaitMs;
+  for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += stopPollMs) {
     // After the store has recovered, the attempt is completed as usual.
     if (!runs.has(id, attempt)) return;
     if ((await ports.runner.inquire(id, attempt)).kind !== "running") return;

@@ -7,6 +7,7 @@ import { needsOf } from "../../core/placement/eligible.ts";
 import { noTimeLimit, type Occupant, without } from "../../core/placement/host.ts";
 import { backfillMsMax, isKeptFrom } from "../../core/placement/kept-room.ts";
 import { isStopping } from "../../core/register/value.ts";
+import { longestStopMs } from "../../core/stop/grace.ts";
 import { changedFields, editSpec, type TaskEdit } from "../../core/task/edit.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -112,11 +113,11 @@ export async function askOwner(deps: AmendDeps, owner: NodeId, id: TaskId): Prom
   else await callNode(deps, owner, { kind: "retimable", id }, "done");
 }
 
-/** If a run is older than its timeout and grace together, the clock has jumped. */
+/** If a run is older than its timeout and longest stop together, the clock has jumped. */
 function isInGrace({ startedAt, journal, timeoutMs = journal.timeoutMs }: Run, now: number) {
   if (startedAt === undefined || timeoutMs === 0) return false;
   const overMs = now - startedAt - timeoutMs;
-  return overMs >= 0 && overMs <= journal.killGraceMs;
+  return overMs >= 0 && overMs <= longestStopMs(journal.killGraceMs);
 }
 
 /** Runs on the task's owner. @throws FEATURE_UNSUPPORTED, TRANSITION_ILLEGAL */

@@ -1,4 +1,5 @@
 import { isClaimedBy } from "../../core/register/value.ts";
+import { longestStopMs } from "../../core/stop/grace.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
@@ -24,7 +25,7 @@ export async function endRuns(deps: EndRunsDeps): Promise<void> {
   const claimed = [...deps.replica.liveTasks()].filter((task) => isClaimedHere(deps, task));
   const graceMs = Math.max(0, ...runs.all().map(({ journal }) => journal.killGraceMs));
   const timeout = Promise.withResolvers<void>();
-  const cancel = clock.after(graceMs + afterGraceMs, timeout.resolve);
+  const cancel = clock.after(longestStopMs(graceMs) + afterGraceMs, timeout.resolve);
   await Promise.race([
     Promise.allSettled(claimed.map(({ id }) => taskActions.cancel(id))),
     timeout.promise,

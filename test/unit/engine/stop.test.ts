@@ -33,13 +33,13 @@ it("ends what runs, and gives the free worker to none of those that wait", async
   expect(await world.find(waiting.id)).toMatchObject({ state: "WAITING", attempt: 0 });
 });
 
-it("gives up what is not gone some time after its grace, for the next start to end", async () => {
+it("gives up what is not gone some time after both graces, for the next start to end", async () => {
   const { engine, runner, clock, log } = world;
   const { id } = await world.submit({});
   runner.deafen(true);
   let isStopped = false;
   const stopped = engine.stop({ stopTasks: true }).then(() => (isStopped = true));
-  await clock.run(14_900);
+  await clock.run(24_900);
   expect(isStopped).toBe(false);
   await clock.run(200);
   await stopped;

@@ -8,7 +8,8 @@ import { loginOf } from "../../../../src/core/access/rights.ts";
 import { range } from "../../../support/group-cluster.ts";
 import { gpus, hourMs, minuteMs, startLab } from "../../../support/kept-room.ts";
 
-const graceMs = 10_000;
+/** The default grace, once for the program and once for its other processes. */
+const stopMs = 20_000;
 const afterStart = ({ startedAt }, ms) => new Date(Date.parse(startedAt) + ms).toISOString();
 
 describe("a task for which room is kept", () => {
@@ -24,14 +25,16 @@ describe("a task for which room is kept", () => {
       { id: early.id, name: "early", deadline: afterStart(early, 40_000) },
       { id: late.id, name: "late", deadline: afterStart(late, 50_000) },
     ];
-    const startsBy = afterStart(late, 50_000 + graceMs);
+    const startsBy = afterStart(late, 50_000 + stopMs);
     expect(keptRoom).toMatchObject({
       task: large.id,
       nodes: [{ node: "rabbit", blockers }],
       startsBy,
     });
     expect((await why(large, "rabbit")).keptRoom).toEqual(keptRoom);
-    expect(Math.abs((await started("large")).startedAt - Date.parse(startsBy))).toBeLessThan(1_000);
+    // The blocker has no children, so it needs no second grace.
+    const killedAt = Date.parse(startsBy) - stopMs / 2;
+    expect(Math.abs((await started("large")).startedAt - killedAt)).toBeLessThan(1_000);
     expect(await why(large)).not.toHaveProperty("keptRoom");
   });
 
@@ -45,7 +48,7 @@ describe("a task for which room is kept", () => {
       startsBy: null,
     });
     await at((control) => control.edit(long.id, { timeoutMs: hourMs }));
-    expect((await why(large)).keptRoom.startsBy).toBe(afterStart(long, hourMs + 2 * graceMs));
+    expect((await why(large)).keptRoom.startsBy).toBe(afterStart(long, hourMs + 2 * stopMs));
   });
 
   it("gets no bound from a node that lacks the type, and so the grace, of a blocker", async () => {
@@ -82,7 +85,7 @@ describe("a task for which room is kept", () => {
     const first = await add("first", gpus(1, hourMs, { tags: ["otter"] }));
     const last = await add("last", gpus(1, 2 * hourMs, { tags: ["rabbit"] }));
     const gang = await add("gang", gpus(4, hourMs, { gang: 2 }));
-    const startsBy = afterStart(last, 2 * hourMs + graceMs);
+    const startsBy = afterStart(last, 2 * hourMs + stopMs);
     const nodes = [first, last].map(({ id, node }) => ({ node, blockers: [{ id }] }));
     for (const task of [gang, ...(await members(gang))])
       expect((await why(task)).keptRoom).toMatchObject({ task: gang.id, nodes, startsBy });
