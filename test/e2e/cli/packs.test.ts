@@ -222,6 +222,17 @@ test("a cancellation keeps the items that have succeeded", async () => {
   expect(await statesOf(id)).toBe("SUCCESS STOPPED STOPPED");
 });
 
+test("a cancelled item that catches TERM keeps its pipeline", async () => {
+  const held = join(await tempDirectory(), "held");
+  const program = `process.on("SIGTERM", () => setTimeout(() => process.exit(console.log("saved")), 100));
+    setInterval(Date, 1000); fs.writeFileSync("${held}", "")`;
+  const command = `${process.execPath} -e '${program}' | cat; echo next`;
+  const { id } = await submit(command, { range: "1-1", pack: 2 });
+  await eventually("the item runs", () => existsSync(held));
+  await cli.output("cancel", id);
+  expect(await outputOf(id)).toEqual({ 1: "saved\n" });
+});
+
 test("the id of a running item cancels its pack, and says so", async () => {
   const { id } = await submit("[ $i = 1 ] || sleep 600", { range: "1-3", pack: 3 });
   await eventually("item 2 runs", async () => (await statesOf(id)) === "SUCCESS RUNNING WAITING");

@@ -1,6 +1,6 @@
 /**
- * Goal: a program that catches SIGTERM keeps its children and its pipeline while it saves, its shell
- * does not go on, and nothing stays behind.
+ * Goal: a program that catches SIGTERM keeps its children and its pipeline while it saves, its
+ * shell does not go on, and nothing stays behind.
  * Method: a real keeper, and a small trainer that saves only if its worker still answers.
  */
 
