@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from snakemake.common import tests as standard
 
-from snakemake_executor_plugin_blanket._sizing import Size, capacities, fit
+from snakemake_executor_plugin_blanket._sizing import Size, capacities, fit, with_model
 from support import Node, Relay, eventually, python, tasks, write
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*PuLP:DeprecationWarning")
@@ -79,6 +79,21 @@ def test_jobs_are_submitted_if_the_environment_is_refused(refusal, tmp_path, mon
     assert [task["cwd"] for task in tasks(search="unsealed-")] == [str(tmp_path)] * 2
 
 
+def test_the_gpu_model_is_passed_on_for_jobs_with_a_gpu():
+    snakefile = """
+rule modelled:
+    output: "{n}.out"
+    resources: gpu=lambda wildcards: int(wildcards.n), gpu_model="h100,l40s", blanket_tags="absent"
+    shell: ":"
+"""
+    with snakemake(snakefile, "0.out", "2.out") as process:
+        read_until(process, "is task")
+        read_until(process, "is task")
+    asked = {one["resources"].get("gpus"): one.get("gpuModel") for one in tasks(search="modelled-")}
+    assert asked[2] == ["h100", "l40s"]
+    assert not asked[None]
+
+
 def test_a_submission_outlasts_an_outage_and_ctrl_c_ends_another(nodes, monkeypatch):
     snakefile = """
 import time
@@ -143,6 +158,14 @@ def node(cpus, memory=8e9, gpus=0, **fields):
 )
 def test_a_job_is_sized_by_the_nodes_that_could_run_it(other, cpus, memory):
     assert fit(Size(8, 4e9), capacities([node(2), other], {}, ["ssd"], 600)) == Size(cpus, memory)
+
+
+@pytest.mark.parametrize(("models", "names"), [("l4", ""), ("L40S", "a"), ("l4, rtx4090", "b")])
+def test_a_job_is_sized_by_the_nodes_with_its_gpu_model(models, names):
+    installed = {"a": "NVIDIA L40S", "b": "NVIDIA GeForce RTX 4090", "c": None}
+    cards = [{"node": name, "model": model} for name, model in installed.items()]
+    nodes = [{"name": name} for name in installed]
+    assert with_model(nodes, cards, models) == [{"name": name} for name in names]
 
 
 def test_sizing_heeds_gpus_the_task_type_and_a_missing_runtime():

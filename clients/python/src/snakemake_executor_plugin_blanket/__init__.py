@@ -15,7 +15,7 @@ from blanket_client import BlanketError, Client, Task
 from blanket_client._errors import failure_of
 from blanket_client._http import is_outage, patience
 
-from ._sizing import Size, capacities, fit
+from ._sizing import NODE_DRIVERS, Size, capacities, fit, with_model
 
 common_settings = CommonSettings(
     non_local_exec=True,
@@ -56,18 +56,21 @@ class Executor(RemoteExecutor):  # type: ignore[misc]
         try:
             self._nodes = self._client.request("GET", "/node/")
             self._type = self._client.request("GET", "/task_type/bash_task")
+            # This request wakes the cards.
+            needs_cards = any(map(_gpu_model, jobs))
+            self._cards = self._client.request("GET", "/gpus")["gpus"] if needs_cards else []
         except BlanketError as error:
             self._client._warn_once(f"cannot fit the jobs to the nodes: {error}")
-            self._nodes, self._type = [], {}
+            self._nodes, self._type, self._cards = [], {}, []
         super().run_jobs(jobs)
 
     def run_job(self, job: Any) -> None:
         tags = str(job.resources.get("blanket_tags") or "").replace(",", " ").split()
         memory = round((_amount(job, "mem_mb") or 0) * 1e6)
-        gpus = _amount(job, "gpu") or _amount(job, "gpus") or 0
         seconds = 60 * (_amount(job, "runtime") or 0)
-        nodes = capacities(self._nodes, self._type, tags, seconds)
-        size = fit(Size(job.threads, memory, gpus), nodes)
+        model, nodes = self._choose_by_model(_gpu_model(job))
+        sizes = capacities(nodes, self._type, tags, seconds)
+        size = fit(Size(job.threads, memory, _gpus(job)), sizes)
         command = self.format_job_exec(job)
         if size.cpus < job.threads:
             threads = math.ceil(size.cpus)
@@ -84,6 +87,7 @@ class Executor(RemoteExecutor):  # type: ignore[misc]
                 cpus=size.cpus or None,
                 memory=size.memory or None,
                 gpus=size.gpus or None,
+                gpu_model=model,
                 timeout=seconds,
                 tags=tags or None,
                 pool=job.resources.get("blanket_pool"),
@@ -135,6 +139,17 @@ class Executor(RemoteExecutor):  # type: ignore[misc]
         except BlanketError as error:
             self.logger.error(f"Cannot cancel the jobs: {error}")
 
+    def _choose_by_model(self, model: str | None) -> tuple[str | None, list[Any]]:
+        """The model to ask for, and the nodes that the job must fit."""
+        if model is None:
+            return None, self._nodes
+        matching = with_model(self._nodes, self._cards, model)
+        needs_allocation = not matching and any(node.get("allocations") for node in self._nodes)
+        if needs_allocation or self._type.get("driver", "local") not in NODE_DRIVERS:
+            self._client._warn_once("gpu_model is ignored in a batch system; use blanket_tags")
+            return None, self._nodes
+        return model, matching or self._nodes
+
     def _submit(self, command: str, **options: Any) -> Task:
         if not self._sends_environment:
             return self._client.run(command, **options)
@@ -177,6 +192,16 @@ class Executor(RemoteExecutor):  # type: ignore[misc]
                     raise
                 found[id] = None
         return {id: task for id, task in found.items() if task is None or task.ended}
+
+
+def _gpus(job: Any) -> float:
+    return _amount(job, "gpu") or _amount(job, "gpus") or 0
+
+
+def _gpu_model(job: Any) -> str | None:
+    """A model in the default resources must not give every job a GPU."""
+    model = str(job.resources.get("gpu_model") or "")
+    return model if _gpus(job) and model not in ("", "<TBD>") else None
 
 
 def _amount(job: Any, name: str) -> float | None:

@@ -1,6 +1,7 @@
 """Fits a job's threads and memory to the nodes that could run it."""
 
 import math
+import re
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
@@ -41,6 +42,23 @@ def capacities(
                 yield None
         elif has_slots and "bash_task" in node["types"] and needed <= set(node["tags"]):
             yield Size(*(node["resources"]["total"].get(name, 0) for name in Size._fields))
+
+
+def with_model(nodes: list[Json], cards: list[Json], models: str) -> list[Json]:
+    """The nodes that report a card of one of the models, which are separated by commas."""
+    wanted = {"".join(_words(model)) for model in models.split(",")}
+    names = {card["node"] for card in cards if wanted & _names_of(card.get("model") or "")}
+    return [node for node in nodes if node["name"] in names]
+
+
+def _names_of(model: str) -> set[str]:
+    """A node matches any whole words in a row, however they are joined."""
+    words = _words(model)
+    return {"".join(words[start:end]) for end in range(len(words) + 1) for start in range(end)}
+
+
+def _words(text: str) -> list[str]:
+    return re.findall("[a-z0-9]+", text.lower())
 
 
 def fit(job: Size, nodes: Iterable[Size | None]) -> Size:
