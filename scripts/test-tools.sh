@@ -1,7 +1,7 @@
 #!/bin/sh
 # Usage: test-tools.sh NAME...
 # Names: cpython cron docker jupyter mcp nginx node22 pbs promtool pytest python rocksdb sshd
-#   sssd typescript wine
+#   sssd training typescript wine
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
@@ -33,17 +33,22 @@ download() {
   for package; do apt-get download -qq "$package" && return; done
 }
 
-# venv PACKAGE...: uv takes a fraction of pip's CPU time. It does not read pip's settings.
-venv() {
+# pypi PYTHON PACKAGE...: uv takes a fraction of pip's CPU time. It does not read pip's settings.
+pypi() {
   {
     flock 9
     [ -x "$tools/uv/bin/uv" ] ||
       { python3 -m venv "$tools/uv" && "$tools/uv/bin/pip" install --quiet "$uv"; }
   } 9>"$tools/uv.lock"
   index=${PIP_INDEX_URL:-$("$tools/uv/bin/pip" config get global.index-url 2>/dev/null || true)}
+  "$tools/uv/bin/uv" pip install --quiet --no-cache --system-certs \
+    ${index:+--default-index "$index"} --python "$@"
+}
+
+# venv PACKAGE...
+venv() {
   python3 -m venv --without-pip .
-  "$tools/uv/bin/uv" pip install --quiet --no-cache --system-certs --python bin/python \
-    ${index:+--default-index "$index"} "$@"
+  pypi bin/python "$@"
 }
 
 # npm_package NAME@VERSION DIRECTORY: unpacks a package, even one for another system.
@@ -110,6 +115,13 @@ for name; do
     # Not a devDependency: it has 54 MB, and on Linux only x64 has a prebuilt binary.
     echo '{"private": true}' >package.json
     npm install --prefix . --no-audit --no-fund --ignore-scripts @nxtedition/rocksdb@12.2.12
+    ;;
+  training)
+    # 1.5 GB, so only for `npm run test:long`. PyPI's PyTorch would bring CUDA along.
+    micromamba create --quiet --yes --prefix "$PWD/env" --channel conda-forge \
+      python=3.12 pytorch-cpu=2.13.0 'libblas=*=*openblas' numpy >log
+    pypi env/bin/python lightning==2.6.6 transformers==5.27.1 accelerate==1.16.0 \
+      hydra-core==1.3.8 tensorboard==2.22.0 tqdm==4.70.2
     ;;
   typescript)
     # openapi-typescript needs the compiler API of TypeScript 5.

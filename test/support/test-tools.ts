@@ -19,6 +19,7 @@ export async function testTool(
     | "rocksdb"
     | "sshd"
     | "sssd"
+    | "training"
     | "typescript"
     | "wine",
 ) {
