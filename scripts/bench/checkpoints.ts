@@ -1,7 +1,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { Client } from "../../src/client/client.ts";
+import { loopbackData } from "./cluster/data/data.ts";
+import { type Site, withSite } from "./cluster/data/site.ts";
 import { withCluster } from "./cluster/with-cluster.ts";
+import { timed } from "./command.ts";
 import type { BenchContext, Figure, Row } from "./figure.ts";
 import { runToSuccess, withClient } from "./groups/requests.ts";
 import { median } from "./statistics.ts";
@@ -64,5 +67,62 @@ cleanup.command = "true"`;
     what: "from a failure, through its cleanup, to the next start: p50",
     value: median(gaps),
     unit: "ms",
+  };
+}
+
+export const preemption: Figure = {
+  id: "preemption",
+  title: "A preempted task takes its checkpoint to another of three nodes",
+  lacking: () => loopbackData.lacking?.(),
+  async measure({ quick, say }) {
+    const sizeMb = quick ? 100 : 1000;
+    const moves: Move[] = [];
+    while (moves.length < (quick ? 1 : 3)) {
+      say(`moving a checkpoint of ${sizeMb} MB`);
+      moves.push(await withSite({}, (site) => preemptAndMove(site, sizeMb)));
+    }
+    const seconds = (key: keyof Move) => moves.map((move) => (move[key] / 1000).toFixed(1));
+    return [
+      {
+        what: "from the victim's exit to the start of the task that preempts: max",
+        value: Math.max(...moves.map(({ handOverMs }) => handOverMs)),
+        unit: "ms",
+        budget: { atMost: 2000 },
+      },
+      {
+        what: `from that exit to the next attempt, with ${sizeMb} MB : rsync, p50`,
+        value: median(moves.map(({ resumeMs, rsyncMs }) => resumeMs / rsyncMs)),
+        unit: "×",
+        budget: { atMost: 3 },
+        note: `${seconds("resumeMs").join(", ")} s; rsync ${seconds("rsyncMs").join(", ")} s`,
+      },
+    ];
+  },
+};
+
+type Move = Readonly<Record<"handOverMs" | "resumeMs" | "rsyncMs", number>>;
+
+/** The programs print the times themselves. Both slots of n1 stay busy, so the victim goes to n3. */
+async function preemptAndMove({ shell }: Site, sizeMb: number): Promise<Move> {
+  const now = "date +%s%3N";
+  const victim = `if [ $BLANKET_ATTEMPT != 1 ]; then ${now}; exec cmp weights $CLIENT/weights; fi
+    trap "${now}; exit" TERM
+    cp $CLIENT/weights .; sync; touch $CLIENT/ready
+    sleep 600 & wait`;
+  await shell(`head -c ${sizeMb}000000 /dev/urandom > weights
+    blanket cordon n2 n3
+    blanket run -t node:n1 -- sleep 600
+    blanket run --name victim --preemptible --checkpoint weights -e CLIENT=$PWD -- '${victim}'
+    timeout 300 sh -c 'until [ -e ready ]; do sleep 0.2; done'
+    blanket uncordon n3
+    blanket run --name urgent -t node:n1 -- '${now}; sleep 600'
+    blanket wait victim --timeout 5m
+    sync`);
+  const timeIn = async (log: string) => Number(await shell(`blanket logs ${log}`));
+  const exitedAt = await timeIn("victim --attempt 1");
+  return {
+    handOverMs: (await timeIn("urgent")) - exitedAt,
+    resumeMs: (await timeIn("victim --attempt 2")) - exitedAt,
+    rsyncMs: await timed(() => shell("rsync --fsync weights $FAR")),
   };
 }

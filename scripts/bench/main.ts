@@ -4,7 +4,7 @@
  *     npm run bench -- [--quick] [--only throughput,latency] [--markdown] [--from FILE]
  */
 import { accepted } from "./accepted.ts";
-import { checkpoints } from "./checkpoints.ts";
+import { checkpoints, preemption } from "./checkpoints.ts";
 import { packagedPs } from "./client-package.ts";
 import { allocation } from "./drivers/allocation.ts";
 import { containerOverhead } from "./drivers/container.ts";
@@ -70,6 +70,7 @@ await runBench([
   movedRows,
   split,
   checkpoints,
+  preemption,
   gangStart,
   liveUsage,
   sampling,
