@@ -3,12 +3,13 @@
 # `npm run test:long`. It runs the remaining stages after a failure, and names those that failed.
 set -u
 cd "$(dirname "$0")/.."
-stages="python systems windows compat soak faults vm properties proof"
+stages="python systems training windows compat soak faults vm properties proof"
 
 projects() { vitest run --config test/vitest.config.ts "$@"; }
 
 stage_python() { sh scripts/test-tools.sh cpython && npm run -s test:python; }
 stage_systems() { sh scripts/test-tools.sh docker pbs sshd sssd && npm run -s test:systems; }
+stage_training() { projects --project training; }
 stage_windows() { sh scripts/test-tools.sh sshd && npm run -s test:windows; }
 stage_compat() { npm run -s test:compat; }
 stage_soak() { npm run -s soak -- --minutes 10; }

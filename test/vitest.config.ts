@@ -123,6 +123,8 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
       { name: "proof", timeoutMs: 1_200_000, ...realProcesses },
     ],
   },
+  // `npm run test:long -- training`. Its first run installs PyTorch.
+  { workers: 1, suites: [{ name: "training", timeoutMs: 600_000, ...realProcesses }] },
   // `npm run test:windows`. Its first run installs Wine.
   { workers: 1, suites: [{ name: "windows", timeoutMs: 600_000, ...realProcesses }] },
   // `npm run test:systems`, which puts the whole run into a box (test/support/systems/box.ts).

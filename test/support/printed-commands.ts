@@ -61,6 +61,7 @@ export const exceptions: readonly (Selection & { readonly why: string })[] = [
   { page: "docs/rest.md", start: "curl -H", why: remote },
   { page: "docs/rest.md", start: "curl -N 'localhost:8773/events", why: "never ends" },
   { page: "docs/security.md", section: "Access tokens", why: remote },
+  { page: "docs/train.md", why: "needs PyTorch; see test/training/guide.test.ts" },
   { page: "docs/tutorial.md", why: "starts its own nodes; see test/e2e/tutorial.test.ts" },
   { page: "docs/workflows.md", section: "Approvals", why: aboutRun },
 ];

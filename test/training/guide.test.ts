@@ -1,0 +1,164 @@
+/**
+ * Goal: the scripts and commands of docs/train.md work with the real frameworks, and lose no work.
+ * Method: they run on CPUs, on two hosts with their own addresses, names and disks.
+ */
+import { expect, it } from "vitest";
+
+import { eventually } from "../support/eventually.ts";
+import { needs, needsNamespaces } from "../support/needs.ts";
+import { printedCommands } from "../support/printed-commands.ts";
+import { type Lab, page, startLab } from "./lab.ts";
+
+needsNamespaces();
+needs("micromamba", "python3", "curl");
+
+/** The first import of a framework also compiles it. */
+const withinMs = 240_000;
+
+it("Lightning resumes after a preemption, a drain and a timeout, and finishes", async () => {
+  const lab = await startLab();
+  const { node, shell } = lab;
+  const [run = "", retry = "", get = ""] = commandsOf("Lightning");
+  lab.slowDown();
+  await shell.run("blanket cordon otter");
+  const id = await submit(lab, run);
+  const trains = (attempt: number) =>
+    eventually(
+      `attempt ${attempt} has trained two epochs`,
+      async () => epochsIn(await logOf(lab, id, attempt)).length > 2,
+      withinMs,
+    );
+
+  await trains(1);
+  await shell.run("blanket run --gpus 2 --wait -- true");
+  await trains(2);
+  await shell.run("blanket uncordon otter && blanket drain rabbit");
+  await trains(3);
+  await expectCharts(lab, 3);
+  await shell.run("blanket edit train --timeout 1s");
+  const { attempts } = await node.reaches(id, "TIMEDOUT");
+  expect(attempts.map((attempt) => attempt.node)).toEqual(["rabbit", "rabbit", "otter"]);
+
+  lab.speedUp();
+  await shell.run("blanket uncordon rabbit && blanket cordon otter");
+  await shell.run(retry);
+  const logs = await Promise.all([1, 2, 3].map((attempt) => logOf(lab, id, attempt)));
+  logs.push(await logOf(lab, "train"));
+  expect(logs.join("")).not.toContain("killed by signal");
+  const epochs = logs.map(epochsIn);
+  // An attempt repeats the interrupted epoch, unless the stop came just after that epoch's save.
+  for (const [index, [first = NaN]] of epochs.slice(1).entries())
+    expect(first - (epochs[index]?.at(-1) ?? NaN), JSON.stringify(epochs)).toBeOneOf([0, 1]);
+  await shell.run(get);
+  expect(await shell.run("ls ../trained/ckpt")).toContain("epoch=99-step=400.ckpt");
+});
+
+it("the Trainer saves on SIGTERM behind tee, and resumes from that step", async () => {
+  const lab = await startLab();
+  const [run = ""] = commandsOf("The Hugging Face Trainer");
+  lab.slowDown();
+  const id = await submit(lab, run);
+  await reachesStep(lab, id, 1);
+  const { attempts } = await lab.node.task(id);
+  await lab.shell.run(`blanket drain ${attempts[0]?.node}`);
+  lab.speedUp();
+
+  // This line passes through tee after the save.
+  const stopped = await logOf(lab, id, 1);
+  const step = Number(/ended at step (\d+)/.exec(stopped)?.[1]);
+  expect(step, stopped).toBeLessThan(400);
+  await lab.shell.run(`blanket wait ${id}`);
+  const resumed = await logOf(lab, id, 2);
+  // The Trainer completes the step during which it saved.
+  expect(firstStepIn(resumed), resumed).toBeOneOf([step - 1, step]);
+  expect(resumed).toContain("ended at step 400");
+});
+
+it("two torchrun gangs share the nodes, and one resumes with its ranks at one step", async () => {
+  const lab = await startLab();
+  const [run = ""] = commandsOf("Two nodes with torchrun");
+  lab.slowDown();
+  const steady = await submit(lab, run);
+  const crashing = await submit(lab, run);
+  await reachesStep(lab, steady, 1);
+  await reachesStep(lab, crashing, 21);
+  expect(await membersOf(lab, steady, "RUNNING")).toHaveLength(2);
+
+  const [, second] = await membersOf(lab, crashing, "RUNNING");
+  await lab.shell.run(`blanket signal ${second} KILL`);
+  const hasStopped = async () => (await membersOf(lab, crashing, "ERROR")).length > 0;
+  await eventually("a rank has failed", hasStopped, withinMs);
+  lab.speedUp();
+  await lab.shell.run(`blanket wait ${steady} ${crashing}`);
+
+  const firstStepsOf = async (gang: string) => {
+    const members = await membersOf(lab, gang, "SUCCESS");
+    const logs = await Promise.all(members.map((id) => logOf(lab, id)));
+    for (const log of logs) expect(log).toContain("ended at step 400");
+    return logs.map(firstStepIn);
+  };
+  expect(await firstStepsOf(steady)).toEqual([0, 0]);
+  const [step, other] = await firstStepsOf(crashing);
+  expect(step).toBeGreaterThanOrEqual(20);
+  expect(other).toBe(step);
+});
+
+it("a Hydra sweep shows its losses, and keeps a folder for each run", async () => {
+  const lab = await startLab();
+  const [run = "", list = "", runHere = ""] = commandsOf("A sweep with Hydra");
+  await lab.shell.run(run);
+  const table = await lab.shell.run(list);
+  const losses = await lab.shell.run(`${list} --template '{{.result.loss}}'`);
+  expect(losses).toMatch(/^(?:\d\S+\n){2}$/);
+  for (const loss of losses.trim().split("\n")) expect(table).toContain(loss);
+
+  await lab.shell.run(`blanket wait ${await submit(lab, runHere)}`);
+  const configs = await lab.shell.run("cat runs/{0.1,0.01}/.hydra/config.yaml");
+  expect(configs).toBe("lr: 0.1\nlr: 0.01\n");
+});
+
+/** TensorBoard has the losses of each attempt. Both commands end with the task. */
+async function expectCharts({ shell }: Lab, attempts: number): Promise<void> {
+  for (const line of commandsOf("TensorBoard")) shell.start(line);
+  const hasCharts = async () => {
+    const runs = await shell.run("curl -sSf 127.0.0.1:6007/data/plugin/scalars/tags");
+    expect(runs.match(/"loss":/g), runs).toHaveLength(attempts);
+    return true;
+  };
+  await eventually("TensorBoard has every attempt", hasCharts, withinMs);
+}
+
+function commandsOf(section: string): readonly string[] {
+  return printedCommands({ page, section }).map(({ line }) => line);
+}
+
+async function submit({ shell }: Lab, line: string): Promise<string> {
+  await shell.run(line);
+  return (JSON.parse(await shell.run("blanket show last --json")) as { id: string }).id;
+}
+
+async function membersOf({ shell }: Lab, gang: string, state: string): Promise<readonly string[]> {
+  return (await shell.run(`blanket ps -q --group ${gang} -s ${state}`)).match(/\S+/g) ?? [];
+}
+
+function logOf({ shell }: Lab, task: string, attempt?: number): Promise<string> {
+  return shell.run(`blanket logs ${task} ${attempt ? `--attempt ${attempt}` : ""} 2>&1`);
+}
+
+async function reachesStep(lab: Lab, task: string, least: number): Promise<void> {
+  const hasReached = async () => {
+    const log = await logOf(lab, task);
+    const steps = (log.match(/\d+(?=\/400 )/g) ?? []).map(Number);
+    expect(Math.max(...steps), log).toBeGreaterThanOrEqual(least);
+    return true;
+  };
+  await eventually(`${task} has reached step ${least}`, hasReached, withinMs);
+}
+
+function epochsIn(log: string): readonly number[] {
+  return [...new Set(log.match(/(?<=Epoch )\d+/g))].map(Number);
+}
+
+function firstStepIn(log: string): number {
+  return Number(/starting from out\/checkpoint-(\d+)/.exec(log)?.[1] ?? 0);
+}
