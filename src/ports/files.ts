@@ -19,6 +19,8 @@ export interface DirectoryPlan {
   readonly id: TaskId;
   readonly attempt: number;
   readonly files: readonly FileReference[];
+  /** The hashes of the `files` that are checkpoints. Their contents count as results. */
+  readonly restored?: readonly string[];
   readonly include: readonly (readonly [glob: string, destination: string])[];
   /** The directory of the type file, which `include` is relative to. */
   readonly includeFrom: string;

@@ -54,7 +54,7 @@ export function createDiskFiles(
       }
       const uploads = await placeInputs(path, plan, blobs, taskOwner?.umask);
       for (const { sha256 } of plan.files) blobs.notePlaced(sha256);
-      const inputs = isEmpty(plan) ? undefined : await listInputs(path, uploads);
+      const inputs = isEmpty(plan) ? undefined : await listInputs(path, uploads, plan.restored);
       const owner = plan.account ?? taskOwner;
       if (owner && plan.isForKeeper === true) await handOver(Buffer.from(path), owner);
       if (inputs !== undefined) await saveInputs(path, inputs);

@@ -175,8 +175,9 @@ function selectionOf(
   if (list === undefined || (!changed && have.length === 0)) return undefined;
   const had = new Set(have);
   return (path, found) => {
-    const upload = list.unchanged(path, found)?.upload.slice(0, uploadPrefixChars);
-    if (upload === undefined) return undefined;
+    const input = list.unchanged(path, found);
+    if (input === undefined || input.isRestored) return undefined;
+    const upload = input.upload.slice(0, uploadPrefixChars);
     if (changed) return "unwanted";
     return found.isFile() && had.has(upload) ? { upload } : undefined;
   };

@@ -3,6 +3,7 @@ import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
 import { unmixedMask } from "../../core/gpu/identify.ts";
 import { isPack } from "../../core/group/plan.ts";
+import { checkpointFiles } from "../../core/output/checkpoint.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import { cpuVariables, threadVariables } from "../../core/resources/cpu-variables.ts";
@@ -316,6 +317,7 @@ function planDirectory(
     id: record.id,
     attempt,
     files: spec.usesOnly ? uploads : withIncludes(uploads, entry.includes),
+    restored: checkpointFiles(record.checkpoint).map(({ sha256 }) => sha256),
     ...(spec.cwd !== undefined && checksCwd && { cwd: spec.cwd }),
     isForKeeper: traits.usesDirectory,
     include: entry.includes === undefined && !spec.usesOnly ? type.filesToInclude : [],

@@ -14,6 +14,8 @@ export interface Input {
   /** The hash of the upload that provided it. Empty for an include or a directory. */
   readonly upload: string;
   readonly stamp: string;
+  /** It came from a checkpoint, so it is a result of the task even if it is unchanged. */
+  readonly isRestored?: true;
   /** Its own time, if it is now a hard link to another task's file. */
   readonly modifiedAt?: number;
 }
@@ -43,11 +45,13 @@ export function stampOf(found: Stats): string {
 export function listInputs(
   directory: string,
   uploads: ReadonlyMap<string, string>,
+  restored: readonly string[] = [],
 ): Promise<ReadonlyMap<string, Input>> {
-  return backdateTree(directory, (found, path) => ({
-    upload: uploads.get(path) ?? "",
-    stamp: stampOf(found),
-  }));
+  return backdateTree(directory, (found, path) => {
+    const upload = uploads.get(path) ?? "";
+    const input: Input = { upload, stamp: stampOf(found) };
+    return restored.includes(upload) ? { ...input, isRestored: true } : input;
+  });
 }
 
 export async function saveInputs(

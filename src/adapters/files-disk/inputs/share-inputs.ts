@@ -64,7 +64,8 @@ export async function unshareInputs(directory: string): Promise<void> {
     const isShared = list.stage === "shared" && found.isFile() && found.nlink > 1;
     // A file keeps another task's time after that task was removed.
     if (!isShared && input.modifiedAt === undefined) return undefined;
-    return { upload: input.upload, stamp: await separate(tree, file) };
+    const { modifiedAt: _modifiedAt, ...rest } = input;
+    return { ...rest, stamp: await separate(tree, file) };
   });
   await saveInputs(directory, unchanged, "entered");
 }

@@ -33,9 +33,10 @@ async function open() {
   const tree = { path: "tree", unpack: true as const, ...(await files.storeBlob(tar, Infinity)) };
   let count = 0;
 
-  async function start() {
+  async function start(isResumed = false) {
     const id = taskIdAt((count += 1));
-    await files.prepare({ id, attempt: 1, files: [tree, single], include: [], includeFrom: "/" });
+    const plan = { id, attempt: 1, files: [tree, single], include: [], includeFrom: "/" };
+    await files.prepare({ ...plan, restored: isResumed ? [tree.sha256] : [] });
     const at = (path: string) => join(files.directoryOf(id), path);
     const pack = async (part: ArchivePart) => (await files.pack(id, 1, part)) ?? Readable.from([]);
     return {
@@ -162,4 +163,18 @@ describe("a part of an archive", () => {
     await task.share();
     expect(await buffer(await task.pack({ have, offset: 50 }))).toEqual(whole.subarray(50));
   });
+});
+
+it("counts a checkpoint's files as changes, also after they were shared", async () => {
+  const { files, start } = await open();
+  const results = { "tree/": "directory", "tree/a": "file", "tree/b": "file" };
+  const first = await start(true);
+  const second = await start(true);
+  expect(await second.packed({ changed: true })).toEqual(results);
+  await first.share();
+  await second.share();
+  expect(second.inode("tree/a")).toBe(first.inode("tree/a"));
+  expect(await second.packed({ changed: true })).toEqual(results);
+  await files.unshareInputs(second.id, 1);
+  expect(await second.packed({ changed: true })).toEqual(results);
 });
