@@ -58,6 +58,8 @@ export const localDirectoriesFeature = "local-directories";
 
 /** The node searches its logs for another node. */
 export const logSearchFeature = "log-search";
+/** The node leaves excluded paths and virtual environments out of a tarball. */
+export const archiveFilterFeature = "archive-filter";
 
 /** The option `oomPolicy`, and the key `oom_policy` of a type. */
 export const oomPolicyFeature = "oom-policy";
@@ -154,6 +156,7 @@ export const supportedFeatures: readonly string[] = [
   gpuSharesFeature,
   hooksFeature,
   logSearchFeature,
+  archiveFilterFeature,
   packsFeature,
   batchesFeature,
   sealedFeature,

@@ -9,7 +9,9 @@ import { shownName } from "../../core/file-name.ts";
 import { isReservedPath } from "../../core/input/upload-path.ts";
 import { logOrderName } from "../../core/log/order.ts";
 import { logRest } from "../../core/log/rest.ts";
+import { type ExclusionCause, omissionOf } from "../../core/output/exclude.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
+import type { WhyExcluded } from "./exclusions.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 import { hasHole, holeAt, isHoleMark } from "./log-holes.ts";
 import { openVisited } from "./open-result.ts";
@@ -25,6 +27,7 @@ export interface Walk {
   readonly tree: TaskTree;
   readonly omit: OnOmission;
   readonly select?: Selection | undefined;
+  readonly whyExcluded?: WhyExcluded | undefined;
   /** The time of a shared input, which is not that of its inode. */
   readonly ownTime?: (path: string, found: Stats) => number | undefined;
 }
@@ -38,7 +41,9 @@ export interface Walk {
 export async function* archiveEntries(walk: Walk): AsyncGenerator<ArchiveEntry> {
   // A directory that is not wanted for its own sake appears only if something in it does.
   let parents: ArchiveEntry[] = [];
-  for await (const visit of walkTree(walk.tree, (path, error) => skip(walk, path, error))) {
+  const whySkipped = walk.whyExcluded && ((visit: Visit) => exclude(walk, visit));
+  const visits = walkTree(walk.tree, (path, error) => skip(walk, path, error), { whySkipped });
+  for await (const visit of visits) {
     const { path, found } = visit;
     const choice = walk.select?.(path, found);
     if (choice === "unwanted" && !found.isDirectory()) continue;
@@ -52,6 +57,26 @@ export async function* archiveEntries(walk: Walk): AsyncGenerator<ArchiveEntry> 
       yield entry;
     }
   }
+}
+
+/** Names an excluded entry with its size, unless nothing of it would have been sent anyway. */
+async function exclude(walk: Walk, visit: Visit): Promise<ExclusionCause | undefined> {
+  const cause = await walk.whyExcluded?.(visit);
+  if (cause === undefined) return undefined;
+  let bytes: number | undefined;
+  function count({ path, found }: Visit): void {
+    if (walk.select?.(path, found) !== "unwanted")
+      bytes = (bytes ?? 0) + (found.isFile() ? found.size : 0);
+  }
+  count(visit);
+  const isDirectory = visit.found.isDirectory();
+  if (isDirectory) {
+    // An unreadable entry is no loss here.
+    for await (const inner of walkTree(walk.tree, () => undefined, { below: visit.path }))
+      count(inner);
+  }
+  if (bytes !== undefined) walk.omit(omissionOf({ path: visit.path, isDirectory, cause, bytes }));
+  return cause;
 }
 
 /** Names an entry that cannot be read, unless it is gone. @throws if the disk has failed */

@@ -18,6 +18,7 @@ import type { Clock } from "../../ports/clock.ts";
 import type { Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { archiveEntries, type Selection, type Walk } from "./archive-entries.ts";
+import { exclusionsOf } from "./exclusions.ts";
 import { diskFault, guarded, ifAccessible, ifExists } from "./fault.ts";
 import { readInputs, type InputList } from "./inputs/input-list.ts";
 import type { Donors } from "./inputs/share-inputs.ts";
@@ -117,8 +118,9 @@ async function measure(
   const list = part.changed || part.have ? await readInputs(path) : undefined;
   const { tree, select } = await walkOf(path, list, part);
   if (part.changed && select === undefined) throw changesUnknown();
+  const whyExcluded = exclusionsOf(tree, part);
   // Packing reports read errors.
-  const bytes = await tarBytesOf(tree, isLate, select).catch(() => undefined);
+  const bytes = await tarBytesOf(tree, isLate, select, whyExcluded).catch(() => undefined);
   const logs = part.item ? [part.item.stdout, part.item.stderr] : [];
   return bytes && logs.reduce((sum, [from, to]) => sum + to - from, bytes);
 }
@@ -129,7 +131,7 @@ async function entriesOf(
   omit: (omission: Omission) => void,
 ): Promise<AsyncIterable<ArchiveEntry>> {
   const walk = await walkOf(directory, await readInputs(directory), part);
-  const entries = archiveEntries({ ...walk, omit });
+  const entries = archiveEntries({ ...walk, omit, whyExcluded: exclusionsOf(walk.tree, part) });
   return part.item
     ? withItemLogs(directory, part.item, entries)
     : withLiveEntries(directory, entries, part.withHistory);

@@ -2,6 +2,7 @@ import { blockBytes, paddingBytes } from "../../archive/tar-header.ts";
 import { leftBytes } from "../../core/log/hole.ts";
 import { logStreams } from "../../core/log/live.ts";
 import type { Selection } from "./archive-entries.ts";
+import type { WhyExcluded } from "./exclusions.ts";
 import { hasLiveLog } from "./live-files.ts";
 import { holeAt, readHole } from "./log-holes.ts";
 import { logSize } from "./logs.ts";
@@ -15,10 +16,11 @@ export async function tarBytesOf(
   tree: TaskTree,
   isLate: () => boolean,
   select?: Selection,
+  whySkipped?: WhyExcluded,
 ): Promise<number | undefined> {
   const { root } = tree;
   let bytes = 2 * blockBytes + liveLogBytes(root);
-  for await (const { path, found } of walkTree(tree, failAtRoot)) {
+  for await (const { path, found } of walkTree(tree, failAtRoot, { whySkipped })) {
     if (isLate()) return undefined;
     bytes += headerBytes;
     if (!found.isFile() || select?.(path, found)) continue;

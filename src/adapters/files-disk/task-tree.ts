@@ -157,6 +157,13 @@ function tooMany(directory: string, archiveNamesMax: number): BlanketError {
   );
 }
 
+interface WalkOptions {
+  /** The directory to walk instead of the root. */
+  readonly below?: string;
+  /** An entry for which it gives a reason is neither visited nor entered. */
+  readonly whySkipped?: ((visit: Visit) => Promise<string | undefined>) | undefined;
+}
+
 /**
  * Visits everything below the root, sorted by name, each directory before its contents. An entry
  * that cannot be examined or listed is skipped, unless `onError` throws.
@@ -164,6 +171,7 @@ function tooMany(directory: string, archiveNamesMax: number): BlanketError {
 export async function* walkTree(
   tree: TaskTree,
   onError: (path: string, error: unknown) => void,
+  { below = "", whySkipped }: WalkOptions = {},
 ): AsyncGenerator<Visit> {
   const pending: string[] = [];
   async function enter(directory: string): Promise<void> {
@@ -171,11 +179,12 @@ export async function* walkTree(
     const prefix = directory && `${directory}/`;
     for (const name of names?.toReversed() ?? []) pending.push(prefix + name);
   }
-  await enter("");
+  await enter(below);
   while (pending.length > 0) {
     const path = pending.pop() ?? "";
     const found = await tree.lstat(path).catch((error) => onError(path, error));
     if (found === undefined) continue;
+    if (whySkipped && (await whySkipped({ path, found }))) continue;
     yield { path, found };
     if (found.isDirectory()) await enter(path);
   }

@@ -235,6 +235,18 @@ export const packResults = {
       changed: Type.Optional(
         Type.Boolean({ description: "Leave out the inputs that the task has not changed." }),
       ),
+      exclude: Type.Optional(
+        Type.Union([Type.String(), Type.Array(Type.String())], {
+          description:
+            "Leave out what this pattern matches, as in `blanket get --exclude`. Repeatable.",
+          examples: [".venv"],
+        }),
+      ),
+      environments: Type.Optional(
+        Type.Boolean({
+          description: "False leaves out the virtual environments of Python and conda.",
+        }),
+      ),
       have: Type.Optional(
         Type.String({
           description:

@@ -99,6 +99,8 @@ export const question = Type.Union([
       Type.Object({
         changed: Type.Optional(Type.Boolean()),
         have: Type.Optional(texts),
+        exclude: Type.Optional(texts),
+        environments: Type.Optional(Type.Boolean()),
         offset: Type.Optional(count),
         item: Type.Optional(Type.Object({ index: count, stdout: byteRange, stderr: byteRange })),
       }),

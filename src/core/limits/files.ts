@@ -24,6 +24,8 @@ export const fileLimits = {
   uploadPathBytesMax: 1024,
   /** Files that one task type includes. Pack more than that into an archive. */
   includeFilesMax: 10_000,
+  /** The patterns that a download excludes, as JSON. They must fit in a request's head. */
+  excludeBytesMax: 2_000,
   /** Entries in the listing of one results directory. */
   resultEntriesMax: 10_000,
   /** Entries of one directory in a tarball. They are sorted, so all are in memory at once. */

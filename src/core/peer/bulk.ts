@@ -108,10 +108,13 @@ function readSearchRequest(
   return { kind: "search", ...task, stream, text };
 }
 
-function readArchivePart({ changed, have, offset, item, withHistory }: Fields): ArchivePart {
+function readArchivePart(fields: Fields): ArchivePart {
+  const { changed, have, exclude, environments, offset, item, withHistory } = fields;
   return {
     ...(changed === true && { changed }),
     ...(isStringArray(have) && { have }),
+    ...(isStringArray(exclude) && { exclude }),
+    ...(environments === false && { environments }),
     ...(typeof offset === "number" && { offset }),
     ...(isItemPart(item) && { item }),
     ...(withHistory === true && { withHistory }),

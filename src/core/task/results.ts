@@ -17,8 +17,20 @@ export interface ItemPart extends Readonly<Record<LogStream, ByteRange>> {
   readonly index: number;
 }
 
+/** The tarball's list of omissions names what these leave out. */
+export interface ArchiveFilter {
+  /** Patterns, as in `core/output/exclude.ts`. */
+  readonly exclude?: readonly string[];
+  /** False leaves out virtual environments. */
+  readonly environments?: boolean;
+}
+
+export function isFiltered({ exclude = [], environments = true }: ArchiveFilter): boolean {
+  return exclude.length > 0 || !environments;
+}
+
 /** The part of a task's tarball that a reader wants. */
-export interface ArchivePart {
+export interface ArchivePart extends ArchiveFilter {
   /** Leaves out the inputs that the task has not changed. */
   readonly changed?: boolean;
   /** The reader has these uploads, so their unchanged files are only named. Prefixes of hashes. */

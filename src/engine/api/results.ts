@@ -5,13 +5,15 @@ import { skipBytes } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import type { TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { fitsInRequest, patternProblem } from "../../core/output/exclude.ts";
 import { largeBlobs } from "../../core/output/large-files.ts";
 import { outputMatcher } from "../../core/output/select.ts";
 import { reportName } from "../../core/pack/report.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { ArchivePart } from "../../core/task/results.ts";
+import { type ArchivePart, isFiltered } from "../../core/task/results.ts";
 import type { Archive } from "../../ports/control/logs.ts";
 import type { ResultNode, StoredBlob, StoredTar } from "../../ports/files.ts";
 import { byHolding } from "../files/holders.ts";
@@ -65,6 +67,7 @@ export async function packResults(
   part: ArchivePart,
 ): Promise<Archive> {
   const { id, attempt, item } = wanted;
+  checkFilter(wanted, part);
   if (wanted.outputs && item) {
     const message = "a pack stores the outputs of all its items in one tarball; leave out item.";
     throw new BlanketError("QUERY_INVALID", message, { field: "item" });
@@ -84,9 +87,26 @@ export async function packResults(
     // A task without inputs has no list of them, and has made all of its files.
     const isUnknown = error instanceof BlanketError && "isChangesUnknown" in error.details;
     if (!isUnknown || (await deps.replica.fetch(id))?.decided.spec.files.length !== 0) throw error;
-    return files.tarBytes(id, attempt);
+    return files.tarBytes(id, attempt, { ...part, changed: false });
   });
   return { id, tarBytes, bytes };
+}
+
+function checkFilter({ outputs }: Wanted, part: ArchivePart): void {
+  const { exclude = [] } = part;
+  if (outputs && isFiltered(part))
+    throw invalidFilter("stored outputs are sent whole; leave out exclude and environments.");
+  if (!fitsInRequest(exclude))
+    throw invalidFilter(`exclude has more than ${limits.excludeBytesMax} bytes; use wildcards.`);
+  for (const pattern of exclude) {
+    const advice = patternProblem(pattern);
+    if (advice !== undefined)
+      throw invalidFilter(`exclude is ${JSON.stringify(pattern)}; ${advice}.`);
+  }
+}
+
+function invalidFilter(message: string): BlanketError {
+  return new BlanketError("QUERY_INVALID", message, { field: "exclude" });
 }
 
 export function noResult(id: TaskId, path: string): BlanketError {

@@ -1,10 +1,10 @@
 import { skipBytes } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { itemsFeature, logSearchFeature } from "../../core/features.ts";
+import { archiveFilterFeature, itemsFeature, logSearchFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { LogFindings } from "../../core/log/search.ts";
 import type { BulkAnswer, BulkRequest, LogSearch } from "../../core/peer/bulk.ts";
-import { changesUnknown, type LogStream } from "../../core/task/results.ts";
+import { changesUnknown, isFiltered, type LogStream } from "../../core/task/results.ts";
 import type { Files, ResultNode } from "../../ports/files.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { callNode } from "../membership/call-node.ts";
@@ -64,6 +64,7 @@ export function remoteFiles(deps: RemoteFilesDeps, node: NodeId): ResultFiles {
     async pack(id, attempt, part = {}) {
       if ((await describe(id, "", attempt))?.kind !== "directory") return undefined;
       if (part.item) assertSendsItems(deps.members, node);
+      if (isFiltered(part)) assertFilters(deps.members, node);
       const request = { kind: "archive", id, ...attemptField(attempt) } as const;
       if (hasTransfers(deps.members, node)) return readRemote(deps, node, { ...request, ...part });
       return skipBytes(readRemote(deps, node, request), part.offset);
@@ -102,6 +103,13 @@ function assertSendsItems(members: Members, node: NodeId): void {
   if (members.find(node)?.member.features?.includes(itemsFeature)) return;
   const name = members.nameOf(node);
   const message = `${name} is too old to send the tarball of one item; upgrade it, or download the whole pack.`;
+  throw new BlanketError("FEATURE_UNSUPPORTED", message, { node: name });
+}
+
+function assertFilters(members: Members, node: NodeId): void {
+  if (members.find(node)?.member.features?.includes(archiveFilterFeature)) return;
+  const name = members.nameOf(node);
+  const message = `${name} is too old to leave files out of a tarball; upgrade it, or download into a directory.`;
   throw new BlanketError("FEATURE_UNSUPPORTED", message, { node: name });
 }
 

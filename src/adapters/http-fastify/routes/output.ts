@@ -82,8 +82,12 @@ function serveResults(app: FastifyInstance, deps: RouteDeps<LogControl>): void {
   serve(app, packResults, async ({ params, query }, reply) => {
     const hold = deps.holds.hold(reply, "finite");
     try {
-      const { attempt, have, item: _item, ...rest } = query;
-      const part = { ...rest, ...(have && { have: have.split(",") }) };
+      const { attempt, have, exclude, item: _item, ...rest } = query;
+      const part = {
+        ...rest,
+        ...(have && { have: have.split(",") }),
+        ...(exclude !== undefined && { exclude: [exclude].flat() }),
+      };
       const { id, bytes, tarBytes } = await outputFor(control, reply, query).archive(
         params.id,
         attempt,

@@ -1,0 +1,26 @@
+import {
+  environmentMarkers,
+  excludeMatcher,
+  type ExclusionCause,
+  isExcludable,
+} from "../../core/output/exclude.ts";
+import { type ArchiveFilter, isFiltered } from "../../core/task/results.ts";
+import { ifAccessible } from "./fault.ts";
+import type { TaskTree, Visit } from "./task-tree.ts";
+
+/** Says why the reader does not want an entry, or anything in it. */
+export type WhyExcluded = (visit: Visit) => Promise<ExclusionCause | undefined>;
+
+export function exclusionsOf(tree: TaskTree, filter: ArchiveFilter): WhyExcluded | undefined {
+  if (!isFiltered(filter)) return undefined;
+  const matches = excludeMatcher(filter.exclude ?? []);
+  return async ({ path, found }) => {
+    if (matches(path, found.isDirectory())) return "pattern";
+    if (filter.environments !== false || !found.isDirectory() || !isExcludable(path))
+      return undefined;
+    for (const marker of environmentMarkers) {
+      if (await ifAccessible(tree.root, tree.lstat(`${path}/${marker}`))) return "environment";
+    }
+    return undefined;
+  };
+}
