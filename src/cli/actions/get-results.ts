@@ -24,6 +24,7 @@ import { sayNotSaved } from "./wait-for-task.ts";
 interface GetOptions {
   readonly quiet?: boolean | undefined;
   readonly changed?: boolean | undefined;
+  readonly exclude?: readonly string[] | undefined;
   readonly origins?: (() => Origins) | undefined;
 }
 
@@ -52,12 +53,14 @@ export async function getResults(
   client: Client,
   task: TaskView,
   directory: string,
-  { quiet = false, changed = false, origins: sent = noOrigins }: GetOptions,
+  { quiet = false, changed = false, exclude, origins: sent = noOrigins }: GetOptions,
 ): Promise<void> {
   const { id } = task;
   // The members of a group are saved in folders, where no input came from.
   const origins = task.group ? { ...sent(), inPlace: new Map(), treesInPlace: [] } : sent();
-  const save = (place: string, wanted: Wanted) => saveShown(client, task, place, wanted);
+  const filter = { exclude, environments: !origins.isSource };
+  const save = (place: string, wanted: Wanted) =>
+    saveShown(client, task, place, { ...wanted, ...filter });
   const saved = await untilStopped(client, (signal) =>
     saveResults({ client, save, signal }, { id, directory, origins, changed }).catch(
       (error: unknown) => {
@@ -75,7 +78,8 @@ export async function getResults(
   reportOmissions(shortId(id), downloaded.omissions);
 }
 
-function* remarksOf({ edited, deleted }: Saved): Generator<string> {
+function* remarksOf({ edited, deleted, environments }: Saved): Generator<string> {
+  yield* environments;
   if (deleted.length > 0) yield `the task deleted ${listed(deleted)}; nothing was deleted here`;
   if (edited.length > 0)
     yield `${listed(edited)} changed during the run, so the results got times from before the run, and your edits stay newer`;

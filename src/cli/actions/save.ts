@@ -1,12 +1,14 @@
 import type { Client } from "../../client/client.ts";
 import { recorded } from "../../client/files/download-record.ts";
 import { type Wanted, type Downloaded, saveTask } from "../../client/files/download.ts";
+import { environmentNotices } from "../../client/files/environments.ts";
 import { bytesText } from "../../core/bytes.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted, countText } from "../../present/count.ts";
+import { harmless } from "../../present/harmless.ts";
 import { createUnstarted } from "../groups/absences.ts";
 import { shortId } from "../present/short-id.ts";
-import { interruption, raiseInterrupt } from "../terminal/terminal.ts";
+import { interruption, raiseInterrupt, say } from "../terminal/terminal.ts";
 import { observed } from "./transfer-progress.ts";
 
 /** Downloads a task or a group into a new or empty directory, and shows the progress. */
@@ -25,14 +27,16 @@ export async function saveShown(
 }
 
 /** As `blanket get` does. A later `--get` to that directory knows the files as results. */
-export function saveRecorded(
+export async function saveRecorded(
   client: Client,
   task: TaskView,
   directory: string,
   wanted: Wanted,
 ): Promise<Downloaded> {
   const save = () => saveShown(client, task, directory, wanted);
-  return untilStopped(client, () => recorded(directory, save));
+  const saved = await untilStopped(client, () => recorded(directory, save));
+  for (const line of environmentNotices(directory)) say(harmless(line));
+  return saved;
 }
 
 export function savedSentence(id: string, place: string, saved: Downloaded): string {

@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { checkExclude } from "../../client/files/exclude.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import { type NewTask, type SubmittedTask, withKey } from "../../client/submit.ts";
 import { uploadingAgain } from "../../client/uploads/with-uploads.ts";
@@ -40,6 +41,12 @@ export const reportFlags = {
   changed: {
     kind: "switch",
     summary: "With --get, download only the files that the task created or changed.",
+  },
+  exclude: {
+    kind: "texts",
+    value: "PATTERN",
+    summary:
+      "With --get, do not download the files and directories that match, such as .venv or '*.ckpt'. Repeatable.",
   },
   "exit-code": {
     kind: "switch",
@@ -127,7 +134,8 @@ export async function withLastResolved<T extends Partial<NewTask>>(
 
 /** Call this before the task is submitted. @throws COMMAND_INVALID */
 export async function checkReportFlags(tell: Tell): Promise<void> {
-  if (tell.get === undefined) refuseFlags(tell, ["changed"], "requires --get");
+  if (tell.get === undefined) refuseFlags(tell, ["changed", "exclude"], "requires --get");
+  checkExclude(tell.exclude);
   if (tell.get !== undefined) (await import("./get-results.ts")).checkResultDirectory(tell.get);
   else if (tell.wait !== true && tell.follow !== true) {
     refuseFlags(tell, ["exit-code"], "requires --wait, --follow or --get");

@@ -1,6 +1,7 @@
 import { watchOmissions } from "../../archive/watch-omissions.ts";
 import type { Client } from "../../client/client.ts";
 import { findStep } from "../../client/files/download.ts";
+import { checkExclude } from "../../client/files/exclude.ts";
 import { fetchArchive } from "../../client/files/fetch.ts";
 import { isArchiveName, saveFile } from "../../client/files/save-archive.ts";
 import { assert } from "../../core/errors.ts";
@@ -49,6 +50,12 @@ const getFlags = {
     kind: "switch",
     summary: "Save only the files that the task created or changed, without its other inputs.",
   },
+  exclude: {
+    kind: "texts",
+    value: "PATTERN",
+    summary:
+      "Leave out the files and directories that match, such as .venv or '*.ckpt'. Repeatable.",
+  },
   attempt: { kind: "text", value: "N", summary: "Attempt number.", fallback: "the latest" },
   ...connectionFlags,
   ...jsonFlag,
@@ -82,6 +89,7 @@ export class Get extends Command {
     const attempt = readAttempt(flags.attempt);
     const { file, output } = flags;
     checkDestination(args.dir, flags);
+    checkExclude(flags.exclude);
     const client = connect(flags);
     const named = await client.task(await resolveRun(client, args.id));
     const { task, step } = await findStep(client, named, flags.step?.split("/"));
@@ -107,7 +115,7 @@ function checkDestination(dir: string | undefined, flags: GivenFlags<typeof getF
   const { file } = flags;
   if (file === undefined) refuseFlags(flags, ["output"], "requires --file");
   else if (dir !== undefined) throw invalidFlag("DIR", dir, "with --file, use -o");
-  if (file !== undefined) refuseFlags(flags, ["changed"], "cannot be used with --file");
+  if (file !== undefined) refuseFlags(flags, ["changed", "exclude"], "cannot be used with --file");
   if (file !== undefined || dir === "-" || isArchiveName(dir ?? "")) {
     refuseFlags(
       flags,
@@ -127,11 +135,12 @@ async function getTask(
   attempt: number | undefined,
   flags: GivenFlags<typeof getFlags>,
 ): Promise<void> {
-  const [{ id }, { outputs, changed = false }] = [task, flags];
+  const { id } = task;
+  const { outputs, changed = false, exclude = [] } = flags;
   async function* tarball(): AsyncGenerator<Uint8Array> {
     const observer = createObserver(shortId(id));
     try {
-      yield* await fetchArchive(client, id, attempt, { changed }, observer);
+      yield* await fetchArchive(client, id, attempt, { changed, exclude }, observer);
     } finally {
       observer.end();
     }
@@ -146,7 +155,7 @@ async function getTask(
     await print(flags.json ? asJson({ id, place }) : `saved ${shortId(id)} to ${place}\n`);
     reportOmissions(shortId(id), watch.result());
   } else {
-    const wanted = { attempt, outputs, changed };
+    const wanted = { attempt, outputs, changed, exclude };
     const saved = await saveRecorded(client, task, place, wanted);
     const { files, bytes: size, leftOut } = saved;
     const sentence = `${savedSentence(id, place, saved)}\n`;
@@ -168,7 +177,8 @@ async function getGroup(
   if (place === "-" || isArchiveName(place)) {
     throw invalidFlag("DIR", place, "a group is saved as folders, so name a directory");
   }
-  const wanted = { step: flags.step, outputs: flags.outputs, changed: flags.changed };
+  const { step, outputs, changed, exclude } = flags;
+  const wanted = { step, outputs, changed, exclude };
   const saved = await saveRecorded(client, group, place, wanted);
   const { omissions, ...counts } = saved;
   if (flags.outputs === true && saved.members === 0 && omissions === undefined)

@@ -158,7 +158,7 @@ function refuseForMany(flags: GivenFlags<typeof submitFlags>): void {
   );
   refuseFlags(
     flags,
-    ["wait", "follow", "get", "exit-code"],
+    ["wait", "follow", "get", "exclude", "exit-code"],
     "cannot be used with --from; to wait for many tasks, run `blanket submit --from - -q | blanket wait -`",
   );
 }

@@ -42,6 +42,8 @@ export interface Origins {
   readonly inPlace: ReadonlyMap<string, Input>;
   /** The destinations of the uploaded directories that did. */
   readonly treesInPlace: readonly string[];
+  /** The `--get` directory was uploaded, or has inputs in place. */
+  readonly isSource: boolean;
   /** When the listing of the inputs began, in Unix milliseconds. */
   readonly scannedAt: number;
   /** The `--get` directory was left out as a whole, because it has results but no record. */
@@ -56,6 +58,7 @@ export function noOrigins(): Origins {
     inputs: new Map(),
     inPlace: new Map(),
     treesInPlace: [],
+    isSource: false,
     scannedAt: Infinity,
     isLeftOut: false,
     changes: async () => [],
@@ -82,6 +85,7 @@ export function watchUploads(get: string, gitignore: boolean | undefined) {
       inputs,
       inPlace,
       treesInPlace: own.trees.map(({ destination }) => destination),
+      isSource: inPlace.size > 0 || trees.some(({ path }) => realOf(get) === (realOf(path) ?? "")),
       scannedAt,
       isLeftOut: trees.some(({ lacksGet }) => lacksGet),
       changes: () => changesOf(sources, { get, gitignore }),

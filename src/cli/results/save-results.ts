@@ -12,12 +12,14 @@ import {
   writeRecord,
 } from "../../client/files/download-record.ts";
 import type { Downloaded, Wanted } from "../../client/files/download.ts";
+import { environmentNotices } from "../../client/files/environments.ts";
 import { repositoryOf } from "../../client/files/git-files.ts";
 import { lookAt, namesIn, stagingPrefix } from "../../client/files/local-tree.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shortId } from "../present/short-id.ts";
 import { completeRepositories } from "./changed-repositories.ts";
 import { createDestination, type Destination } from "./destination.ts";
+import { dropEnvironments } from "./environments.ts";
 import { sweepRecord } from "./leftovers.ts";
 import { createLocalCopies, type LocalCopies } from "./local-copies.ts";
 import { type Merged, mergeDownload } from "./merge.ts";
@@ -41,6 +43,8 @@ export interface Saving {
 
 export interface Saved extends Merged, Pick<Destination, "backups" | "conflicts"> {
   readonly downloaded: Downloaded;
+  /** Sentences about the virtual environments that were saved. */
+  readonly environments: readonly string[];
   /** The results of earlier downloads that this run lacks. */
   readonly leftovers: readonly string[];
   /** The inputs in place that the task deleted, and that are still here. */
@@ -84,7 +88,7 @@ async function saveThrough(
     copies: changed ? { ...copies, have: [] } : copies,
   });
   const { files, bytes } = copies.unsaved;
-  const downloaded = { ...saved, files: saved.files + files, bytes: saved.bytes + bytes };
+  const arrived = { ...saved, files: saved.files + files, bytes: saved.bytes + bytes };
   const rest = changed
     ? await completeRepositories({ save, origins, copies, comparer }, staging)
     : undefined;
@@ -98,13 +102,24 @@ async function saveThrough(
     // The next upload must leave out the same files as this one did.
     if (earlier === undefined && origins.isLeftOut) adoptAll(destination);
     try {
+      const downloaded = dropEnvironments(destination, origins.isSource, arrived);
+      const environments = environmentNotices(staging);
       const merged = await mergeDownload({ destination, origins, copies, comparer, isWhole });
       const leftovers = sweepRecord(destination, inputMatcher(origins, copies, changed));
       // Otherwise a missing input may only have been left out.
       const deleted = changed || saved.omissions ? [] : deletedInputs(directory, origins, copies);
       const { backups, conflicts } = destination;
       const hadRecord = earlier !== undefined;
-      return { ...merged, backups, conflicts, downloaded, leftovers, deleted, hadRecord };
+      return {
+        ...merged,
+        backups,
+        conflicts,
+        downloaded,
+        environments,
+        leftovers,
+        deleted,
+        hadRecord,
+      };
     } finally {
       writeRecord(directory, record);
     }

@@ -79,7 +79,7 @@ const reservedNames = ["archived", "bulk", "export", "import"];
 /** Commas stay as they are, which keeps long lists of ids within the URL limits of proxies. */
 function pairsOf(name: string, value: Value | undefined): readonly string[] {
   if (value === undefined) return [];
-  // A label's value may contain commas, so each label is a parameter of its own.
-  const values = name === "label" ? [value].flat() : [String(value)];
+  // A label or a pattern may contain commas, so each is a parameter of its own.
+  const values = name === "label" || name === "exclude" ? [value].flat() : [String(value)];
   return values.map((one) => `${name}=${encodeURIComponent(one).replaceAll("%2C", ",")}`);
 }

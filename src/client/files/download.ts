@@ -18,7 +18,9 @@ import { isAboutMember, leavesOf, type Leaf, type OutputSource } from "../follow
 import { itemsOf } from "../follow/pack-items.ts";
 import { eachAtOnce } from "../follow/requests.ts";
 import { recorded } from "./download-record.ts";
-import { fetchArchive } from "./fetch.ts";
+import { environmentNotices } from "./environments.ts";
+import { checkExclude, withoutExcluded } from "./exclude.ts";
+import { fetchForDirectory } from "./fetch.ts";
 import { groupBy } from "./group-by.ts";
 import { createItemsTable, type ItemSource, itemsTableName } from "./items-table.ts";
 import type { ResultRequests } from "./results.ts";
@@ -45,6 +47,8 @@ export interface DownloadOptions extends Observer {
   readonly outputs?: boolean | undefined;
   /** Only what the task created or changed. */
   readonly changed?: boolean | undefined;
+  /** Patterns of files and directories to leave out, such as `.venv` or `*.ckpt`. */
+  readonly exclude?: readonly string[] | undefined;
   readonly attempt?: number | undefined;
 }
 
@@ -62,6 +66,8 @@ export interface Copies {
 
 export interface Wanted extends DownloadOptions {
   readonly copies?: Copies;
+  /** False asks the node to leave out virtual environments. An older one sends them. */
+  readonly environments?: boolean;
   readonly onUnstarted?: (leaf: Leaf) => void;
 }
 
@@ -73,6 +79,7 @@ export async function downloadTask(
 ): Promise<Downloaded> {
   if (isArchiveName(directory))
     throw invalidFlag("DIR", directory, "name a directory, or call `archive` for a tarball");
+  checkExclude(options.exclude);
   const { task, step } = await findStep(client, await client.task(id), options.step?.split("/"));
   const leftOut = (path: string, why: string) =>
     options.onNotice?.({ kind: "skipped", message: `left out ${path}: ${why}` });
@@ -80,8 +87,16 @@ export async function downloadTask(
   const wanted = { ...options, step, onUnstarted };
   const saved = await recorded(directory, () => saveTask(client, task, directory, wanted));
   for (const { path, reason } of saved.omissions?.named ?? []) leftOut(path, reason);
+  const unnamed = saved.leftOut - (saved.omissions?.named.length ?? 0);
+  if (unnamed > 0) leftOut(`${countText(unnamed)} more`, "there are too many to name");
+  for (const message of environmentNotices(directory, excludeOption))
+    options.onNotice?.({ kind: "warning", message });
   refuseLosses(saved.omissions);
   return saved;
+}
+
+function excludeOption(name: string): string {
+  return `exclude: ${JSON.stringify([name])}`;
 }
 
 /** `directory` must be new or empty. @throws COMMAND_INVALID, DOWNLOAD_FAILED */
@@ -108,17 +123,21 @@ function saveOne(
   client: FileSource,
   { task, item }: Pick<Leaf, "task" | "item">,
   place: string,
-  { attempt, outputs, changed = false, copies, ...observer }: Wanted,
+  { exclude = [], environments = true, ...wanted }: Wanted,
   folder?: string,
 ): Promise<Unpacked> {
-  const part = { changed, have: copies?.have ?? [], item: item?.index };
+  const { attempt, outputs, changed = false, copies, ...observer } = wanted;
+  const part = { changed, exclude, environments, have: copies?.have ?? [], item: item?.index };
   const ask = (isStored: boolean) =>
-    fetchArchive(client, task.id, attempt, isStored ? { outputs: true } : part, observer);
+    fetchForDirectory(client, task.id, attempt, isStored ? { outputs: true } : part, observer);
   return saveDirectory(
     () => orStoredOutputs(outputs && !item, ask),
     place,
     outputs === true ? task.outputs : undefined,
-    (entries) => copies?.complete(entries, task.id, folder, item?.index) ?? entries,
+    (all) => {
+      const entries = withoutExcluded(all, exclude);
+      return copies?.complete(entries, task.id, folder, item?.index) ?? entries;
+    },
   );
 }
 

@@ -4,6 +4,8 @@ import { createGunzip } from "node:zlib";
 
 import { freeBuffers } from "../../archive/free-buffers.ts";
 import { limits } from "../../core/limits.ts";
+import { fitsInRequest } from "../../core/output/exclude.ts";
+import { isFiltered } from "../../core/task/results.ts";
 import type { Observer } from "../api/observer.ts";
 import { hasCode } from "../failures.ts";
 import { createPatience } from "./patience.ts";
@@ -20,7 +22,7 @@ export async function fetchArchive(
   observer: Observer,
 ): Promise<Bytes> {
   const first = await client.archive(id, attempt, part).catch((error: unknown) => {
-    if (!part.have || !hasCode(error, "FEATURE_UNSUPPORTED")) throw error;
+    if (!part.have || isFiltered(part) || !hasCode(error, "FEATURE_UNSUPPORTED")) throw error;
   });
   if (first === undefined)
     return fetchArchive(
@@ -34,6 +36,26 @@ export async function fetchArchive(
     (await client.archive(id, attempt, { ...part, offset })).bytes;
   const bytes = resuming(first.bytes, first.tarBytes ?? 0, rest, observer);
   return withProgress({ ...first, bytes }, observer);
+}
+
+/** For a caller that applies the filter itself if the node cannot. */
+export async function fetchForDirectory(
+  client: ResultRequests,
+  id: string,
+  attempt: number | undefined,
+  part: Omit<ArchiveOptions, "offset">,
+  observer: Observer,
+): Promise<Bytes> {
+  const { exclude = [], environments: _environments, ...unfiltered } = part;
+  // The patterns for a pack are longer than those that the user gave.
+  if (isFiltered(part) && !part.outputs && fitsInRequest(exclude)) {
+    try {
+      return await fetchArchive(client, id, attempt, part, observer);
+    } catch (error) {
+      if (!hasCode(error, "FEATURE_UNSUPPORTED")) throw error;
+    }
+  }
+  return fetchArchive(client, id, attempt, unfiltered, observer);
 }
 
 export async function* resuming(

@@ -5,6 +5,7 @@ import type { ArchiveQuery } from "../../core/task/results.ts";
 import { type Answer, endpoint } from "../api/endpoint.ts";
 import { hasCode } from "../failures.ts";
 import type { Http } from "../http.ts";
+import { checkExclude } from "./exclude.ts";
 import { findInLog, type SearchOptions } from "./search-log.ts";
 
 /** All files of a task as a tar.gz. */
@@ -89,14 +90,10 @@ export function resultRequests(http: Http): ResultRequests {
       return { entries, isCut: "x-blanket-cut" in answer.headers };
     },
     searchLog: (id, text, options) => findInLog(http, id, text, options),
-    async archive(id, attempt, { changed, outputs, item, have = [], offset = 0 } = {}) {
-      const part = {
-        ...(changed && { changed }),
-        ...(outputs && { outputs }),
-        ...(item !== undefined && { item }),
-        ...(have.length > 0 && { have }),
-        ...(offset > 0 && { offset }),
-      };
+    async archive(id, attempt, options = {}) {
+      const { offset = 0 } = options;
+      checkExclude(options.exclude);
+      const part = { ...partQuery(options), ...filterQuery(options) };
       const request = endpoint("GET /task/:id/archive.tar.gz", { id, attempt, ...part });
       const bytes = await http
         .open({ ...request, ...timeoutFrom(offset) })
@@ -109,6 +106,21 @@ export function resultRequests(http: Http): ResultRequests {
       return { bytes, tarBytes: Number(bytes.headers["x-blanket-tar-bytes"]) || undefined };
     },
   };
+}
+
+/** An older node refuses a parameter that it does not know, so defaults are not sent. */
+function partQuery({ changed, outputs, item, have = [], offset = 0 }: ArchiveOptions) {
+  return {
+    ...(changed && { changed }),
+    ...(outputs && { outputs }),
+    ...(item !== undefined && { item }),
+    ...(have.length > 0 && { have }),
+    ...(offset > 0 && { offset }),
+  };
+}
+
+function filterQuery({ exclude = [], environments = true }: ArchiveOptions) {
+  return { ...(exclude.length > 0 && { exclude }), ...(!environments && { environments }) };
 }
 
 function resultEndpoint(

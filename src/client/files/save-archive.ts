@@ -71,11 +71,13 @@ async function* onlyOutputs(
   outputs: readonly string[],
 ): AsyncGenerator<TarEntry> {
   const isOutput = outputMatcher(outputs);
+  // An excluded directory stands for all that is in it.
+  const mayHaveOutputs = (path: string) => path.endsWith("/") || isOutput(path);
   const links = new Map<string, Extract<TarEntry, { target: string }>>();
   for await (const entry of entries) {
     if (entry.kind === "omissions") {
       const { count, named } = entry.omissions;
-      if (count > named.length || named.some(({ path }) => isOutput(path))) yield entry;
+      if (count > named.length || named.some(({ path }) => mayHaveOutputs(path))) yield entry;
     } else if (isOutput(entry.name)) {
       if (entry.kind !== "link") yield entry;
       else if (links.size < limits.archiveLinksMax) links.set(entry.name, entry);

@@ -5,15 +5,23 @@ import { createOmissionList } from "../../archive/omissions.ts";
 import type { TarEntry } from "../../archive/read-tar.ts";
 import type { Unpacked } from "../../archive/unpack.ts";
 import { logName, logStreams } from "../../core/log/live.ts";
+import { inEachFolder } from "../../core/output/exclude.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { Observer } from "../api/observer.ts";
 import type { Leaf, OutputSource } from "../follow/members.ts";
 import { bytesOf, outputOf } from "../follow/pack-items.ts";
-import { fetchArchive } from "./fetch.ts";
+import { withoutExcluded } from "./exclude.ts";
+import { fetchForDirectory } from "./fetch.ts";
 import type { ResultRequests } from "./results.ts";
 import { saveDirectory } from "./save-archive.ts";
 import { orStoredOutputs } from "./stored-outputs.ts";
+
+interface PackOptions extends Observer {
+  readonly outputs?: boolean | undefined;
+  readonly exclude?: readonly string[] | undefined;
+  readonly environments?: boolean;
+}
 
 function folderOf(path: string): string {
   return path.split("/", 1)[0] ?? "";
@@ -31,11 +39,12 @@ export async function savePack(
   { id, outputs: patterns }: TaskView,
   items: readonly Leaf[],
   directory: string,
-  { outputs, ...observer }: Observer & { readonly outputs?: boolean | undefined },
+  { outputs, exclude = [], environments = true, ...observer }: PackOptions,
 ): Promise<Unpacked> {
+  const filter = { exclude: exclude.map(inEachFolder), environments };
   const folders = new Map(items.map((item) => [String(item.task.index), item]));
   async function* ofItems(entries: AsyncIterable<TarEntry>): AsyncGenerator<TarEntry> {
-    for await (const entry of entries)
+    for await (const entry of withoutExcluded(entries, filter.exclude))
       if (entry.kind === "omissions" || folders.has(folderOf(entry.name))) yield entry;
   }
   const staging = join(directory, `.blanket-pack-${crypto.randomUUID()}`);
@@ -44,7 +53,7 @@ export async function savePack(
   const ask = () =>
     orStoredOutputs(outputs, (stored) => {
       isStored = stored;
-      return fetchArchive(client, id, undefined, { outputs: stored }, observer);
+      return fetchForDirectory(client, id, undefined, { ...filter, outputs: stored }, observer);
     });
   const saved = { ...(await saveDirectory(ask, staging, wanted, ofItems, folderOf)) };
   await moveFolders(staging, directory);

@@ -323,3 +323,20 @@ describe("a large upload", () => {
     expectOneTransfer();
   });
 });
+
+it("--changed takes the files of a checkpoint, also after a retry", async () => {
+  const { at, start, blanket } = await createProject(node.url, { input: "" });
+  const train = "test -f best && exit; touch best; blanket checkpoint --file best; false";
+  await start("run --name resumed -f . --wait", train).ended;
+  await blanket("retry resumed --wait");
+  await blanket("get resumed out --changed");
+  expect(filesIn(at("out"))).toEqual(["best"]);
+});
+
+it("--exclude applies in the directory of each item of a pack", async () => {
+  const { at, blanket } = await createProject(node.url);
+  const words = "run --array 1-2 --pack 2 --get out --exclude /a --exclude 1";
+  const { err } = await blanket(words, "touch a b");
+  expect(filesIn(at("out/1"))).toEqual(["b"]);
+  expect(err).toContain("left out 1/a");
+});
