@@ -27,6 +27,7 @@ class Scenario:
     files: list[str] = field(default_factory=lambda: ["."])
     get: str = "."
     changed: bool = False
+    exclude: tuple[str, ...] = ()
     runs: int = 1
     # Must succeed at the end.
     check: str = ""
@@ -221,6 +222,25 @@ SCENARIOS = [
         changed=True,
         expected=COMMITTED,
         in_python=Difference("Python warns, and makes no second download", {".git": "one"}),
+    ),
+    Scenario(
+        "virtual environments in the uploaded directory",
+        before="put mine .venv/pyvenv.cfg .venv/activate; ln -s /bin/sh .venv/python",
+        task="put task .venv/pyvenv.cfg .venv/activate sub/env/pyvenv.cfg sub/result",
+        expected={".venv/pyvenv.cfg": "mine", ".venv/activate": "mine"}
+        | {".venv/python": "-> /bin/sh", "sub/result": "task"},
+        told=(".venv/: ", "8 B", "sub/env/: "),
+    ),
+    Scenario(
+        "virtual environments and excluded files elsewhere",
+        before="put v1 a; put mine out/.venv/pyvenv.cfg",
+        task="put task .venv/pyvenv.cfg env/pyvenv.cfg env/x,y cache/a; ln -s . .venv/lib64",
+        files=["a"],
+        get="out",
+        exclude=("*,y", "cache/"),
+        expected={"a": "v1", "out/a": "v1"}
+        | {"out/.venv/pyvenv.cfg": "mine", "out/env/pyvenv.cfg": "task"},
+        told=(".venv/: ", "env (4 B)", "env/x,y: ", "cache/: "),
     ),
     Scenario(
         "a repository in the download directory",

@@ -57,6 +57,7 @@ def judge(scenario, expected, messages):
 def test_cli(scenario, tmp_path_factory, monkeypatch):
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path_factory.mktemp("state")))
     flags = [word for path in scenario.files for word in ("-f", path)]
+    flags += [f"--exclude={pattern}" for pattern in scenario.exclude]
     if scenario.changed:
         flags.append("--changed")
     for command, directory in runs_of(scenario):
@@ -70,6 +71,6 @@ def test_cli(scenario, tmp_path_factory, monkeypatch):
 def test_python(scenario, client, caplog):
     for command, directory in runs_of(scenario):
         task = client.run(command, files=scenario.files).wait()
-        task.download(directory, changed=scenario.changed)
+        task.download(directory, changed=scenario.changed, exclude=scenario.exclude)
     tree = scenario.expected | (scenario.in_python.paths if scenario.in_python else {})
     judge(scenario, {path: text for path, text in tree.items() if text is not None}, caplog.text)

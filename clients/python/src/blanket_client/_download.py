@@ -12,6 +12,7 @@ import tarfile
 import time
 import uuid
 import zlib
+from collections import Counter
 from collections.abc import Container, Iterable, Sequence
 from contextlib import suppress
 from decimal import Decimal
@@ -19,6 +20,17 @@ from pathlib import Path
 from typing import IO, Any, cast
 
 from ._errors import BlanketError, Json, log
+from ._exclude import (
+    ENVIRONMENT,
+    EXCLUDED,
+    PARTS_AT_TOP,
+    PROTECTED,
+    is_environment,
+    is_excludable,
+    outermost_match,
+    size_of,
+    size_text,
+)
 from ._http import CHUNK_BYTES
 from ._links import inner_text, names_of, read_link, stays_inside
 from ._merge import Merge, replace
@@ -52,12 +64,14 @@ def unpack(
     merge: Merge,
     folders: Container[str] | None = None,
     is_windows: bool = os.name == "nt",
+    exclude: Sequence[str] = (),
 ) -> Json:
     """Returns what was left out. `folders` selects the items of a pack."""
     stage = Stage(merge, folders, is_windows)
     stage.root.mkdir(parents=True)
     try:
-        stage.read(stream)
+        stage.read(stream, exclude)
+        stage.drop_environments()
         stage.make_links()
         stage.finish()
         merge.is_partial |= stage.omissions["lost"] > 0
@@ -80,7 +94,9 @@ class Stage:
         self._directories: list[str] = []
         self._times: dict[str, int | None] = {}
 
-    def read(self, stream: Any) -> None:
+    def read(self, stream: Any, exclude: Sequence[str]) -> None:
+        # Only an older node sends what is excluded.
+        excluded: Counter[str] = Counter()
         end = 0
         with (
             gzip.GzipFile(fileobj=stream, mode="rb") as plain,
@@ -92,11 +108,42 @@ class Stage:
                 if member.offset > end and member.name == "blanket.omitted.json":
                     self.omissions = _sum([self.omissions, json.load(content)])
                 elif self._folders is None or member.name.partition("/")[0] in self._folders:
-                    if problem := _problem_of(member, self._is_windows):
+                    if match := outermost_match(exclude, member.name, member.isdir()):
+                        excluded[match] += member.size
+                    elif problem := _problem_of(member, self._is_windows):
                         self._omit(member.name, problem)
                     else:
                         self._add("/".join(names_of(member.name)), member, content)
                 end = tar.offset
+        for name, size in excluded.items():
+            self._omit(name, f"{EXCLUDED} ({size_text(size)})", False)
+
+    def drop_environments(self) -> None:
+        """An environment's scripts contain its path, so any part of it would break the user's."""
+        at_top = is_environment(self.root) and self._why_unwanted(".")
+        dropped: set[str] = set()
+        for name in sorted(filter(is_excludable, self._times)):
+            path = self.root / name
+            if _is_within(name, dropped):
+                continue
+            if why := (name in PARTS_AT_TOP and at_top) or self._why_unwanted(name):
+                dropped.add(name)
+                reason = f"{why} ({size_text(size_of(path))})"
+                if path.is_dir():
+                    self._omit(f"{name}/", reason, False)
+                    shutil.rmtree(path)
+                else:
+                    self._omit(name, reason, False)
+                    path.unlink(missing_ok=True)
+            elif path.is_dir() and is_environment(path):
+                self._merge.environments[self._merge.root / name] = size_of(path)
+        self._links = {one: to for one, to in self._links.items() if not _is_within(one, dropped)}
+        self._directories = [one for one in self._directories if not _is_within(one, dropped)]
+
+    def _why_unwanted(self, name: str) -> str | None:
+        if is_environment(self._merge.root / name):
+            return PROTECTED
+        return ENVIRONMENT if self._merge.is_source and is_environment(self.root / name) else None
 
     def _add(self, name: str, member: tarfile.TarInfo, content: IO[bytes]) -> None:
         path, mode = self.root / name, member.mode & 0o777
@@ -193,6 +240,12 @@ class Stage:
         self.omissions["count"] += 1
         self.omissions["lost"] += is_loss
         self.omissions["named"].append({"path": path, "reason": reason, "isLoss": is_loss})
+
+
+def _is_within(name: str, paths: Container[str]) -> bool:
+    while name and name not in paths:
+        name = name.rpartition("/")[0]
+    return bool(name)
 
 
 def _problem_of(member: tarfile.TarInfo, is_windows: bool) -> str | None:

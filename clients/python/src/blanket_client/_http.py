@@ -159,8 +159,13 @@ def with_query(path: str, query: Json) -> str:
             return ",".join(value)
         return json.dumps(value) if isinstance(value, bool) else str(value)
 
-    pairs = {name: text(value) for name, value in query.items() if value is not None}
-    return f"{path}?{urlencode(pairs, safe=',:')}" if pairs else path
+    # A pattern may contain commas, so each is a parameter of its own.
+    pairs = {
+        name: value if name == "exclude" else text(value)
+        for name, value in query.items()
+        if value is not None
+    }
+    return f"{path}?{urlencode(pairs, doseq=True, safe=',:')}" if pairs else path
 
 
 class Cluster:

@@ -9,9 +9,9 @@ import math
 import os
 import shutil
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
@@ -50,6 +50,19 @@ class Download:
     has_times: bool = False
     # The number of files that were left out because they came from `top`.
     returned: int = 0
+    exclude: Sequence[str] = ()
+    # The sizes of the virtual environments that were saved.
+    environments: dict[Path, int] = field(default_factory=dict)
+
+    @cached_property
+    def is_source(self) -> bool:
+        """Whether `top` was uploaded, or has inputs in place."""
+        if self.created_at is not None:
+            # A guess, as for files=["."].
+            with suppress(FileNotFoundError):
+                return self.has_uploads and self.top == Path().resolve()
+        inputs = self.sent.inputs.items()
+        return any(Path(one.origin) in (self.top, self.top / name) for name, one in inputs)
 
     @cached_property
     def sent_as(self) -> list[str]:
@@ -108,6 +121,8 @@ class Merge:
         self.root = directory.resolve()
         self._download = download or Download(self.root)
         self.is_partial = self._download.is_partial
+        self.is_source = self._download.is_source
+        self.environments = self._download.environments
         sent = self._download.sent
         # Only those inputs that a download would put back where they came from.
         self._inputs = {

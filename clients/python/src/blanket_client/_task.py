@@ -20,6 +20,7 @@ from urllib.parse import quote
 
 from ._download import report, unpack
 from ._errors import BlanketError, Json, TaskFailed, failure_of, log
+from ._exclude import in_each_folder, read_patterns, warn_of_environments
 from ._http import PAUSE_SECONDS, ask, is_outage, patience, with_query
 from ._merge import Download, Merge, make_directory
 from ._packs import STREAMS, Piece, bytes_of, download_items, items_of
@@ -170,11 +171,13 @@ class Task:
         """The content of one file in the task's directory."""
         return fetch_file(self._cluster, f"/results/{self.id}/{quote(os.fsencode(path))}")
 
-    def download(self, directory: LocalPath, *, changed: bool = False) -> Path:
+    def download(
+        self, directory: LocalPath, *, changed: bool = False, exclude: str | Iterable[str] = ()
+    ) -> Path:
         """Copies the task's directory. A local file that differs is kept as NAME.~1~.
 
         An input that you edited after the submission stays in place. If the task's version is
-        needed too, it becomes NAME.~task-1~.
+        needed too, it becomes NAME.~task-1~. `exclude` has patterns to leave out, such as ".venv".
         """
         root = Path(directory)
         # Python 3.10 does not read the Z.
@@ -183,6 +186,7 @@ class Task:
             root.resolve(),
             self._sent or NOTHING_SENT,
             is_partial=changed,
+            exclude=read_patterns(exclude),
             created_at=None if self._sent else round(created.timestamp() * 1000),
             has_uploads=bool(self.fields.get("files")),
             has_times="file-times" in self.fields.get("requires", ()),
@@ -191,6 +195,7 @@ class Task:
         if download.returned:
             message = "left out %d of the task's files, which it got from %s and did not change"
             log.warning(message, download.returned, root)
+        warn_of_environments(download.environments)
         report(omissions)
         return root
 
@@ -218,8 +223,17 @@ class Task:
         item: int | None = None,
     ) -> Json:
         path = f"/task/{self.id}/archive.tar.gz"
-        use = partial(unpack, merge=Merge(root, download), folders=folders)
+        exclude = [one if folders is None else in_each_folder(one) for one in download.exclude]
+        use = partial(unpack, merge=Merge(root, download), folders=folders, exclude=exclude)
         query = {"changed": download.is_partial or None, "item": item}
+        if exclude or download.is_source:
+            filters: Json = {"exclude": exclude, "environments": not download.is_source}
+            try:
+                return fetch_tarball(self._cluster, path, query | filters, use)
+            except BlanketError as error:
+                # An older node sends everything, and `unpack` leaves it out.
+                if error.code not in ("QUERY_INVALID", "FEATURE_UNSUPPORTED"):
+                    raise
         return fetch_tarball(self._cluster, path, query, use)
 
     def _started_members(self) -> list[Task]:
