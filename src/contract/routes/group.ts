@@ -301,6 +301,11 @@ export const Members = Type.Object(
             description: "With `items`: the columns of its row. Secret values are masked.",
           }),
         ),
+        result: Type.Optional(
+          Type.Record(Type.String(), Type.String(), {
+            description: "With `results`, once it has ended: what it wrote to `$BLANKET_OUTPUT`.",
+          }),
+        ),
       }),
     ),
     parts: Type.Array(Type.Object(countProperties), {
@@ -335,6 +340,7 @@ export const listMembers = {
         }),
       ),
       items: Type.Optional(Type.Boolean({ description: "Add each member's item and columns." })),
+      results: Type.Optional(Type.Boolean({ description: "Add each member's result." })),
     },
     { additionalProperties: false },
   ),

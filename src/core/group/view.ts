@@ -134,6 +134,8 @@ export interface MembersQuery {
   readonly limit?: number;
   /** Adds each member's item and its columns. */
   readonly items?: boolean;
+  /** Adds the result of each member that has ended. */
+  readonly results?: boolean;
 }
 
 export interface MemberView {
@@ -145,6 +147,8 @@ export interface MemberView {
   /** With `items`. Both are masked like the variables of a task. */
   readonly item?: string;
   readonly variables?: Readonly<Record<string, string>>;
+  /** With `results`, if it has ended with one. */
+  readonly result?: Readonly<Record<string, string>>;
 }
 
 /** The states of some members of an array, and a summary of all of them. */

@@ -36,6 +36,7 @@ import { withPathsChecked } from "../groups/retry/from-paths.ts";
 import { showOne, showRenumbered } from "../groups/retry/renumbering.ts";
 import { stepViews, type StepViewsDeps } from "../groups/step-views.ts";
 import type { Health } from "../health/health.ts";
+import { withResults } from "../items/member-results.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import { holdersAhead, type PoolViewDeps } from "../pools/views.ts";
@@ -111,8 +112,10 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       return { ...(await explainTask(deps, record)), ...(holders.length > 0 && { holders }) };
     },
     steps: async (idOrPrefix) => stepViews(deps, await deps.lookup.record(idOrPrefix)),
-    members: async (idOrPrefix, query) =>
-      memberViews(deps, await deps.lookup.record(idOrPrefix), query),
+    async members(idOrPrefix, query) {
+      const view = await memberViews(deps, await deps.lookup.record(idOrPrefix), query);
+      return query.results ? withResults(deps, view) : view;
+    },
     async wait(id, signal) {
       assertLoaded(deps);
       return showOne(deps, await taskActions.closed(id, signal));

@@ -11,6 +11,7 @@ import {
 import { BlanketError } from "../../../core/errors.ts";
 import type { EventView } from "../../../core/events/event.ts";
 import type { DependencyRequest } from "../../../core/group/dependency.ts";
+import type { MembersView } from "../../../core/group/view.ts";
 import type { TaskId } from "../../../core/ids.ts";
 import type { Why } from "../../../core/placement/explanation.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
@@ -94,7 +95,7 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
       const { id } = await deps.lookup.record(idOrPrefix, types);
       const view = await api.members(id, query);
       const step = (await api.steps(id)).find(({ name }) => name === query.step);
-      if (step === undefined || types.includes(step.type)) return view;
+      if (step === undefined || types.includes(step.type)) return visibleResults(restriction, view);
       const members = view.members.map(({ index, state }) => ({ index, state, task: null }));
       return { ...view, members };
     },
@@ -116,6 +117,16 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
       }));
     },
   };
+}
+
+/** A result is part of its task, so the type of that task decides, and not that of its step. */
+function visibleResults({ deps, types }: Restriction, view: MembersView): MembersView {
+  const members = view.members.map((member) => {
+    const { result, ...rest } = member;
+    const type = result && deps.replica.rows.get(member.task as TaskId)?.type;
+    return types.includes(type ?? "") ? member : rest;
+  });
+  return { ...view, members };
 }
 
 function visibleWhy({ deps, types }: Restriction, full: Why): Why {

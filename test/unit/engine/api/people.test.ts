@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import { loginOf } from "../../../../src/core/access/rights.ts";
 import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
-import { startGroupCluster } from "../../../support/group-cluster.ts";
+import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const as = (name, control) => control.asPerson(loginOf(name), control);
 const task = { type: "own", environment: {}, tags: [], files: [] };
@@ -61,4 +61,20 @@ test("a person who is no longer listed cannot use secrets", async () => {
   await expect(
     lab.at((control) => as("ada", control).submit(task, "laptop")),
   ).rejects.toMatchObject(refused);
+});
+
+test("the results of a sweep reach neither a colleague nor a token for another type", async () => {
+  const lab = await startGroupCluster(["rabbit"], { hasAccounts: true });
+  lab.script["grid/1"] = { result: "loss=canary" };
+  const { id } = await lab.ended(
+    await lab.job("grid", { ...range(1), person: { account: "ada" } }),
+  );
+  const listed = (name) =>
+    lab.at((control) => as(name, control).list({ parent: id }, { limit: 9, offset: 0 }));
+  expect(await listed("ada")).toMatchObject([{ result: { loss: "canary" } }]);
+  expect(await listed("bob")).toMatchObject([{ result: null }]);
+  const members = (type) =>
+    lab.at((control) => control.restrictedTo([type]).members(id, { results: true }));
+  expect(await members("plain")).toMatchObject({ members: [{ result: { loss: "canary" } }] });
+  await expect(members("other")).rejects.toMatchObject({ code: "TASK_UNKNOWN" });
 });
