@@ -2,7 +2,9 @@
 
 import { BlanketError } from "../../core/errors.ts";
 import { cellsIn, csvLine, defused, withColumns } from "../../core/group/csv.ts";
+import { resultNames } from "../../core/group/results.ts";
 import type { MembersQuery, MembersView, MemberView } from "../../core/group/view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import type { Observer } from "../api/observer.ts";
 import { isAboutMember, type Leaf } from "../follow/members.ts";
 
@@ -12,7 +14,7 @@ export interface ItemSource {
   members?(id: string, query: MembersQuery): Promise<MembersView>;
 }
 
-type Row = Pick<MemberView, "state" | "item" | "variables">;
+type Row = Pick<MemberView, "state" | "item" | "variables"> & Pick<TaskView, "result">;
 
 export interface ItemsTable {
   /** Takes a member of the group `id`, after the groups that contain it. */
@@ -35,9 +37,9 @@ export function createItemsTable(): ItemsTable {
       const outer = outerColumns(rows, folder);
       for await (const member of listMembers(client, id, query)) {
         const own = folder === "" ? `${member.index}` : `${folder}/${member.index}`;
-        // The state must describe the saved files, and the member may have ended since.
-        const state = seen.get(own)?.state ?? member.state;
-        rows.set(own, { ...member, state, variables: { ...outer, ...member.variables } });
+        // State and result must describe the saved files, and the member may have ended since.
+        const { state, result } = seen.get(own) ?? { state: member.state, result: null };
+        rows.set(own, { ...member, state, result, variables: { ...outer, ...member.variables } });
       }
     }
     return rows.size === 0 ? seen : rows;
@@ -48,8 +50,8 @@ export function createItemsTable(): ItemsTable {
       if (index === null) return;
       arrays.set(path.slice(0, -1).join("/"), { id, query: step === null ? {} : { step } });
     },
-    add({ task: { index, state, item, pack }, path }) {
-      if (index !== null && !pack) seen.set(path.join("/"), { state, item: item ?? "" });
+    add({ task: { index, state, item, pack, result }, path }) {
+      if (index !== null && !pack) seen.set(path.join("/"), { state, item: item ?? "", result });
     },
     async text(client, { onNotice }) {
       if (arrays.size === 0) return undefined;
@@ -89,8 +91,11 @@ function format(rows: ReadonlyMap<string, Row>): string {
   const names = new Set<string>();
   for (const { variables } of rows.values()) for (const name in variables) names.add(name);
   const columns = [...names];
-  const lines = Array.from(rows, ([folder, { state, item = "", variables = {} }]) =>
-    csvLine([folder, state, item, ...cellsIn(variables, columns)].map(defused)),
-  );
-  return csvLine(withColumns(["folder", "state", "item"], columns, "row_")) + lines.join("");
+  const results = resultNames(rows.values());
+  const lines = Array.from(rows, ([folder, { state, item = "", variables = {}, result }]) => {
+    const values = [...cellsIn(variables, columns), ...cellsIn(result ?? {}, results)];
+    return csvLine([folder, state, item, ...values].map(defused));
+  });
+  const header = withColumns(["folder", "state", "item"], columns, "row_");
+  return csvLine(withColumns(header, results, "result_").map(defused)) + lines.join("");
 }
