@@ -42,3 +42,23 @@ def test_packs_change_neither_logs_nor_downloads(client, monkeypatch, case):
     for changed in (False, True):
         expected = tree(plain.download(f"plain-{changed}", changed=changed))
         assert tree(packed.download(f"packed-{changed}", changed=changed)) == expected
+
+
+def test_a_download_has_the_results_of_nested_and_packed_arrays(client):
+    line = r"""[ $N = 2 ] || printf 'loss=-1e-3\nN==1;"\n' > $BLANKET_OUTPUT"""
+    inner = {"in": {"command": line, "matrix": {"N": [1, 2]}, "pack": 2}}
+    outer = {
+        "s": {"type": "sweep_inner", "matrix": {"state": ["a"]}},
+        "t": {"command": "echo item=é > $BLANKET_OUTPUT", "each": ["x"], "needs": ["s"]},
+    }
+    client.request("PUT", "/task_type/sweep_inner", {"steps": inner})
+    client.request("PUT", "/task_type/sweep_outer", {"steps": outer})
+    saved = client.submit("sweep_outer").wait().download("out")
+    assert (saved / "blanket.items.csv").read_bytes().decode().split("\r\n") == [
+        "folder,state,item,row_state,N,result_N,result_item,loss",
+        "s/1,SUCCESS,state=a,a,,,,",
+        's/1/in/1,SUCCESS,N=1,a,1,"\'=1;""",,-1e-3',
+        "s/1/in/2,SUCCESS,N=2,a,2,,,",
+        "t/1,SUCCESS,x,,,,é,",
+        "",
+    ]

@@ -22,6 +22,7 @@ from ._download import report, unpack
 from ._errors import BlanketError, Json, TaskFailed, failure_of, log
 from ._exclude import in_each_folder, read_patterns, warn_of_environments
 from ._http import PAUSE_SECONDS, ask, is_outage, patience, with_query
+from ._items_table import save_items_table
 from ._merge import Download, Merge, make_directory
 from ._packs import STREAMS, Piece, bytes_of, download_items, items_of
 from ._results import Trust, check_kind, result_of, results_of
@@ -192,6 +193,8 @@ class Task:
             has_times="file-times" in self.fields.get("requires", ()),
         )
         omissions = list(self._download(root, download))
+        if self.fields.get("group"):
+            save_items_table(self, root)
         if download.returned:
             message = "left out %d of the task's files, which it got from %s and did not change"
             log.warning(message, download.returned, root)
