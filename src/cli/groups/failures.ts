@@ -87,7 +87,7 @@ export async function sayFailures(client: Client, task: TaskView): Promise<void>
   if (advice !== undefined) say(advice);
 }
 
-/** The last line that a member of an array wrote to stderr, if there is one. */
+/** The last line with words that a member of an array wrote to stderr, if there is one. */
 async function lastError(
   client: Client,
   { id, index, pack }: TaskView,
@@ -97,14 +97,14 @@ async function lastError(
   if (index === null || pack?.items.includes(itemCodes.succeeded)) return [];
   const signal = AbortSignal.timeout(errorWaitMs);
   let last = "";
-  // Some programs end their message with blank lines.
+  // Some programs end their message with blank lines, and torchrun and mpirun with a rule.
   for await (const item of client.logLines(id, {
     stream: "stderr",
     tail: 5,
     signal,
     ...(isItem && { item: index }),
   })) {
-    if (item.kind === "line") last = item.text.trim() || last;
+    if (item.kind === "line" && /[\p{L}\p{N}]/u.test(item.text)) last = item.text.trim();
   }
   return last === "" ? [] : [`  ${fit(harmless(last), errorColumnsMax)}`];
 }
