@@ -17,7 +17,7 @@ export class Ps extends Command {
     "Lists tasks that have not ended or that ended in the last hour, oldest first, followed by a summary line. With --all, --states, --name, --label, --search, --node, --since or --until, older tasks are included.",
     "NAME is the task's name, or else its command. In a pipe it is the last column. The table shows the newest 500 tasks; --quiet, --json and --template print all of them.",
     "On a terminal, the successful runs of each schedule are one row; --schedule NAME lists them all.",
-    "An array or a workflow run is one row with its counts. --group lists the members that it has launched so far, however old, without those that a retry replaced. --limit then selects the first members.",
+    "An array or a workflow run is one row with its counts. --group lists the members that it has launched so far, however old, without those that a retry replaced. --limit then selects the first members. If they wrote results to $BLANKET_OUTPUT, each parameter and result has a column.",
   ].join("\n\n");
   static override examples = [
     "blanket ps",
@@ -25,6 +25,7 @@ export class Ps extends Command {
     "blanket ps --search train.py --label team=data",
     "blanket ps -q -t render | xargs blanket cancel",
     "blanket ps --group thumbs -s failed",
+    "blanket ps --group grid -s success --sort loss -l 1",
     "blanket ps -w -s RUNNING",
     "blanket ps --template '{{.id}} {{.state}}'",
   ];

@@ -173,6 +173,12 @@ export const psFlags = {
     value: "ID",
     summary: "List the members of this array or workflow run, in the order of its items or steps.",
   },
+  sort: {
+    kind: "text",
+    value: "RESULT",
+    summary:
+      "With --group, sort all members by this value from $BLANKET_OUTPUT, lowest first. RESULT:desc puts the highest first.",
+  },
   template: {
     kind: "text",
     value: "TEXT",

@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import type { ItemSource } from "../../client/files/items-table.ts";
 import { membersOf, type MemberSource } from "../../client/follow/members.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskState } from "../../core/task/state.ts";
@@ -19,11 +20,21 @@ import { refuseOtherForms } from "../ps/watch-ps.ts";
 import type { Terminal } from "../watch/terminal-page.ts";
 import { watch, type View } from "../watch/watch.ts";
 import { itemViews } from "./failures.ts";
+import {
+  assertSorted,
+  bestMembers,
+  columnWidth,
+  fitColumns,
+  type ParameterNames,
+  readParameterNames,
+  valueColumns,
+} from "./member-results.ts";
 
 interface MemberTable {
   readonly group: TaskView;
   /** More than the table shows, if it is cut. */
   readonly members: readonly TaskView[];
+  readonly parameters: ParameterNames;
 }
 
 /** A pack in one of these states can have items in other states. */
@@ -31,6 +42,8 @@ const mixedStates: readonly TaskState[] = ["RUNNING", "ERROR", "STOPPED", "LOST"
 
 /** An item gets at most this share of a terminal's width. */
 const itemShare = 1 / 3;
+/** Results leave room for a detail such as `exit 137`. */
+const detailColumnsMin = 10;
 
 /** @throws COMMAND_INVALID if the task is not a group */
 async function readGroup(source: MemberSource, id: string): Promise<TaskView> {
@@ -44,7 +57,7 @@ async function readGroup(source: MemberSource, id: string): Promise<TaskView> {
 
 /** Yields the output of `blanket ps --group` in parts. */
 export async function* psGroup(
-  source: MemberSource,
+  source: MemberSource & ItemSource,
   id: string,
   options: PsOptions,
   screen: ListScreen,
@@ -69,7 +82,7 @@ export function watchGroup(
 ): Promise<void> {
   refuseOtherForms(options);
   const view: View<MemberTable> = {
-    look: () => readMemberTable(client, id, options),
+    look: () => readMemberTable(client, id, options, true),
     lines(table, { rows, ...screen }) {
       const lines = renderMemberTable(table, options, screen).trimEnd().split("\n");
       // Keep the first members, and the group's state.
@@ -80,31 +93,61 @@ export function watchGroup(
 }
 
 async function readMemberTable(
-  source: MemberSource,
+  source: MemberSource & ItemSource,
   id: string,
   options: PsOptions,
+  isWatched = false,
 ): Promise<MemberTable> {
   const group = await readGroup(source, id);
-  const { limit = limits.listDefault, states } = options.filter;
+  const { limit = limits.listDefault } = options.filter;
+  const members = await firstRows(rowsOf(source, group, options), options, limit + 1, isWatched);
+  const parameters = await readParameterNames(source, group.id, members.slice(0, limit));
+  return { group, members, parameters };
+}
+
+/** The selected members, with the items of each pack in its place. */
+async function* rowsOf(
+  source: MemberSource,
+  group: TaskView,
+  { filter }: PsOptions,
+): AsyncGenerator<TaskView> {
+  const { states } = filter;
   const mayHavePacks = group.group?.pack !== undefined || group.group?.kind === "workflow";
   const wider = mayHavePacks && states && { states: [...new Set([...states, ...mixedStates])] };
-  const members: TaskView[] = [];
-  for await (const member of membersOf(source, group, {
-    filter: { ...options.filter, ...wider },
-  })) {
+  for await (const member of membersOf(source, group, { filter: { ...filter, ...wider } })) {
     const rows = (await itemViews(source, member)) ?? [member];
-    members.push(...rows.filter(({ state }) => !wider || states.includes(state)));
-    if (members.length > limit) break;
+    yield* rows.filter(({ state }) => !wider || states.includes(state));
   }
-  return { group, members };
+}
+
+/** A table that is watched may be sorted by a result that has yet to come. */
+async function firstRows(
+  rows: AsyncIterable<TaskView>,
+  { sort }: PsOptions,
+  count: number,
+  isWatched = false,
+): Promise<readonly TaskView[]> {
+  if (sort !== undefined) {
+    const { members, names } = await bestMembers(rows, sort, count);
+    if (!isWatched) assertSorted(sort, names);
+    return members;
+  }
+  const first: TaskView[] = [];
+  for await (const row of rows) {
+    first.push(row);
+    if (first.length === count) break;
+  }
+  return first;
 }
 
 async function* memberPages(
   source: MemberSource,
   group: TaskView,
-  { filter }: PsOptions,
+  options: PsOptions,
   count = Infinity,
 ): AsyncGenerator<readonly TaskView[]> {
+  const { filter, sort } = options;
+  if (sort) return yield await firstRows(rowsOf(source, group, options), options, count);
   let page: TaskView[] = [];
   let left = count;
   for await (const member of membersOf(source, group, { filter })) {
@@ -120,8 +163,8 @@ async function* memberPages(
 
 /** The members, then the group's own state. In a pipe, the item is the last column. */
 function renderMemberTable(
-  { group, members }: MemberTable,
-  { filter: { limit = limits.listDefault } }: PsOptions,
+  { group, members, parameters }: MemberTable,
+  { filter: { limit = limits.listDefault }, sort }: PsOptions,
   screen: ListScreen,
 ): string {
   const shown = members.slice(0, limit);
@@ -129,35 +172,68 @@ function renderMemberTable(
     members.length > limit
       ? `showing the first ${countText(limit)} (use -l ${limit * 10} for more)\n`
       : "";
-  const rows = shown.length === 0 ? "" : renderMembers(shown, screen);
+  const rows = shown.length === 0 ? "" : renderMembers(shown, parameters, sort?.name, screen);
   return `${rows}${cut}${taskSentence(group, screen.now)}\n`;
 }
 
-function renderMembers(members: readonly TaskView[], screen: ListScreen): string {
-  const { now, columns, isWide = false } = screen;
+/** The heading, and then a cell for each member. */
+type Column = readonly (Cell | string)[];
+
+function fixedColumns(members: readonly TaskView[], { now, columns, isWide }: ListScreen) {
   const short = shortIds([...new Set(members.map(({ id }) => id))]);
   const hasSteps = members.some(({ step }) => step !== null);
   const hasItems = members.some(({ index }) => index !== null);
   const itemColumns = Math.floor((columns ?? Infinity) * itemShare);
-  function arrange<T>(id: T, step: T, index: T, item: T, rest: readonly T[]): readonly T[] {
-    const place = [id, ...(hasSteps ? [step] : [])];
-    if (!hasItems) return [...place, ...rest];
-    return [...place, index, ...(columns === undefined ? [...rest, item] : [item, ...rest])];
+  const column = (heading: string, cellOf: (task: TaskView) => Cell | string): Column => [
+    heading,
+    ...members.map(cellOf),
+  ];
+  return {
+    place: [
+      column("ID", ({ id }) => (isWide ? id : short(id))),
+      ...(hasSteps ? [column("STEP", ({ step }) => step ?? "-")] : []),
+      ...(hasItems ? [column("INDEX", ({ index }) => String(index ?? "-"))] : []),
+    ],
+    item: hasItems ? [column("ITEM", ({ item }) => fit(item ?? "-", itemColumns))] : [],
+    run: [
+      column("STATE", ({ state }) => ({ text: state, colour: colourOf(state) })),
+      column("NODE", ({ node }) => node ?? "-"),
+      column("RAN", (task) => ranFor(task, now)),
+    ],
+    detail: column("", (task) => taskDetail(task, now)),
+  };
+}
+
+function widthOf(column: Column): number {
+  return columnWidth(column.map((cell) => (typeof cell === "string" ? cell : cell.text)));
+}
+
+function renderMembers(
+  members: readonly TaskView[],
+  parameters: ParameterNames,
+  sortedBy: string | undefined,
+  screen: ListScreen,
+): string {
+  const { place, item, run, detail } = fixedColumns(members, screen);
+  const values = valueColumns(members, parameters);
+  function render(columns: readonly Column[]): string {
+    const rows = detail.map((_cell, row) => columns.map((column) => column[row] ?? ""));
+    return renderRows(rows, screen);
   }
-  const rows = members.map((task) =>
-    arrange<Cell | string>(
-      isWide ? task.id : short(task.id),
-      task.step ?? "-",
-      String(task.index ?? "-"),
-      fit(task.item ?? "-", itemColumns),
-      [
-        { text: task.state, colour: colourOf(task.state) },
-        task.node ?? "-",
-        ranFor(task, now),
-        taskDetail(task, now),
-      ],
-    ),
+  if (screen.columns === undefined)
+    return render([...place, ...run, ...values.map(({ cells }) => cells), detail, ...item]);
+
+  // The parameters of a member include its item.
+  const needsItem = members.some(
+    ({ index, step }) => index !== null && !parameters.get(step)?.length,
   );
-  const headings = arrange("ID", "STEP", "INDEX", "ITEM", ["STATE", "NODE", "RAN", ""]);
-  return renderRows([headings, ...rows], screen);
+  const left = needsItem ? [...place, ...item] : place;
+  const used = [...left, ...run].reduce((sum, column) => sum + widthOf(column), 0);
+  const room = screen.columns - used - Math.min(widthOf(detail), detailColumnsMin);
+  const shown = fitColumns(values, room, sortedBy).map(({ cells }) => cells);
+  const cut =
+    shown.length < values.length
+      ? `showing ${shown.length} of ${values.length} parameters and results (use -o wide for all)\n`
+      : "";
+  return render([...left, ...shown, ...run, detail]) + cut;
 }

@@ -9,12 +9,20 @@ import { escaped, escapedKeepingColour } from "../../present/escape.ts";
 import { readFilter, type Filter } from "../flags/filter.ts";
 import type { GivenFlags, psFlags } from "../flags/flag-table.ts";
 import { readOutputForm, screenFor } from "../flags/output-form.ts";
+import { invalidFlag, usage } from "../flags/read-flag.ts";
 import type { Screen } from "../present/table.ts";
 import { renderTemplate } from "../present/template.ts";
 import { renderPsTable } from "./ps-table.ts";
 import { asIdLines, asJsonArray, newestTasks, oldestFirst, selectedPages } from "./task-pages.ts";
 
+export interface ResultOrder {
+  readonly name: string;
+  readonly isDescending: boolean;
+}
+
 export interface PsOptions {
+  /** Only for the members of a group. */
+  readonly sort?: ResultOrder;
   readonly filter: Filter;
   /** Include tasks that ended more than an hour ago. */
   readonly all: boolean;
@@ -47,7 +55,16 @@ export function readPsOptions(given: GivenFlags<typeof psFlags>): PsOptions {
   // Types and tags only narrow the default view. Scripts that pass its ids to `rm` rely on that.
   const { states, name, schedule, label, search, nodes, since, until } = filter;
   const isSearch = [states, name, schedule, label, search, nodes, since, until].some(Boolean);
-  return { filter, all: all || isSearch, isSearch, form: formOf(given) };
+  return { filter, all: all || isSearch, isSearch, form: formOf(given), ...readSort(given) };
+}
+
+function readSort({ sort, group }: GivenFlags<typeof psFlags>): Pick<PsOptions, "sort"> {
+  if (sort === undefined) return {};
+  if (group === undefined) throw usage("--sort requires --group.");
+  const [, name, direction] = /^(\w+)(?::(asc|desc))?$/.exec(sort) ?? [];
+  if (name === undefined)
+    throw invalidFlag("--sort", sort, "name one result, as in loss or accuracy:desc");
+  return { sort: { name, isDescending: direction === "desc" } };
 }
 
 function formOf(given: GivenFlags<typeof psFlags>): PsOptions["form"] {

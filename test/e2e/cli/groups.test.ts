@@ -9,9 +9,13 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
+import { psGroup } from "../../../src/cli/groups/member-table.ts";
+import { readPsOptions } from "../../../src/cli/ps/ps.ts";
+import { createClient } from "../../../src/client/client.ts";
 import { createCli, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
+import { pageText, printedCommands } from "../../support/printed-commands.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
 let node: TestNode;
@@ -79,6 +83,62 @@ test("a download has a row for each member of nested and packed arrays", async (
     's/1/in/2,SKIPPED,N=2,"""Hello, he said",-1.5e3,2',
     `s/2/in/1,ERROR,N=1,'=1+1,"a\nb",1`,
     `s/2/in/2,SKIPPED,N=2,'=1+1,"a\nb",2`,
+    "",
+  ]);
+});
+
+async function psText(group: string, flags: object, columns?: number): Promise<string> {
+  const screen = { columns, colour: false, isTerminal: columns !== undefined, now: Date.now() };
+  const options = readPsOptions({ group, ...flags });
+  const parts = psGroup(createClient({ url: node.url }), group, options, screen);
+  return (await Array.fromAsync(parts)).join("");
+}
+
+test("the manual's command prints the best run", async () => {
+  const page = "docs/arrays.md";
+  const outputs: string[] = [];
+  for (const { line } of printedCommands({ page, section: "Find the best run" })) {
+    const words = line.match(/'[^']*'|\S+/g).map((word) => word.replaceAll("'", ""));
+    outputs.push(await cli.output(...words.slice(1)));
+  }
+  expect(outputs[1]).toMatch(/RAN +lr +depth +loss +ITEM\n.* 1 +4 +1e-4 +lr=1 depth=4\nshowing/);
+  expect(pageText(page)).toContain(`\`\`\`text\n${outputs[2]}\`\`\``);
+});
+
+test.each([undefined, 4])("a retried sweep shows its last results (pack: %s)", async (pack) => {
+  const client = createClient({ url: node.url });
+  const directory = await tempDirectory();
+  const line = `exec > $BLANKET_OUTPUT; case $lr in
+    1) printf 'loss=nan\\nstate==1+1\\nlr=\\033[2J\\n';;
+    3) echo loss=0.5; echo constructor=a,b;;
+    4) mkdir ${directory}/once && { echo loss=0; echo stale=1; exit 1; }; echo loss=1e-3;; esac`;
+  const array = { matrix: { lr: [1, 2, 3, 4] }, pack };
+  const environment = { DEFAULT_COMMAND: line };
+  const { id } = await node.submit({ type: "bash_task", environment, array });
+  const losses = async () =>
+    (await client.members(id, { results: true })).members.map(({ result }) => result?.loss);
+  await client.wait(id);
+  expect(await losses()).toEqual(["nan", undefined, "0.5", "0"]);
+  await node.request("PUT", `/task/${id}/retry`);
+  await client.wait(id);
+  expect(await losses()).toEqual(["nan", undefined, "0.5", "1e-3"]);
+
+  expect(await psText(id, { sort: "loss", template: "{{.index}}" })).toBe("4\n3\n1\n2\n");
+  expect(await psText(id, { sort: "loss:desc", limit: "1", template: "{{.index}}" })).toBe("3\n");
+  for (const sort of ["stale", "toString", "loss:up", ""])
+    await expect(psText(id, { sort })).rejects.toMatchObject({ code: "COMMAND_INVALID" });
+  const table = await psText(id, {}, 200);
+  expect(table).toMatch(/^ID +INDEX +lr +constructor +loss +result_lr +state +STATE/);
+  expect(table).not.toContain("\u001B");
+  expect(await psText(id, { sort: "loss" }, 40)).toMatch(/INDEX +loss +STATE[^]*1 of 5.*-o wide/);
+
+  await client.download(id, join(directory, "out"));
+  expect(readFileSync(join(directory, "out/blanket.items.csv"), "utf8").split("\r\n")).toEqual([
+    "folder,state,item,lr,constructor,loss,result_lr,result_state",
+    "1,SUCCESS,lr=1,1,,nan,\u001B[2J,'=1+1",
+    "2,SUCCESS,lr=2,2,,,,",
+    '3,SUCCESS,lr=3,3,"a,b",0.5,,',
+    "4,SUCCESS,lr=4,4,,1e-3,,",
     "",
   ]);
 });
@@ -228,4 +288,10 @@ test("a retry takes the flags and files of an edit", async () => {
   const id = (await cli.blanket("run", "-q", "--wait", "--", 'echo "$WHO"; cat note')).out.trim();
   const retried = await cli.blanket("retry", id, "-e", "WHO=otter", "-f", file, "--follow");
   expect(retried).toMatchObject({ code: 0, out: "otter\nfrom a file\n" });
+});
+
+test("the summary quotes a line with words, and not the rule below it", async () => {
+  const line = String.raw`printf 'ошибка\n=====\n\n-----\n' >&2; exit {}`;
+  const { err } = await cli.blanket("run", "--array", "1-1", "--wait", "--", line);
+  expect(err).toContain("exit 1\n    ошибка\n");
 });
