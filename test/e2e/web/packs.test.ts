@@ -47,3 +47,34 @@ test(
     await node.request("PUT", `/task/${id}/cancel`);
   },
 );
+
+test(
+  "results sort across pages, while their pack runs",
+  { tags: ["smoke"] },
+  async ({ open, node }) => {
+    const command = `[ $lr != 5 ] || sleep 600; losses=(0 nan 10 9 1e-3)
+    printf 'loss=%s\\nlr=<b>x</b>\\n' \${losses[lr]} > $BLANKET_OUTPUT`;
+    const array = { matrix: { lr: [1, 2, 3, 4, 5] }, pack: 5 };
+    const environment = { DEFAULT_COMMAND: command };
+    const { id } = await node.submit({ type: "bash_task", environment, array });
+    const page = await open(`tasks/${id}`);
+    // Small pages stand in for an array of thousands.
+    await page.route(/results=true/, (route) =>
+      route.continue({ url: `${route.request().url()}&limit=2` }),
+    );
+    await page.reload();
+    const results = page.getByRole("region", { name: "Results" });
+    await results.getByText("1e-3").waitFor();
+    const headings = await results.getByRole("button").allTextContents();
+    expect(headings).toEqual(["Member", "State", "lr", "loss", "result_lr"]);
+    expect(await results.getByText("<b>x</b>").count()).toBe(4);
+    const orders = { ascending: "#4 #3 #2 #1 #5", descending: "#2 #3 #4 #1 #5" };
+    for (const [direction, order] of Object.entries(orders)) {
+      await results.getByRole("button", { name: "loss" }).click();
+      await results.locator(`[aria-sort=${direction}]`, { hasText: "loss" }).waitFor();
+      expect((await results.getByRole("link").allTextContents()).join(" ")).toBe(order);
+    }
+    expect(await results.getByText("#4").getAttribute("href")).toContain("item=4");
+    await node.request("PUT", `/task/${id}/cancel`);
+  },
+);

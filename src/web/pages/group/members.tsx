@@ -11,6 +11,7 @@ import { Icon } from "../../ui/icon.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { Legend, MemberGrid } from "./member-grid.tsx";
 import { type Listed, loadItems, MemberList } from "./member-list.tsx";
+import { Results } from "./results.tsx";
 
 import "./members.css";
 
@@ -37,7 +38,7 @@ function useIsPacked({ step, counts }: MembersProps, view: MembersView | undefin
   return (counts.pack ?? member.data?.pack) !== undefined;
 }
 
-/** An array: a page of its members as a grid, a map of all pages, and the first failures. */
+/** An array: a grid of its members, a map of all pages, the first failures and results. */
 export function Members(props: MembersProps) {
   const { group, step, counts } = props;
   const [chosen, setOffset] = useState<number>();
@@ -68,6 +69,7 @@ export function Members(props: MembersProps) {
         )}
       </Loaded>
       {counts.failed > 0 && <Failures {...props} isPacked={isPacked} />}
+      <Results key={`${group} ${step}`} {...props} isPacked={isPacked} />
     </div>
   );
 }
