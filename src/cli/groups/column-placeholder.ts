@@ -1,4 +1,4 @@
-import type { Columns } from "../../core/group/item-table.ts";
+import { type Columns, variableNameOf } from "../../core/group/item-table.ts";
 import { scanShell } from "../../core/task-type/shell-scan.ts";
 import type { Place } from "../../core/task-type/shell-state.ts";
 import { columnMark, isScript } from "./item-placeholder.ts";
@@ -19,8 +19,11 @@ interface Context {
 type Verdict = { readonly column?: string; readonly warning?: string };
 
 const candidate =
-  /(?<![$\\])(?:\{\{ *\.?\w+ *\}\}|(?<!\{)\{(?:-?\w+(?: \w+)*(?:\.|\/\/?|\/\.)?|0?%|0#|##|\.{2,3}|\+[./]+|\d*=[^{}]*=)\})/g;
-const anyPlaceholder = /\{\{[^{}]*\}\}|(?<!\$)\{[\w ./#]*\}/g;
+  /(?<![$\\])(?:\{\{ *\.?\w+(?:[.-]\w+)* *\}\}|(?<!\{)\{(?:\w+(?:[.-]\w+)+|-?\w+(?: \w+)*(?:\.|\/\/?|\/\.)?|0?%|0#|##|\.{2,3}|\+[./]+|\d*=[^{}]*=)\})/g;
+const anyPlaceholder = /\{\{[^{}]*\}\}|(?<!\$)\{[\w ./#-]*\}/g;
+const namedForm = /^\{(?:(?!\d)(\w+(?:[.-]\w+)*)|\{ *\.(?!\d)(\w+(?:[.-]\w+)*) *\})\}$/;
+/** As in `{model.lr}`. Unless it names a column, it is most likely another program's. */
+const compoundName = /^[^=]*\w[.-]\w[^=]*$/;
 const shellToken = /(?:\\.|'[^']*'|"(?:\\.|[^"\\])*"|[^\s;&|<>('"\\])+/gs;
 
 /** These words are followed by a program or a template, in which a value would not stay text. */
@@ -77,8 +80,9 @@ export function columnFormsIn(text: string, columns: Columns): readonly string[]
 
 function columnOf(form: string, columns: Columns): string | undefined {
   if (/^\{[1-9]\d*\}$/.test(form)) return columns[Number(form.slice(1, -1)) - 1];
-  const [, short, long] = /^\{(?:(\w+)|\{ *\.(\w+) *\})\}$/.exec(form) ?? [];
-  return columns.find((name) => name !== undefined && name === (short ?? long));
+  const [, short, long] = namedForm.exec(form) ?? [];
+  const name = variableNameOf(short ?? long ?? "");
+  return columns.includes(name) ? name : undefined;
 }
 
 function judge(form: string, columns: Columns, context: Context): Verdict {
@@ -93,7 +97,8 @@ function judge(form: string, columns: Columns, context: Context): Verdict {
   const column = columnOf(form, columns);
   if (column === undefined) {
     // A regular expression has no need to repeat something once.
-    return isCode || (isInDoubt && form !== "{1}") ? {} : { warning: whyUnknown(form, columns) };
+    const isForeign = isCode || compoundName.test(form) || (isInDoubt && form !== "{1}");
+    return isForeign ? {} : { warning: whyUnknown(form, columns) };
   }
   const advice = `to get the column, read the environment variable ${column}`;
   if (isCode) return { warning: `it is part of a program or template; ${advice}` };

@@ -1,6 +1,7 @@
 import type { NewArray, NewTask } from "../../client/submit.ts";
 import type { ItemFormat } from "../../core/group/array.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
+import { nameFault, variableNameOf } from "../../core/group/item-table.ts";
 import { limits } from "../../core/limits.ts";
 import { isPackSize, packSizes } from "../../core/pack/pack.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
@@ -181,7 +182,9 @@ function readMatrix(axes: readonly string[]): Record<string, string[]> {
   for (const axis of axes) {
     const equals = axis.indexOf("=");
     if (equals <= 0) throw invalidFlag("--matrix", axis, "use NAME=A,B");
-    const name = axis.slice(0, equals);
+    const name = variableNameOf(axis.slice(0, equals));
+    const fault = nameFault(name, new Set());
+    if (fault !== undefined) throw invalidFlag("--matrix", axis, `the text before = ${fault}`);
     if (matrix.has(name)) {
       throw invalidFlag("--matrix", axis, `${name} appears twice, so list all its values once`);
     }

@@ -1,5 +1,5 @@
 import type { NewTask } from "../../client/submit.ts";
-import type { Columns } from "../../core/group/item-table.ts";
+import { type Columns, variableNameOf } from "../../core/group/item-table.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
 import { columnFormsIn } from "./column-placeholder.ts";
@@ -69,6 +69,7 @@ export function habitWarnings(
     ...warnings,
     ...(command === undefined ? [] : itemWarnings(command.join(" "), range, flags)),
     ...variableWarnings(fields),
+    ...renamingWarnings(flags),
     ...paddingWarnings(range ?? ""),
   ];
 }
@@ -114,6 +115,14 @@ function variableWarnings({ environment = {} }: Fields): readonly string[] {
       .slice(0, 1)
       .map((form) => `${form} is not replaced in -e ${name}; use $BLANKET_ITEM in the command`),
   );
+}
+
+function renamingWarnings({ matrix = [] }: GroupFlags): readonly string[] {
+  return matrix.flatMap((axis) => {
+    const given = axis.slice(0, axis.indexOf("="));
+    const name = variableNameOf(given);
+    return name === given ? [] : `--matrix ${given} sets the variable ${name}`;
+  });
 }
 
 function paddingWarnings(range: string): readonly string[] {

@@ -193,12 +193,12 @@ function readHeader(table: Table, start: number): Columns {
  * Drops accents and joins the runs of letters, digits and `_` with `_`, so `First Name` becomes
  * `First_Name`. A leading digit gets a `_` before it.
  */
-function variableNameOf(cell: string): string {
+export function variableNameOf(cell: string): string {
   const words = cell.normalize("NFKD").replaceAll(/\p{M}/gu, "").match(/\w+/g) ?? [];
   return words.join("_").replace(/^\d/, "_$&");
 }
 
-function nameFault(name: string, seen: ReadonlySet<string>): string | undefined {
+export function nameFault(name: string, seen: ReadonlySet<string>): string | undefined {
   if (!isVariableName(name)) return `cannot name a variable: ${nameAdvice}`;
   if (name.startsWith("BLANKET_")) return "starts with BLANKET_, which is reserved: rename it";
   if (seen.has(name)) return `is the second that sets the variable ${name}: rename one of them`;
