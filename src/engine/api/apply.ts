@@ -160,7 +160,7 @@ function featuresOfKeys(type: TaskType): readonly string[] {
     ...([type, ...steps, ...scheduled].some((each) => each.checkpointPaths)
       ? [checkpointPathsFeature]
       : []),
-    ...(scheduled.some((each) => each.killGraceMs !== undefined) ? [killGraceFeature] : []),
+    ...scheduled.flatMap(({ killGraceMs }) => (killGraceMs === undefined ? [] : killGraceFeature)),
     ...rulesOf(type).flatMap(featuresOfRule),
     ...[type, ...steps, ...overrides, ...scheduled].flatMap(featuresOfGpus),
   ];
