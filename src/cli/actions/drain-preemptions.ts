@@ -73,10 +73,11 @@ function announcement({ name, draining }: NodeView, count: number): string {
     : `warning: ${name} keeps running ${tasks}, because it or the node that you called has an older version; upgrade it, and drain again.`;
 }
 
-function fateLines({ id, state, node, reason }: TaskView): readonly string[] {
+function fateLines({ id, state, node, reason, cause }: TaskView): readonly string[] {
   const task = shortId(id);
   if (state === "EXPIRED") return [`warning: ${task} has expired; run \`blanket retry ${task}\`.`];
   if (isFinal(state)) return [];
   if (state === "CLAIMED" || state === "RUNNING") return [`${task} has moved to ${node}`];
-  return [reason === null ? `${task} is queued again` : `${task} is waiting: ${reason}`];
+  const hasObstacle = reason !== null && cause !== "preempted";
+  return [hasObstacle ? `${task} is waiting: ${reason}` : `${task} is queued for another node`];
 }
