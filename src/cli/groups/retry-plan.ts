@@ -50,10 +50,12 @@ export async function resumeLine(
     return loss && `${restart} over: the last attempt ${loss}`;
   }
   if (typeof checkpoint !== "string" || (isDryRun && state === "SUCCESS")) return undefined;
-  if (checkpoint === "" && checkpointBytes)
-    return `${start} the checkpoint's files (${bytesText(checkpointBytes)}); ${advice}`;
-  const text = checkpoint === "" ? "" : ` ${JSON.stringify(harmless(checkpoint.slice(0, 60)))}`;
-  return `${start} the checkpoint${text}; ${advice}`;
+  return `${start} ${checkpointText(checkpoint, checkpointBytes)}; ${advice}`;
+}
+
+function checkpointText(text: string, fileBytes: number | null): string {
+  if (text !== "") return `the checkpoint ${JSON.stringify(harmless(text.slice(0, 60)))}`;
+  return fileBytes ? `the checkpoint's files (${bytesText(fileBytes)})` : "the checkpoint";
 }
 
 /** The retry has been accepted, so a failure here must not fail the command. */

@@ -102,13 +102,7 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
     listIsolationRisks: () => isolationRisks(deps),
     liftIsolation: deps.isolationRecord.lift,
     cordon,
-    async drain(nameOrId) {
-      const id = findNode(deps, nameOrId);
-      await markDraining(deps, id);
-      const node = asDrained(show(id));
-      await drainAlwaysRuns(deps, node);
-      return node;
-    },
+    drain: async (nameOrId) => drain(deps, findNode(deps, nameOrId), show),
     async evacuate(names) {
       assertReady(deps);
       const ids = [...new Set(names.map((name) => findNode(deps, name)))];
@@ -147,9 +141,16 @@ function findGone(deps: NodeApiDeps, nameOrId: string, show: (id: NodeId) => Nod
   return id;
 }
 
-async function markDraining(deps: NodeApiDeps, id: NodeId): Promise<void> {
+async function drain(
+  deps: NodeApiDeps,
+  id: NodeId,
+  show: (id: NodeId) => NodeView,
+): Promise<NodeView> {
   if (id === deps.options.nodeId) await deps.localStatus.drain();
   else await callNode(deps, id, { kind: "cordon", isCordoned: true, isDraining: true }, "done");
+  const node = asDrained(show(id));
+  await drainAlwaysRuns(deps, node);
+  return node;
 }
 
 /** Gossip may not have delivered the change yet. An older node is only cordoned. */

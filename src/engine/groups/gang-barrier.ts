@@ -113,16 +113,21 @@ async function portsOfRank0(
 ): Promise<Readonly<Record<string, number>> | undefined> {
   if (task.working.decided.spec.ports === undefined) return {};
   const gang = replica.live(group)?.published?.decided.spec.progress?.gang;
-  const id = gang?.members[0];
-  const placement = gang?.go?.[0];
+  if (gang === undefined) return undefined;
+  const id = gang.members[0];
+  const placement = gang.go?.[0];
   if (id === undefined || placement === undefined) return undefined;
   if (id === task.id)
     return runs.ofTask(id).find((run) => run.attempt === attempt)?.journal.reserved?.ports ?? {};
   const record = await replica.fetch(id).catch(undefinedIf("RECORD_DAMAGED", "STORE_UNAVAILABLE"));
-  const started = record?.started[placement.attempt];
+  return record && portsOfStart(record, placement.attempt);
+}
+
+function portsOfStart(record: TaskRecord, attempt: number) {
+  const started = record.started[attempt];
   if (started !== undefined) return started.ports ?? {};
   // With `creates`, it can succeed without running. After any other end, the gang stops.
-  return record && finalOutcome(record)?.kind === "success" ? {} : undefined;
+  return finalOutcome(record)?.kind === "success" ? {} : undefined;
 }
 
 /** Resolves with the gang's placements if this attempt is among them. */

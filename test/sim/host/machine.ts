@@ -28,7 +28,7 @@ import { createSimTypes, type SimType } from "../types.ts";
 import type { Witness } from "./commands.ts";
 import { commonOptions, traceLog } from "./daemon-setup.ts";
 import { createHostClock, type HostClock } from "./host-clock.ts";
-import { hostStatus } from "./host-status.ts";
+import { hostPorts, hostStatus } from "./host-status.ts";
 import { createSimCalendar } from "./sim-calendar.ts";
 import { createSimDisk, type SimDisk } from "./sim-disk.ts";
 import { onDisk } from "./sim-files.ts";
@@ -236,8 +236,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       log,
       metrics,
       hash: sha256,
-      host: () => host,
-      interfaceOf: async (address) => `if-${address}`,
+      ...hostPorts(() => host),
       gpus: options.gpus,
       keyring,
       network: network.attach(process, nodeId(), name),
