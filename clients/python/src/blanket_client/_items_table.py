@@ -31,7 +31,8 @@ def save_items_table(group: Task, root: Path) -> None:
             arrays[folder] = parent, member.fields["step"]
             for one in _items_of(member):
                 if one.get("result"):
-                    results[(*folder, str(one["index"]))] = one["result"]
+                    own = (*folder, str(one["index"]))
+                    results[own] = one["result"]
         if not results:
             return
         rows: dict[Folder, Json] = {}
@@ -39,7 +40,8 @@ def save_items_table(group: Task, root: Path) -> None:
             outer = _outer_columns(rows, folder)
             for row in _listed(parent, step):
                 variables = outer | row.get("variables", {})
-                rows[(*folder, str(row["index"]))] = row | {"variables": variables}
+                own = (*folder, str(row["index"]))
+                rows[own] = row | {"variables": variables}
     except BlanketError as error:
         # The members' files are saved by now.
         is_old_node = error.code in ("QUERY_INVALID", "ROUTE_UNKNOWN")
