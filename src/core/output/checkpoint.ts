@@ -1,3 +1,6 @@
+import { bytesText } from "../bytes.ts";
+import { BlanketError } from "../errors.ts";
+import { limits } from "../limits.ts";
 import type { FileReference } from "../task/file-reference.ts";
 
 /**
@@ -59,4 +62,14 @@ export function keptCheckpointFiles(checkpoint: Checkpoint | undefined): readonl
 
 function uploadsOf(tree: SavedTree | undefined): readonly FileReference[] {
   return tree ? [{ path: ".", sha256: tree.sha256, sizeBytes: tree.sizeBytes, unpack: true }] : [];
+}
+
+/** The errors of packing speak of uploads and outputs. */
+export function inCheckpointTerms(error: unknown, bytesMax: number): unknown {
+  if (!(error instanceof BlanketError) || error.code !== "UPLOAD_TOO_LARGE") return error;
+  const message =
+    "bytesMax" in error.details
+      ? `the checkpoint's files exceed ${bytesText(bytesMax)}; save fewer, or raise upload_bytes_max.`
+      : `the checkpoint's files have more than ${limits.treeEntriesMax} entries; pack some into an archive.`;
+  return new BlanketError(error.code, message, error.details, error);
 }

@@ -5,7 +5,12 @@ import { BlanketError } from "../../core/errors.ts";
 import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import { filesAfter, ownUploads } from "../../core/output/checkpoint-paths.ts";
-import { checkpointFiles, nextCheckpoint, type SavedFiles } from "../../core/output/checkpoint.ts";
+import {
+  checkpointFiles,
+  inCheckpointTerms,
+  nextCheckpoint,
+  type SavedFiles,
+} from "../../core/output/checkpoint.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { backoffMs } from "../../core/retry.ts";
 import { sleep } from "../../core/sleep.ts";
@@ -13,9 +18,8 @@ import { votersOf } from "../../core/task/record.ts";
 import { errorMessage } from "../base/session.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
+import { storeOnVoters } from "../files/seed-voters.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
-import { storeOnVoters } from "../replication/seed-voters.ts";
-import { inCheckpointTerms } from "../tasks/checkpoint-files.ts";
 import { type CollectDeps, isPeerExpected } from "./collect-outputs.ts";
 import type { Runs } from "./runs.ts";
 

@@ -15,12 +15,12 @@ import type { Decisions } from "../consensus/decisions.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
+import { seedVoters } from "../files/seed-voters.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { DraftResolver } from "../replication/drafts.ts";
 import { homeToReturnTo } from "../replication/home-voter.ts";
 import { isUnleased, moveVoters } from "../replication/move-voters.ts";
-import { seedVoters } from "../replication/seed-voters.ts";
 import type { KeySpaceRepair } from "../submission/key-space-repair.ts";
 import { releaseOrphan } from "./orphans.ts";
 

@@ -4,9 +4,9 @@ import { epochOf } from "../../core/task/chain.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
+import { seedVoters } from "../files/seed-voters.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask } from "../replica/replica.ts";
-import { seedVoters } from "./seed-voters.ts";
 
 interface MoveVotersDeps {
   readonly ports: EnginePorts;

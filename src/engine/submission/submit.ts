@@ -30,13 +30,13 @@ import { clusterTypeFault, withSleepers, workerGroups } from "../execution/worke
 import type { Workers } from "../execution/workers.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { fetchUploads } from "../files/open-upload.ts";
+import { storeOnVoters } from "../files/seed-voters.ts";
 import { channelNodes } from "../membership/channel-nodes.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
-import { storeOnVoters } from "../replication/seed-voters.ts";
 import { assertDriversRunPerson } from "./check-person.ts";
 import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";

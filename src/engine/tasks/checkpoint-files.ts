@@ -1,8 +1,10 @@
-import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { checkpointFilesFeature, supports } from "../../core/features.ts";
-import { limits } from "../../core/limits.ts";
-import { checkpointFiles, keptCheckpointFiles } from "../../core/output/checkpoint.ts";
+import {
+  checkpointFiles,
+  inCheckpointTerms,
+  keptCheckpointFiles,
+} from "../../core/output/checkpoint.ts";
 import { epochOf } from "../../core/task/chain.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
@@ -61,16 +63,6 @@ async function pack(
   const [path] = packed.patterns;
   const message = `the task's directory has no file ${JSON.stringify(path)}, so the checkpoint was not saved; write it to ${ports.files.directoryOf(id)} first.`;
   throw new BlanketError("FILE_UNKNOWN", message, { path });
-}
-
-/** The errors of packing speak of uploads and outputs. */
-export function inCheckpointTerms(error: unknown, bytesMax: number): unknown {
-  if (!(error instanceof BlanketError) || error.code !== "UPLOAD_TOO_LARGE") return error;
-  const message =
-    "bytesMax" in error.details
-      ? `the checkpoint's files exceed ${bytesText(bytesMax)}; save fewer, or raise upload_bytes_max.`
-      : `the checkpoint's files have more than ${limits.treeEntriesMax} entries; pack some into an archive.`;
-  return new BlanketError(error.code, message, error.details, error);
 }
 
 function isRequired({ requires }: TaskSpec): boolean {

@@ -12,12 +12,12 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import { attemptNotOwned } from "../execution/external-attempt.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
+import { storeOnVoters } from "../files/seed-voters.ts";
 import { callNode } from "../membership/call-node.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica, LiveTask } from "../replica/replica.ts";
 import type { Merger } from "../replication/merge-records.ts";
-import { storeOnVoters } from "../replication/seed-voters.ts";
 import { illegal, recordOf } from "./change-task.ts";
 import { type CheckpointFilesDeps, followCheckpoint, saveFiles } from "./checkpoint-files.ts";
 

@@ -3,10 +3,10 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
-import { moveFiles } from "../files/replicate-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import { storeRecords } from "../membership/record-rpc.ts";
 import type { LiveTask } from "../replica/replica.ts";
+import { moveFiles } from "./replicate-blobs.ts";
 
 interface SeedVotersDeps {
   readonly ports: EnginePorts;
