@@ -40,3 +40,15 @@ test("a task avoids a machine that its person has never logged in to", async () 
   const out = await rabbit.login("cal").output(`blanket run --array 1-6 --follow -- '${command}'`);
   expect(out.match(/on \w+/g)).toEqual(Array(6).fill("on rabbit"));
 });
+
+test("--here -d waits while its machine's service is stopped", async () => {
+  const [rabbit, otter] = site().machines;
+  const [here, there] = [rabbit.login("bea"), otter.login("bea")];
+  await there.output("cd proj; blanket run --here -d --name later --in 1h -- sh t.sh");
+  await otter.root.output("systemctl stop blanket");
+  await here.output("blanket edit later --in 0s");
+  const why = () => here.output("blanket why later");
+  await expect.poll(why, { timeout: 30_000 }).toContain("does not share the directory");
+  await otter.root.output("systemctl start blanket");
+  expect(await here.output("blanket wait later >&2; blanket logs later")).toBe("old");
+});
