@@ -12,7 +12,7 @@ const command = "mkdir .venv; touch .venv/pyvenv.cfg a.ckpt score";
 test.runIf(process.env["BLANKET_SUITES"] === "all").each(builds)(
   "a download leaves out the same, whichever node has $version",
   async (build) => {
-    const old = await startNode(build, { name: "old" });
+    const old = await startNode(build, { args: ["--name", "old"] });
     onTestFinished(() => old.dispose());
     const fresh = await joinTestCluster(old, { name: "fresh" });
     onTestFinished(() => fresh.dispose());
