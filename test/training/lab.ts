@@ -13,11 +13,11 @@ import { testTool } from "../support/test-tools.ts";
 
 export const page = "docs/train.md";
 
-const names = ["rabbit", "otter"] as const;
+const names = ["rabbit", "otter", "badger"] as const;
 
 export type Lab = Awaited<ReturnType<typeof startLab>>;
 
-/** Two nodes with two pretend GPUs each, and a shell on rabbit among the guide's scripts. */
+/** Nodes with two pretend GPUs each, and a shell among the guide's scripts. badger only votes. */
 export async function startLab() {
   const root = await tempDirectory();
   for (const folder of [...names, "bin", "project"]) mkdirSync(join(root, folder));
@@ -36,21 +36,24 @@ export async function startLab() {
   const brake = join(root, "brake");
   writeScripts(cwd, brake);
   const env = { HOME: root, PATH: path, BLANKET_URL: node.url };
+  const shell = openTerminal({ cwd, env, enter: enter(cluster.hosts[0], root) });
+  await shell.run("blanket cordon badger");
   return {
     node,
-    shell: openTerminal({ cwd, env, enter: enter(cluster.hosts[0], root) }),
+    shell,
     /** Makes the training last for minutes, so that a test can interrupt it. */
     slowDown: () => writeFileSync(brake, ""),
     speedUp: () => rmSync(brake),
   };
 }
 
-/** The host resolves its own name as Debian does, and cannot see the other's data directory. */
+/** The host resolves its own name as Debian does, and cannot see the others' data directories. */
 function enter(host: Host, root: string): readonly string[] {
   const hostsFile = join(root, `${host.name}.hosts`);
   writeFileSync(hostsFile, `127.0.0.1 localhost\n127.0.1.1 ${host.name}\n`);
+  const others = names.filter((name) => name !== host.name);
   const mounts = `mount --bind "${hostsFile}" /etc/hosts
-    mount -t tmpfs -o ro none "${root}/${names.find((name) => name !== host.name)}"
+    for name in ${others.join(" ")}; do mount -t tmpfs -o ro none "${root}/$name"; done
     exec "$@"`;
   return ["nsenter", ...host.enter, "unshare", "--mount", "sh", "-ec", mounts, "sh"];
 }
