@@ -74,33 +74,33 @@ it("the Trainer saves on SIGTERM behind tee, and resumes from that step", async 
   expect(resumed).toContain("ended at step 400");
 });
 
-it("two torchrun gangs share the nodes, and one resumes with its ranks at one step", async () => {
+it("two torchrun gangs share the nodes, and each resumes with its ranks at one step", async () => {
   const lab = await startLab();
   const [run = ""] = commandsOf("Two nodes with torchrun");
   lab.slowDown();
-  const steady = await submit(lab, run);
-  const crashing = await submit(lab, run);
-  await reachesStep(lab, steady, 1);
-  await reachesStep(lab, crashing, 21);
-  expect(await membersOf(lab, steady, "RUNNING")).toHaveLength(2);
+  const cancelled = await submit(lab, run);
+  const crashed = await submit(lab, run);
+  for (const gang of [cancelled, crashed]) await reachesStep(lab, gang, 21);
+  for (const gang of [cancelled, crashed]) {
+    expect(await membersOf(lab, gang, "RUNNING")).toHaveLength(2);
+    expect(await membersOf(lab, gang, "ERROR")).toEqual([]);
+  }
 
-  const [, second] = await membersOf(lab, crashing, "RUNNING");
+  const [, second] = await membersOf(lab, crashed, "RUNNING");
   await lab.shell.run(`blanket signal ${second} KILL`);
-  const hasStopped = async () => (await membersOf(lab, crashing, "ERROR")).length > 0;
-  await eventually("a rank has failed", hasStopped, withinMs);
+  await lab.shell.run(`blanket cancel ${cancelled} && blanket wait ${cancelled} --for STOPPED`);
+  const retried = await submit(lab, `blanket retry ${cancelled}`);
   lab.speedUp();
-  await lab.shell.run(`blanket wait ${steady} ${crashing}`);
 
-  const firstStepsOf = async (gang: string) => {
+  for (const gang of [retried, crashed]) {
+    await lab.shell.run(`blanket wait ${gang}`);
     const members = await membersOf(lab, gang, "SUCCESS");
     const logs = await Promise.all(members.map((id) => logOf(lab, id)));
     for (const log of logs) expect(log).toContain("ended at step 400");
-    return logs.map(firstStepIn);
-  };
-  expect(await firstStepsOf(steady)).toEqual([0, 0]);
-  const [step, other] = await firstStepsOf(crashing);
-  expect(step).toBeGreaterThanOrEqual(20);
-  expect(other).toBe(step);
+    const [step, other] = logs.map(firstStepIn);
+    expect(step).toBeGreaterThanOrEqual(20);
+    expect(other).toBe(step);
+  }
 });
 
 it("a Hydra sweep shows its losses, and keeps a folder for each run", async () => {
