@@ -2,6 +2,7 @@
 // @see docs/protocol.md#checkpoint-paths
 
 import { BlanketError } from "../../core/errors.ts";
+import type { NodeId } from "../../core/ids.ts";
 import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import { filesAfter, ownUploads } from "../../core/output/checkpoint-paths.ts";
@@ -11,6 +12,7 @@ import {
   nextCheckpoint,
   type SavedFiles,
 } from "../../core/output/checkpoint.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { backoffMs } from "../../core/retry.ts";
 import { sleep } from "../../core/sleep.ts";
@@ -115,7 +117,7 @@ async function replicate(deps: SavePathsDeps, ending: Ending, files: SavedFiles)
   for (let waits = 0, refusals = 0; ending.isOwned(); waits += 1) {
     // No record refers to the blob yet.
     for (const { sha256 } of blobs) await deps.ports.files.keepBlob(sha256);
-    if (await replicateBlobs(deps, votersOf(task.working), blobs)) return;
+    if (await replicateBlobs(deps, runnersFirst(deps, task), blobs)) return;
     refusals = isPeerExpected(deps, task.working) ? 0 : refusals + 1;
     if (refusals > refusalsMax) {
       const names = votersOf(task.working).map(deps.members.nameOf).join(", ");
@@ -124,6 +126,15 @@ async function replicate(deps: SavePathsDeps, ending: Ending, files: SavedFiles)
     }
     await sleep(deps.ports.clock, backoffMs(retryBackoffMs, waits));
   }
+}
+
+/** Orders the voters. Large files go to only one, and move again unless the task resumes there. */
+function runnersFirst({ members }: SavePathsDeps, task: LiveTask): readonly NodeId[] {
+  const needs = needsOf(task.working.decided.spec);
+  const runners = members.preferred(needs);
+  const runner = members.runnerFor(task.id, needs);
+  const rank = (node: NodeId): number => Number(node !== runner) + Number(!runners.includes(node));
+  return votersOf(task.working).toSorted((a, b) => rank(a) - rank(b));
 }
 
 async function storeOnQuorum(deps: SavePathsDeps, ending: Ending): Promise<void> {

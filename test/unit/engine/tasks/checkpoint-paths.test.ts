@@ -5,6 +5,8 @@
 import { describe, expect, it } from "vitest";
 
 import { BlanketError } from "../../../../src/core/errors.ts";
+import { createTransfers, largeBytes } from "../../../sim/host/sim-transfers.ts";
+import { createChance } from "../../../support/chance.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 import { backUp, newNames, restore } from "../backup/steps.ts";
 
@@ -155,4 +157,21 @@ it("every rank gets the newest files of rank 0, below those that it wrote itself
     1: { "ckpt/model": "3", "ckpt/seed": "of 1", "ckpt/shard": "3" },
     2: { "ckpt/model": "3", "ckpt/seed": "of 0" },
   });
+});
+
+it.for([0, 1])("a large checkpoint goes to the voter that can resume it (%i)", async (index) => {
+  const lab = await start(trio, {
+    transfers: createTransfers(createChance(7), { received() {}, forwarded() {} }),
+  });
+  lab.script["train"] = { runMs: hourMs, compute: () => ({ "ckpt/a": "x".repeat(largeBytes) }) };
+  const task = await lab.train({ timeoutMs: 20_000 });
+  const { node } = await lab.started("train");
+  const cordoned = trio.filter((name) => name !== node)[index];
+  await lab.at((control) => control.cordon(cordoned, true));
+  expect((await lab.ended(task)).checkpointBytes).toBeGreaterThan(largeBytes);
+  const { blob } = await lab.machines[node]
+    .files()
+    .packCheckpoint(task.id, 1, { patterns: ["ckpt"], bytesMax: Infinity });
+  const lacking = trio.filter((name) => lab.machines[name].files().heldBytes(blob.sha256) === 0);
+  expect(lacking).toEqual([cordoned]);
 });
