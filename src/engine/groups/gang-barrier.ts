@@ -6,6 +6,7 @@ import { quorum } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
 import { portVariables } from "../../core/stream/ports.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
+import { outcomeCause } from "../../core/task/causes.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import { ownerAwayMs } from "../../core/task/lost-owner.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
@@ -126,8 +127,9 @@ async function portsOfRank0(
 function portsOfStart(record: TaskRecord, attempt: number) {
   const started = record.started[attempt];
   if (started !== undefined) return started.ports ?? {};
-  // With `creates`, it can succeed without running. After any other end, the gang stops.
-  return finalOutcome(record)?.kind === "success" ? {} : undefined;
+  // With `creates`, it can succeed without running. Any other end may arrive before its start.
+  const outcome = finalOutcome(record);
+  return outcome && outcomeCause(outcome) === "already-exists" ? {} : undefined;
 }
 
 /** Resolves with the gang's placements if this attempt is among them. */
