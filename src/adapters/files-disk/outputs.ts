@@ -47,22 +47,41 @@ export async function packCheckpoint(
   const list = await readInputs(root);
   const paths = new Set(entries.map(({ path }) => path));
   const untouched = new Map<string, string>();
-  const leftOut = new Set<string>();
+  const special: string[] = [];
   for (const path of paths) {
     const found = await reading(root, path, tree.lstat(path));
     const input = list?.unchanged(path, found);
     if (input !== undefined) untouched.set(path, input.upload);
-    if (found.isFile() || found.isDirectory()) continue;
-    // A logger's socket, or its link to a cache, must not cost the whole save.
-    if (!(await entryAt(tree, path, paths).catch(undefinedIf("FILE_UNKNOWN")))) leftOut.add(path);
+    if (!found.isFile() && !found.isDirectory()) special.push(path);
   }
+  const leftOut = await dropUnpackable(tree, special, paths);
   const saved = entriesToSave(
-    entries.filter(({ path }) => !leftOut.has(path)),
+    entries.filter(({ path }) => paths.has(path)),
     untouched,
     only,
   );
   const blob = saved && (await blobs.storeBlob(tarOf(entriesOf(tree, saved, "dated")), bytesMax));
-  return { blob, leftOut: [...leftOut].map((path) => shownName(path)) };
+  return { blob, leftOut: leftOut.map((path) => shownName(path)) };
+}
+
+/**
+ * Removes from `packed`, and returns, the special files that cannot be packed. A logger's socket
+ * must not cost the whole save. Each pass can break the links that led to what it removed.
+ */
+async function dropUnpackable(
+  tree: TaskTree,
+  special: readonly string[],
+  packed: Set<string>,
+  passes: number = limits.linkHopsMax,
+): Promise<readonly string[]> {
+  const dropped: string[] = [];
+  for (const path of special.filter((each) => packed.has(each))) {
+    if (await entryAt(tree, path, packed).catch(undefinedIf("FILE_UNKNOWN"))) continue;
+    packed.delete(path);
+    dropped.push(path);
+  }
+  if (dropped.length === 0 || passes === 0) return dropped;
+  return [...dropped, ...(await dropUnpackable(tree, special, packed, passes - 1))];
 }
 
 async function select(root: string, patterns: readonly string[]) {

@@ -138,12 +138,14 @@ it("a checkpoint is saved without its pipes and stray links, which are named", a
   await symlink(join(root, "out/model"), join(root, "out/last"));
   await symlink("deleted", join(root, "out/best"));
   await symlink(join(outside, "private"), join(root, "out/log"));
+  // As `python` leads to `python3` in a virtual environment.
+  await symlink("log", join(root, "out/chain"));
   execFileSync("mkfifo", [join(root, "out/pipe")]);
   const { blob, leftOut } = await files.packCheckpoint(plan.id, 1, {
     patterns: ["out"],
     bytesMax: 1e5,
   });
-  expect(leftOut).toEqual(["out/best", "out/log", "out/pipe"]);
+  expect(leftOut).toEqual(["out/best", "out/log", "out/pipe", "out/chain"]);
   await files.prepare({ ...plan, attempt: 2, files: [{ path: ".", ...blob, unpack: true }] });
   expect(await readFile(join(root, "out/last"), "utf8")).toBe("weights");
   await expect(lstat(join(root, "out/log"))).rejects.toMatchObject({ code: "ENOENT" });
