@@ -32,7 +32,8 @@ type Detail = (task: TaskView, now: number) => string;
 const details: Readonly<Partial<Record<TaskState, Detail>>> = {
   RUNNING: (task) => progressText(task) || reasonOf(task),
   SCHEDULED: startsIn,
-  ERROR: failureText,
+  // The reason says what became of the checkpoint. An older node lacks the field.
+  ERROR: (task) => (task.checkpointPaths?.length && statedReason(task)) || failureText(task),
 };
 
 /** A signal or an exit code alone would hide why a task was killed, or that it never started. */

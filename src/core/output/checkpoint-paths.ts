@@ -1,6 +1,7 @@
 // What becomes of a task's `checkpointPaths` when an attempt ends.
 // @see docs/protocol.md#checkpoint-paths
 
+import { limits } from "../limits.ts";
 import type { Outcome } from "../register/value.ts";
 import { outcomeCause } from "../task/causes.ts";
 import type { TaskRecord } from "../task/record.ts";
@@ -78,6 +79,19 @@ function mayBeTorn(outcome: Outcome): boolean {
 function isRejection(outcome: Outcome): boolean {
   const cause = outcomeCause(outcome);
   return (cause === "exit-code" || cause === "signal") && !mayBeTorn(outcome);
+}
+
+/** What a user should know about an attempt that wrote none of the files. */
+export function describeUnwritten(record: TaskRecord, outcome: Outcome): string | undefined {
+  // Many frameworks save only on rank 0.
+  if (ownUploads(record) !== undefined) return undefined;
+  if (record.checkpoint?.tree !== undefined) {
+    const advice = "it did not change its checkpoint; if that is damaged, retry with --fresh";
+    return isRejection(outcome) ? advice : undefined;
+  }
+  if (outcome.kind !== "timedout" && outcome.kind !== "stopped") return undefined;
+  const paths = record.decided.spec.checkpointPaths?.join(", ").slice(0, limits.omissionCharsMax);
+  return `it wrote nothing to ${paths}, so there is no checkpoint`;
 }
 
 /** Gives each new member of a gang the files of rank 0, below its own. */

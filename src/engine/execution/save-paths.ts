@@ -5,7 +5,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
-import { filesAfter, ownUploads } from "../../core/output/checkpoint-paths.ts";
+import { describeUnwritten, filesAfter, ownUploads } from "../../core/output/checkpoint-paths.ts";
 import {
   checkpointFiles,
   inCheckpointTerms,
@@ -71,7 +71,8 @@ async function save(deps: SavePathsDeps, ending: Ending): Promise<string | undef
     only: ownUploads(task.working),
   });
   const files = filesAfter(task.working, outcome, written && { ...written, isKept: true });
-  const note = describeLeftOut(leftOut);
+  const unwritten = written ? undefined : describeUnwritten(task.working, outcome);
+  const note = describeLeftOut(leftOut) ?? unwritten;
   if (files === undefined) return note;
   if (written === undefined && !(await fetchSaved(deps, task, files))) return note;
   await replicate(deps, ending, files);

@@ -1,9 +1,10 @@
+import { describe, expect, it } from "vitest";
+
 /**
  * Goal: a program that knows nothing of Blanket goes on from its own files, however it was ended.
  * Method: whole engines in virtual time. Each attempt adds one to the epoch that it finds.
  */
-import { describe, expect, it } from "vitest";
-
+import { taskDetail } from "../../../../src/cli/present/task-detail.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";
 import { createTransfers, largeBytes } from "../../../sim/host/sim-transfers.ts";
 import { createChance } from "../../../support/chance.ts";
@@ -174,4 +175,15 @@ it.for([0, 1])("a large checkpoint goes to the voter that can resume it (%i)", a
     .packCheckpoint(task.id, 1, { patterns: ["ckpt"], bytesMax: Infinity });
   const lacking = trio.filter((name) => lab.machines[name].files().heldBytes(blob.sha256) === 0);
   expect(lacking).toEqual([cordoned]);
+});
+
+it("a task says that its paths matched nothing, or that its only checkpoint may be damaged", async () => {
+  const lab = await start(["rabbit"]);
+  const mistyped = await lab.ended(await lab.train({ checkpointPaths: ["chkpt"], timeoutMs: 500 }));
+  expect(mistyped).toMatchObject({ state: "TIMEDOUT", cause: "timeout" });
+  expect(taskDetail(mistyped, 0)).toContain("it wrote nothing to chkpt, so there is no checkpoint");
+
+  const saved = await lab.ended(await lab.train({ timeoutMs: 500 }));
+  lab.behave({ exits: [1], writes: false });
+  expect(taskDetail(await lab.again(saved), 0)).toMatch(/code 1; .* retry with --fresh/);
 });
