@@ -102,7 +102,7 @@ export const preemption: Figure = {
 
 type Move = Readonly<Record<"handOverMs" | "resumeMs" | "rsyncMs", number>>;
 
-/** The programs print the times themselves. Both slots of n1 stay busy, so the victim goes to n3. */
+/** The programs print the times. Both slots of n1 stay busy, so the victim goes to n3. */
 async function preemptAndMove({ shell }: Site, sizeMb: number): Promise<Move> {
   const now = "date +%s%3N";
   const victim = `if [ $BLANKET_ATTEMPT != 1 ]; then ${now}; exec cmp weights $CLIENT/weights; fi
