@@ -71,7 +71,12 @@ test("a running task shows its ports and commands, and can be edited", async ({ 
   await page.getByRole("button", { name: "Edit", exact: true }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByLabel("Name", { exact: true }).fill("notebook");
-  expect(await dialog.locator("label").allTextContents()).toEqual(["Name", "Timeout", "Labels"]);
+  expect(await dialog.locator("label").allTextContents()).toEqual([
+    "Name",
+    "Timeout",
+    "Checkpoint paths",
+    "Labels",
+  ]);
   await dialog.getByLabel("Timeout").fill("5h");
   await dialog.getByRole("button", { name: "Save" }).click();
   await dialog.waitFor({ state: "detached" });
