@@ -1,5 +1,6 @@
 import type { RunEnd } from "../../core/journal.ts";
 import { neverStarted } from "../../core/register/commands.ts";
+import { killedExitCode } from "../../core/resources/breach.ts";
 import type { ListedJob, Notices } from "./dialect.ts";
 import {
   type Jobs,
@@ -112,7 +113,7 @@ function withOutcome(situation: Situation, outcome: ScriptOutcome): Verdict | un
       return ended({ cause, at, reason: "The attempt's lease expired, so its job killed it." });
     case "timedout":
     case "stopped":
-      return ended({ cause, at, exitCode, ...(exitCode === 128 + 9 && { isKilled: true }) });
+      return ended({ cause, at, exitCode, ...(exitCode === killedExitCode && { isKilled: true }) });
     // A command that handles TERM and exits with 0 has still not done its work.
     case "signalled":
       return explained(situation, { cause: "exited", at, signal: "SIGTERM" }, "was terminated");

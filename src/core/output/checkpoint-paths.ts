@@ -3,6 +3,7 @@
 
 import { limits } from "../limits.ts";
 import type { Outcome } from "../register/value.ts";
+import { killedExitCode } from "../resources/breach.ts";
 import { outcomeCause } from "../task/causes.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { impliedReason, outcomeState } from "../task/state.ts";
@@ -65,9 +66,6 @@ export function filesAfter(
   const mayGoBack = tree && mayBeTorn(outcome) && decided.spec.member?.gang === undefined;
   return { tree: written, ...(mayGoBack && { previous: tree }) };
 }
-
-/** A shell reports the SIGKILL of its child with this code. */
-const killedExitCode = 137;
 
 function mayBeTorn(outcome: Outcome): boolean {
   const { kind, signal, exitCode, isKilled } = outcome;
