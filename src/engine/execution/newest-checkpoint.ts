@@ -4,13 +4,14 @@ import { compareData } from "../../core/compare.ts";
 import { checkpointFilesFeature } from "../../core/features.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
-import type { EngineOptions } from "../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 
 interface NewestCheckpointDeps {
+  readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly members: Members;
   readonly replica: Replica;
@@ -27,7 +28,7 @@ export function mayHaveSaved({ decided: { spec, value } }: TaskRecord): boolean 
  * stored for the next claim. Never rejects.
  */
 export async function hasNewestCheckpoint(
-  { options, members, replica }: NewestCheckpointDeps,
+  { ports, options, members, replica }: NewestCheckpointDeps,
   task: LiveTask,
   planned: TaskRecord,
 ): Promise<boolean> {
@@ -41,7 +42,11 @@ export async function hasNewestCheckpoint(
   });
   if (replica.live(task.id) !== task) return false;
   if (checkpoint && compareData(task.working.checkpoint, checkpoint) < 0) {
-    await replica.commit(task, { ...task.working, checkpoint }).catch(() => undefined);
+    await replica
+      .commit(task, { ...task.working, checkpoint })
+      .catch((error: unknown) =>
+        ports.log.warn("could not store a later checkpoint", { task: task.id, error }),
+      );
     return false;
   }
   return answered.length >= needed && compareData(planned.checkpoint, task.working.checkpoint) >= 0;
