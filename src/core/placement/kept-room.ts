@@ -1,8 +1,9 @@
+// The room that a node keeps for a task that fits nowhere. @see docs/protocol.md#placement
+
 import { compareData } from "../compare.ts";
 import { amountOf } from "../resources/resources.ts";
 import { fitOf, holdFor, namesWith } from "../resources/room.ts";
 import { firstPassing } from "../sorted-list.ts";
-// The room that a node keeps for a task that fits nowhere. @see docs/protocol.md#placement
 import { longestStopMs } from "../stop/grace.ts";
 import { suits } from "./eligible.ts";
 import {
