@@ -44,6 +44,8 @@ export interface StepResult {
   readonly failures: readonly Failure[];
 }
 
+const logLinesShown = 10;
+
 /** Without root these suites are skipped, which is not a failure. */
 const ifRoot = (suite: string): string[] => (process.getuid?.() === 0 ? [suite] : []);
 
@@ -79,7 +81,7 @@ export function readStep(directory: string, step: string): StepResult {
   if (end === undefined) {
     fail("did not finish");
   } else if (report === undefined && testSteps.includes(step)) {
-    fail("ended without a test report; see its output above");
+    fail(["ended without a test report", ...endOfLog(directory, step)].join("\n    "));
   } else {
     for (const path of requiredPaths(step, end)) {
       const hasRun = files.some((file) => file.name.startsWith(path) && hasResult(file));
@@ -90,6 +92,12 @@ export function readStep(directory: string, step: string): StepResult {
     if (!expectedCodes.includes(end.code)) fail("failed outside its tests; see its output above");
   }
   return { step, end, files, failures };
+}
+
+/** It names the tests that hang. */
+function endOfLog(directory: string, step: string): readonly string[] {
+  const log = orUndefined(() => readFileSync(join(directory, `${step}.log`), "utf8")) ?? "";
+  return log.split("\n").filter(Boolean).slice(-logLinesShown);
 }
 
 function requiredPaths(step: string, { files }: StepEnd): readonly string[] {

@@ -6,8 +6,12 @@ import {
   type TestSuite,
 } from "vitest/node";
 
+import { leafProcesses } from "./stall-report.ts";
+
 /** Keeps a reason on one line. */
 const filesNamedMax = 3;
+/** Less than any timeout of a step, whose end leaves no report. */
+const stalledAfterMs = Number(process.env["BLANKET_STALLED_AFTER_MS"] ?? 200_000);
 
 /**
  * Prints a line for each suite as it ends, failures in full, and why tests were skipped. Tests that
@@ -16,6 +20,23 @@ const filesNamedMax = 3;
 export default class SummaryReporter extends MinimalReporter {
   /** By suite: how many files it has, and those that have ended. */
   readonly #suites = new Map<string, { readonly files: number; readonly ended: TestModule[] }>();
+  /** The files that have begun and not ended, each with its latest test. */
+  readonly #running = new Map<string, string>();
+  readonly #stalled = setInterval(() => this.#reportStall(), stalledAfterMs).unref();
+
+  override onTestModuleQueued(file: TestModule): void {
+    this.#running.set(file.relativeModuleId, "before its first test");
+  }
+
+  override onTestCaseReady(test: TestCase): void {
+    this.#running.set(test.module.relativeModuleId, `in "${test.fullName}"`);
+  }
+
+  #reportStall(): void {
+    this.log(`No test has ended in the last ${stalledAfterMs / 1_000} s.`);
+    for (const [file, where] of this.#running) this.log(`  ${file}, ${where}`);
+    for (const line of leafProcesses()) this.log(`  process ${line}`);
+  }
 
   override onTestRunStart(files: readonly TestSpecification[]): void {
     super.onTestRunStart(files);
@@ -27,6 +48,8 @@ export default class SummaryReporter extends MinimalReporter {
   /** The full report comes at the end, which can be an hour later. */
   override onTestCaseResult(test: TestCase): void {
     super.onTestCaseResult(test);
+    this.#stalled.refresh();
+    this.#running.set(test.module.relativeModuleId, `after "${test.fullName}"`);
     const { state, errors } = test.result();
     if (state !== "failed") return;
     const [cause] = errors[0]?.message.split("\n") ?? [];
@@ -35,6 +58,7 @@ export default class SummaryReporter extends MinimalReporter {
 
   override onTestModuleEnd(file: TestModule): void {
     super.onTestModuleEnd(file);
+    this.#running.delete(file.relativeModuleId);
     const suite = this.#suites.get(file.project.name);
     if (suite === undefined || suite.ended.push(file) < suite.files) return;
     this.log(`${file.project.name.padEnd(14)}${counts(suite.ended)}`);

@@ -129,6 +129,13 @@ test("a step that ended before its tests fails", async () => {
   });
 });
 
+test("a step that was stopped before its report shows the end of its log", async () => {
+  rmSync(join(directory, "heavy.json"));
+  writeFileSync(join(directory, "heavy.log"), 'RUN\n\n  a.test.ts, in "hangs"\n');
+  end("heavy", 124);
+  expect((await sum()).problems.at(-1)).toContain('a.test.ts, in "hangs"');
+});
+
 test("a step that failed without a failed test fails", async () => {
   end("compat", 1);
   expect(await sum()).toMatchObject({ code: 1, last: `${all} passed, 1 failed` });
