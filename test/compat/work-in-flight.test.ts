@@ -230,8 +230,9 @@ async function expectEveryTickOnce(node: TestNode, ticks: () => readonly number[
   const due = Array.from({ length: count }, (_, index) => first + index * tickMs);
   await expect.poll(() => due.filter((at) => !ticks().includes(at)), poll).toEqual([]);
 
-  const { skipped } = await call<ScheduleView>(node, "PATCH", "/schedule/beat", { paused: true });
-  expect(skipped).toEqual([]);
+  // Before the pause, which skips a tick that has just become due.
+  expect((await call<ScheduleView>(node, "GET", "/schedule/beat")).skipped).toEqual([]);
+  await call(node, "PATCH", "/schedule/beat", { paused: true });
   // A second run of a tick could still be waiting.
   for (const { id } of await call<TaskView[]>(node, "GET", "/task/?schedule=beat")) {
     await succeeds(node, id);

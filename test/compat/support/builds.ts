@@ -73,7 +73,10 @@ export function runCli(
 ): Promise<CliResult> {
   return new Promise((resolve) => {
     // A test that names no node must fail, not reach the developer's own node at the default URL.
-    const options = { env: { ...process.env, BLANKET_URL: "not a URL", ...environment } };
+    const BLANKET_URL = "not a URL";
+    // A cache has room for the compiled commands of one build, so builds would evict each other's.
+    const XDG_CACHE_HOME = join(build.directory, "node_modules/.cache/user");
+    const options = { env: { ...process.env, BLANKET_URL, XDG_CACHE_HOME, ...environment } };
     const child = execFile(build.launcher, args, options, (_error, out, err) =>
       resolve({ code: child.exitCode, out, err }),
     );
