@@ -65,9 +65,8 @@ test("lines are at most 100 columns wide, not counting string literals", () => {
   expect(linesWhere(files.filter(isCode), isWide)).toEqual([]);
 });
 
-test("code files have at most 400 lines, and the table of REST options 600", () => {
-  const linesMax = (file: string) => (file === "src/contract/rest/user-fields.ts" ? 600 : 400);
-  const isLong = (file: string) => textOf(file).split("\n").length - 1 > linesMax(file);
+test("code files have at most 400 lines", () => {
+  const isLong = (file: string) => textOf(file).split("\n").length - 1 > 400;
   const long = files.filter((file) => isCode(file) && isLong(file));
   expect(long).toEqual([]);
 });
