@@ -1,5 +1,6 @@
 import { limits } from "../../core/limits.ts";
 import { posixShellOf } from "../../core/task-type/executor.ts";
+import { type ExecutorChoice, interpreterOf, obeysShebang } from "../../core/task-type/shebang.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import { parseTemplate, templateNames, type Template } from "../../core/task-type/template.ts";
 
@@ -8,9 +9,15 @@ export type CommandReading =
   | { readonly kind: "problems"; readonly problems: readonly TypeProblem[] };
 
 /** Parses a type's command. Lines and columns of problems are relative to the command string. */
-export function readCommand(command: string, executor: string, key = "command"): CommandReading {
+export function readCommand(
+  command: string,
+  choice: ExecutorChoice,
+  key = "command",
+): CommandReading {
   const fault = unfit(command, key);
   if (fault !== undefined) return { kind: "problems", problems: [{ key, message: fault }] };
+  const named = obeysShebang(choice) ? interpreterOf(command) : undefined;
+  const executor = named?.program ?? choice.executor;
   const reading = parseTemplate(command, executor);
   const problems =
     reading.kind === "problems" ? reading.problems : lateNames(reading.template, executor);
