@@ -1,16 +1,14 @@
 import type { CrontabEntry } from "../../calendar/crontab.ts";
-import type { NewSchedule, ScheduleEdit, ScheduleTask } from "../../client/schedules.ts";
+import type { NewSchedule, ScheduleTask } from "../../client/schedules.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { defaultEvents } from "../../core/notify/rule.ts";
-import { originLabel, parseHours } from "../../core/schedule/imported.ts";
-import { pinnedNode } from "../../core/schedule/runs.ts";
+import { jobEnvironment } from "../../core/schedule/cron-wrapper.ts";
+import { originLabel, parseHours, sourceLabel } from "../../core/schedule/imported.ts";
 import { atBoot } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
-import { quoteWord } from "../../core/task-type/template.ts";
-
-/** The label that tells the sources apart. Jobs from a pipe, and from 0.2.0, lack it. */
-export const sourceLabel = "crontab-source";
 
 export interface ImportOptions {
+  readonly isDryRun?: boolean;
   /** The name of the importing node. */
   readonly node: string;
   /** The file's base name, `stdin`, or the value of `--source`. */
@@ -22,14 +20,36 @@ export interface ImportOptions {
   readonly isAnywhere: boolean;
   /** Runs an entry even if the node's user is not the entry's. */
   readonly ignoresUser: boolean;
+  /** It writes type files, and changes no schedule. */
+  readonly writesFiles?: boolean;
   readonly channels?: readonly string[] | undefined;
+  /** The cluster's, for advice. */
+  readonly defaultChannels?: readonly string[];
+  readonly events?: readonly string[] | undefined;
 }
 
-export type Existing = Pick<ScheduleView, "name" | "when" | "task" | "source">;
+export interface TitledEntry extends CrontabEntry {
+  readonly title?: string | undefined;
+}
+
+export type Existing = Pick<
+  ScheduleView,
+  "name" | "when" | "timezone" | "title" | "task" | "source" | "paused" | "updatedAt"
+> & {
+  /** For an adopted job: the stem of a line with its type's command. */
+  readonly stemInFile?: string;
+};
 
 export function slug(text: string): string {
   const plain = text.replaceAll(/[^\w.]+/g, "-").slice(0, 40);
   return plain.replaceAll(/^[-.]+|[-.]+$/g, "") || "job";
+}
+
+/** The base name of the first program, after any `cd`. */
+export function programOf(command: string): string {
+  const words = command.replace(/^cd\s+\S+\s*(?:&&|;)/, "").split(/[\s;&|<>]+/);
+  const program = words.find((word) => /[a-z]/i.test(word) && !word.includes("="));
+  return program?.split("/").at(-1) ?? "";
 }
 
 function isBoot({ schedule }: CrontabEntry): boolean {
@@ -41,8 +61,11 @@ export function isPinned(entry: CrontabEntry, { isAnywhere }: ImportOptions): bo
 }
 
 /** The schedule that behaves as the entry does under cron or anacron. */
-export function scheduleOf(entry: CrontabEntry, options: ImportOptions): NewSchedule {
+export function scheduleOf(entry: TitledEntry, options: ImportOptions): NewSchedule {
+  if (options.events && !options.channels)
+    throw new BlanketError("FIELD_INVALID", channelAdvice(options));
   const common = {
+    ...(entry.title !== undefined && { title: entry.title }),
     when: entry.schedule,
     timezone: entry.zone ?? options.timezone,
     task: taskOf(entry, options),
@@ -62,6 +85,12 @@ export function scheduleOf(entry: CrontabEntry, options: ImportOptions): NewSche
   return { ...common, overlap: "allow", catchUp: "none", ...nodes };
 }
 
+function channelAdvice({ defaultChannels = [] }: ImportOptions): string {
+  if (defaultChannels.length === 0) return "--notify-on needs a channel; add --notify CHANNEL.";
+  const names = defaultChannels.join();
+  return `--notify-on needs named channels; add --notify ${names}, or leave it out to alert ${names} by default on ${defaultEvents.join(", ")}.`;
+}
+
 /** In seconds. A daily job that has missed its hours is left to the next day's tick. */
 function windowOf({ schedule, environment }: CrontabEntry): number {
   const [, minute, hour] = /^(\d+) (\d+) \* \* \*$/.exec(schedule) ?? [];
@@ -71,73 +100,27 @@ function windowOf({ schedule, environment }: CrontabEntry): number {
     : ((to - Number(hour)) * 60 - Number(minute)) * 60;
 }
 
-/** Changes what a crontab can express, and keeps the rest, such as channels and the timeout. */
-export function editOf(
-  { when, timezone, task, nodes, jitter, catchUpWindow }: NewSchedule,
-  before: Existing,
-): ScheduleEdit {
-  const { type, environment, tags, labels, notify, onLost } = task;
-  const removed = Object.keys(before.task.environment).map((name) => [name, null] as const);
-  const ownTags = before.task.tags.filter((tag) => pinnedNode([tag]) === undefined);
-  return {
-    when,
-    timezone,
-    nodes: nodes ?? null,
-    ...(jitter !== undefined && { jitter, catchUpWindow }),
-    task: {
-      type,
-      labels,
-      ...(notify && { notify }),
-      ...(before.task.onLost === "skip" && { onLost }),
-      tags: [...ownTags, ...(tags ?? [])],
-      environment: { ...Object.fromEntries(removed), ...environment },
-    },
-  } as ScheduleEdit;
-}
-
-/** Variables that would change how the node starts bash, so only the job's own shell gets them. */
-const shellVariables = /^(?:PATH|DEFAULT_COMMAND|BASH_ENV|BASHOPTS|SHELLOPTS)$/;
-
-export function taskOf(entry: CrontabEntry, options: ImportOptions): ScheduleTask {
-  const variables = { SHELL: "/bin/sh", ...entry.environment };
-  const all = Object.entries(variables);
-  const late = all.filter(([name]) => shellVariables.test(name));
-  const { user, stdin, command } = entry;
-  const words = [
-    "exec",
-    ...(late.length === 0
-      ? []
-      : ["/usr/bin/env", ...late.map((pair) => quoteWord(pair.join("=")))]),
-    '"$SHELL" -c',
-    quoteWord(/^[-+]/.test(command) ? ` ${command}` : command),
-    // A here-string adds the final newline.
-    ...(stdin === null ? [] : [`<<<${quoteWord(stdin.slice(0, -1))}`]),
-  ];
-  const { origin, source, channels } = options;
-  const guard = user === null || options.ignoresUser ? "" : `${userGuard(user)}; `;
+function taskOf(entry: CrontabEntry, options: ImportOptions): ScheduleTask {
+  const { origin, source, channels, events } = options;
+  const job = {
+    command: entry.command,
+    input: entry.stdin?.slice(0, -1),
+    user: options.ignoresUser ? undefined : (entry.user ?? undefined),
+    startsAtHome: true,
+  };
+  const on = events ?? [...defaultEvents, ...(isMailed(entry) ? ["output"] : [])];
   return {
     type: "bash_task",
-    environment: {
-      ...Object.fromEntries(all.filter(([name]) => !shellVariables.test(name))),
-      DEFAULT_COMMAND: `${guard}cd && ${words.join(" ")}`,
-    },
+    environment: jobEnvironment(job, entry.environment),
     tags: isPinned(entry, options) ? [`node:${options.node}`] : [],
     labels: { [originLabel]: slug(origin), ...(source && { [sourceLabel]: source }) },
     timeout: 0,
     // anacron repeats a job that was interrupted, and cron does not.
     onLost: entry.job === undefined ? "skip" : "rerun",
-    ...(channels && {
-      notify: { to: [...channels], on: [...defaultEvents, ...(isMailed(entry) ? ["output"] : [])] },
-    }),
+    ...(channels && { notify: { to: channels, on } }),
   };
 }
 
 function isMailed({ environment: { MAILTO, NO_MAIL_OUTPUT = "" } }: CrontabEntry): boolean {
   return MAILTO !== "" && NO_MAIL_OUTPUT === "";
-}
-
-/** Another node, or this one after a change of its configuration, may have another user. */
-function userGuard(user: string): string {
-  const message = quoteWord(`this job must run as the user ${user}`);
-  return `[ "$(id -un)" = ${quoteWord(user)} ] || { echo ${message} >&2; exit 126; }`;
 }

@@ -1,11 +1,10 @@
 import { userInfo } from "node:os";
 
 import type { Crontab, CrontabEntry, CrontabError, CrontabNote } from "../../calendar/crontab.ts";
-import type { Client } from "../../client/client.ts";
 import type { SavedSchedule } from "../../client/schedules.ts";
 import { BlanketError, errorKinds, orUndefined } from "../../core/errors.ts";
 import { forEachId } from "../actions/for-each-id.ts";
-import { editOf, type Existing, type ImportOptions, scheduleOf } from "./crontab-schedules.ts";
+import type { Existing, ImportOptions } from "./crontab-schedules.ts";
 import { type NamedEntry, nameEntries } from "./name-entries.ts";
 
 export interface ImportedEntry extends CrontabEntry {
@@ -32,7 +31,7 @@ export interface Target {
 /** Stores one job. */
 export type SaveEntry = (
   named: NamedEntry,
-) => Promise<Partial<Pick<SavedSchedule, "result" | "warnings">>>;
+) => Promise<Partial<Pick<SavedSchedule, "result" | "warnings" | "task">>>;
 
 /** Saves each entry. A failed entry becomes an error and does not stop the rest. */
 export async function importEntries(
@@ -49,16 +48,17 @@ export async function importEntries(
   await forEachId([...wanted.keys()], async (name) => {
     const one = wanted.get(name);
     if (one === undefined) return "";
-    const { entry } = one;
+    const { title: _title, ...entry } = one.entry;
     const refusal = refusalOf(one, target, options);
     if (refusal !== undefined) {
       errors.push(refusal);
       return "";
     }
     try {
-      const { result, warnings: own = [] } = await save(one);
+      const { result, task, warnings: own = [] } = await save(one);
+      const channels = options.channels ?? task?.notify?.to;
       entries.push({ ...entry, ...(result && { name, result }) });
-      const notes = [...own, ...differences(one, target, options)];
+      const notes = [...own, ...differences(one, target, { ...options, channels })];
       warnings.push(...notes.map((message) => ({ line: entry.line, message })));
     } catch (error) {
       if (!isAboutEntry(error)) throw error;
@@ -72,21 +72,6 @@ export async function importEntries(
     warnings,
     // A line with a typing error may well be the entry of such a schedule.
     stale: crontab.errors.length === 0 ? stale : [],
-  };
-}
-
-export function saveAsSchedule(
-  client: Client,
-  { existing }: Target,
-  options: ImportOptions,
-  isPaused: boolean,
-): SaveEntry {
-  return ({ name, entry }) => {
-    const [schedule, pause] = [scheduleOf(entry, options), isPaused && { paused: true }];
-    const before = existing.find((one) => one.name === name);
-    return before
-      ? client.editSchedule(name, { ...editOf(schedule, before), ...pause })
-      : client.setSchedule(name, { ...schedule, ...pause });
   };
 }
 
@@ -110,9 +95,9 @@ function refusalOf(
 
 /** How the job differs from what cron would do, or from what the user may expect. */
 function differences(
-  { entry, twin }: NamedEntry,
+  { entry, twin, strays = [] }: NamedEntry,
   { taskUser }: Target,
-  { node, ignoresUser, channels }: ImportOptions,
+  { node, ignoresUser, channels, defaultChannels }: ImportOptions,
 ): readonly string[] {
   const { user, job, environment } = entry;
   // A user id may have no account, as in some containers.
@@ -126,10 +111,7 @@ function differences(
       !ignoresUser && user !== null && taskUser === undefined && user !== ownUser,
       `it will be refused unless the node runs tasks as ${user}, or you pass --ignore-user.`,
     ],
-    [
-      environment["MAILTO"] && channels === undefined,
-      "MAILTO sends no mail, and output goes to each run's log; pass --notify CHANNEL to have it sent.",
-    ],
+    [environment["MAILTO"] && channels === undefined, mailNote(defaultChannels)],
     [
       environment["PATH"] === undefined,
       "PATH is the node's, and not cron's /usr/bin:/bin; set PATH above this line to choose.",
@@ -139,11 +121,22 @@ function differences(
       "RANDOM_DELAY is ignored; set a delay with `blanket schedule edit --jitter`.",
     ],
     [
+      strays.length > 0,
+      `it is a new job. If it replaces one that is now in a type file (${strays.join(", ")}), both will run; remove one.`,
+    ],
+    [
       twin,
       `${twin?.name} has the same command, and both will run. If it is an earlier version of this job, remove it. To prevent this, name each crontab with --source.`,
     ],
   ];
   return notes.flatMap(([applies, note]) => (applies ? note : []));
+}
+
+function mailNote(defaultChannels: readonly string[] = []): string {
+  const names = defaultChannels.join();
+  return names === ""
+    ? "MAILTO sends no mail, and output goes to each run's log; pass --notify CHANNEL to have it sent."
+    : `MAILTO's address is not used. Failures go to ${names} by default; pass --notify ${names} to send the output of successful runs too.`;
 }
 
 function isAboutEntry(error: unknown): error is BlanketError {

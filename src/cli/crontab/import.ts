@@ -1,9 +1,11 @@
 import { hostname } from "node:os";
 
 import { parseAnacrontab } from "../../calendar/anacrontab.ts";
+import { titlesOf } from "../../calendar/crontab-titles.ts";
 import { parseCrontab, type Crontab } from "../../calendar/crontab.ts";
 import type { Client } from "../../client/client.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { notifyEvents } from "../../core/notify/rule.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
@@ -11,23 +13,24 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { readNames, refuseFlags } from "../flags/read-flag.ts";
+import { invalidFlag, readList, readNames, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { renderTable } from "../present/table.ts";
 import { readZone, zoneFlag } from "../schedule/zone.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print, say } from "../terminal/terminal.ts";
-import type { ImportOptions } from "./crontab-schedules.ts";
+import { withAdoptedCommands } from "./adopted.ts";
+import type { Existing, ImportOptions } from "./crontab-schedules.ts";
 import {
   byLine,
   importEntries,
   type Imported,
   type SaveEntry,
-  saveAsSchedule,
   type Target,
 } from "./import-entries.ts";
 import { onNode, sourceOf } from "./name-entries.ts";
 import { readCrontab } from "./read-crontab.ts";
+import { saveAsSchedule } from "./save-schedule.ts";
 import { filesOf, identify, isDeletedFrom } from "./sources.ts";
 
 const importFlags = {
@@ -51,6 +54,11 @@ const importFlags = {
     kind: "texts",
     value: "CHANNELS",
     summary: "Send each run's output, as cron would mail it, and its failures to these channels.",
+  },
+  "notify-on": {
+    kind: "texts",
+    value: "TRIGGERS",
+    summary: "Send only these events, such as failure,recovery. Later imports remember both flags.",
   },
   source: {
     kind: "text",
@@ -98,15 +106,19 @@ export class ScheduleImport extends Command {
     for (const file of files) {
       const text = await readCrontab(file);
       const format = flags.system ? "system" : "user";
-      crontabs.set(file, flags.anacron ? parseAnacrontab(text) : parseCrontab(text, format));
+      const crontab = flags.anacron ? parseAnacrontab(text) : parseCrontab(text, format);
+      const titles = titlesOf(text);
+      const entries = crontab.entries.map((one) => ({ ...one, title: titles.get(one.line) }));
+      crontabs.set(file, { ...crontab, entries });
     }
     if (crontabs.get("-")?.entries.length === 0) refuseFlags(flags, ["prune"], emptyPipe);
     const client = connect(flags);
-    const { results, stale } = await importAll(client, crontabs, args.file, flags);
+    const { results, unmatched } = await importAll(client, crontabs, args.file, flags);
+    const stale = unmatched.map(({ name }) => name);
     const isPruned = flags.prune && !flags["dry-run"];
     for (const name of isPruned ? stale : []) await client.removeSchedule(name);
     await print(flags.json ? asJson(asListed(results, stale, flags)) : render(results, flags));
-    advise(results, stale, flags);
+    advise(results, unmatched, flags);
     report(results);
   }
 }
@@ -137,7 +149,7 @@ async function importAll(
   crontabs: ReadonlyMap<string, Crontab>,
   paths: readonly string[],
   flags: Flags,
-): Promise<{ readonly results: Results; readonly stale: readonly string[] }> {
+): Promise<{ readonly results: Results; readonly unmatched: readonly Existing[] }> {
   const status = await client.status().catch((error: unknown) => {
     const needsNode = flags.to === undefined ? !flags["dry-run"] || flags.prune : !flags.anywhere;
     if (needsNode) throw error;
@@ -145,18 +157,21 @@ async function importAll(
   const node = status?.node ?? hostname();
   const account = status && (await ownAccount(client));
   const taskUser = account ?? status?.taskUser;
-  const isStored = status !== undefined && flags.to === undefined;
+  const defaultChannels = status ? await defaultChannelsOf(client) : [];
   const results = new Map<string, Imported>();
   // Two files may have the same command, and their type files need different names.
   const taken = new Set<string>();
   async function list() {
-    const all = isStored ? await client.schedules() : [];
+    const all = status ? await knownSchedules(client, flags) : [];
     for (const { name } of all) taken.add(name);
     // Another person may have imported the same lines from a source with the same name.
-    return all.filter((one) => !one.private && one.account === account);
+    return withAdoptedCommands(
+      client,
+      all.filter((one) => !one.private && one.account === account),
+    );
   }
   for (const [file, crontab] of crontabs) {
-    const options = { ...optionsOf(flags), ...identify(file, flags.source), node };
+    const options = { ...optionsOf(flags), ...identify(file, flags.source), node, defaultChannels };
     const target = { taskUser, existing: await list(), taken };
     const imported = await importEntries(
       crontab,
@@ -166,11 +181,24 @@ async function importAll(
     );
     results.set(file === "-" ? "stdin" : file, imported);
   }
-  const deleted = onNode(await list(), { node }).filter((one) =>
-    isDeletedFrom(paths, sourceOf(one)),
+  const stale = new Set([...results.values()].flatMap((imported) => imported.stale));
+  const unmatched = onNode(await list(), { node }).filter(
+    (one) => stale.has(one.name) || (one.source === null && isDeletedFrom(paths, sourceOf(one))),
   );
-  const stale = [...results.values()].flatMap((imported) => imported.stale);
-  return { results, stale: [...new Set([...stale, ...deleted.map(({ name }) => name)])] };
+  return { results, unmatched };
+}
+
+async function knownSchedules(client: Client, { to }: Flags) {
+  const all = await client.schedules();
+  // The files of a pipe, or of an earlier release, name no crontab. They must get the same names.
+  return all.filter(
+    (one) => to === undefined || one.source === null || sourceOf(one) !== undefined,
+  );
+}
+
+async function defaultChannelsOf(client: Client): Promise<readonly string[]> {
+  const channels = await client.channels().catch(undefinedIf("ROUTE_UNKNOWN", "SCOPE_EXCEEDED"));
+  return (channels ?? []).filter(({ isDefault }) => isDefault).map(({ name }) => name);
 }
 
 async function ownAccount(client: Client): Promise<string | undefined> {
@@ -183,8 +211,19 @@ function optionsOf(flags: Flags): Omit<ImportOptions, "node" | "origin"> {
     timezone: readZone(flags.tz),
     isAnywhere: flags.anywhere === true,
     ignoresUser: flags["ignore-user"] === true,
+    isDryRun: flags["dry-run"] === true,
+    writesFiles: flags.to !== undefined,
     channels: flags.notify && readNames("--notify", flags.notify),
+    events: flags["notify-on"] && readEvents(flags["notify-on"]),
   };
+}
+
+function readEvents(given: readonly string[]): readonly string[] {
+  // `overdue` needs a duration for each job.
+  const known: readonly string[] = notifyEvents.filter((event) => event !== "overdue");
+  const events = [...new Set(readList(given).map((event) => event.toLowerCase()))];
+  if (events.length > 0 && events.every((event) => known.includes(event))) return events;
+  throw invalidFlag("--notify-on", given.join(), `choose from ${known.join(", ")}`);
 }
 
 async function saverFor(
@@ -193,9 +232,8 @@ async function saverFor(
   options: ImportOptions,
   flags: Flags,
 ): Promise<SaveEntry> {
-  if (flags["dry-run"]) return async () => ({});
   if (flags.to === undefined) return saveAsSchedule(client, target, options, flags.paused === true);
-  return (await import("./type-files.ts")).saveAsTypeFile(flags.to, options);
+  return (await import("./type-files.ts")).saveAsTypeFile(flags.to, target, options);
 }
 
 function asListed(results: Results, stale: readonly string[], flags: Flags): object {
@@ -226,16 +264,28 @@ function render(results: Results, flags: Flags): string {
   return renderTable([...headings, "COMMAND"], rows, readScreen(process.env));
 }
 
-function advise(results: Results, stale: readonly string[], flags: Flags): void {
+/** What a new job does not inherit from this one. */
+function belongings({ paused, task }: Existing): string {
+  const channels = task.notify?.to?.join(", ");
+  const own = ["history", paused && "pause", channels && `alerts to ${channels}`];
+  return `its ${own.filter(Boolean).join(", ")} and settings`;
+}
+
+function advise(results: Results, unmatched: readonly Existing[], flags: Flags): void {
+  const stale = unmatched.map(({ name }) => name);
+  for (const one of unmatched)
+    say(`No line clearly matches ${one.name}, so no job takes over ${belongings(one)}.`);
   if (flags.prune) {
     for (const name of stale) say(`${name} ${flags["dry-run"] ? "would be" : "was"} removed`);
   } else if (stale.length > 0) {
-    const advice = `to remove them, pass --prune or run \`blanket schedule rm ${stale.join(" ")}\``;
+    const prune = flags.to === undefined ? "pass --prune or " : "";
+    const advice = `to remove them, ${prune}run \`blanket schedule rm ${stale.join(" ")}\``;
     say(`Some schedules of an earlier import match no entry now; ${advice}.`);
   }
   const entries = [...results.values()].flatMap((imported) => imported.entries);
   if (flags.paused || !entries.some(({ result }) => result === "created")) return;
-  const start = flags.to === undefined ? "Remove" : `Run \`blanket apply ${flags.to}\`, and remove`;
+  const start =
+    flags.to === undefined ? "Remove" : `Run \`blanket apply ${flags.to} --adopt\`, and remove`;
   const daemon = flags.anacron ? "anacron" : "cron";
   say(harmless(`${start} the imported lines from ${daemon}, or they run twice.`));
 }

@@ -4,23 +4,28 @@ import { createHash } from "node:crypto";
 
 import type { CrontabEntry } from "../../calendar/crontab.ts";
 import { sameData } from "../../core/compare.ts";
-import { originLabel } from "../../core/schedule/imported.ts";
+import { noteLabels, originLabel, sourceLabel } from "../../core/schedule/imported.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import {
   type Existing,
   type ImportOptions,
   isPinned,
+  programOf,
+  scheduleOf,
   slug,
-  sourceLabel,
-  taskOf,
+  type TitledEntry,
 } from "./crontab-schedules.ts";
+import { matchEdited } from "./edited-lines.ts";
+import { hasImportedVariables, wasImportedAs } from "./merge-entry.ts";
 import { fateOf } from "./sources.ts";
 
 export interface NamedEntry {
   readonly name: string;
-  readonly entry: CrontabEntry;
-  /** Set for a new job: another schedule that may be the same job. */
+  readonly entry: TitledEntry;
+  /** A schedule that may be the same job, and that the import must not change. */
   readonly twin?: Existing | undefined;
+  /** Set for a new job: the adopted jobs of this source that no line matches. */
+  readonly strays?: readonly string[];
 }
 
 export interface Naming {
@@ -29,9 +34,12 @@ export interface Naming {
   readonly stale: readonly string[];
 }
 
-/** An entry keeps a schedule of its source if the command is the same. */
+/** From the minute to the weekday. */
+const timeFields = 5;
+
+/** An entry keeps a schedule of its source if the command is the same, or was clearly edited. */
 export function nameEntries(
-  entries: readonly CrontabEntry[],
+  entries: readonly TitledEntry[],
   existing: readonly Existing[],
   options: ImportOptions,
   taken = new Set<string>(),
@@ -39,7 +47,11 @@ export function nameEntries(
   const here = onNode(existing, options);
   const imported = here.filter((one) => one.source === null && one.task.labels?.[originLabel]);
   const jobs = entries.map((entry) => jobOf(entry, options));
-  const own = ownSchedules(imported, jobs, options);
+  const adopted = here.filter(
+    (one) =>
+      one.source !== null && options.source !== undefined && sourceOf(one) === options.source,
+  );
+  const own = [...ownSchedules(imported, jobs, options), ...adopted];
   // Nothing says where these came from, so only one that would run alike is the same job.
   const unsure = imported.filter((one) => !own.includes(one) && fateOf(sourceOf(one)) !== "known");
   const claimed = new Set<Existing>();
@@ -50,25 +62,36 @@ export function nameEntries(
   }
   const hasName = ({ task }: Existing) => task.labels?.[originLabel] === slug(options.origin);
   for (const { name } of existing) taken.add(name);
-  const named = jobs
-    .map((job) => ({ job, name: claim(own, job.hasTime) ?? claim(unsure, job.isAlike) }))
-    .map(({ job, name }) => ({
-      job,
-      name:
-        name ??
-        claim(own, job.hasCommand) ??
-        claim(unsure, (one) => hasName(one) && job.hasVariables(one)),
-    }))
-    .map(({ job: { entry, stem, hasCommand, isAlike }, name }): NamedEntry => {
-      if (name !== undefined) return { entry, name };
-      const isTwin = (one: Existing) =>
-        unsure.includes(one) || one.source !== null ? hasCommand(one) : isAlike(one);
-      // With the node in the name, machines can import one file at the same time.
-      const fresh = isPinned(entry, options) ? `${stem}-${slug(options.node)}` : stem;
-      const twin = here.find((one) => !claimed.has(one) && isTwin(one));
-      return { entry, name: takeName(fresh, taken), twin };
-    });
-  return { named, stale: own.filter((one) => !claimed.has(one)).map(({ name }) => name) };
+  const found = jobs.map((job) => ({
+    job,
+    name: claim(own, job.hasTime) ?? claim(unsure, job.isAlike),
+  }));
+  // If several lines have one command, those whose time has changed least choose first.
+  for (let equalFields = timeFields - 1; equalFields >= 0; equalFields -= 1) {
+    for (const each of found)
+      each.name ??= claim(own, (one) => each.job.hasTimeFields(one, equalFields));
+  }
+  for (const each of found)
+    each.name ??= claim(unsure, (one) => hasName(one) && each.job.hasVariables(one));
+  const edited = matchEdited(
+    found.flatMap(({ job, name }) => (name === undefined ? job.entry : [])),
+    own.filter((one) => !claimed.has(one)),
+  );
+  for (const one of edited.values()) claimed.add(one);
+  const left = own.filter((one) => !claimed.has(one));
+  const strays = left.filter(({ source }) => source !== null).map(({ name }) => name);
+  const locked = options.writesFiles ? [] : adopted;
+  const named = found.map(({ job, name = edited.get(job.entry)?.name }): NamedEntry => {
+    const { entry, stem, hasCommand, isAlike } = job;
+    if (name !== undefined) return { entry, name, twin: locked.find((one) => one.name === name) };
+    const isTwin = (one: Existing) =>
+      unsure.includes(one) || one.source !== null ? hasCommand(one) : isAlike(one);
+    // With the node in the name, machines can import one file at the same time.
+    const fresh = isPinned(entry, options) ? `${stem}-${slug(options.node)}` : stem;
+    const twin = here.find((one) => !claimed.has(one) && isTwin(one));
+    return { entry, name: takeName(fresh, taken), twin, strays };
+  });
+  return { named, stale: left.filter(({ source }) => source === null).map(({ name }) => name) };
 }
 
 /** Those that are pinned to another node are that node's jobs. */
@@ -107,14 +130,24 @@ function ownSchedules(
 
 function jobOf(entry: CrontabEntry, options: ImportOptions) {
   const stem = stemOf(entry);
-  const hasCommand = ({ name }: Existing): boolean => name.startsWith(stem);
+  const line = scheduleOf(entry, { ...options, events: undefined });
+  const time = entry.schedule.toLowerCase();
+  const hasCommand = (one: Existing): boolean => hasStem(one, stem);
   const hasTime = (one: Existing): boolean =>
-    hasCommand(one) && one.when.toLowerCase() === entry.schedule.toLowerCase();
+    hasCommand(one) && (wasImportedAs(one, "time", time) || one.when.toLowerCase() === time);
+  const hasTimeFields = (one: Existing, count: number): boolean =>
+    hasCommand(one) && countEqualFields(one.when.toLowerCase(), time) >= count;
   const hasVariables = (one: Existing): boolean =>
     hasCommand(one) &&
-    sameData(variablesOf(one.task.environment), variablesOf(taskOf(entry, options).environment));
+    (hasImportedVariables(one, line) ||
+      sameData(variablesOf(one.task.environment), variablesOf(line.task.environment)));
   const isAlike = (one: Existing): boolean => hasTime(one) && hasVariables(one);
-  return { entry, stem, hasCommand, hasTime, hasVariables, isAlike };
+  return { entry, stem, hasCommand, hasTime, hasTimeFields, hasVariables, isAlike };
+}
+
+function countEqualFields(one: string, other: string): number {
+  const fields = other.split(/\s+/);
+  return one.split(/\s+/).filter((field, place) => field === fields[place]).length;
 }
 
 /** 0.2.0 put a trap before a command with `&`. */
@@ -123,13 +156,20 @@ function variablesOf(environment: Readonly<Record<string, unknown>> = {}): objec
   return { ...environment, DEFAULT_COMMAND: command };
 }
 
+export function hasStem({ name, task, stemInFile }: Existing, stem: string): boolean {
+  return stem === stemInFile || (task.labels?.[noteLabels.line] ?? name).startsWith(stem);
+}
+
 /** Such as `cron-backup-3fa94c`. Changing how this is derived would duplicate imported jobs. */
-function stemOf({ job, command, stdin, user }: CrontabEntry): string {
+export function stemOf({
+  job,
+  command,
+  stdin,
+  user,
+}: Pick<CrontabEntry, "job" | "command" | "stdin" | "user">): string {
   const identity = job === undefined ? [user, command.trim(), stdin] : [job];
   const hash = createHash("sha256").update(JSON.stringify(identity)).digest("hex").slice(0, 6);
-  const words = command.replace(/^cd\s+\S+\s*(?:&&|;)/, "").split(/[\s;&|<>]+/);
-  const program = words.find((word) => /[a-z]/i.test(word) && !word.includes("="));
-  return `cron-${slug(job ?? program?.split("/").at(-1) ?? "")}-${hash}`;
+  return `cron-${slug(job ?? programOf(command))}-${hash}`;
 }
 
 function takeName(wanted: string, taken: Set<string>): string {

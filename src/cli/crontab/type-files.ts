@@ -1,59 +1,66 @@
 // `schedule import --to DIR`.
 
-import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { tomlOf } from "../../config/task-type/type-body.ts";
-import { crontabDriverName } from "../../core/driver/names.ts";
-import { BlanketError, errnoOf } from "../../core/errors.ts";
-import { type ImportOptions, scheduleOf } from "./crontab-schedules.ts";
-import type { SaveEntry } from "./import-entries.ts";
+import { asTemplate, commandFile, loadTypeText } from "../../config/task-type/schedule-file.ts";
+import { notifyTableOf } from "../../config/task-type/schedule-table.ts";
+import { parseSchedule } from "../../contract/rest/schedule.ts";
+import { sameData } from "../../core/compare.ts";
+import { assert } from "../../core/errors.ts";
+import { toDefinitionView } from "../../core/schedule/view.ts";
+import type { TypeSchedule } from "../../core/task-type/task-type.ts";
+import { saveTypeFile } from "../apply/save-files.ts";
+import { type Existing, type ImportOptions, scheduleOf } from "./crontab-schedules.ts";
+import type { SaveEntry, Target } from "./import-entries.ts";
 import type { NamedEntry } from "./name-entries.ts";
 
-/** It never overwrites a file, which may have been edited since. */
-export function saveAsTypeFile(directory: string, options: ImportOptions): SaveEntry {
+const editsNote =
+  "the file has this line and its schedule's alerts, but no other edit of that schedule; to keep those, use `blanket schedule show NAME --to DIR` instead.";
+
+export function saveAsTypeFile(
+  directory: string,
+  { existing }: Target,
+  options: ImportOptions,
+): SaveEntry {
   return async (named) => {
-    const [path, text] = [join(directory, `${named.name}.toml`), typeFileOf(named, options)];
-    const before = await readFile(path, "utf8").catch(() => undefined);
-    if (before === text) return { result: "unchanged" };
-    if (before !== undefined)
-      throw new BlanketError(
-        "FIELD_INVALID",
-        `${path} exists and differs; edit it, or delete it and import again.`,
-      );
-    try {
-      await mkdir(directory, { recursive: true });
-      await writeFile(path, text, { flag: "wx" });
-    } catch (error) {
-      throw new BlanketError(
-        "COMMAND_INVALID",
-        `cannot write ${path} (${errnoOf(error)}).`,
-        {},
-        error,
-      );
-    }
-    return { result: "created" };
+    const { name } = named;
+    const current = existing.find((one) => one.name === name);
+    const { text, wrapped } = typeFileOf(named, options, current);
+    const isSame = (before: string) =>
+      [text, wrapped].some((each) => sameData(jobIn(name, before), jobIn(name, each)));
+    const result = await saveTypeFile(join(directory, `${name}.toml`), text, isSame);
+    const warnings = current?.source === null ? [editsNote] : [];
+    return { result, warnings, ...(current && { task: current.task }) };
   };
 }
 
-function typeFileOf({ entry }: NamedEntry, options: ImportOptions): string {
-  const { task, catchUp, catchUpWindow, ...timing } = scheduleOf(entry, options);
-  const { DEFAULT_COMMAND: command, ...environment } = task.environment ?? {};
-  return tomlOf({
+/** `wrapped` has the command as earlier releases wrote it. */
+function typeFileOf({ name, entry }: NamedEntry, options: ImportOptions, current?: Existing) {
+  const parsed = parseSchedule(scheduleOf(entry, options));
+  const view = toDefinitionView({ ...parsed.definition, task: { ...parsed.task, files: [] } });
+  // In the type, these also hold for `blanket submit`.
+  const { timeout, onLost, notify, ...task } = view.task;
+  const keys = {
     description: `Imported from ${options.origin}`,
-    command: String(command).replaceAll("{{", '{{"{{"}}'),
-    driver: crontabDriverName,
-    timeout: 0,
-    on_lost: task.onLost,
-    ...(task.notify && { notify: task.notify }),
-    schedule: [
-      {
-        ...timing,
-        catch_up: catchUp,
-        ...(catchUpWindow !== undefined && { catch_up_window: catchUpWindow }),
-        tags: task.tags,
-        environment,
-      },
-    ],
-  });
+    timeout,
+    on_lost: onLost,
+    notify: notify && notifyTableOf(notify),
+  };
+  const kept = notify ? undefined : current?.task.notify;
+  const schedule = { ...view, name, task: { ...task, ...(kept && { notify: kept }) } };
+  const { toml, omitted } = commandFile(schedule, keys);
+  assert(omitted.length === 0, `the file would lack ${omitted.join(", ")}`);
+  const command = asTemplate(task.environment["DEFAULT_COMMAND"] ?? "");
+  const wrapped = commandFile(schedule, { ...keys, command, executor: undefined }).toml;
+  return { text: toml, wrapped };
+}
+
+/** Earlier releases wrote the same job in another layout, and without a title and labels. */
+function jobIn(name: string, text: string): unknown {
+  const { type } = loadTypeText(name, text);
+  return type ? { ...type, schedules: type.schedules?.map(unlabelled) } : text;
+}
+
+function unlabelled({ definition, ...schedule }: TypeSchedule): object {
+  return { ...schedule, ...definition, title: "", task: { ...definition.task, labels: {} } };
 }

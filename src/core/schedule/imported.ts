@@ -1,19 +1,44 @@
 // Jobs that `schedule import` has taken from cron or anacron.
 
+import { unwrapJob } from "./cron-wrapper.ts";
 import type { TaskTemplate } from "./schedule.ts";
 
 /** The label that marks an imported job. Its value is the base name of the file. */
 export const originLabel = "crontab";
 
-/** The command that the import wrapped; undefined for any other task. */
+/** The label that tells the sources apart. Jobs from a pipe, and from 0.2.0, lack it. */
+export const sourceLabel = "crontab-source";
+
+/** The labels in which an import leaves notes for the next one. */
+export const noteLabels = {
+  /** The stem of the job's line at the last import. Its name has that of the first import. */
+  line: "crontab-line",
+  parts: "crontab-parts",
+  /** The source's `--notify` and `--notify-on`, as `CHANNELS:EVENTS`. */
+  notify: "crontab-notify",
+} as const;
+
+type Labels = Readonly<Record<string, string>>;
+
+/** The labels that people see, and that a file or a copy gets. */
+export function shownLabels(labels: Labels = {}): Labels {
+  const hidden: readonly string[] = Object.values(noteLabels);
+  return Object.fromEntries(Object.entries(labels).filter(([name]) => !hidden.includes(name)));
+}
+
+/** An imported job's command, without an intact wrapper; undefined for any other task. */
 export function importedCommand({
   labels,
   environment,
 }: Pick<TaskTemplate, "labels" | "environment">): string | undefined {
   if (labels?.[originLabel] === undefined) return undefined;
-  const wrapped = environment["DEFAULT_COMMAND"] ?? "";
-  const [, quoted] = /"\$SHELL" -c '((?:[^']|'\\'')*)'/.exec(wrapped) ?? [];
-  return quoted?.replaceAll(String.raw`'\''`, "'").replace(/^trap wait EXIT; /, "");
+  const text = environment["DEFAULT_COMMAND"];
+  return text && withoutTrap(unwrapJob(text)?.command ?? text);
+}
+
+/** 0.2.0 put a trap before a command with `&`. */
+export function withoutTrap(command: string): string {
+  return command.replace(/^trap wait EXIT; /, "");
 }
 
 /** anacron's `START_HOURS_RANGE`. The end is exclusive. Undefined if it is not a range. */

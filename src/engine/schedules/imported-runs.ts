@@ -1,7 +1,7 @@
 import { crontabDriverName } from "../../core/driver/names.ts";
 import { hasTags } from "../../core/placement/eligible.ts";
-import { gpuOptionIn } from "../../core/resources/gpu-options.ts";
-import { originLabel, parseHours } from "../../core/schedule/imported.ts";
+import { runsAsUnderCron } from "../../core/schedule/cron-driver.ts";
+import { parseHours } from "../../core/schedule/imported.ts";
 import {
   isAlways,
   type ScheduleDefinition,
@@ -17,12 +17,7 @@ import type { Members } from "../membership/members.ts";
 export function taskToSubmit(members: Members, definition: ScheduleDefinition): TaskTemplate {
   const { task } = definition;
   if (isAlways(definition)) return { timeoutMs: 0, ...task };
-  const isPlain =
-    (task.driver ?? task.image ?? task.resources ?? task.gang) === undefined &&
-    !gpuOptionIn(task) &&
-    !task.preemptible;
-  if (task.labels?.[originLabel] === undefined || task.type !== "bash_task" || !isPlain)
-    return task;
+  if (!runsAsUnderCron(definition)) return task;
   const isOffered = members.all().some(({ member, status }) => {
     const jobs = member.drivers?.find(({ name }) => name === crontabDriverName)?.jobs;
     return status !== "retired" && jobs !== undefined && hasTags(task.tags, new Set(jobs.tags));

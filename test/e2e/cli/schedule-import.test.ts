@@ -80,7 +80,7 @@ test.concurrent("importing again makes no duplicates, and only @reboot stays pin
   const lines = ["0 1 1 1 * again", "0 2 1 1 * again", "@reboot again"];
   const { entries } = await imported(lines);
   const results = async (...args) => (await imported(...args)).entries.map(({ result }) => result);
-  expect(await results(["# moved", ...lines.toReversed()])).toEqual(Array(3).fill("unchanged"));
+  expect(await results(["# moved\n", ...lines.toReversed()])).toEqual(Array(3).fill("unchanged"));
   expect(await results(lines, "--anywhere")).toEqual(["changed", "changed", "unchanged"]);
   const saved = (await json("GET", "/schedule/")).filter(({ name }) => name.includes("again"));
   expect(saved.map(({ name, task }) => [name, task.tags])).toEqual(
@@ -134,6 +134,21 @@ test("importing again keeps the settings that a crontab cannot express", async (
   expect([task.environment.OLD, task.environment.NEW]).toEqual([undefined, "1"]);
 });
 
+test("an edited command runs as typed, with the job's directory and variables", async ({
+  expect,
+}) => {
+  const [job] = (await imported(["PATH=/bin:/x", "@yearly cat > edited%in"])).entries;
+  const command = (await scheduleOf(job)).task.environment.DEFAULT_COMMAND;
+  for (const [DEFAULT_COMMAND, state, text] of [
+    [`${command} && echo $0 >> edited`, "SUCCESS", "in\n/bin/sh\n"],
+    [`#!/bin/bash -e\n${command}\necho $PATH >> edited\nfalse\ntrue`, "ERROR", "in\n/bin:/x\n"],
+  ]) {
+    await createCli(node.url).output("schedule", "edit", job.name, "--", DEFAULT_COMMAND);
+    expect((await scheduleOf(job)).task.environment).toMatchObject({ DEFAULT_COMMAND });
+    expect([(await run(job)).state, written("edited")]).toEqual([state, text]);
+  }
+});
+
 test("a job takes no slot, and its descendants outlive it and the tasks beside it", async ({
   expect,
 }) => {
@@ -175,8 +190,8 @@ test("a directory is imported file by file, and --prune follows its changes", as
   write("shop", "@yearly site --new");
   write("wiki", "@yearlyy site");
   rmSync(join(directory, "blog"));
-  expect(await importAll("--prune", "--dry-run")).toMatchObject({ count: 3, stale: 2 });
-  expect(await importAll("--prune")).toMatchObject({ code: 2, count: 2, stale: 2 });
+  expect(await importAll("--prune", "--dry-run")).toMatchObject({ count: 3, stale: 1 });
+  expect(await importAll("--prune")).toMatchObject({ code: 2, count: 2, stale: 1 });
   expect(await blanket("schedule", "import", "-", "--prune")).toMatchObject({
     code: 2,
     err: expect.stringContaining("--source"),
@@ -199,4 +214,38 @@ test("--to writes type files that run the same jobs", async ({ expect }) => {
     entries: [{ result: "unchanged" }],
   });
   expect(await imported(lines)).toMatchObject({ code: 2, entries: [] });
+});
+
+test("an edited line is adopted, and no later import doubles it", async ({ expect }) => {
+  const directory = join(home, "adopted");
+  const load = (line, ...flags) => imported([line], "--source", "adopted", ...flags);
+  const [{ name }] = (await load("@yearly echo one", "--notify", "ops")).entries;
+  await load("@yearly echo one two", "--to", directory);
+  await createCli(node.url).blanket("apply", directory, "--adopt");
+  const again = await load("@monthly echo one two", "--prune");
+  expect(again).toMatchObject({ code: 2, entries: [], stale: [] });
+  expect(await scheduleOf({ name })).toMatchObject({
+    source: `type:${name}`,
+    alerts: { to: ["ops"] },
+  });
+  const { err } = await createCli(node.url).blanket("schedule", "edit", name, "--", "true");
+  expect(err).toContain(`${name}.toml`);
+});
+
+test("--notify-default removes a schedule's own rule", async ({ expect }) => {
+  const [job] = (await imported(["@yearly echo loud"], "--notify", "ops")).entries;
+  await createCli(node.url).output("schedule", "edit", job.name, "--notify-default");
+  expect((await scheduleOf(job)).task.notify).toBeUndefined();
+});
+
+test("--notify-on alone uses the channels in effect", async ({ expect }) => {
+  const [job] = (await imported(["@yearly echo heard"], "--notify", "ops")).entries;
+  await createCli(node.url).blanket("schedule", "edit", job.name, "--notify-on", "success");
+  expect((await scheduleOf(job)).alerts).toMatchObject({ to: ["ops"], on: ["success"] });
+});
+
+test("a title leads to the schedule's name", async ({ expect }) => {
+  const [{ name }] = (await imported(["# Sync photos", "@yearly echo titled"])).entries;
+  const refused = await createCli(node.url).blanket("schedule", "run", "sync photos");
+  expect(refused).toMatchObject({ code: 4, err: expect.stringContaining(name) });
 });

@@ -1,0 +1,183 @@
+// A three-way merge of a line into its schedule. A label holds a hash of each part of the line at
+// the last import, which tells an edit of the crontab from an edit of the schedule.
+
+import { createHash } from "node:crypto";
+
+import type { NewSchedule, ScheduleEdit } from "../../client/schedules.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import { jobEnvironment, unwrapJob } from "../../core/schedule/cron-wrapper.ts";
+import { noteLabels, withoutTrap } from "../../core/schedule/imported.ts";
+import { pinnedNode } from "../../core/schedule/runs.ts";
+import { isMasked, maskValue } from "../../core/task-type/mask.ts";
+import type { Existing } from "./crontab-schedules.ts";
+
+/** Its value is a run of records: the hash of a part's name, then that of its value. */
+const partsLabel = noteLabels.parts;
+const nameLength = 3;
+const valueLength = 4;
+const recordLength = nameLength + valueLength;
+const recordsMax = Math.floor(limits.labelBytesMax / recordLength);
+
+/** A variable is the part `$NAME`. */
+type Parts = Readonly<Record<string, string | undefined>>;
+
+function partsOf({ when, timezone, title, task }: NewSchedule | Existing): Parts {
+  const { DEFAULT_COMMAND: text, ...outer } = task.environment ?? {};
+  const job = unwrapJob(text);
+  const variables = Object.entries({ ...outer, ...job?.variables });
+  return {
+    command: job ? withoutTrap(job.command) : text,
+    input: job?.input,
+    user: job?.user,
+    time: when.toLowerCase(),
+    zone: timezone,
+    title,
+    channels: task.notify?.to?.toSorted().join(),
+    events: task.notify?.on.toSorted().join(),
+    ...Object.fromEntries(variables.map(([name, value]) => [`$${name}`, value])),
+  };
+}
+
+function hash(text: string, length: number): string {
+  return createHash("sha256").update(text).digest("base64url").slice(0, length);
+}
+
+/** The node shows only masked values, and a label must not help to guess a secret. */
+function recordOf(part: string, value: string | undefined): string | undefined {
+  if (value === undefined) return undefined;
+  return hash(part, nameLength) + hash(maskValue(part, value), valueLength);
+}
+
+/** Whether the last import read this value. Undefined if it has not recorded that. */
+export function wasImportedAs(one: Existing, part: string, value?: string): boolean | undefined {
+  const records = one.task.labels?.[partsLabel]?.match(new RegExp(`.{${recordLength}}`, "g"));
+  if (!records) return undefined;
+  const name = hash(part, nameLength);
+  const record = records.find((each) => each.startsWith(name));
+  if (record === undefined && records.length === recordsMax) return undefined;
+  return record === recordOf(part, value);
+}
+
+/** Whether the line has the variables of the last import, however the schedule was edited. */
+export function hasImportedVariables(one: Existing, line: NewSchedule): boolean {
+  const parts = partsOf(line);
+  return Object.keys({ ...partsOf(one), ...parts })
+    .filter((part) => part.startsWith("$"))
+    .every(
+      (part) =>
+        wasImportedAs(one, part, parts[part]) && !isMasked(maskValue(part, parts[part] ?? "")),
+    );
+}
+
+/** Adds the label that the next import needs. */
+export function withRecord(line: NewSchedule): NewSchedule {
+  const records = Object.entries(partsOf(line)).flatMap((pair) => recordOf(...pair) ?? []);
+  const labels = { ...line.task.labels, [partsLabel]: records.slice(0, recordsMax).join("") };
+  return { ...line, task: { ...line.task, labels } };
+}
+
+export interface Merged {
+  readonly edit: ScheduleEdit;
+  /** The parts in which the schedule was edited and the line was not. */
+  readonly kept: readonly string[];
+  /** The parts in which the line replaces what may be an edit. */
+  readonly replaced: readonly string[];
+  /** The parts that the node masks, so that an edit cannot be seen. The line wins. */
+  readonly hidden: readonly string[];
+}
+
+/**
+ * Changes what has changed in the line, and keeps the rest. `unchanged` has the parts that count as
+ * unchanged if the last import left no record, as that of an older release.
+ * @throws FIELD_INVALID
+ */
+export function mergeEntry(
+  line: NewSchedule,
+  before: Existing,
+  unchanged: readonly string[],
+): Merged {
+  const theirs = partsOf(line);
+  const ours = partsOf(before);
+  const all = Object.keys({ ...theirs, ...ours });
+  const differing = all.filter(
+    (part) => recordOf(part, ours[part]) !== recordOf(part, theirs[part]),
+  );
+  const kept = differing.filter((part) => {
+    // The comment and the events that no flag names are only defaults, so any edit wins.
+    const isDefault = part === "title" || (part === "events" && ours[part] !== undefined);
+    const isEdited = wasImportedAs(before, part, ours[part]) === false;
+    if (isDefault && isEdited && unchanged.includes(part)) return true;
+    const isAssumed = unchanged.includes(part) && ours[part] !== undefined;
+    return wasImportedAs(before, part, theirs[part]) ?? isAssumed;
+  });
+  const taken = differing.filter((part) => !kept.includes(part));
+  const { when, timezone, title, task, nodes, jitter, catchUpWindow } = withRecord(line);
+  const ownTags = before.task.tags.filter((tag) => pinnedNode([tag]) === undefined);
+  const edit = {
+    ...(taken.includes("time") && { when }),
+    ...(taken.includes("zone") && { timezone }),
+    ...(taken.includes("title") && { title: title ?? null }),
+    nodes: nodes ?? null,
+    ...(jitter !== undefined && { jitter, catchUpWindow }),
+    task: {
+      labels: task.labels,
+      ...(before.task.onLost === "skip" && { onLost: task.onLost }),
+      tags: [...ownTags, ...(task.tags ?? [])],
+      ...notifyEdit(line, before, taken),
+      ...commandEdit(theirs, before, kept),
+    },
+  } as ScheduleEdit;
+  return {
+    edit,
+    kept,
+    replaced: taken.filter(
+      (part) => ours[part] !== undefined && !wasImportedAs(before, part, ours[part]),
+    ),
+    hidden: taken.length > 0 ? [] : all.filter((part) => isMasked(ours[part] ?? "")),
+  };
+}
+
+function notifyEdit({ task }: NewSchedule, before: Existing, taken: readonly string[]): object {
+  const { notify } = task;
+  if (notify === undefined) return {};
+  if (before.task.notify === undefined)
+    return taken.includes("channels") || taken.includes("events") ? { notify } : {};
+  return {
+    notify: {
+      ...(taken.includes("channels") && { to: notify.to }),
+      ...(taken.includes("events") && { on: notify.on }),
+    },
+  };
+}
+
+function commandEdit(theirs: Parts, before: Existing, kept: readonly string[]): object {
+  const ours = partsOf(before);
+  const parts = { ...theirs, ...Object.fromEntries(kept.map((part) => [part, ours[part]])) };
+  const { command = "", input, user } = parts;
+  const variables = Object.entries(parts).flatMap(([part, value]) =>
+    part.startsWith("$") && value !== undefined ? [[part.slice(1), value] as const] : [],
+  );
+  const stored = before.task.environment;
+  const job = unwrapJob(stored["DEFAULT_COMMAND"]);
+  const isForeign = job === undefined && kept.includes("command");
+  const wanted: Parts = {
+    ...jobEnvironment(
+      { command, input, user, startsAtHome: job?.startsAtHome ?? true },
+      Object.fromEntries(variables),
+    ),
+    ...(isForeign && { DEFAULT_COMMAND: stored["DEFAULT_COMMAND"] }),
+  };
+  // Leaving out the equal values also keeps those that the node has masked.
+  const changed = Object.keys({ ...stored, ...wanted }).filter(
+    (name) => wanted[name] !== stored[name],
+  );
+  if (changed.includes("DEFAULT_COMMAND") && isMasked(wanted["DEFAULT_COMMAND"] ?? "")) {
+    const message = `the edited command of ${before.name} has a hidden password, which this change would lose; copy that command into the crontab.`;
+    throw new BlanketError("FIELD_INVALID", message);
+  }
+  return {
+    ...(!isForeign && { type: "bash_task" }),
+    environment: Object.fromEntries(changed.map((name) => [name, wanted[name] ?? null])),
+  };
+}

@@ -1,0 +1,116 @@
+import type { Client } from "../../client/client.ts";
+import type { NewSchedule } from "../../client/schedules.ts";
+import { sameData } from "../../core/compare.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import { noteLabels } from "../../core/schedule/imported.ts";
+import { type Existing, type ImportOptions, scheduleOf } from "./crontab-schedules.ts";
+import type { SaveEntry, Target } from "./import-entries.ts";
+import { mergeEntry, withRecord } from "./merge-entry.ts";
+import { hasStem, type NamedEntry, onNode, sourceOf, stemOf } from "./name-entries.ts";
+
+type Alerts = Pick<ImportOptions, "channels" | "events">;
+
+export function saveAsSchedule(
+  client: Pick<Client, "setSchedule" | "editSchedule">,
+  { existing }: Pick<Target, "existing">,
+  options: ImportOptions,
+  isPaused: boolean,
+): SaveEntry {
+  const siblings = onNode(existing, options).filter(
+    (one) => options.source !== undefined && sourceOf(one) === options.source,
+  );
+  const pause = isPaused && { paused: true };
+
+  async function save(named: NamedEntry): ReturnType<SaveEntry> {
+    const { name } = named;
+    const before = existing.find((one) => one.name === name);
+    if (options.isDryRun && before === undefined) return {};
+    const earlier = rememberedAlerts(before ? [before] : siblings) ?? sharedAlerts(siblings);
+    const { channels = earlier.channels, events = earlier.events } = options;
+    const line = lineOf(named, { ...options, channels, events });
+    if (before === undefined) return client.setSchedule(name, { ...withRecord(line), ...pause });
+    const saved = await update(named, line, before);
+    const kept = isPaused ? [] : keptPauseNotes(named, before);
+    return { ...saved, warnings: [...saved.warnings, ...kept] };
+  }
+
+  async function update({ name, entry }: NamedEntry, line: NewSchedule, before: Existing) {
+    const unasked = [options.channels ? [] : "channels", options.events ? [] : "events"].flat();
+    const isSameCommand = entry.job === undefined && hasStem(before, stemOf(entry));
+    const unchanged = ["title", ...unasked, ...(isSameCommand ? ["command", "input"] : [])];
+    const { edit, kept, replaced, hidden } = mergeEntry(line, before, unchanged);
+    const saved = options.isDryRun
+      ? undefined
+      : await client.editSchedule(name, { ...edit, ...pause });
+    const { result, task = before.task, warnings = [] } = saved ?? {};
+    const own = kept.filter((part) => part !== "title" && !unasked.includes(part));
+    const lost = [...replaced, ...(result === "changed" ? hidden : [])];
+    const notes = [
+      own.length > 0 &&
+        `${name} was edited after its import, and keeps its own ${own.join(", ")}; to change that, use \`blanket schedule edit\`.`,
+      lost.length > 0 &&
+        `${name} ${saved ? "now has" : "would get"} the ${lost.join(", ")} of this line, in place of any edit of the schedule.`,
+    ];
+    return {
+      ...(result && { result }),
+      task,
+      warnings: [...warnings, ...notes.filter((note) => note !== false)],
+    };
+  }
+
+  return async (named) => {
+    try {
+      return await save(named);
+    } catch (error) {
+      if (!(error instanceof BlanketError) || error.details["field"] !== "title") throw error;
+      const saved = await save({ ...named, entry: { ...named.entry, title: undefined } });
+      const note = "the node does not take the comment as a title; upgrade it, and import again.";
+      return { ...saved, warnings: [...(saved.warnings ?? []), note] };
+    }
+  };
+}
+
+/** A line with another command may be meant as a new job, which would then never run. */
+function keptPauseNotes({ name, entry }: NamedEntry, before: Existing): readonly string[] {
+  if (!before.paused || hasStem(before, stemOf(entry))) return [];
+  return [
+    `this line is taken for an edit of ${name}, which stays paused; to start it, run \`blanket schedule resume ${name}\`.`,
+  ];
+}
+
+function lineOf({ entry }: NamedEntry, options: ImportOptions) {
+  const { task, ...timing } = scheduleOf(entry, options);
+  const alerts = [options.channels?.join(), options.events?.join()].join(":");
+  const labels = {
+    ...task.labels,
+    [noteLabels.line]: stemOf(entry),
+    // If it does not fit, `sharedAlerts` stands in.
+    ...(task.notify && {
+      [noteLabels.notify]: alerts.length <= limits.labelBytesMax ? alerts : "-",
+    }),
+  };
+  return { ...timing, task: { ...task, labels } };
+}
+
+/** A job whose line is gone has missed the later imports, so the newest change counts. */
+function rememberedAlerts(schedules: readonly Existing[]): Alerts | undefined {
+  const label = schedules
+    .toSorted((a, b) => Date.parse(b.updatedAt) - Date.parse(a.updatedAt))
+    .map(({ task }) => task.labels?.[noteLabels.notify])
+    .find((text) => text?.includes(":"));
+  if (label === undefined) return undefined;
+  const [channels, events] = label.split(":").map((list) => (list ? list.split(",") : undefined));
+  return { channels, events };
+}
+
+/** Older releases did not record the flags, so use what all jobs of the source agree on. */
+function sharedAlerts(siblings: readonly Existing[]): Alerts {
+  const rules = siblings.map(({ task }) => task.notify);
+  const [first] = rules;
+  if (!first?.to?.length || !rules.every((rule) => sameData(rule?.to, first.to))) return {};
+  const hasSameEvents = rules.every((rule) => sameData(rule?.on, first.on));
+  // Whether a job sends its output depends on its own MAILTO.
+  const isChosen = hasSameEvents && !first.on.some((on) => on === "output" || on === "overdue");
+  return { channels: first.to, events: isChosen ? first.on : undefined };
+}

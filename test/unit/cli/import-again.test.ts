@@ -1,0 +1,163 @@
+/** Goal: an import keeps a job and its edits. Method: the REST parser over schedules in memory. */
+import { expect, test } from "vitest";
+
+import { titlesOf } from "../../../src/calendar/crontab-titles.ts";
+import { parseCrontab } from "../../../src/calendar/crontab.ts";
+import { scheduleOf } from "../../../src/cli/crontab/crontab-schedules.ts";
+import { importEntries } from "../../../src/cli/crontab/import-entries.ts";
+import { nameEntries } from "../../../src/cli/crontab/name-entries.ts";
+import { saveAsSchedule } from "../../../src/cli/crontab/save-schedule.ts";
+import { parseSchedule, patchSchedule } from "../../../src/contract/rest/schedule.ts";
+import { toEditableTask } from "../../../src/core/schedule/cron-wrapper.ts";
+import { toDefinitionView } from "../../../src/core/schedule/view.ts";
+import { maskSecrets } from "../../../src/core/task-type/mask.ts";
+
+function start(state = {}) {
+  const stored = new Map();
+  function setSchedule(name, body) {
+    const { definition, task } = parseSchedule(body);
+    stored.set(name, toDefinitionView({ ...definition, task: { ...task, files: [] } }));
+    return { warnings: [] };
+  }
+  const editSchedule = (name, patch) => setSchedule(name, patchSchedule(stored.get(name), patch));
+  async function load(text, { isOld = false, ...flags } = {}) {
+    const options = { node: "rabbit", origin: "tab", source: "tab", timezone: "UTC", ...flags };
+    const existing = [...stored].map(([name, { task, ...rest }]) => ({
+      name,
+      ...rest,
+      ...state,
+      task: { ...task, environment: maskSecrets(task.environment) },
+    }));
+    const entries = parseCrontab(text, "user").entries.map((one) => ({
+      ...one,
+      title: titlesOf(text).get(one.line),
+    }));
+    const { named, stale } = nameEntries(entries, existing, options);
+    const save = isOld
+      ? ({ name, entry }) => setSchedule(name, scheduleOf(entry, options))
+      : saveAsSchedule({ setSchedule, editSchedule }, { existing }, options, false);
+    const saved = await Promise.all(named.map(save));
+    return { stale, notes: saved.flatMap(({ warnings }) => warnings).join() };
+  }
+  return {
+    load,
+    editFirst: (patch) => editSchedule([...stored.keys()][0], patch),
+    jobs: () => [...stored.values()].map((one) => ({ ...one, ...toEditableTask(one.task) })),
+  };
+}
+
+test.each([
+  ["0 3 * * * ls /srv", "0 3 * * * ls /srv/gone", 0],
+  ["@daily /bin/foo /bar", "@daily flock /run/l /bin/foo /bar argument", 0],
+  ["@daily a", "#Ansible: job\n@daily a", 0],
+  ["# Backup\n@daily tar c", "# Backup\n@daily restic", 0],
+  ["# Backup\n@daily tar c", "# Backup\n@weekly tar cz", 0],
+  ["@daily up a\n@daily up b", "@daily up -q b\n@daily up -q a", 0],
+  ["@daily up a\n@daily up b", "@daily up c", 2],
+  ["@daily up a", "@daily up b\n@daily up c", 1],
+  ["@daily /usr/local/bin/backup", "@daily /usr/local/bin/sync", 1],
+  ["@daily tar c", "@weekly tar cz", 1],
+])("changing %j to %j leaves %i behind", async (before, after, count) => {
+  const { load } = start();
+  await load(before);
+  expect((await load(after)).stale).toHaveLength(count);
+  expect((await load(after)).stale).toHaveLength(count);
+});
+
+test.each([false, true])("alerts last and reach new lines (older import: %s)", async (isOld) => {
+  const { load, jobs, editFirst } = start();
+  await load("@daily ls /srv", { isOld, channels: ["phone"], events: ["failure"] });
+  await load("@daily ls /srv/gone\n@hourly b");
+  editFirst({ task: { notify: { on: ["lost"] } } });
+  await load("@daily ls /srv/gone\n@hourly b", { channels: ["phone"] });
+  expect(jobs().map(({ notify }) => notify)).toEqual([
+    { to: ["phone"], on: ["lost"] },
+    { to: ["phone"], on: ["failure"] },
+  ]);
+});
+
+test.each([
+  ["0 6 * * * a\n0 18 * * * a", "30 18 * * * a\n30 6 * * * a", "30 6 * * *"],
+  ["0 7 * * 1-5 a\n0 9 * * 6,0 a", "0 10 * * 6,0 a", "0 7 * * 1-5"],
+])("lines with one command keep the job with the closest time: %j", async (before, after, when) => {
+  const { load, jobs } = start();
+  await load(before);
+  await load(after);
+  expect(jobs()[0].when).toBe(when);
+});
+
+test.each([false, true])("an edited line says if it stays paused (dry: %s)", async (isDryRun) => {
+  const { load } = start({ paused: true });
+  await load("0 3 * * * save photos");
+  expect((await load("0 3 * * * save photos", { isDryRun })).notes).toBe("");
+  expect((await load("0 3 * * * save taxes", { isDryRun })).notes).toContain("stays paused");
+});
+
+test("an edit stays until the same part of the line changes", async () => {
+  const { load, jobs, editFirst } = start();
+  await load("A=1\nTOKEN=1\n# One\n@daily echo a");
+  const environment = { DEFAULT_COMMAND: "echo a; b", API_KEY: "mine" };
+  editFirst({ title: "Mine", task: { cwd: "/srv", environment } });
+  const { notes } = await load("PATH=/bin\nTOKEN=2\n# Two\n@weekly echo a");
+  expect(notes).toContain("keeps its own command, $API_KEY");
+  expect(jobs()).toMatchObject([{ title: "Mine", when: "@weekly", cwd: "/srv" }]);
+  expect(jobs()[0].environment).toEqual({
+    ...environment,
+    SHELL: "/bin/sh",
+    PATH: "/bin",
+    TOKEN: "2",
+  });
+  expect((await load("# Two\n@weekly c")).notes).toContain("now has the command");
+});
+
+test.each([{ isOld: true }, { source: undefined }])("an edit stays after %o", async (flags) => {
+  const { load, jobs, editFirst } = start();
+  await load("@daily a", flags);
+  editFirst({ task: { environment: { DEFAULT_COMMAND: "b" } } });
+  await load("@daily a", { ...flags, isOld: false });
+  expect(jobs()).toMatchObject([{ cron: true, environment: { DEFAULT_COMMAND: "b" } }]);
+});
+
+test.each([
+  ["# Backup\n# of the photos", "Backup"],
+  ["# -----\n## Backup\t##\n# -----", "Backup"],
+  ["# Edit this file\n# m h  dom mon dow   command", undefined],
+  ["# m h  dom mon dow   command\n# Backup", "Backup"],
+  ["# Old\n#*/5 * * * * old", undefined],
+  ["# TOKEN = abc", undefined],
+  ["# export TOKEN=abc", undefined],
+  ['# "API KEY" = abc', undefined],
+  ["# was: TOKEN=abc backup", undefined],
+  ["# == Backup ==", "Backup"],
+  ["# Photos => NAS", "Photos => NAS"],
+  ["# Backup\n", undefined],
+  ["# Backup\n@daily other", undefined],
+])("the title under %j is %j", (above, title) => {
+  expect(titlesOf(`${above}\n@daily a`).get(above.split("\n").length + 1)).toBe(title);
+});
+
+test("a long comment with tabs becomes a valid title", async () => {
+  const { load, jobs } = start();
+  await load(`#\ta\tb${"🌙".repeat(300)}\n@daily a`);
+  expect(jobs()[0].title).toBe(`a b${"🌙".repeat(197)}`);
+});
+
+test("the advice on alerts names the default channels", async () => {
+  const options = { node: "rabbit", origin: "tab", defaultChannels: ["phone"] };
+  const loading = start().load("@daily a", { ...options, events: ["failure"] });
+  await expect(loading).rejects.toThrow("--notify phone");
+  const crontab = parseCrontab("MAILTO=me\n@daily a", "user");
+  const { warnings } = await importEntries(crontab, { existing: [] }, options, async () => ({}));
+  expect(JSON.stringify(warnings)).toContain("Failures go to phone");
+});
+
+test("a dry run says what happens to an edit, and changes nothing", async () => {
+  const { load, jobs, editFirst } = start();
+  await load("@daily echo a");
+  editFirst({ task: { environment: { DEFAULT_COMMAND: "echo a -v" } } });
+  const before = jobs();
+  const preview = async (text) => (await load(text, { isDryRun: true })).notes;
+  expect(await preview("@daily echo a\n@hourly new")).toContain("keeps its own command");
+  expect(await preview("@daily echo a b")).toContain("would get the command");
+  expect(jobs()).toEqual(before);
+});
