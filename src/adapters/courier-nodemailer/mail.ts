@@ -5,7 +5,7 @@ import { domainToASCII } from "node:url";
 import { createTransport } from "nodemailer";
 
 import { bareAddress, type MailChannel } from "../../core/notify/channel.ts";
-import { messageText } from "../../core/notify/formats.ts";
+import { headline, mailText } from "../../core/notify/formats.ts";
 import type { Message } from "../../core/notify/message.ts";
 import { Refusal } from "../../ports/courier.ts";
 import { certificateProblem } from "./certificate.ts";
@@ -74,8 +74,8 @@ function submit(channel: MailChannel, message: Message, socket: Socket, handedOv
     from,
     to: [...to],
     // A mail client would decode `=?` as the start of an encoded word, which can hide line breaks.
-    subject: `[blanket] ${message.title.replaceAll("=?", "= ?")}`,
-    text: `${message.title}\n\n${messageText(message)}`,
+    subject: `[blanket] ${headline(message).replaceAll("=?", "= ?")}`,
+    text: mailText(message),
     messageId: `<${message.id}@blanket.invalid>`,
     headers: { "Auto-Submitted": "auto-generated", "X-Blanket-Event": message.event },
   });

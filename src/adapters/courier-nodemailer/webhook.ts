@@ -3,7 +3,12 @@ import http, { type IncomingMessage, type OutgoingHttpHeaders, STATUS_CODES } fr
 import https from "node:https";
 
 import { limits } from "../../core/limits.ts";
-import type { Endpoint, HeartbeatChannel, WebhookChannel } from "../../core/notify/channel.ts";
+import {
+  type Endpoint,
+  type HeartbeatChannel,
+  recipientParameters,
+  type WebhookChannel,
+} from "../../core/notify/channel.ts";
 import { webhookBody } from "../../core/notify/chat.ts";
 import type { Message } from "../../core/notify/message.ts";
 import { Refusal } from "../../ports/courier.ts";
@@ -62,23 +67,35 @@ function whyDropped(response: IncomingMessage): Promise<string | undefined> {
 }
 
 function contentOf(
-  { secret, format }: WebhookChannel,
+  channel: WebhookChannel,
   message: Message,
   { now }: CallFacts,
 ): { readonly body?: string; readonly headers?: OutgoingHttpHeaders } {
-  const body = webhookBody(format, message);
+  const { secret, format } = channel;
+  const body = bodyOf(channel, message);
   const timestamp = String(Math.floor(now / 1_000));
   // ntfy reads a header that is encoded as in a mail (RFC 2047).
   const title = `=?UTF-8?B?${Buffer.from(message.title).toString("base64")}?=`;
   const headers = {
     ...(format === "ntfy"
-      ? { "content-type": "text/plain; charset=utf-8", title }
+      ? {
+          "content-type": "text/plain; charset=utf-8",
+          title,
+          ...(message.url && { click: message.url }),
+        }
       : { "content-type": "application/json" }),
     "webhook-id": message.id,
     "webhook-timestamp": timestamp,
     ...(secret && { "webhook-signature": sign(secret, `${message.id}.${timestamp}.${body}`) }),
   };
   return { body, headers };
+}
+
+function bodyOf({ format, url }: WebhookChannel, message: Message): string {
+  const body = webhookBody(format, message);
+  if (recipientParameters[format] === undefined) return body;
+  const parameters = Object.fromEntries(new URL(url).searchParams);
+  return JSON.stringify({ ...parameters, ...(JSON.parse(body) as object) });
 }
 
 function request(

@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { describeBadChannelName, isChannelName } from "../../core/notify/rule.ts";
+import type { ChannelTest } from "../../core/notify/view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
@@ -39,17 +40,39 @@ export class Notify extends Command {
     }
     if (!isChannelName(name))
       throw new BlanketError("COMMAND_INVALID", describeBadChannelName(name));
-    const sent = await connect(flags).testChannel(name);
-    return print(flags.json ? asJson(sent) : `${sent.node} delivered ${sent.id} to ${name}\n`);
+    const sent = await connect(flags)
+      .testChannel(name)
+      .catch((error: unknown) => {
+        throw withAdvice(error, name);
+      });
+    return print(flags.json ? asJson(sent) : `${describeTest(sent)}\n`);
   }
+}
+
+function withAdvice(error: unknown, name: string): unknown {
+  if (!(error instanceof BlanketError) || error.code !== "SCOPE_EXCEEDED") return error;
+  const advice = `To try the channel with a task, run \`blanket run --notify ${name} -- false\`.`;
+  return new BlanketError(error.code, `${error.message} ${advice}`, error.details);
+}
+
+function describeTest({ node, id, channel, account }: ChannelTest): string {
+  const delivered = `${node} delivered ${id} to ${channel}`;
+  if (account === null) return `${delivered}; {owner} was not tested, because you have no account`;
+  return account === undefined ? delivered : `${delivered}, with ${harmless(account)} as {owner}`;
 }
 
 async function list(client: Client, isJson: boolean): Promise<void> {
   const channels = await client.channels();
   if (isJson) return print(asJson(channels));
   if (channels.length === 0) return print("no channels\n");
-  const rows = channels.map(({ name, kind, nodes, pending, error }) =>
-    [name, kind, nodes.join(",") || "-", String(pending), error ?? "-"].map(harmless),
+  const rows = channels.map(({ name, kind, isDefault, nodes, ownerNodes, pending, error }) =>
+    [
+      name,
+      [kind, ownerNodes && "owner", isDefault && "default"].filter(Boolean).join(","),
+      nodes.join(",") || "-",
+      String(pending),
+      error ?? "-",
+    ].map(harmless),
   );
   return print(
     renderTable(["NAME", "KIND", "NODES", "PENDING", "ERROR"], rows, readScreen(process.env)),

@@ -1,6 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NotifyView } from "../../core/notify/rule.ts";
 import type { NotificationView } from "../../core/notify/view.ts";
+import type { ScheduleView } from "../../core/schedule/view.ts";
 import { harmless } from "../../present/harmless.ts";
 
 /** Such as "ops on failure, overdue (1h)". */
@@ -15,7 +16,7 @@ export function describeNotify({ on, to, overdue = 0, afterFailures }: NotifyVie
 
 /** Such as "failure to ops: delivered by rabbit at 2027-01-05T10:00:00.000Z". */
 export function describeNotification(message: NotificationView): string {
-  const { event, channel, state, node, at, error, summary } = message;
+  const { event, channel, account, state, node, at, error, summary } = message;
   const how = summary === null ? "" : " in a summary";
   const details = {
     pending: error === null ? "pending" : `pending, will retry: ${error}`,
@@ -23,5 +24,12 @@ export function describeNotification(message: NotificationView): string {
     delivered: `delivered${how} by ${node} at ${at}${error === null ? "" : `, but ${error}`}`,
     withheld: `not sent, because ${error}`,
   };
-  return harmless(`${event} to ${channel}: ${details[state]}`);
+  return harmless(`${event} to ${channel}${account ? ` for ${account}` : ""}: ${details[state]}`);
+}
+
+/** The channels that a schedule alerts. An older node reports only the schedule's own rule. */
+export function describeAlerts({ alerts, task }: ScheduleView): string | undefined {
+  if (alerts === undefined) return task.notify && describeNotify(task.notify);
+  if (alerts === null) return "nobody";
+  return describeNotify(alerts) + (alerts.isDefault ? " (by default)" : "");
 }

@@ -4,12 +4,14 @@ import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
+import { isOwnerTemplate, ownerPlaceholder } from "../../core/notify/addresses.ts";
 import {
+  type Alerting,
   bareAddress,
   type ChannelConfig,
   type Endpoint,
-  type Folding,
   type MailChannel,
+  recipientParameters,
   type WebhookChannel,
   webhookFormats,
 } from "../../core/notify/channel.ts";
@@ -27,7 +29,8 @@ const endpoint = {
   headers: Type.Optional(Type.Record(Type.String(), Type.String())),
   ca: Type.Optional(text),
 };
-const folding = {
+const alerting = {
+  default: Type.Optional(Type.Boolean()),
   fold: Type.Optional(Type.Boolean()),
   remind: Type.Optional(Type.Unsafe<number | string>({ type: ["number", "string"] })),
 };
@@ -37,7 +40,7 @@ const webhook = Type.Object(
   {
     kind,
     ...endpoint,
-    ...folding,
+    ...alerting,
     secret: Type.Optional(text),
     format: Type.Optional(Type.Enum([...webhookFormats])),
   },
@@ -46,7 +49,7 @@ const webhook = Type.Object(
 const mail = Type.Object(
   {
     kind,
-    ...folding,
+    ...alerting,
     host: text,
     port: Type.Optional(Type.Integer({ minimum: 1, maximum: 65_535 })),
     tls: Type.Optional(Type.Enum(["auto", "starttls", "implicit", "none"])),
@@ -58,13 +61,14 @@ const mail = Type.Object(
   },
   closed,
 );
-const task = Type.Object({ kind, ...folding, type: text }, closed);
+const task = Type.Object({ kind, ...alerting, type: text }, closed);
 const heartbeat = Type.Object({ kind, ...endpoint }, closed);
 
 const descriptions = {
   kind: "How the channel delivers its messages.",
   url: "The address to call.",
   headers: "Further HTTP headers, by name.",
+  default: "Send it the trouble of every schedule that names no channels. Default: false.",
   fold: "Fold repeated failures into reminders. Default: false.",
   remind: `The time between the reminders of folded failures. Default: ${remindDefault}.`,
   secret: "The key that signs each request.",
@@ -76,7 +80,7 @@ const descriptions = {
   user: "The user name for the SMTP server.",
   password: "The password for the SMTP server.",
   from: "The sender's address.",
-  to: "The recipients' addresses.",
+  to: "The recipients' addresses. One can have {owner}, for the account of the task's owner.",
   type: "The task type to submit for each message.",
 };
 
@@ -120,6 +124,7 @@ function parseChannel(
   table: Readonly<Record<string, unknown>>,
   reader: ChannelReader,
 ): ChannelConfig {
+  refuseStrayPlaceholder(table, reader);
   const head = "kind" in table ? { kind: table["kind"] } : {};
   switch (checked(Type.Object({ kind }), head, reader).kind) {
     case "webhook":
@@ -131,15 +136,37 @@ function parseChannel(
     case "task": {
       const { type, ...given } = checked(task, table, reader);
       if (!isTypeName(type)) reader.refuse("type", "type must be the name of a task type.");
-      return { kind: "task", type, ...readFolding(given, reader) };
+      return { kind: "task", type, ...readAlerting(given, reader) };
     }
   }
+}
+
+function refuseStrayPlaceholder(
+  table: Readonly<Record<string, unknown>>,
+  reader: ChannelReader,
+): void {
+  for (const [key, value] of Object.entries(table)) {
+    if (key === "to" || key === "password") continue;
+    const values = isTable(value) ? Object.values(value) : [value];
+    if (values.some((one) => typeof one === "string" && one.includes(ownerPlaceholder)))
+      reader.refuse(
+        key,
+        `{owner} works only in the key to of a mail channel; remove it from ${key}.`,
+      );
+  }
+}
+
+function readAlerting(
+  given: Pick<Static<typeof task>, keyof typeof alerting>,
+  reader: ChannelReader,
+): Alerting {
+  return { ...readFolding(given, reader), ...(given.default === true && { isDefault: true }) };
 }
 
 function readFolding(
   { fold, remind }: Pick<Static<typeof task>, "fold" | "remind">,
   reader: ChannelReader,
-): Folding {
+): Alerting {
   if (fold !== true) {
     return remind === undefined ? {} : reader.refuse("remind", "remind needs fold = true.");
   }
@@ -180,9 +207,13 @@ function readWebhook(given: Static<typeof webhook>, reader: ChannelReader): Webh
   const channel = {
     kind: "webhook",
     ...readEndpoint(given, reader),
-    ...readFolding(given, reader),
+    ...readAlerting(given, reader),
     format,
   } as const;
+  for (const name of recipientParameters[format] ?? []) {
+    if (!URL.parse(channel.url)?.searchParams.get(name))
+      reader.refuse("url", `the format ${format} needs ${name}=VALUE in the query of url; add it.`);
+  }
   const secret = given.secret?.trim().replace(/^whsec_/, "");
   if (secret === undefined) return channel;
   if (!/^[A-Za-z0-9+/]{2,}={0,2}$/.test(secret) || secret.replaceAll("=", "").length % 4 === 1) {
@@ -209,18 +240,37 @@ function readMail(given: Static<typeof mail>, reader: ChannelReader): MailChanne
     );
   }
   if (!isAddress(from)) reader.refuse("from", "from must be one mail address.");
-  if (!to.every(isAddress)) reader.refuse("to", "to must be a list of mail addresses.");
   return {
     kind: "mail",
-    ...readFolding(given, reader),
+    ...readAlerting(given, reader),
     host,
     port: given.port ?? (given.tls === "implicit" ? 465 : user === undefined ? 25 : 587),
     tls: readTls(given, reader),
     ...(ca && { ca: reader.readFile("ca", ca) }),
     ...(user && password && { login: { user, password } }),
     from,
-    to,
+    ...readRecipients(to, reader),
   };
+}
+
+function readRecipients(
+  given: readonly string[],
+  reader: ChannelReader,
+): Pick<MailChannel, "to" | "toOwner"> {
+  const [toOwner, second] = given.filter(isOwnerTemplate);
+  const to = given.filter((address) => !isOwnerTemplate(address));
+  if (
+    to.some((address) => address.includes(ownerPlaceholder) || /[{}]/.test(bareAddress(address)))
+  ) {
+    reader.refuse(
+      "to",
+      'to has an unknown or misplaced placeholder; write "{owner}@DOMAIN" or "{owner}".',
+    );
+  }
+  if (second !== undefined)
+    reader.refuse("to", "only one address in to can have {owner}; remove the others.");
+  if (!to.every(isAddress)) reader.refuse("to", "to must be a list of mail addresses.");
+  return { to, ...(toOwner !== undefined && { toOwner }) };
 }
 
 function readTls(

@@ -11,10 +11,20 @@ const Channel = Type.Object(
         "`webhook`, `mail`, `task`, `heartbeat` or `queue`, or `unknown` if no node has the channel.",
       examples: ["webhook"],
     }),
+    isDefault: Type.Optional(
+      Type.Boolean({
+        description: "Set if it gets the alerts of schedules that name no channels.",
+      }),
+    ),
     nodes: Type.Array(Type.String(), {
       description: "The live nodes that have the channel, in the order in which they take turns.",
       examples: [["rabbit"]],
     }),
+    ownerNodes: Type.Optional(
+      Type.Array(Type.String(), {
+        description: "Those of `nodes` on which it has `{owner}`. Absent if there are none.",
+      }),
+    ),
     pending: Type.Integer({ description: "Messages that have not been delivered yet." }),
     error: Type.Union([Type.String(), Type.Null()], {
       description: "Why they have not, or else why the latest message did not reach everybody.",
@@ -45,6 +55,12 @@ export const testChannel = {
         id: Type.String({ examples: ["msg_5f0c3a8e6b1d4e7f9a2c8b0d1e3f4a5b"] }),
         channel: Type.String({ examples: ["ops"] }),
         node: Type.String({ description: "The node that sent it.", examples: ["rabbit"] }),
+        account: Type.Optional(
+          Type.Union([Type.String(), Type.Null()], {
+            description:
+              "Set if the channel has `{owner}`: the caller's account, which got the test too, or null if they have none.",
+          }),
+        ),
       },
       { title: "ChannelTest" },
     ),

@@ -12,15 +12,15 @@ export const alarmReceipt = "stuck";
 /** A channel's latest alarm, and then its recovery. */
 export function alarmNotices(
   record: TaskRecord,
-  channel: string,
+  recipient: string,
   { alarm, recoveredAt = 0 }: Watch,
   now: number,
 ) {
-  const receipt = receiptOf(record, alarmReceipt, channel);
+  const receipt = receiptOf(record, alarmReceipt, recipient);
   const { reason = "its ticks did not start in time", tick, advice = [] } = alarm ?? {};
   const message = {
     event: "missed",
-    channel,
+    recipient,
     receiptName: alarmReceipt,
     alarm: { reason, tick, advice },
   } as const;
@@ -32,7 +32,7 @@ export function alarmNotices(
   const { about, since } = receipt;
   return [
     { ...message, about, since, receipt },
-    ...recovery(record, channel, receipt, recoveredAt),
+    ...recovery(record, recipient, receipt, recoveredAt),
   ];
 }
 
@@ -47,11 +47,11 @@ function isUntold(
   return isOutdated && alarm.since !== receipt.since;
 }
 
-function recovery(record: TaskRecord, channel: string, alarm: Receipt, recoveredAt: number) {
+function recovery(record: TaskRecord, recipient: string, alarm: Receipt, recoveredAt: number) {
   const { about } = alarm;
-  const latest = receiptOf(record, "recovery", channel);
+  const latest = receiptOf(record, "recovery", recipient);
   const receipt = latest && latest.about >= about ? latest : undefined;
   const isDue = recoveredAt > alarm.since && deliveryState(alarm) !== "pending";
   const since = receipt?.since ?? recoveredAt;
-  return receipt || isDue ? [{ event: "recovery", channel, about, since, receipt } as const] : [];
+  return receipt || isDue ? [{ event: "recovery", recipient, about, since, receipt } as const] : [];
 }

@@ -6,9 +6,27 @@ export type ChannelConfig =
   | TaskChannel
   | QueueChannel;
 
-export const webhookFormats = ["json", "slack", "discord", "teams", "google-chat", "ntfy"] as const;
+export const webhookFormats = [
+  "json",
+  "slack",
+  "discord",
+  "teams",
+  "google-chat",
+  "ntfy",
+  "telegram",
+  "gotify",
+  "pushover",
+] as const;
 
-export interface Folding {
+/** These servers take the recipient in the body. The channel has it in the query of its URL. */
+export const recipientParameters: Partial<Record<WebhookChannel["format"], readonly string[]>> = {
+  telegram: ["chat_id"],
+  pushover: ["token", "user"],
+};
+
+export interface Alerting {
+  /** It gets the alerts of every schedule that names no channels. */
+  readonly isDefault?: true;
   /** Set if the repeated failures of a schedule are folded: the time between reminders. */
   readonly remindMs?: number;
 }
@@ -21,7 +39,7 @@ export interface Endpoint {
   readonly ca?: string;
 }
 
-export interface WebhookChannel extends Endpoint, Folding {
+export interface WebhookChannel extends Endpoint, Alerting {
   readonly kind: "webhook";
   /** The signing key in base64. */
   readonly secret?: string;
@@ -33,7 +51,7 @@ export interface HeartbeatChannel extends Endpoint {
   readonly kind: "heartbeat";
 }
 
-export interface MailChannel extends Folding {
+export interface MailChannel extends Alerting {
   readonly kind: "mail";
   readonly host: string;
   readonly port: number;
@@ -43,10 +61,13 @@ export interface MailChannel extends Folding {
   readonly ca?: string;
   readonly login?: { readonly user: string; readonly password: string };
   readonly from: string;
+  /** The fixed addresses. Empty only with `toOwner`. */
   readonly to: readonly string[];
+  /** The address that has `{owner}`. */
+  readonly toOwner?: string;
 }
 
-export interface TaskChannel extends Folding {
+export interface TaskChannel extends Alerting {
   readonly kind: "task";
   readonly type: string;
 }
@@ -66,4 +87,12 @@ export function channelKinds(
   channels: Readonly<Record<string, ChannelConfig>>,
 ): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(channels).map(([name, { kind }]) => [name, kind]));
+}
+
+export function defaultChannelsIn(
+  channels: Readonly<Record<string, ChannelConfig>>,
+): readonly string[] {
+  return Object.entries(channels).flatMap(([name, channel]) =>
+    "isDefault" in channel ? name : [],
+  );
 }

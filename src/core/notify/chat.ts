@@ -3,11 +3,13 @@
 
 import { firstPassing } from "../sorted-list.ts";
 import type { WebhookChannel } from "./channel.ts";
-import { messageText } from "./formats.ts";
-import { endOf, type Message } from "./message.ts";
+import { chatText } from "./formats.ts";
+import type { Message } from "./message.ts";
 
 interface ChatFormat {
-  body(text: string): string;
+  /** The server takes the title apart from the text. */
+  readonly hasTitle?: true;
+  body(text: string, message: Message): string;
   fits(body: string): boolean;
 }
 
@@ -17,36 +19,76 @@ const chatCharactersMax = 2_000;
 const shortBytesMax = 4_000;
 /** Teams takes about 28 KB, which includes what it adds itself. */
 const teamsBytesMax = 20_000;
+/** Telegram takes 4,096. */
+const telegramCharactersMax = 4_000;
+const pushoverCharactersMax = 1_024;
+/** Gotify's app is silent below 4. */
+const gotifyPriority = 5;
 
 const formats: Readonly<Record<Exclude<WebhookChannel["format"], "json">, ChatFormat>> = {
   slack: {
-    body: (text) =>
-      JSON.stringify({ text: fenced(entities(text)), unfurl_links: false, unfurl_media: false }),
+    body: (text, { url }) =>
+      JSON.stringify({
+        text: linked(fenced(entities(text)), url),
+        unfurl_links: false,
+        unfurl_media: false,
+      }),
     fits: (body) => (JSON.parse(body) as { text: string }).text.length <= chatCharactersMax,
   },
   discord: {
-    body: (text) => JSON.stringify({ content: fenced(text), allowed_mentions: { parse: [] } }),
+    body: (text, { url }) =>
+      JSON.stringify({ content: linked(fenced(text), url), allowed_mentions: { parse: [] } }),
     fits: (body) => (JSON.parse(body) as { content: string }).content.length <= chatCharactersMax,
   },
   "google-chat": {
-    body: (text) => JSON.stringify({ text: fenced(text.replaceAll("<", "<\u200B")) }),
+    body: (text, { url }) =>
+      JSON.stringify({ text: linked(fenced(text.replaceAll("<", "<\u200B")), url) }),
     fits: (body) => bytesOf(body) <= shortBytesMax,
   },
   teams: {
-    body: (text) => JSON.stringify(adaptiveCard(text)),
+    body: (text, { url }) => JSON.stringify(adaptiveCard(text, url)),
     fits: (body) => bytesOf(body) <= teamsBytesMax,
   },
-  ntfy: { body: (text) => text, fits: (body) => bytesOf(body) <= shortBytesMax },
+  ntfy: {
+    hasTitle: true,
+    body: (text, { url }) => linked(text, url),
+    fits: (body) => bytesOf(body) <= shortBytesMax,
+  },
+  telegram: {
+    body: (text, { url }) =>
+      JSON.stringify({
+        text: linked(text.replaceAll("@", "@\u200B"), url),
+        disable_web_page_preview: true,
+      }),
+    fits: (body) => (JSON.parse(body) as { text: string }).text.length <= telegramCharactersMax,
+  },
+  gotify: {
+    hasTitle: true,
+    body: (text, { title, url }) =>
+      JSON.stringify({
+        title,
+        message: linked(text, url),
+        priority: gotifyPriority,
+        extras: url && { "client::notification": { click: { url } } },
+      }),
+    fits: (body) => bytesOf(body) <= shortBytesMax,
+  },
+  pushover: {
+    hasTitle: true,
+    body: (text, { title, url }) => JSON.stringify({ title, message: text, url }),
+    fits: (body) =>
+      (JSON.parse(body) as { message: string }).message.length <= pushoverCharactersMax,
+  },
 };
 
 /** Shortens the log from its start until the body fits, and only then the rest. */
 export function webhookBody(format: WebhookChannel["format"], message: Message): string {
   if (format === "json") return JSON.stringify(message);
-  const { body, fits } = formats[format];
+  const { hasTitle, fits } = formats[format];
+  const body = (text: string) => formats[format].body(text, message);
   const { title, log = "" } = message;
-  // ntfy gets the title in a header.
-  const head = format === "ntfy" ? "" : `${title}\n\n`;
-  const withEnd = (kept: number) => head + messageText({ ...message, log: endOf(log, kept) });
+  const head = hasTitle ? "" : `${title}\n\n`;
+  const withEnd = (kept: number) => head + chatText(message, kept);
   const longest = (max: number, textOf: (size: number) => string): string => {
     const tooLong = firstPassing(0, max + 1, (size) => !fits(body(textOf(size))));
     return textOf(Math.max(0, tooLong - 1));
@@ -55,6 +97,10 @@ export function webhookBody(format: WebhookChannel["format"], message: Message):
   const bare = withEnd(0);
   if (fits(body(bare))) return body(longest(log.length - 1, withEnd));
   return body(longest(bare.length, (size) => `${bare.slice(0, size).toWellFormed()}…\n`));
+}
+
+function linked(text: string, url: string | undefined): string {
+  return url === undefined ? text : `${text.trimEnd()}\n${url}`;
 }
 
 function bytesOf(text: string): number {
@@ -71,14 +117,21 @@ function entities(text: string): string {
 }
 
 /** Unlike a TextBlock, a TextRun is not Markdown. It still evaluates `{{DATE(…)}}`. */
-function adaptiveCard(text: string): object {
+function adaptiveCard(text: string, url: string | undefined): object {
   const lines = text.replaceAll("{", "{\u200B").trimEnd().split("\n");
   const body = lines.map((line, index) => {
     const style = index === 0 ? { weight: "Bolder" } : { fontType: "Monospace" };
     const inlines = [{ type: "TextRun", text: line || " ", ...style }];
     return { type: "RichTextBlock", spacing: "None", inlines };
   });
-  const content = { type: "AdaptiveCard", version: "1.2", msteams: { width: "Full" }, body };
+  const actions = url && [{ type: "Action.OpenUrl", title: "Open in Blanket", url }];
+  const content = {
+    type: "AdaptiveCard",
+    version: "1.2",
+    msteams: { width: "Full" },
+    body,
+    actions,
+  };
   const contentType = "application/vnd.microsoft.card.adaptive";
   return { type: "message", attachments: [{ contentType, content }] };
 }

@@ -1,31 +1,93 @@
 // A message as plain text and as a task's variables.
 
 import { formatDuration } from "../duration.ts";
+import { shortIdDigits } from "../ids.ts";
 import { limits } from "../limits.ts";
-import { endOf, type Message } from "./message.ts";
+import { endOf, type Message, oneLine } from "./message.ts";
+
+/** Only an account goes before the title, because a home's one owner would be noise there. */
+export function headline({ account, title }: Message): string {
+  return account === undefined ? title : `${account}: ${title}`;
+}
+
+/** The body of a mail. Its first line is the title, which usually has the reason. */
+export function mailText(message: Message): string {
+  const { title, reason } = message;
+  const rest = reason && title.includes(reason) ? { ...message, reason: null } : message;
+  return paragraphs([title, logsHint(message), messageText(rest).trimEnd()]);
+}
+
+/** Names the task whose log the message quotes. */
+function logsHint({ event, task, failed, log }: Message): string {
+  const id = failed ? failed.find(({ node }) => node !== null)?.task : task;
+  if (event !== "failure" || log === undefined || !id) return "";
+  return `For the whole log, run: blanket logs ${id.slice(0, shortIdDigits)}`;
+}
 
 /** Everything except the title. */
 export function messageText(message: Message): string {
-  const { duration, log = "", messages = [], count = 0 } = message;
+  const { log = "" } = message;
   const fields = Object.entries({
     task: message.task,
     type: message.type,
+    owner: message.owner,
     command: message.command,
     schedule: message.schedule,
     scheduled: message.scheduledAt,
     state: message.state,
     reason: message.reason,
     node: message.node,
-    duration: typeof duration === "number" ? formatDuration(Math.round(duration * 1_000)) : null,
+    duration: durationText(message),
     time: message.at,
+    link: message.url,
   }).flatMap(([label, value]) => (value ? [`${label.padEnd(10)}${value}`] : []));
-  const listed = messages.map(({ task, title }) =>
-    task ? `${task.slice(0, 8)}  ${title}` : title,
+  return paragraphs([fields.join("\n"), listedText(message), failedText(message), log.trimEnd()]);
+}
+
+/**
+ * The text below the title of a push or chat message, with `kept` characters of the log. A phone
+ * shows only its first lines, so the error comes first and the ids last.
+ */
+export function chatText(message: Message, kept: number): string {
+  const { title, reason, log = "", command, task, node, schedule, type, at } = message;
+  const id = task?.slice(0, shortIdDigits);
+  const owner = message.owner && `by ${message.owner}`;
+  const facts = [schedule ?? type, owner, id, node, durationText(message), at];
+  return paragraphs([
+    lastLogLine(message),
+    reason && !title.includes(reason) ? reason : "",
+    listedText(message),
+    failedText(message),
+    endOf(log, kept).trimEnd(),
+    command ? `$ ${oneLine(command, limits.messageLineCharactersMax)}` : "",
+    facts.filter(Boolean).join(", "),
+  ]);
+}
+
+/** A failed command usually ends with its error. A log of one line needs no such lead. */
+function lastLogLine({ event, log = "" }: Message): string {
+  const lines = log.trim().split("\n");
+  if (event !== "failure" || lines.length === 1) return "";
+  return oneLine(lines.at(-1) ?? "", limits.messageLineCharactersMax);
+}
+
+function paragraphs(parts: readonly string[]): string {
+  return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
+}
+
+function durationText({ duration }: Message): string | null {
+  return typeof duration === "number" ? formatDuration(Math.round(duration * 1_000)) : null;
+}
+
+function listedText({ messages = [], count = 0, owner: common }: Message): string {
+  const listed = messages.map(({ task, owner, title }) =>
+    [task?.slice(0, shortIdDigits), common === undefined && owner, title]
+      .filter(Boolean)
+      .join("  "),
   );
   const more = count - messages.length;
   if (listed.length > 0 && more > 0) listed.push(`and ${more} more`);
-  const parts = [fields.join("\n"), listed.join("\n"), failedText(message), log.trimEnd()];
-  return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
+  return listed.join("\n");
 }
 
 function failedText({ failed = [], moreFailed = 0, log }: Message): string {
@@ -50,6 +112,7 @@ export function messageVariables(whole: Message): Readonly<Record<string, string
     NOTIFY_ID: message.id,
     NOTIFY_EVENT: message.event,
     NOTIFY_TASK: message.task ?? "",
+    NOTIFY_OWNER: message.owner ?? "",
     NOTIFY_TITLE: message.title,
     NOTIFY_TEXT: messageText(message),
     NOTIFY_JSON: JSON.stringify(message),

@@ -4,6 +4,7 @@ import { limits } from "../limits.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { importedCommand } from "../schedule/imported.ts";
 import type { SkippedTicks } from "../schedule/schedule.ts";
+import { maskCommand } from "../task-type/mask.ts";
 import { finishedAt } from "../task/leaves-at.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { statedReason } from "../task/state.ts";
@@ -19,6 +20,11 @@ export interface Message {
   readonly at: string;
   /** One line, without control characters. */
   readonly title: string;
+  /** Its page in the web UI, if the sender has `web_url`. */
+  readonly url?: string;
+  /** Whose work it is. A summary has these only if all of its messages agree. */
+  readonly owner?: string;
+  readonly account?: string;
   readonly task?: string;
   readonly name?: string | null;
   readonly type?: string;
@@ -71,19 +77,25 @@ export function attemptDurationMs(record: TaskRecord, now: number): number | und
   return startedAt && Math.max(0, (finishedAt(record) || (record.ended[n]?.at ?? now)) - startedAt);
 }
 
+interface TaskFacts {
+  readonly failures?: number | undefined;
+  readonly scheduleTitle?: string | undefined;
+}
+
 export function taskMessage(
   id: string,
   notice: Notice,
   task: TaskView,
   durationMs: number | undefined,
-  failures = 0,
+  { failures = 0, scheduleTitle }: TaskFacts = {},
 ): Message {
   const { name, type, schedule, scheduledAt, state, exitCode, node, attempt } = task;
   const given = workflowReason(task) ?? statedReason(task) ?? reasonOf(task);
   const reason = given && oneLine(given, limits.messageLineCharactersMax);
   const isExplained = reason && ["failure", "lost", "approval"].includes(notice.event);
-  const command = importedCommand({ labels: task.labels, environment: task.defaultEnv });
-  const subject = command === undefined ? (name ?? type) : `${name} (${oneLine(command, 60)})`;
+  const imported = importedCommand({ labels: task.labels, environment: task.defaultEnv });
+  const command = imported && maskCommand(imported);
+  const subject = scheduleTitle ?? subjectOf(task, command);
   const inARow =
     notice.event === "failure" ? ` ${failures} times in a row` : ` after ${failures} failures`;
   const title = `${subject} ${verbs[notice.event]}${failures > 1 ? inARow : ""}${isExplained ? `: ${reason}` : ""}`;
@@ -103,6 +115,18 @@ export function taskMessage(
     ...(command !== undefined && { command: oneLine(command, 1_000) }),
     ...(failures > 0 && { failures }),
   };
+}
+
+function subjectOf({ name, type }: TaskView, command: string | undefined): string {
+  return command === undefined ? (name ?? type) : `${name} (${oneLine(command, 60)})`;
+}
+
+/** Links to the message's task, or else its schedule, or else the overview. */
+export function withLink(message: Message, webUrl = ""): Message {
+  if (webUrl === "") return message;
+  const { task, schedule } = message;
+  const fallback = schedule ? `schedules/${encodeURIComponent(schedule)}` : "";
+  return { ...message, url: `${webUrl}/ui/${task ? `tasks/${task}` : fallback}` };
 }
 
 /**
@@ -161,9 +185,10 @@ export function missedMessage(
   { since }: Notice,
   schedule: string,
   { from, count, isEstimate, reason }: SkippedTicks,
+  subject = schedule,
 ): Message {
   const ticks = `${isEstimate ? "at least " : ""}${count} ${count === 1 ? "tick" : "ticks"}`;
-  const title = `${schedule} missed ${ticks}`;
+  const title = `${subject} missed ${ticks}`;
   return {
     ...heading(id, "missed", since, title),
     schedule,
@@ -178,12 +203,13 @@ export function alarmMessage(
   id: string,
   { event, since, alarm }: Notice,
   schedule: string,
+  subject = schedule,
 ): Message {
   if (alarm === undefined)
-    return { ...heading(id, event, since, `${schedule} recovered`), schedule };
+    return { ...heading(id, event, since, `${subject} recovered`), schedule };
   const reason = oneLine(alarm.reason, limits.messageLineCharactersMax);
   return {
-    ...heading(id, event, since, `${schedule} is stuck: ${reason}`),
+    ...heading(id, event, since, `${subject} is stuck: ${reason}`),
     schedule,
     scheduledAt: rfc3339(alarm.tick ?? since),
     reason: alarm.advice.length === 0 ? reason : `${reason}. ${alarm.advice.join(" ")}`,
@@ -213,7 +239,8 @@ export function summaryMessage(
 /** It is as large as a failure with a full log, so that a receiver's limits show now. */
 export function testMessage(id: string, now: number, channel: string, node: string): Message {
   const line = "This line only gives the test the size of a real message: <&> `@here` größe\n";
-  const message = { ...heading(id, "test", now, `Test of the channel ${channel}`), node };
+  const reason = "This channel works. The rest of this message only tests its size limit.";
+  const message = { ...heading(id, "test", now, `Test of the channel ${channel}`), reason, node };
   return withLog(message, line.repeat(limits.messageLogCharactersMax / line.length));
 }
 

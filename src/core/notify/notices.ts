@@ -17,13 +17,15 @@ import type { TaskRecord } from "../task/record.ts";
 import { isFinal, ownState, type TaskState } from "../task/state.ts";
 import { alarmNotices } from "./alarms.ts";
 import { deliveryState, type Receipt, receiptOf, recoveredBy } from "./receipt.ts";
+import { channelOf, predatesRecipient, recipientsOf } from "./recipients.ts";
 import { type NotifyEvent, notifyEvents, type NotifyRule, reportsApprovals } from "./rule.ts";
 
-/** One message about one record, for one channel. */
+/** One message about one record, for one recipient. */
 export interface Notice {
   readonly event: NotifyEvent;
-  readonly channel: string;
-  /** For missed ticks, the revision of the schedule. For an approval, its time. Otherwise 0. */
+  /** The name of a channel, or its `ownerRecipient`. */
+  readonly recipient: string;
+  /** The revision of a schedule, the time of an approval or the round of a group. Otherwise 0. */
   readonly about: number;
   /** When the event happened, in Unix milliseconds. */
   readonly since: number;
@@ -61,26 +63,33 @@ export function noticesOf(record: TaskRecord, facts: NoticeFacts): readonly Noti
   const { watch } = facts;
   const all = [
     ...ruleNotices(record, facts),
+    ...retryNotices(record, facts),
     ...approvalNotices(record),
     ...outcomeNotices(record, facts),
-    ...(watch?.to.flatMap<Notice>((channel) => alarmNotices(record, channel, watch, facts.now)) ??
-      []),
-  ];
+    ...(watch
+      ? recipientsOf(record, watch.to).flatMap<Notice>((recipient) =>
+          alarmNotices(record, recipient, watch, facts.now),
+        )
+      : []),
+  ].filter(
+    ({ recipient, receipt, since }) =>
+      receipt !== undefined || !predatesRecipient(record, recipient, since),
+  );
   const heartbeats = record.decided.spec.notify?.to.filter((name) => facts.isHeartbeat?.(name));
   return [
-    ...all.filter(({ channel }) => facts.isHeartbeat?.(channel) !== true),
-    ...(heartbeats ?? []).flatMap((channel) => heartbeatNotices(record, channel, facts.now)),
+    ...all.filter(({ recipient }) => facts.isHeartbeat?.(recipient) !== true),
+    ...(heartbeats ?? []).flatMap((recipient) => heartbeatNotices(record, recipient, facts.now)),
   ];
 }
 
 /** A monitor hears of successes only, whatever the rule's events are, and of none that is old. */
-function heartbeatNotices(record: TaskRecord, channel: string, now: number): readonly Notice[] {
+function heartbeatNotices(record: TaskRecord, recipient: string, now: number): readonly Notice[] {
   // A receipt named `success` would tell the other channels that they are owed that event too.
   const receiptName = "heartbeat";
-  const receipt = receiptOf(record, receiptName, channel);
+  const receipt = receiptOf(record, receiptName, recipient);
   const notice = {
     event: "success",
-    channel,
+    recipient,
     receiptName,
     about: 0,
     since: finishedAt(record),
@@ -95,31 +104,31 @@ export function isRecentSuccess(record: TaskRecord, now: number): boolean {
   return now - finishedAt(record) < limits.heartbeatAgeMsMax;
 }
 
-/** A run has one receipt for each channel, so its message has all questions that are open. */
+/** A run has one receipt for each recipient, so its message has all questions that are open. */
 function approvalNotices(record: TaskRecord): readonly Notice[] {
   const { spec } = record.decided;
   if (spec.notify === undefined || !reportsApprovals(spec.notify)) return [];
   const isOpen = !isFinal(ownState(record)) && !record.removed;
   const askedAt = Math.max(0, ...(isOpen ? openQuestions(spec) : []).map((each) => each.askedAt));
-  return spec.notify.to.flatMap((channel): Notice[] => {
-    const latest = receiptOf(record, "approval", channel);
+  return recipientsOf(record, spec.notify.to).flatMap((recipient): Notice[] => {
+    const latest = receiptOf(record, "approval", recipient);
     const receipt = latest !== undefined && latest.about >= askedAt ? latest : undefined;
     const about = receipt?.about ?? askedAt;
-    const notice = { event: "approval", channel, about, since: about, receipt } as const;
+    const notice = { event: "approval", recipient, about, since: about, receipt } as const;
     return askedAt === 0 && isOwed(notice) ? [] : [notice];
   });
 }
 
 /** Every end is an outcome for the queue that submitted the task, even a cancellation. */
 function outcomeNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
-  const { publishTo: channel, key } = record.decided.spec;
+  const { publishTo: recipient, key } = record.decided.spec;
   // Retries and the members of a group copy the spec, but not its key.
-  if (channel === undefined || key === undefined || endedElsewhere(record)) return [];
+  if (recipient === undefined || key === undefined || endedElsewhere(record)) return [];
   const state = ownState(record);
   if (!isFinal(state)) return [];
   const event = state === "SUCCESS" ? "success" : "failure";
-  const receipt = receiptOf(record, event, channel);
-  return [{ event, channel, about: 0, since: receipt?.since ?? endTime(record, facts), receipt }];
+  const receipt = receiptOf(record, event, recipient);
+  return [{ event, recipient, about: 0, since: receipt?.since ?? endTime(record, facts), receipt }];
 }
 
 /**
@@ -137,16 +146,48 @@ function ruleNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] 
   const happened = endedElsewhere(record)
     ? {}
     : withOutput(record, notify, eventTimes(record, notify, facts));
+  const to = recipientsOf(record, notify.to);
   return notifyEvents.flatMap((event) => {
     if (event === "approval") return [];
-    const receipts = notify.to.map((channel) => receiptOf(record, event, channel));
+    const receipts = to.map((recipient) => receiptOf(record, event, recipient));
     const seen = receipts.find((receipt) => receipt !== undefined)?.since;
     const since = seen ?? (notify.on.includes(event) ? happened[event] : undefined);
     if (since === undefined) return [];
-    return notify.to
-      .map((channel, index) => ({ event, channel, about: 0, since, receipt: receipts[index] }))
+    return to
+      .map((recipient, index) => ({ event, recipient, about: 0, since, receipt: receipts[index] }))
       .filter((notice) => !endedElsewhere(record) || !isOwed(notice));
   });
+}
+
+/**
+ * A group is retried under its own id, so it can fail more than once. Those failures share a second
+ * receipt: an older node would send a pending `failure` of a later round without end.
+ */
+function retryNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
+  const { spec, value } = record.decided;
+  const { notify } = spec;
+  if (!notify?.on.includes("failure") || !isGroup(spec) || endedElsewhere(record)) return [];
+  const failedAt = eventTimes(record, notify, facts).failure ?? 0;
+  // An upgrade must not report the retries of long ago.
+  const isRecent = facts.now - failedAt < limits.messageAgeMsMax;
+  return recipientsOf(record, notify.to).flatMap((recipient): Notice[] => {
+    const notice = { event: "failure", recipient, receiptName: "retry-failure" } as const;
+    const receipt = receiptOf(record, notice.receiptName, recipient);
+    const told = receipt ?? firstFailureReceipt(record, recipient);
+    if (told === undefined) return [];
+    // A message that is sent after this failure describes it already.
+    const isUntold = !isOwed({ receipt: told }) && told.about < value.n && told.at < failedAt;
+    if (isUntold && isRecent)
+      return [{ ...notice, about: value.n, since: failedAt, receipt: undefined }];
+    return receipt ? [{ ...notice, about: receipt.about, since: receipt.since, receipt }] : [];
+  });
+}
+
+/** The channel's receipt stands in if the group failed before its person became a recipient. */
+function firstFailureReceipt(record: TaskRecord, recipient: string): Receipt | undefined {
+  const shared = receiptOf(record, "failure", channelOf(recipient));
+  const isEarlier = shared !== undefined && predatesRecipient(record, recipient, shared.since);
+  return receiptOf(record, "failure", recipient) ?? (isEarlier ? shared : undefined);
 }
 
 export function isOwed({ receipt }: Pick<Notice, "receipt">): boolean {
@@ -157,10 +198,10 @@ export function isOwed({ receipt }: Pick<Notice, "receipt">): boolean {
 export function noticeId(
   hash: Hash,
   record: TaskRecord,
-  { event, channel, about }: Notice,
+  { event, recipient, about }: Notice,
 ): string {
   // An idempotency key gives successive tasks the same id.
-  const parts = ["notice", record.id, String(record.createdAt), event, channel, about];
+  const parts = ["notice", record.id, String(record.createdAt), event, recipient, about];
   return `msg_${hash(canonicalText(parts)).slice(0, 32)}`;
 }
 
@@ -213,7 +254,7 @@ function eventTimes(record: TaskRecord, rule: NotifyRule, facts: NoticeFacts): E
 /** A group is retried under its own id, so the failure that it recovers from is its own. */
 function wasReportedBroken(record: TaskRecord, { to }: NotifyRule): boolean {
   const has = (event: NotifyEvent): boolean =>
-    to.some((channel) => receiptOf(record, event, channel) !== undefined);
+    recipientsOf(record, to).some((recipient) => receiptOf(record, event, recipient) !== undefined);
   if (has("lost")) return true;
   return isGroup(record.decided.spec) && has("failure") && recoveredBy(record) === undefined;
 }
@@ -284,11 +325,11 @@ function attemptLostInMs(
 function missedNotices(record: TaskRecord): readonly Notice[] {
   return (valueIn(record, "schedule")?.skipped ?? []).flatMap((missed) => {
     const { to = [], revision: about = 0, at: since = 0 } = missed.notify ?? {};
-    return to.flatMap((channel): Notice[] => {
-      const latest = receiptOf(record, "missed", channel);
+    return recipientsOf(record, to).flatMap((recipient): Notice[] => {
+      const latest = receiptOf(record, "missed", recipient);
       if (latest !== undefined && latest.about > about) return [];
       const receipt = latest?.about === about ? latest : undefined;
-      return [{ event: "missed", channel, about, since, receipt, missed }];
+      return [{ event: "missed", recipient, about, since, receipt, missed }];
     });
   });
 }

@@ -52,6 +52,8 @@ export function isChannelName(name: string): boolean {
 }
 
 export function describeBadChannelName(name: string): string {
+  if (/^[^:/]+@[^:/]+$/.test(name))
+    return "a mail address is not a channel name; name a mail channel from `blanket notify ls`. With accounts, a channel that has to = [\"{owner}@DOMAIN\"] in a node's config writes to each task's owner.";
   const shown = /[:/@]/.test(name) ? "an address" : JSON.stringify(name.slice(0, 80));
   return `${shown} is not a channel name; use the NAME of a [channels.NAME] table in a node's config: up to 64 letters, digits, _ and -.`;
 }

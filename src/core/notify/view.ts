@@ -3,12 +3,15 @@ import { rfc3339 } from "../rfc3339.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { isOwed, type Notice, noticeId } from "./notices.ts";
 import { type DeliveryState, deliveryState } from "./receipt.ts";
+import { addressee, channelOf, isOwnerRecipient } from "./recipients.ts";
 
 /** A message and its delivery, as the REST API returns them. */
 export interface NotificationView {
   readonly id: string;
   readonly event: string;
   readonly channel: string;
+  /** Set if it goes to this person, and not to the channel's fixed addresses. */
+  readonly account?: string;
   readonly state: DeliveryState | "withheld";
   /** When and on which node it reached that state; null before the first try. */
   readonly at: string | null;
@@ -22,8 +25,12 @@ export interface NotificationView {
 export interface ChannelView {
   readonly name: string;
   readonly kind: string;
+  /** Set if it gets the alerts of schedules that name no channels. */
+  readonly isDefault?: boolean;
   /** The live nodes that have it, in the order in which they take turns. */
   readonly nodes: readonly string[];
+  /** Those on which it has `{owner}`. Absent if there are none. */
+  readonly ownerNodes?: readonly string[];
   /** Messages that have not been delivered yet. */
   readonly pending: number;
   /** Why one of them has not, or else why the latest message did not reach everybody. */
@@ -35,28 +42,36 @@ export interface ChannelTest {
   readonly id: string;
   readonly channel: string;
   readonly node: string;
+  /** Set if the channel has `{owner}`: the caller, or null if they have no account. */
+  readonly account?: string | null;
 }
 
 export function describeNoChannel(name: string): string {
-  return `no live node has the channel ${name}`;
+  return `no live node has the channel ${channelOf(name)}${isOwnerRecipient(name) ? " with {owner}" : ""}`;
+}
+
+export function describeOnlyOwners(channel: string): string {
+  return `the channel ${channel} writes only to people with an account`;
 }
 
 export function toNotificationView(
   hash: Hash,
   record: TaskRecord,
   notice: Notice,
-  hasChannel: (name: string) => boolean,
+  hasSender: (recipient: string) => boolean,
 ): NotificationView {
-  const { event, channel, receipt } = notice;
-  const isStuck = isOwed(notice) && !hasChannel(channel);
+  const { event, recipient, receipt } = notice;
+  const account = addressee(record, recipient);
+  const isStuck = isOwed(notice) && !hasSender(recipient);
   return {
     id: noticeId(hash, record, notice),
     event,
-    channel,
+    channel: channelOf(recipient),
+    ...(account !== undefined && { account }),
     state: receipt?.withheld === undefined ? deliveryState(receipt) : "withheld",
     at: receipt === undefined ? null : rfc3339(receipt.at),
     node: receipt?.node ?? null,
-    error: isStuck ? describeNoChannel(channel) : (receipt?.withheld ?? receipt?.error ?? null),
+    error: isStuck ? describeNoChannel(recipient) : (receipt?.withheld ?? receipt?.error ?? null),
     summary: receipt?.summary ?? null,
   };
 }

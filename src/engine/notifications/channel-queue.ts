@@ -1,18 +1,25 @@
-import type { TaskId } from "../../core/ids.ts";
+import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import type { Receipt } from "../../core/notify/receipt.ts";
+import { ownerRecipient } from "../../core/notify/recipients.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
 import { isQueueChannel } from "../../core/plugin/queue.ts";
 import { backoffMs } from "../../core/retry.ts";
+import { typeKeyOf } from "../../core/task-type/submitted-file.ts";
 import { Refusal } from "../../ports/courier.ts";
 import { errorMessage } from "../base/session.ts";
-import { channelNodes, type ChannelNodesDeps, isHeartbeat } from "../membership/channel-nodes.ts";
+import {
+  channelNodes,
+  type ChannelNodesDeps,
+  isHeartbeat,
+  senders,
+} from "../membership/channel-nodes.ts";
 import type { ExpiryTime } from "../membership/cluster-time.ts";
 import { compose, type Owed } from "./compose.ts";
 import { publishOutcomes } from "./publish.ts";
 import { type ReceiptDeps, storeReceipts } from "./receipts.ts";
-import { recipientHash, type SendDeps, sendMessage } from "./send.ts";
+import { type Destination, recipientHash, type SendDeps, sendMessage } from "./send.ts";
 import { judgedAfter, needsVerdict, type VerdictDeps, verdictOn } from "./verdicts.ts";
 
 export type ChannelQueueDeps = ChannelNodesDeps &
@@ -21,8 +28,8 @@ export type ChannelQueueDeps = ChannelNodesDeps &
   SendDeps & { readonly expiryTime: ExpiryTime };
 
 /**
- * The undelivered messages of one channel. Every node keeps one, and sends from it when its turn
- * comes. @see docs/protocol.md#notifications
+ * The undelivered messages of one destination. Every node keeps one, and sends from it when its
+ * turn comes. @see docs/protocol.md#notifications
  */
 export interface ChannelQueue {
   /** Replaces the messages of one record. */
@@ -42,9 +49,9 @@ interface Entry {
   nextAt: number;
 }
 
-interface State {
+interface State extends Destination {
   readonly deps: ChannelQueueDeps;
-  readonly name: string;
+  readonly recipient: string;
   /** Reads these records from other nodes, and updates the queues. */
   readonly refresh: (ids: readonly TaskId[]) => Promise<void>;
   readonly entries: Map<TaskId, readonly Entry[]>;
@@ -68,13 +75,15 @@ const verdictsAtOnceMax = 16;
 
 export function createChannelQueue(
   deps: ChannelQueueDeps,
-  name: string,
+  { name, account }: Destination,
   refresh: State["refresh"],
 ): ChannelQueue {
   const { clock } = deps.ports;
   const state: State = {
     deps,
     name,
+    account,
+    recipient: account === undefined ? name : ownerRecipient(name),
     refresh,
     entries: new Map(),
     fullAt: 0,
@@ -103,9 +112,9 @@ export function createChannelQueue(
 async function work(state: State): Promise<boolean> {
   const { deps, name, entries } = state;
   if (entries.size === 0) return false;
-  const nodes = channelNodes(deps, name);
+  const nodes = senders(deps, state.recipient);
   if (nodes.length === 0) await giveUpUnknown(state);
-  const turn = nodes.indexOf(deps.options.nodeId);
+  const turn = turnAmong(state, nodes);
   const due = turn < 0 ? [] : dueEntries(state, turn);
   const unjudged = due.filter(({ owed }) => needsVerdict(deps, owed));
   const chosen = unjudged.length > 0 ? unjudged.slice(0, outcomesMax) : choose(state, due);
@@ -117,6 +126,13 @@ async function work(state: State): Promise<boolean> {
   const batch = chosen.filter((entry) => entries.get(entry.owed.record.id)?.includes(entry));
   if (unjudged.length > 0) return judge(state, batch);
   return batch.length === 0 || (isQueueChannel(name) ? publish : deliver)(state, batch);
+}
+
+/** Negative if this node is no sender. Older nodes rank all nodes that have the channel. */
+function turnAmong({ deps, name, account }: State, nodes: readonly NodeId[]): number {
+  const { nodeId } = deps.options;
+  if (!nodes.includes(nodeId)) return -1;
+  return (account === undefined ? channelNodes(deps, name) : nodes).indexOf(nodeId);
 }
 
 /** In the order in which they are sent. */
@@ -166,9 +182,10 @@ function choose(state: State, due: readonly Entry[]): readonly Entry[] {
 
 /** Undefined for an event that a summary reports well enough. */
 function jobOf({ record, notice: { event } }: Owed): string | undefined {
-  const { schedule, type, name } = record.decided.spec;
+  const { schedule, name, account } = record.decided.spec;
+  const type = typeKeyOf(record.decided.spec);
   if (event !== "failure" && event !== "output") return undefined;
-  return JSON.stringify([event, schedule?.name ?? [type, name]]);
+  return JSON.stringify([event, account, schedule?.name ?? [type, name]]);
 }
 
 function isNews({ deps, heard }: State, owed: Owed): boolean {
@@ -213,7 +230,7 @@ async function deliver(state: State, batch: readonly Entry[]): Promise<boolean> 
     .reduce((all, own) => all.filter((one) => own.includes(one)));
   let refusal: { readonly error: string } | undefined;
   try {
-    await sendMessage(deps, name, message, reached);
+    await sendMessage(deps, state, message, reached);
   } catch (error) {
     const { isFinal, retryAfterMs, accepted = [] } = error instanceof Refusal ? error.terms : {};
     reached.push(...accepted.map((address) => recipientHash(deps, address)));
@@ -274,13 +291,13 @@ async function noteFailure(
 }
 
 function giveUpUnknown(state: State): Promise<void> {
-  const { deps, entries, name } = state;
+  const { deps, entries, recipient } = state;
   const seenBefore = deps.ports.clock.monotonic() - unknownMsMin;
   const known = [...entries.values()].flat().filter(({ seenAt }) => seenAt < seenBefore);
   return giveUp(
     state,
     known.map(({ owed }) => owed).filter(isTooOld(state)),
-    describeNoChannel(name),
+    describeNoChannel(recipient),
   );
 }
 

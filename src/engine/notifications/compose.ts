@@ -1,3 +1,4 @@
+import { sameData } from "../../core/compare.ts";
 import { describeQuestions } from "../../core/group/approval.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -8,20 +9,25 @@ import {
   failedMember,
   type Message,
   missedMessage,
+  oneLine,
   summaryMessage,
   taskMessage,
   withLog,
   publicMessage,
 } from "../../core/notify/message.ts";
 import { type Notice, summaryId } from "../../core/notify/notices.ts";
+import { accountIn, isOwnerRecipient } from "../../core/notify/recipients.ts";
 import type { SeriesFacts } from "../../core/notify/series.ts";
+import { scheduleOwner } from "../../core/schedule/schedule.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { errorMessage } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import { type CausesDeps, causesOf, firstLogEnd, isFailedGroup } from "./causes.ts";
 
 export interface ComposeDeps extends CausesDeps {
   readonly copies: Copies;
+  readonly named: NamedIndex;
 }
 
 /** A message that has not been delivered. */
@@ -39,13 +45,13 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
   const [only] = batch;
   if (only !== undefined && batch.length === 1) {
     const message = messageOf(deps, only);
-    if (isPersonal(only.record)) return message;
+    if (isRedacted(deps, only)) return message;
     if (isFailedGroup(only.record, only.notice)) return withCauses(deps, message, only.record);
     return typeof message.node === "string"
       ? withLog(message, await logEnd(deps, only.record), logCharactersMax(only.record))
       : message;
   }
-  return summaryMessage(
+  const summary = summaryMessage(
     summaryId(
       hash,
       batch.map(({ id }) => id),
@@ -54,29 +60,58 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
     batch.map(({ notice }) => notice.event),
     batch.slice(0, limits.summaryListedMax).map((owed) => messageOf(deps, owed)),
   );
+  const [first, ...others] = batch.map(({ record }) => ownerFields(deps, record));
+  return others.every((other) => sameData(other, first)) ? { ...summary, ...first } : summary;
 }
 
-function isPersonal(record: TaskRecord): boolean {
-  return (valueIn(record, "schedule") ?? record.decided.spec).account !== undefined;
+function ownerFields(
+  { replica }: ComposeDeps,
+  record: TaskRecord,
+): Pick<Message, "owner" | "account"> {
+  const { spec } = record.decided;
+  const schedule = valueIn(record, "schedule");
+  const owner = spec.named ? schedule && scheduleOwner(schedule) : replica.rows.ownerOf(record);
+  const { account } = schedule ?? spec;
+  return {
+    ...(owner && { owner: oneLine(owner, limits.messageLineCharactersMax) }),
+    ...(account && { account: oneLine(account, limits.messageLineCharactersMax) }),
+  };
+}
+
+/** Whether the recipient may read only what is public. */
+function isRedacted({ options }: ComposeDeps, { record, notice }: Owed): boolean {
+  if (accountIn(record) !== undefined) return !isOwnerRecipient(notice.recipient);
+  // A schedule that was just removed no longer says whose it was.
+  const isRemoved = record.decided.spec.named !== undefined && !valueIn(record, "schedule");
+  return isRemoved && options.hasAccounts === true;
 }
 
 function messageOf(deps: ComposeDeps, owed: Owed): Message {
+  return { ...readableMessage(deps, owed), ...ownerFields(deps, owed.record) };
+}
+
+function readableMessage(deps: ComposeDeps, owed: Owed): Message {
   const message = fullMessage(deps, owed);
-  if (!isPersonal(owed.record)) return message;
-  const { channel, event } = owed.notice;
+  if (!isRedacted(deps, owed)) return message;
+  const { recipient, event } = owed.notice;
   // A name is free text, and the channel's task may put it into a command that `task_user` runs.
-  const startsTask = deps.options.channels?.[channel]?.kind === "task";
+  const startsTask = deps.options.channels?.[recipient]?.kind === "task";
   return publicMessage(startsTask && message.name ? { ...message, name: null } : message, event);
 }
 
 function fullMessage(
-  { ports, presenter }: ComposeDeps,
+  { ports, presenter, named }: ComposeDeps,
   { id, record, notice, verdict }: Owed,
 ): Message {
   const { missed } = notice;
   const { spec } = record.decided;
-  if (missed !== undefined) return missedMessage(id, notice, spec.named?.name ?? "", missed);
-  if (spec.named !== undefined) return alarmMessage(id, notice, spec.named.name);
+  const name = (spec.named ?? spec.schedule)?.name ?? "";
+  const schedule = named.get("schedule", name);
+  // A person may have taken the name since this run, and their title is private.
+  const scheduleTitle =
+    schedule?.account === accountIn(record) ? schedule?.definition.title : undefined;
+  if (missed !== undefined) return missedMessage(id, notice, name, missed, scheduleTitle);
+  if (spec.named !== undefined) return alarmMessage(id, notice, name, scheduleTitle);
   const task = presenter.show(record);
   const answer = `Run \`blanket approve ${record.id.slice(0, shortIdDigits)}\`, or \`reject\`.`;
   const reason = notice.event === "approval" ? `${describeQuestions(spec)} ${answer}` : task.reason;
@@ -85,7 +120,7 @@ function fullMessage(
     notice,
     { ...task, reason },
     attemptDurationMs(record, ports.clock.now()),
-    verdict?.failures,
+    { failures: verdict?.failures, scheduleTitle },
   );
 }
 

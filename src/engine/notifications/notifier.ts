@@ -1,5 +1,6 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { isOwed, lostInMs, noticeId, overdueAt } from "../../core/notify/notices.ts";
+import { addressee, channelOf } from "../../core/notify/recipients.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { chunksOf } from "../base/chunks.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
@@ -14,10 +15,12 @@ import { readRecords } from "../replica/read-records.ts";
 import type { Merger } from "../replication/merge-records.ts";
 import { type ChannelQueue, type ChannelQueueDeps, createChannelQueue } from "./channel-queue.ts";
 import type { Owed } from "./compose.ts";
+import type { Destination } from "./send.ts";
+import { subscribeOwner } from "./subscribe.ts";
 
 type NotifierDeps = ChannelQueueDeps & { readonly merger: Merger };
 
-/** Finds the messages that records owe, and has each channel's queue send them. */
+/** Finds the messages that records owe, and has each destination's queue send them. */
 export interface Notifier extends Loop, Resettable {
   /** The undelivered messages, by channel. */
   pending(): ReadonlyMap<string, readonly Owed[]>;
@@ -27,8 +30,9 @@ interface State {
   readonly deps: NotifierDeps;
   /** The records to check in the next round. */
   readonly changed: Set<TaskId>;
+  /** By `queueKey`. */
   readonly queues: Map<string, ChannelQueue>;
-  /** Each channel sends on its own, so that a slow one does not delay the others. */
+  /** Each queue sends on its own, so that a slow one does not delay the others. */
   readonly sends: WorkQueue<string>;
   readonly deadlines: TimerQueue;
   /** Monotonic. Undefined while stopped. */
@@ -100,7 +104,11 @@ export function createNotifier(deps: NotifierDeps): Notifier {
     reset() {
       for (const each of [state.changed, state.queues, state.deadlines]) each.clear();
     },
-    pending: () => new Map([...state.queues].map(([name, queue]) => [name, queue.all()])),
+    pending: () =>
+      Map.groupBy(
+        [...state.queues.values()].flatMap((queue) => queue.all()),
+        ({ notice }) => channelOf(notice.recipient),
+      ),
   };
 }
 
@@ -146,10 +154,10 @@ async function drain(state: State, name: string): Promise<undefined> {
 }
 
 async function check(state: State, ids: readonly TaskId[]): Promise<void> {
-  const { deps, changed } = state;
+  const { changed } = state;
   for (const chunk of chunksOf(ids, chunkRecords)) {
     for (const id of chunk) changed.delete(id);
-    const records = await readRecords(deps, chunk).catch((error: unknown) => {
+    const records = await readSubscribed(state, chunk).catch((error: unknown) => {
       for (const id of chunk) changed.add(id);
       throw error;
     });
@@ -158,18 +166,36 @@ async function check(state: State, ids: readonly TaskId[]): Promise<void> {
   }
 }
 
+/** The subscription is stored before anything is sent, so that a restart cannot lose it. */
+async function readSubscribed({ deps, startedAt = 0 }: State, ids: readonly TaskId[]) {
+  const records = await readRecords(deps, ids);
+  const configuredAt = deps.members.time() - (deps.ports.clock.monotonic() - startedAt);
+  const writes = records.flatMap((record) => subscribeOwner(deps, record, configuredAt) ?? []);
+  if (writes.length === 0) return records;
+  await Promise.all(writes);
+  return readRecords(deps, ids);
+}
+
+function destinationOf({ record, notice: { recipient } }: Owed): Destination {
+  return { name: channelOf(recipient), account: addressee(record, recipient) };
+}
+
+function queueKey({ name, account }: Destination): string {
+  return account === undefined ? name : `${name} for ${account}`;
+}
+
 function checkRecord(state: State, id: TaskId, record: TaskRecord | undefined): void {
   const { deps, queues, changed, deadlines } = state;
   const owed = record === undefined ? [] : owedBy(deps, record);
-  const byChannel = Map.groupBy(owed, ({ notice }) => notice.channel);
-  for (const name of byChannel.keys()) {
-    if (queues.has(name)) continue;
+  for (const destination of owed.map(destinationOf)) {
+    if (queues.has(queueKey(destination))) continue;
     queues.set(
-      name,
-      createChannelQueue(deps, name, (ids) => refresh(state, name, ids)),
+      queueKey(destination),
+      createChannelQueue(deps, destination, (ids) => refresh(state, destination.name, ids)),
     );
   }
-  for (const [name, queue] of queues) queue.set(id, byChannel.get(name) ?? []);
+  const byQueue = Map.groupBy(owed, (one) => queueKey(destinationOf(one)));
+  for (const [key, queue] of queues) queue.set(id, byQueue.get(key) ?? []);
   deadlines.forget(id);
   if (record !== undefined && isWatched(record)) watch(state, record);
   // It may have changed again while it was being read.
@@ -180,7 +206,9 @@ function owedBy(deps: NotifierDeps, record: TaskRecord): readonly Owed[] {
   const notices = currentNotices(deps, record).filter(isOwed);
   // The messages about missed ticks share one receipt, so only the oldest may be sent.
   return notices
-    .filter((one) => !one.missed || notices.find(({ channel }) => channel === one.channel) === one)
+    .filter(
+      (one) => !one.missed || notices.find(({ recipient }) => recipient === one.recipient) === one,
+    )
     .map((notice) => ({ id: noticeId(deps.ports.hash, record, notice), record, notice }));
 }
 

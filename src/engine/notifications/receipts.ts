@@ -50,14 +50,14 @@ export async function storeReceipts(
       ...verdict,
     };
     const failure = notice.event === "recovery" ? deps.noticeIndex.failureBefore(id) : undefined;
-    const field = receiptField(notice.receiptName ?? notice.event, notice.channel);
+    const field = receiptField(notice.receiptName ?? notice.event, notice.recipient);
     await raiseFields(deps, id, { [field]: receipt });
     if (failure !== undefined) await raiseFields(deps, failure, recoveredFields(id));
   });
 }
 
 /** Joins extension fields into a record. Without the lock, this could restore a deleted record. */
-function raiseFields(
+export function raiseFields(
   { replica, collector }: ReceiptDeps,
   id: TaskId,
   fields: Readonly<Record<string, unknown>>,

@@ -1,9 +1,11 @@
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf } from "../../core/ids.ts";
-import type { TaskChannel } from "../../core/notify/channel.ts";
+import { describeNoAddress, ownerAddress } from "../../core/notify/addresses.ts";
+import type { ChannelConfig, MailChannel, TaskChannel } from "../../core/notify/channel.ts";
 import { messageVariables } from "../../core/notify/formats.ts";
-import { type Message, testMessage } from "../../core/notify/message.ts";
+import { type Message, testMessage, withLink } from "../../core/notify/message.ts";
 import type { ChannelTest } from "../../core/notify/view.ts";
+import { Refusal } from "../../ports/courier.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertReady, errorMessage, type Session } from "../base/session.ts";
 import type { Submitter } from "../submission/submit.ts";
@@ -13,6 +15,12 @@ export interface SendDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly submitter: Submitter;
+}
+
+/** A person, or without `account` the channel's fixed addresses. */
+export interface Destination {
+  readonly name: string;
+  readonly account: string | undefined;
 }
 
 /** Stands for an address in a receipt, which all nodes can read. */
@@ -26,13 +34,15 @@ export function recipientHash({ ports }: SendDeps, address: string): string {
  */
 export async function sendMessage(
   deps: SendDeps,
-  name: string,
-  message: Message,
+  { name, account }: Destination,
+  composed: Message,
   reached: readonly string[] = [],
 ): Promise<void> {
-  const { channels = {}, name: node } = deps.options;
+  const { channels = {}, name: node, webUrl } = deps.options;
+  const message = withLink(composed, webUrl);
   const channel = Object.hasOwn(channels, name) ? channels[name] : undefined;
   if (channel === undefined) throw new Error(`${node} does not have the channel ${name}`);
+  if (account !== undefined) return deps.ports.courier.send(addressedTo(account, channel), message);
   if (channel.kind === "task") return submitMessage(deps, name, channel, message);
   if (channel.kind === "queue") throw new Error("a queue takes only the outcomes of its tasks");
   if (channel.kind !== "mail") return deps.ports.courier.send(channel, message);
@@ -40,13 +50,34 @@ export async function sendMessage(
   if (to.length > 0) await deps.ports.courier.send({ ...channel, to }, message);
 }
 
-/** @throws DELIVERY_FAILED */
-export async function sendTest(deps: SendDeps, channel: string): Promise<ChannelTest> {
+function addressedTo(account: string, channel: ChannelConfig): MailChannel {
+  if (channel.kind !== "mail" || channel.toOwner === undefined)
+    throw new Error("the channel has no {owner}");
+  const address = ownerAddress(channel.toOwner, account);
+  if (address === undefined) throw new Refusal(describeNoAddress(account), { isFinal: true });
+  return { ...channel, to: [address] };
+}
+
+/** Sends to the fixed addresses, and then to `account`. @throws DELIVERY_FAILED */
+export async function sendTest(
+  deps: SendDeps,
+  channel: string,
+  account?: string,
+): Promise<ChannelTest> {
   const { clock, random } = deps.ports;
   const { name: node } = deps.options;
   const id = `msg_${hexOf(random.bytes(16))}`;
+  const config = deps.options.channels?.[channel];
+  const test = testMessage(id, clock.now(), channel, node);
   try {
-    await sendMessage(deps, channel, testMessage(id, clock.now(), channel, node));
+    if (account === undefined && config?.kind === "mail" && config.to.length === 0) {
+      throw new Error(
+        `it writes only to people with an account, and you have none; as such a person, run \`blanket run --notify ${channel} -- false\``,
+      );
+    }
+    await sendMessage(deps, { name: channel, account: undefined }, test);
+    if (account !== undefined)
+      await sendMessage(deps, { name: channel, account }, { ...test, owner: account, account });
     return { id, channel, node };
   } catch (error) {
     const reason = errorMessage(error).replace(/\.$/, "");

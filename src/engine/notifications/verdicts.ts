@@ -3,25 +3,30 @@
 
 import type { TaskId } from "../../core/ids.ts";
 import { receiptOf } from "../../core/notify/receipt.ts";
+import { channelOf, isOwnerRecipient } from "../../core/notify/recipients.ts";
 import {
   judgeFailure,
   judgeRecovery,
   type SeriesFacts,
   type SeriesPolicy,
 } from "../../core/notify/series.ts";
+import { describeOnlyOwners } from "../../core/notify/view.ts";
 import { finishedAt } from "../../core/task/leaves-at.ts";
+import { type ChannelNodesDeps, serves } from "../membership/channel-nodes.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import { readRecords } from "../replica/read-records.ts";
 import type { RunHistory } from "../schedules/run-history.ts";
 import { type ComposeDeps, logEnd, type Owed } from "./compose.ts";
 
-export interface VerdictDeps extends ComposeDeps {
-  readonly noticeIndex: NoticeIndex;
-  readonly runHistory: RunHistory;
-}
+export type VerdictDeps = ComposeDeps &
+  ChannelNodesDeps & {
+    readonly noticeIndex: NoticeIndex;
+    readonly runHistory: RunHistory;
+  };
 
 export function needsVerdict(deps: VerdictDeps, owed: Owed): boolean {
   if (owed.verdict !== undefined) return false;
+  if (lacksAddress(deps, owed)) return true;
   return owed.notice.event === "output" || isHeartbeat(deps, owed) || isCounted(deps, owed);
 }
 
@@ -35,6 +40,14 @@ export function judgedAfter(deps: VerdictDeps, owed: Owed): TaskId | undefined {
 
 export async function verdictOn(deps: VerdictDeps, owed: Owed): Promise<SeriesFacts> {
   const { record, notice } = owed;
+  if (lacksAddress(deps, owed)) {
+    const { recipient } = notice;
+    return {
+      withheld: isOwnerRecipient(recipient)
+        ? "the channel no longer has {owner}"
+        : describeOnlyOwners(recipient),
+    };
+  }
   if (notice.event === "output")
     return (await logEnd(deps, record)) === "" ? { withheld: "there was no output" } : {};
   if (isHeartbeat(deps, owed)) {
@@ -44,14 +57,18 @@ export async function verdictOn(deps: VerdictDeps, owed: Owed): Promise<SeriesFa
     return isPartial ? { withheld: "its tick had not succeeded on all nodes" } : {};
   }
   const [before] = await readRecords(deps, [judgedAfter(deps, owed) ?? []].flat());
-  const previous = before && receiptOf(before, "failure", notice.channel);
+  const previous = before && receiptOf(before, "failure", notice.recipient);
   return notice.event === "failure"
     ? judgeFailure(previous, policyOf(deps, owed), deps.members.time())
     : judgeRecovery(previous);
 }
 
+function lacksAddress(deps: VerdictDeps, { notice }: Owed): boolean {
+  return !serves(deps, deps.options.nodeId, notice.recipient);
+}
+
 function isHeartbeat({ options }: VerdictDeps, { notice }: Owed): boolean {
-  return options.channels?.[notice.channel]?.kind === "heartbeat";
+  return options.channels?.[channelOf(notice.recipient)]?.kind === "heartbeat";
 }
 
 function isCounted(deps: VerdictDeps, owed: Owed): boolean {
@@ -63,7 +80,7 @@ function isCounted(deps: VerdictDeps, owed: Owed): boolean {
 /** Other tasks of one type may have nothing to do with each other, so only runs are folded. */
 function policyOf({ options }: VerdictDeps, { record, notice }: Owed): SeriesPolicy {
   const { notify, schedule } = record.decided.spec;
-  const channel = options.channels?.[notice.channel];
+  const channel = options.channels?.[channelOf(notice.recipient)];
   if (channel === undefined || channel.kind === "queue" || channel.kind === "heartbeat") return {};
   return { afterFailures: notify?.afterFailures, remindMs: schedule && channel.remindMs };
 }

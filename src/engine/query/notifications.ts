@@ -1,7 +1,13 @@
 import { type Notice, noticesOf } from "../../core/notify/notices.ts";
+import { accountIn } from "../../core/notify/recipients.ts";
 import { type NotificationView, toNotificationView } from "../../core/notify/view.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
-import { channelNodes, type ChannelNodesDeps, isHeartbeat } from "../membership/channel-nodes.ts";
+import {
+  type ChannelNodesDeps,
+  isHeartbeat,
+  isUnaddressed,
+  senders,
+} from "../membership/channel-nodes.ts";
 import { scheduleTime } from "../membership/cluster-time.ts";
 import { claimedMembers } from "../replica/claimed-members.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
@@ -35,12 +41,19 @@ export function showNotifications(
   deps: NoticesDeps,
   record: TaskRecord,
 ): readonly NotificationView[] {
-  return currentNotices(deps, record).map((notice) =>
-    toNotificationView(
-      deps.ports.hash,
-      record,
-      notice,
-      (name) => channelNodes(deps, name).length > 0,
-    ),
-  );
+  // A channel always has one recipient for a person's work, so the lack of the other is no news.
+  const isMoot = ({ recipient, receipt }: Notice): boolean =>
+    receipt?.withheld !== undefined &&
+    accountIn(record) !== undefined &&
+    isUnaddressed(deps, recipient);
+  return currentNotices(deps, record)
+    .filter((notice) => !isMoot(notice))
+    .map((notice) =>
+      toNotificationView(
+        deps.ports.hash,
+        record,
+        notice,
+        (recipient) => senders(deps, recipient).length > 0,
+      ),
+    );
 }

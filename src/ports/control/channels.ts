@@ -4,6 +4,9 @@ import type { ChannelTest, ChannelView } from "../../core/notify/view.ts";
 export interface ChannelControl {
   /** Sorted by name. */
   channels(): readonly ChannelView[];
-  /** Sends one message, without retries. @throws CHANNEL_UNKNOWN, DELIVERY_FAILED, NODE_AWAY */
-  testChannel(name: string): Promise<ChannelTest>;
+  /**
+   * Sends one message, without retries. `account` is the caller's, and fills `{owner}`.
+   * @throws CHANNEL_UNKNOWN, DELIVERY_FAILED, NODE_AWAY
+   */
+  testChannel(name: string, account?: string): Promise<ChannelTest>;
 }

@@ -6,5 +6,7 @@ import { serve, type RouteDeps } from "../serve.ts";
 
 export function serveChannels(app: FastifyInstance, { control }: RouteDeps<ChannelControl>): void {
   serve(app, listChannels, () => control.channels());
-  serve(app, testChannel, (request) => control.testChannel(request.params.name));
+  serve(app, testChannel, (request) =>
+    control.testChannel(request.params.name, request.actor.account),
+  );
 }

@@ -5,9 +5,15 @@ import { parseChannels } from "../../../../src/contract/config/channels.ts";
 import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
 import { parseSubmission } from "../../../../src/contract/rest/submission.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";
+import { ownerAddress } from "../../../../src/core/notify/addresses.ts";
+import { webhookFormats } from "../../../../src/core/notify/channel.ts";
 import { webhookBody } from "../../../../src/core/notify/chat.ts";
-import { withLog } from "../../../../src/core/notify/message.ts";
+import { headline, messageText, messageVariables } from "../../../../src/core/notify/formats.ts";
+import { taskMessage, withLog } from "../../../../src/core/notify/message.ts";
+import { originLabel } from "../../../../src/core/schedule/imported.ts";
 import { joinExtensionFields } from "../../../../src/core/task/extension-fields.ts";
+import { ownerMailFindings } from "../../../../src/present/health/cluster.ts";
+import { shownTask } from "../../../support/shown.ts";
 
 const seeded = { seed: 20, numRuns: 60 };
 const ruleOf = (notify) => parseSubmission({ type: "plain", notify }).notify;
@@ -77,6 +83,14 @@ describe("a channel table", () => {
     [{ ...mail, host: "smtp://a:S3CRET@example.org" }, "host"],
     [{ ...mail, from: "a@example.org\nBcc: c@example.org" }, "from"],
     [{ kind: "task" }, "type"],
+    [{ ...mail, to: "{user}@a.test" }, "to"],
+    [{ ...mail, to: "{{owner}}@a.test" }, "to"],
+    [{ ...mail, to: "${owner}@a.test" }, "to"],
+    [{ ...mail, to: "a@{owner}.test" }, "to"],
+    [{ ...mail, to: "{owner} <a@a.test>" }, "to"],
+    [{ ...mail, to: ["{owner}", "{owner}@a.test"] }, "to"],
+    [{ ...mail, from: "{owner}@a.test" }, "from"],
+    [{ ...hook, url: `${hook.url}/{owner}` }, "url"],
     [{ ...hook, headers: { Authorization: "S3CRET\r\nHost: other" } }, "headers"],
     [{ ...hook, headers: { "Bearer S3CRET": "" } }, "headers"],
     [{ ...hook, headers: { "Content-Length": "1" } }, "headers"],
@@ -161,4 +175,63 @@ test("the join of every version keeps a delivery over a later failure", () => {
   const failing = { field: { about: 0, advance: 0, at: 9, node: "z", since: 0, error: "down" } };
   expect(joinExtensionFields(delivered, failing)).toEqual(delivered);
   expect(joinExtensionFields(failing, delivered)).toEqual(delivered);
+});
+
+test.for([
+  ["ada.l-1", "ada.l-1@lab.test", "ada.l-1@localhost"],
+  ["ada@ad.example", undefined, "ada@ad.example"],
+  ...[
+    "AD\\ada",
+    "AD+ada",
+    "a%b",
+    "a!b",
+    "a,b",
+    "a b",
+    "a\n",
+    "a@b@c",
+    "a@",
+    "$&",
+    "-a",
+    "a..b",
+    "",
+  ].map((name) => [name, undefined, undefined]),
+])("the account %j is one address or none", ([account, ...expected]) => {
+  expect(["{owner}@lab.test", "{owner}"].map((to) => ownerAddress(to, account))).toEqual(expected);
+});
+
+test("every format names the owner, and a subject only an account", () => {
+  const message = { title: "train failed", at: "", owner: "grace" };
+  const summary = { title: "1 message", at: "", messages: [message] };
+  for (const one of [message, summary]) {
+    for (const format of webhookFormats) expect(webhookBody(format, one)).toContain("grace");
+    expect(messageText(one)).toContain("grace");
+  }
+  expect(messageVariables(message).NOTIFY_OWNER).toBe("grace");
+  expect(headline(message)).toBe("train failed");
+  expect(headline({ ...message, account: "grace" })).toBe("grace: train failed");
+});
+
+test("doctor warns of {owner} without accounts, or on only some nodes", () => {
+  const channel = { name: "mail", nodes: ["rabbit"], ownerNodes: ["rabbit"] };
+  expect(ownerMailFindings(channel, true)).toEqual([]);
+  expect(ownerMailFindings(channel, false)).toHaveLength(1);
+  expect(ownerMailFindings({ ...channel, nodes: ["rabbit", "otter"] }, true)).toHaveLength(1);
+});
+
+test.each([
+  ["dump -u root --password=hunter2 db", "dump -u root --password=*** db"],
+  ["A=1 RESTIC_PASSWORD='hunter 2'; restic", "A=1 RESTIC_PASSWORD=***; restic"],
+  ["curl 'http://h/?a=1&token=hunter2&key=2'", "curl 'http://h/?a=1&token=***&key=***'"],
+  ["psql postgres://me:hunter2@db", "psql postgres://me:***@db"],
+  ['TOKEN="$(cat t)" sync --keep=3', 'TOKEN="$(cat t)" sync --keep=3'],
+])("a message shows the imported command %j as %j", (command, shown) => {
+  const task = shownTask({
+    name: "job",
+    labels: { [originLabel]: "tab" },
+    defaultEnv: { DEFAULT_COMMAND: command },
+  });
+  expect(taskMessage("m", { event: "failure", since: 0 }, task, 0)).toMatchObject({
+    command: shown,
+    title: expect.stringContaining(shown),
+  });
 });

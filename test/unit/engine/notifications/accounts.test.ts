@@ -37,3 +37,11 @@ test("a channel's task does not get the name that a person chose", async () => {
   expect(started.defaultEnv).toMatchObject({ NOTIFY_TASK: id, NOTIFY_TITLE: "plain failed" });
   expect(JSON.stringify(started)).not.toContain("chosen");
 });
+
+test("a colleague's task of the same name is another job", async () => {
+  const { run, sent } = await startNotifying(["rabbit"], { rabbit: { hasAccounts: true } });
+  const failed = await run(3, ada);
+  await run(0, { owner: "ben", person: { account: "ben" } });
+  const recovered = await run(0, ada);
+  expect(sent.map(({ task }) => task)).toEqual([failed.id, recovered.id]);
+});

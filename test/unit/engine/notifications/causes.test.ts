@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 
 import { webhookFormats } from "../../../../src/core/notify/channel.ts";
 import { webhookBody } from "../../../../src/core/notify/chat.ts";
-import { messageText } from "../../../../src/core/notify/formats.ts";
+import { mailText, messageText } from "../../../../src/core/notify/formats.ts";
 import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 import { ops } from "../../../support/notifying-cluster.ts";
@@ -75,6 +75,8 @@ test("an array of workflows gives the path and the masked row, and no excused st
     "site/3/deploy (A, token=***, lane=2) on rabbit: exit code 3",
   );
   expect(JSON.stringify(message)).not.toContain("hunter");
+  expect(mailText(message).split(message.reason)).toHaveLength(2);
+  expect(mailText(message)).toContain(`blanket logs ${message.failed[0].task.slice(0, 8)}`);
 });
 
 test("timeouts, sensors, gangs and steps that never ran are named", async () => {
@@ -119,6 +121,19 @@ test("after a retry, only the failures of that round are listed", async () => {
   await ended(task);
   receiver.isDown = false;
   expect(paths(await about(task))).toEqual(["2"]);
+});
+
+test("a group alerts once for each retry that fails", async () => {
+  const { script, job, ended, retry, pass, sent } = await start();
+  script.work = fails;
+  const task = await ended(await job("work", { notify, ...range(1) }));
+  for (const count of [1, 2, 3]) {
+    await pass(3_000);
+    expect(sent).toHaveLength(count);
+    expect(new Set(sent.map(({ id }) => id)).size).toBe(count);
+    await retry(task);
+    await ended(task);
+  }
 });
 
 test("a log on a node that has just died does not hold up the message", async () => {
