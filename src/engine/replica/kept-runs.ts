@@ -1,6 +1,13 @@
 import type { TaskId } from "../../core/ids.ts";
-import { comparePositions } from "../../core/task/filter.ts";
+import {
+  type EndedRun,
+  type KeptRuns,
+  keptRuns,
+  newestFirst,
+} from "../../core/schedule/kept-runs.ts";
+import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { hasFailed, type TaskState } from "../../core/task/state.ts";
+import { keptWith } from "./continued-by.ts";
 import type { NamedIndex } from "./named-index.ts";
 import type { Row } from "./rows/row.ts";
 import type { TaskIndex } from "./task-index.ts";
@@ -9,13 +16,51 @@ export function isFailedRun({ bucket }: Row): boolean {
   return hasFailed(bucket as TaskState);
 }
 
-/** A schedule keeps its newest run that has ended and its newest failed run, however old. */
-export function isKeptRun(rows: TaskIndex, named: NamedIndex, id: TaskId): boolean {
-  const run = rows.get(id);
-  const name = run?.details?.schedule?.name;
-  if (!run || name === undefined || named.get("schedule", name) === undefined) return false;
-  const replaces = isFailedRun(run) ? isFailedRun : (other: Row) => other.finishedAt > 0;
-  return !rows
-    .bySchedule(name)
-    .some((other) => replaces(other) && comparePositions(other, run) > 0);
+/** A schedule that was removed leaves its runs to their retention. */
+export function keptRunsOf(
+  rows: TaskIndex,
+  named: NamedIndex,
+  name: string,
+  now: number,
+): KeptRuns {
+  const definition = named.get("schedule", name)?.definition;
+  if (definition === undefined) return { lasting: new Set(), excess: [] };
+  const ended = rows.bySchedule(name).filter(({ finishedAt }) => finishedAt > 0);
+  return keptRuns(definition, newestFirst(ended.map(toEndedRun), now + cursorAheadMsMax));
+}
+
+function toEndedRun(row: Row): EndedRun {
+  const { id, createdAt, details } = row;
+  return {
+    id,
+    createdAt,
+    scheduledAt: details?.schedule?.at ?? createdAt,
+    isFailed: isFailedRun(row),
+    hasRetention: details?.hasRetention === true,
+  };
+}
+
+/**
+ * Tests whether a task outlives its retention, as a run or as a member or cleanup of one. The test
+ * reads each schedule's runs only once, so make a new one for each pass.
+ */
+export function keptRunTest(
+  rows: TaskIndex,
+  named: NamedIndex,
+  now: number,
+): (id: TaskId) => boolean {
+  const known = new Map<string, KeptRuns>();
+  function lastingOf(name: string): ReadonlySet<TaskId> {
+    const kept = known.get(name) ?? keptRunsOf(rows, named, name, now);
+    known.set(name, kept);
+    return kept.lasting;
+  }
+  return function isKept(id): boolean {
+    const row = rows.get(id);
+    if (row === undefined) return false;
+    const name = row.details?.schedule?.name;
+    if (name !== undefined && lastingOf(name).has(id)) return true;
+    const parent = keptWith(rows, row);
+    return parent !== undefined && isKept(parent);
+  };
 }

@@ -8,7 +8,7 @@ import type { Runs } from "../execution/runs.ts";
 import { removeFiles } from "../files/remove-files.ts";
 import type { ExpiryTime } from "../membership/cluster-time.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
-import { isKeptRun } from "../replica/kept-runs.ts";
+import { keptRunTest } from "../replica/kept-runs.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -74,12 +74,13 @@ async function deleteExpired(deps: CleanerDeps): Promise<void> {
   const { replica, session } = deps;
   const now = deps.expiryTime();
   if (session.phase === "ready") await deps.tokens.forget(now);
-  const isExpired = (id: TaskId): boolean =>
-    replica.isOver(id, now) &&
-    !deps.noticeIndex.isNeeded(id) &&
-    !deps.cleanupIndex.owed.has(id) &&
-    !isKeptRun(replica.rows, deps.named, id);
   while (session.phase === "ready" && session.isRecovered) {
+    const isKept = keptRunTest(replica.rows, deps.named, now);
+    const isExpired = (id: TaskId): boolean =>
+      replica.isOver(id, now) &&
+      !deps.noticeIndex.isNeeded(id) &&
+      !deps.cleanupIndex.owed.has(id) &&
+      !isKept(id);
     // An attempt that was given up may still be running here, and needs its files.
     const running = new Set(deps.runs.all().map(({ id }) => id));
     const canDelete = (id: TaskId): boolean =>
@@ -101,11 +102,15 @@ async function deleteExpiredFiles(deps: CleanerDeps): Promise<void> {
   for (const { name, type } of ports.types.all()) {
     if (type !== undefined && type.retention.keep !== "archive") deletable.add(name);
   }
+  const isKept = keptRunTest(replica.rows, deps.named, expiryTime());
   for (const id of await ports.files.ids()) {
     await collector.withDeletionLock(id, async () => {
       const type = replica.rows.get(id)?.type;
       const isExpired =
-        type !== undefined && deletable.has(type) && replica.isOver(id, expiryTime());
+        type !== undefined &&
+        deletable.has(type) &&
+        replica.isOver(id, expiryTime()) &&
+        !isKept(id);
       if ((isExpired || replica.removed.has(id)) && runs.ofTask(id).length === 0)
         await removeFiles(deps, id);
     });

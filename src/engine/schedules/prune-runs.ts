@@ -3,12 +3,12 @@ import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { isCaughtUp, type Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
-import { isFailedRun } from "../replica/kept-runs.ts";
+import { keptRunsOf } from "../replica/kept-runs.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Collector } from "../retention/collect.ts";
-import type { RunHistory } from "./run-history.ts";
+import type { ScheduleClock } from "./schedule-clock.ts";
 
 interface RunPrunerDeps {
   readonly ports: EnginePorts;
@@ -18,7 +18,7 @@ interface RunPrunerDeps {
   readonly noticeIndex: NoticeIndex;
   readonly runs: Runs;
   readonly collector: Collector;
-  readonly runHistory: RunHistory;
+  readonly scheduleClock: ScheduleClock;
 }
 
 const roundEveryMs = 2_000;
@@ -26,7 +26,7 @@ const roundEveryMs = 2_000;
 const keepMsMin = 3_000;
 const batchRuns = 200;
 
-/** Deletes or archives each schedule's ended runs beyond `keepRuns`. Every node does the same. */
+/** Deletes or archives each schedule's ended runs beyond its limits. Every node does the same. */
 export function createRunPruner(deps: RunPrunerDeps): Loop {
   const { ports, session, replica, named, collector } = deps;
   /** The schedules that may have runs to delete. */
@@ -56,14 +56,12 @@ export function createRunPruner(deps: RunPrunerDeps): Loop {
 }
 
 function excessRuns(
-  { named, replica, runHistory }: RunPrunerDeps,
+  { named, replica, scheduleClock }: RunPrunerDeps,
   name: string,
 ): readonly TaskId[] {
   const keepRuns = named.get("schedule", name)?.definition.keepRuns ?? Infinity;
   if (replica.rows.bySchedule(name).length <= keepRuns) return [];
-  const ended = runHistory.runs(name).filter(({ finishedAt }) => finishedAt > 0);
-  const failure = ended.find(isFailedRun);
-  return ended.slice(keepRuns).flatMap((run) => (run === failure ? [] : run.id));
+  return keptRunsOf(replica.rows, named, name, scheduleClock.changeTime(name)).excess;
 }
 
 function canDelete(deps: RunPrunerDeps, id: TaskId): boolean {

@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
+import { newestFirst } from "../../core/schedule/kept-runs.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
-import { comparePositions } from "../../core/task/filter.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
@@ -50,10 +50,7 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
   return {
     runs(schedule) {
       const horizon = deps.scheduleClock.changeTime(schedule) + cursorAheadMsMax;
-      const rank = ({ createdAt }: Row): number => Number(createdAt > horizon);
-      return rows
-        .bySchedule(schedule)
-        .toSorted((a, b) => rank(a) - rank(b) || comparePositions(b, a));
+      return newestFirst(rows.bySchedule(schedule), horizon);
     },
     unfinished: (schedule) =>
       unended(schedule).filter(

@@ -10,7 +10,7 @@ import type { Value } from "../../../core/register/value.ts";
 import { type ReservedTime, reservedTime } from "../../../core/stats/reserved-time.ts";
 import { hasHoldings } from "../../../core/task/holder.ts";
 import { isAutomatic } from "../../../core/task/kind.ts";
-import { finishedAt, leavesAt } from "../../../core/task/leaves-at.ts";
+import { chosenRetentionMs, finishedAt, leavesAt } from "../../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../../core/task/record.ts";
 import type { TaskSpec } from "../../../core/task/spec.ts";
 import { ownState, type TaskState } from "../../../core/task/state.ts";
@@ -59,6 +59,10 @@ interface RowDetails {
   readonly cleanupOf?: CleanupOf;
   readonly isAutomatic?: true;
   readonly hasKey?: true;
+  /** Only for a run of a schedule: its retention period is not the default. */
+  readonly hasRetention?: true;
+  /** Only for a run of a schedule: the start of its current or last attempt. */
+  readonly started?: { readonly node: NodeId; readonly at: number };
   /** Its files have been copied, or its retention asks for that. */
   readonly hasCopies?: true;
 }
@@ -147,7 +151,17 @@ function detailsOf(record: TaskRecord): RowDetails | undefined {
   )
     return flags;
   const own = { name, labels, retryOf, schedule, member, awaits, cleanupOf, submittedFrom };
-  return { ...own, wrote: writtenPath(record), ...flags } as RowDetails;
+  return { ...own, wrote: writtenPath(record), ...flags, ...runDetailsOf(record) } as RowDetails;
+}
+
+function runDetailsOf(record: TaskRecord): RowDetails | undefined {
+  const { value, spec } = record.decided;
+  if (spec.schedule === undefined) return undefined;
+  const started = record.started[value.n];
+  return {
+    ...(chosenRetentionMs(record) !== undefined && { hasRetention: true }),
+    ...(started && { started: { node: started.node, at: started.at } }),
+  };
 }
 
 function linksOf(record: TaskRecord) {

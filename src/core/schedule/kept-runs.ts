@@ -1,0 +1,73 @@
+// Which ended runs of a schedule stay. Pruning and retention both follow this rule.
+
+import type { TaskId } from "../ids.ts";
+import { limits } from "../limits.ts";
+import { comparePositions, type TaskPosition } from "../task/filter.ts";
+import { type ScheduleDefinition, scheduleDefaults } from "./schedule.ts";
+
+export type RunLimit = Pick<ScheduleDefinition, "keepRuns" | "keepRunsChosen">;
+
+export interface EndedRun extends TaskPosition {
+  readonly scheduledAt: number;
+  readonly isFailed: boolean;
+  /** Its type or its node has set the retention period for its outcome. */
+  readonly hasRetention: boolean;
+}
+
+/** A run that is in neither list stays until its retention ends. */
+export interface KeptRuns {
+  /** These stay however old they are. */
+  readonly lasting: ReadonlySet<TaskId>;
+  /** These are deleted however young they are. */
+  readonly excess: readonly TaskId[];
+}
+
+export function isLimitChosen({ keepRuns, keepRunsChosen }: RunLimit): boolean {
+  return keepRunsChosen === true || keepRuns !== scheduleDefaults.keepRuns;
+}
+
+/** Clients send the default back unchanged, so only a mark makes that number a choice. */
+export function choiceMark(keepRuns: unknown): Pick<RunLimit, "keepRunsChosen"> {
+  return keepRuns === scheduleDefaults.keepRuns ? { keepRunsChosen: true } : {};
+}
+
+/** Runs that were created after `horizon` come from a wrong clock, and go last. */
+export function newestFirst<Run extends TaskPosition>(
+  runs: readonly Run[],
+  horizon: number,
+): readonly Run[] {
+  const rank = ({ createdAt }: Run): number => Number(createdAt > horizon);
+  return runs.toSorted((a, b) => rank(a) - rank(b) || comparePositions(b, a));
+}
+
+/**
+ * The newest run and the newest failure always stay. A chosen limit counts all runs together. The
+ * default counts failures apart from the others, and lets the last runs outlive the default
+ * retention. `runs` is sorted by `newestFirst`.
+ */
+export function keptRuns(
+  definition: RunLimit & Pick<ScheduleDefinition, "nodes">,
+  runs: readonly EndedRun[],
+): KeptRuns {
+  const failures = runs.filter(({ isFailed }) => isFailed);
+  const newest = [...runs.slice(0, 1), ...failures.slice(0, 1)];
+  if (isLimitChosen(definition)) return verdict(newest, runs.slice(definition.keepRuns));
+  const last =
+    definition.nodes === undefined ? runs.slice(0, limits.lastRunsKept) : ofLastTicks(runs);
+  const others = runs.filter(({ isFailed }) => !isFailed);
+  return verdict(
+    [...newest, ...last.filter(({ hasRetention }) => !hasRetention)],
+    [...others.slice(definition.keepRuns), ...failures.slice(limits.failedRunsKept)],
+  );
+}
+
+function ofLastTicks(runs: readonly EndedRun[]): readonly EndedRun[] {
+  const ticks = [...Map.groupBy(runs, ({ scheduledAt }) => scheduledAt).values()];
+  // Retries share the tick of their original, so a tick needs its own bound.
+  return ticks.slice(0, limits.lastRunsKept).flatMap((tick) => tick.slice(0, limits.fanOutMax));
+}
+
+function verdict(staying: readonly EndedRun[], overLimit: readonly EndedRun[]): KeptRuns {
+  const lasting = new Set(staying.map(({ id }) => id));
+  return { lasting, excess: overLimit.map(({ id }) => id).filter((id) => !lasting.has(id)) };
+}
