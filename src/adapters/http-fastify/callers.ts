@@ -12,6 +12,7 @@ import type { Clock } from "../../ports/clock.ts";
 import type { BearerControl } from "../../ports/control/access.ts";
 import type { Log } from "../../ports/log.ts";
 import { isFromOwnMachine, networkOf, originOf, type Origin } from "./caller-address.ts";
+import { createMdnsCheck } from "./guard.ts";
 import {
   identifyUnixUsers,
   isLocalToken,
@@ -50,14 +51,20 @@ interface Deps {
 interface Door extends Deps, CallerOptions {
   readonly wrongTokens: RateLimit;
   readonly requests: RateLimit;
+  readonly isMdnsName: ReturnType<typeof createMdnsCheck>;
 }
 
 /** Authenticates, authorizes and rate-limits every request. */
-export function admitCallers(app: FastifyInstance, deps: Deps, options: CallerOptions): void {
+export function admitCallers(
+  app: FastifyInstance,
+  deps: Deps,
+  options: CallerOptions & { readonly hostNames: readonly string[] },
+): void {
   const { requestsPerSecondMax: countMax } = options;
   const door: Door = {
     ...deps,
     ...options,
+    isMdnsName: createMdnsCheck(options.hostNames),
     wrongTokens: createRateLimit(wrongTokens, limits.callersCountedMax),
     requests: createRateLimit({ countMax, windowMs: 1_000 }, limits.callersCountedMax),
   };
@@ -81,6 +88,12 @@ export function admitCallers(app: FastifyInstance, deps: Deps, options: CallerOp
 /** The value for a task's `submittedBy`. */
 export function submitterOf({ caller }: FastifyRequest): string {
   return caller === undefined ? "" : callerName(caller);
+}
+
+/** The id of the access token with which a request was admitted. */
+export function tokenIdOf({ headers }: FastifyRequest): string | undefined {
+  const credential = readCredential(wordOf(headers.authorization) ?? "");
+  return credential?.kind === "access" ? credential.id : undefined;
 }
 
 /** `--insecure` does not count, because it must not reveal secrets. */
@@ -148,12 +161,19 @@ function wordOf(header: string | undefined): string | undefined {
 }
 
 function withoutToken(door: Door, request: FastifyRequest, isLocal: boolean): Caller {
-  const caller = isLocal ? localCaller(door, request) : undefined;
+  const mayBeRebound = door.isMdnsName(request.headers.host);
+  const caller = isLocal && !mayBeRebound ? localCaller(door, request) : undefined;
   if (caller !== undefined) return caller;
   const { insecure, local } = door;
   const { isOpen, isHealthCheck } = request.routeOptions.config.contract ?? {};
   const isPublic = isOpen === true || (isLocal && isHealthCheck === true);
-  if (insecure || isPublic) return { kind: "anybody" };
+  if (isPublic || (insecure && !mayBeRebound)) return { kind: "anybody" };
+  if (mayBeRebound && (isLocal || insecure)) {
+    throw new BlanketError(
+      "TOKEN_REQUIRED",
+      "requests to the machine's .local name need an access token, because any device on the network can claim that name; use localhost or an IP address, or add the name to host_names.",
+    );
+  }
   if (isLocal) throw localTokenRequired(local, request);
   throw new BlanketError(
     "TOKEN_REQUIRED",
@@ -208,13 +228,13 @@ function withToken(door: Door, word: string, { address, isLocal }: Origin): Call
     "TOKEN_INVALID",
     readCredential(word)?.kind === "submitter"
       ? "this task has ended, or the token that submitted it was revoked; pass a token with --token or BLANKET_TOKEN."
-      : "the access token is invalid, expired or revoked; run `blanket token ls` on the node's machine to list the valid ones.",
+      : "the access token is invalid, expired or revoked; run `blanket token ls` on the node's machine to list the valid ones. To work there without a stored token, run `blanket context use local`.",
   );
 }
 
 /** A route without a scope requires `admin`, so that an omission never opens it. */
 function refuseOutOfScope(caller: Caller, { routeOptions, params, is404 }: FastifyRequest): void {
-  const { scope = "admin", isForTasks, isOpen } = routeOptions.config.contract ?? {};
+  const { scope = "admin", isForTasks, isForLogins, isOpen } = routeOptions.config.contract ?? {};
   if (isOpen === true) return;
   switch (caller.kind) {
     case "local":
@@ -228,6 +248,7 @@ function refuseOutOfScope(caller: Caller, { routeOptions, params, is404 }: Fasti
       );
     case "token":
       if (is404 || covers(caller.scope, scope)) return;
+      if (isForLogins && caller.isLogin) return;
       throw new BlanketError("SCOPE_EXCEEDED", describeLackOf(scope, caller), { scope });
   }
 }

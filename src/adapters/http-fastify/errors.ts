@@ -9,6 +9,8 @@ import { BlanketError, type ErrorCode } from "../../core/errors.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
 import { discardRest } from "./incoming/unread.ts";
+import { isNavigation, renderErrorPage } from "./reference/error-page.ts";
+import { pageHeaders } from "./reference/frame.ts";
 
 /** The default `Retry-After` for 429 and 503 responses. */
 const retryAfterSeconds = 1;
@@ -45,11 +47,13 @@ export function createErrorHandler(ports: ErrorPorts) {
     }
     removeBodyHeaders(reply, status);
     discardRest(request.raw);
-    reply
-      .code(status)
-      .header("x-content-type-options", "nosniff")
-      .type("application/json; charset=utf-8")
-      .send(JSON.stringify(body));
+    reply.code(status).header("x-content-type-options", "nosniff");
+    if (isNavigation(request.raw)) {
+      reply.headers({ ...pageHeaders, "cache-control": "no-store" });
+      reply.send(renderErrorPage(body.code, body.error));
+    } else {
+      reply.type("application/json; charset=utf-8").send(JSON.stringify(body));
+    }
   };
 }
 

@@ -17,7 +17,7 @@ const rememberedHosts = 64;
 export function createGuard(
   hostNames: readonly string[],
 ): (headers: Headers, route?: Pick<Route, "isPage" | "isHook">) => void {
-  const names = new Set(["localhost", ...hostNames, ...ownNames()].map(canonicalName));
+  const names = new Set([...trustedNames(hostNames), mdnsName()]);
   const good = new Set<string>();
 
   function checkHost(host: string): void {
@@ -44,6 +44,16 @@ export function createGuard(
   };
 }
 
+/**
+ * Returns a test for the Host headers under which every caller needs a token. Any device on the
+ * network can answer for a `.local` name, serve a page under it, and then rebind it to this node.
+ */
+export function createMdnsCheck(hostNames: readonly string[]): (host?: string) => boolean {
+  const name = mdnsName();
+  if (trustedNames(hostNames).includes(name)) return () => false;
+  return (host = "") => canonicalName(hostOf(host) ?? "") === name;
+}
+
 /** The origin must have exactly the same name and port as the Host header. */
 function checkOrigin(origin: string, host: string): void {
   const match = /^https?:\/\/([^/]+)$/i.exec(origin);
@@ -63,10 +73,16 @@ function hostOf(host: string): string | undefined {
   return match?.[1] ?? match?.[2];
 }
 
-/** The machine's full and short host names. */
-function ownNames(): readonly string[] {
-  const name = hostname();
-  return [name, name.split(".")[0] ?? name];
+function trustedNames(hostNames: readonly string[]): readonly string[] {
+  return ["localhost", ...hostNames, hostname(), shortHostName()].map(canonicalName);
+}
+
+function mdnsName(): string {
+  return canonicalName(`${shortHostName()}.local`);
+}
+
+function shortHostName(): string {
+  return hostname().replace(/\..*/, "");
 }
 
 function canonicalName(name: string): string {

@@ -31,19 +31,28 @@ export type FileReference = {
   readonly isEnvironment?: true;
   /** With `isEnvironment`: the caller's directory, if it is on a node's own disk. */
   readonly directory?: LocalDirectory;
+  /** Set by a node on the text of a submitted file. It is in no view. */
+  readonly author?: FileAuthor;
+};
+
+/** Whose rights a submitted file has, whoever retries or schedules it later. */
+export type FileAuthor = {
+  readonly owner: string;
+  readonly isAdmin?: true;
+  readonly maxPriority?: number;
 };
 
 export type LocalDirectory = { readonly path: string; readonly node: NodeId; readonly id: string };
 
 /** An upload as REST has it: a part of a tree names the list of times, which is not a file. */
-export type ListedUpload = Omit<FileReference, "isTimes"> & { readonly times?: string };
+export type ListedUpload = Omit<FileReference, "isTimes" | "author"> & { readonly times?: string };
 
 export function listedUploads(files: readonly FileReference[]): readonly ListedUpload[] {
-  if (!files.some(({ isTimes }) => isTimes)) return files;
+  if (!files.some(({ isTimes, author }) => isTimes ?? author)) return files;
   const lists = new Map(
     files.flatMap(({ isTimes, path, sha256 }) => (isTimes ? [[path, sha256]] : [])),
   );
-  return files.flatMap((file) => {
+  return files.flatMap(({ author: _author, ...file }) => {
     if (file.isTimes) return [];
     const times = file.unpack && lists.get(file.path);
     return times === undefined ? file : { ...file, times };

@@ -34,6 +34,9 @@ export function SignIn() {
       >
         <img src={logo} alt="" width="36" height="36" />
         <h1>Sign in to Blanket</h1>
+        <p>Run this on the node's machine, then open its link or scan its QR code:</p>
+        <Command text="blanket web link" />
+        <p class="muted">Or sign in with a token.</p>
         <label class="field">
           Access token
           <input name="token" type="password" autocomplete="current-password" required autofocus />

@@ -5,7 +5,7 @@
  */
 import { hostname } from "node:os";
 
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import { startRest, type Rest } from "../../support/rest.ts";
 
@@ -133,5 +133,30 @@ describe("Origin", () => {
       body: "x".repeat(5_000_000),
     });
     expect(answer.status).toBe(403);
+  });
+});
+
+describe("the machine's .local name", () => {
+  const name = `${hostname().split(".")[0]}.local`;
+
+  it.each([name, `${name.toUpperCase()}.:8773`])("%s works only with a token", async (host) => {
+    rest.control.bearers.set("phone", { kind: "token", name: "phone", scope: "submit" });
+    expect((await post({ host, authorization: "Bearer phone" })).status).toBe(201);
+    expect((await post({ host })).json()).toMatchObject({ code: "TOKEN_REQUIRED" });
+    const headers = { host, accept: "text/html" };
+    expect((await rest.ask("GET", "/", { headers })).status).toBe(200);
+  });
+
+  it.each([`not-${name}`, `${name}.evil.example`])("is not %s", async (host) => {
+    expect((await post({ host })).status).toBe(421);
+  });
+
+  it.each([
+    [{ insecure: true }, 401],
+    [{ hostNames: [name] }, 200],
+  ])("with %j and no token is %i", async (options, status) => {
+    const other = await startRest(options);
+    onTestFinished(() => other.stop());
+    expect((await other.ask("GET", "/task/", { headers: { host: name } })).status).toBe(status);
   });
 });

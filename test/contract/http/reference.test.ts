@@ -46,8 +46,8 @@ describe("the page", () => {
       "POST /task/": [{ accessToken: ["submit"] }, {}],
       "POST /token/": [{ accessToken: ["admin"] }, {}],
     });
-    expect(page.text.match(/need an access token with scope/g)).toHaveLength(operations.length - 3);
-    expect(page.text.match(/need no access token/g)).toHaveLength(3);
+    expect(page.text.match(/need an access token with scope/g)).toHaveLength(operations.length - 5);
+    expect(page.text.match(/need no access token/g)).toHaveLength(5);
   });
 
   it("asks in its examples whom its reader has asked", async () => {

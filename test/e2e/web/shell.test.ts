@@ -89,6 +89,23 @@ test("asks another machine for a token, and hides what it may not do", async ({ 
   expect(await page.getByRole("alert").innerText()).toContain("revoked");
 });
 
+test("signs in once with a link, and asks before it replaces a token", async ({ open, node }) => {
+  const { code } = await (await node.request("POST", "/token/link")).json();
+  const url = `${node.url}/ui/#link=${code}`;
+  // A link preview.
+  await (await fetch(url)).text();
+  const page = await open(url, { extraHTTPHeaders: { "x-forwarded-for": "192.0.2.7" } });
+  await page.getByRole("button", { name: "Sign out" }).waitFor();
+  expect(page.url()).toBe(`${node.url}/ui/`);
+
+  await page.goto(url);
+  await page.getByRole("button", { name: "Sign in with the link" }).click();
+  expect(await page.getByRole("alert").innerText()).toContain("has been used");
+  await page.getByRole("button", { name: "Continue without the link" }).click();
+  await page.getByRole("button", { name: "Sign out" }).click();
+  await page.getByText("blanket web link").waitFor();
+});
+
 test("reports a killed node, and catches up when it is back", async ({ open, node, nodes }) => {
   let badger = await joinTestCluster(node, { name: "badger", args: ["--slots", "0"] });
   onTestFinished(async () => {

@@ -1,23 +1,11 @@
-import { createHash } from "node:crypto";
-
 import type { OpenapiDocument } from "../../../contract/openapi/document.ts";
-import { version } from "../../../core/version.ts";
+import { frame } from "./frame.ts";
 import { html, type Html } from "./html.ts";
 import { operationSection, type PlacedOperation } from "./operation.ts";
 import { schemaTable } from "./schema-table.ts";
 import { sectionsOf, type Section } from "./sections.ts";
-import { style } from "./style.ts";
 
-const styleHash = createHash("sha256").update(style).digest("base64");
-/** Inserted as one value, because the CSP hash covers all whitespace between the tags. */
-const styleElement: Html = { markup: `<style>${style}</style>` };
-
-/** The content security policy allows only the page's inline style. */
-export const pageHeaders = {
-  "content-type": "text/html; charset=utf-8",
-  "content-security-policy": `default-src 'none'; style-src 'sha256-${styleHash}'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`,
-  "referrer-policy": "no-referrer",
-};
+export { pageHeaders } from "./frame.ts";
 
 /** A placeholder in the examples, replaced by each request's Host. */
 const someHost = "HOST:PORT";
@@ -75,33 +63,7 @@ export function renderRootPage(base: string, hasWebUi: boolean): string {
   return frame("Blanket", html``, main).markup;
 }
 
-function frame(title: string, nav: Html, main: Html): Html {
-  return html`<!doctype html>
-    <html lang="en">
-      <head>
-        <meta charset="utf-8" />
-        <meta name="viewport" content="width=device-width" />
-        <title>${title}</title>
-        ${styleElement}
-      </head>
-      <body>
-        <header>
-          <div class="brand">${logo}<b>Blanket</b><span>${version}</span></div>
-          <nav aria-label="Sections">${nav}</nav>
-        </header>
-        <main>${main}</main>
-      </body>
-    </html> `;
-}
-
 function routeSection({ title, anchor, operations }: Section): Html {
   return html`<h2 id="${anchor}">${title}</h2>
     <div class="card">${operations.map((each) => operationSection(each, someHost))}</div>`;
 }
-
-const logo = html`<svg viewBox="0 0 32 32" width="22" height="22" aria-hidden="true">
-  <rect x="2" y="2" width="13" height="13" rx="4" fill="#5b5bd6" />
-  <rect x="17" y="2" width="13" height="13" rx="4" fill="#f0a23c" />
-  <rect x="2" y="17" width="13" height="13" rx="4" fill="#2fae8a" />
-  <rect x="17" y="17" width="13" height="13" rx="4" fill="#5b5bd6" />
-</svg>`;
