@@ -11,9 +11,11 @@ import {
   readName,
   readPath,
   readProxy,
+  readWebUrl,
   readSlots,
   readStoreModule,
   readTags,
+  readTimeoutMax,
   readAccounts,
 } from "../../config/read-setting.ts";
 import { parseAllocations } from "../../contract/config/allocations.ts";
@@ -21,6 +23,7 @@ import { readBatchConfig } from "../../contract/config/batch.ts";
 import { parseChannels } from "../../contract/config/channels.ts";
 import { parseConfigFile, type ConfigFile } from "../../contract/config/config-file.ts";
 import { parsePlugins } from "../../contract/config/plugins.ts";
+import { slippedKeys } from "../../contract/config/slipped-keys.ts";
 import { readRetention } from "../../contract/schema/retention.ts";
 import { locateKeys, placeProblem, type KeyPlaces } from "../../contract/text/locate-keys.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -32,9 +35,24 @@ import { readDataPath, type Note } from "./read-data-path.ts";
 import { readJoin, readSecretFile } from "./read-join.ts";
 import { readAdvertised, readListenAddresses } from "./read-peer-address.ts";
 
+/** A top-level key in a table that takes any name, such as `[resources]`, gets only a warning. */
+export function fileLayer(file: ConfigText, note: Note): Layer {
+  const places = locateKeys(file.text);
+  const slipped = slippedKeys(file.values, places);
+  try {
+    const layer = readLayer(file, places, note);
+    for (const problem of slipped) note(placedProblem(file.path, placeProblem(problem, places)));
+    return layer;
+  } catch (error) {
+    const refused = error instanceof BlanketError ? error.details["key"] : undefined;
+    const cause = slipped.find(({ key }) => key === refused);
+    if (cause === undefined) throw error;
+    return refusalIn(file.path, places)(cause.key, cause.message);
+  }
+}
+
 /** Paths are relative to the file, so that they do not depend on where the node is started. */
-export function fileLayer({ path, directory, values, text }: ConfigText, note: Note): Layer {
-  const places = locateKeys(text);
+function readLayer({ path, directory, values }: ConfigText, places: KeyPlaces, note: Note): Layer {
   const file = parseConfigFile(path, values, places);
   const named = (key: keyof ConfigFile): string => {
     const line = places.get(key)?.line;
@@ -51,11 +69,10 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     secret: given(pathAt("secret_file"), (value) => readSecretFile(value, named("secret_file"))),
     listen: given(file.listen, (texts) => readListenAddresses(texts, named("listen"))),
     advertise: given(file.advertise, (texts) => readAdvertised(texts, named("advertise"))),
-    mdns: file.mdns,
     slots: given(file.slots, (value) => readSlots(String(value), named("slots"))),
-    fencing: file.fencing,
-    allowExec: file.allow_exec,
-    fairShare: file.fair_share,
+    timeoutMsMax: given(file.timeout_max, (value) =>
+      readTimeoutMax(String(value), named("timeout_max")),
+    ),
     tags: given(file.tags, (tags) => readTags(tags, named("tags"))),
     typeDirectories: file.types?.map((value) => readPath(value, named("types"), directory)),
     storeModule: given(file.store_module, (name) =>
@@ -66,6 +83,7 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     ...gpuSettings(file, named),
     proxy: given(file.proxy, (url) => readProxy(url, named("proxy"))),
     noProxy: file.no_proxy,
+    webUrl: given(file.web_url, (url) => readWebUrl(url, named("web_url"))),
     uploadBytesMax: file.upload_bytes_max,
     logBytesMax: file.log_bytes_max,
     retention: given(file.retention, (table) => readRetentionTable(table, path, places)),
@@ -82,23 +100,34 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     allocations: given(file.allocations, (all) =>
       parseAllocations(all, readTags, refusalIn(path, places)),
     ),
-    insecure: file.insecure,
     localAccess: given(file.local_access, (mode) => readLocalAccess(mode, named("local_access"))),
     localGroup: given(file.local_group, (name) => readAccountName(name, named("local_group"))),
     taskUser: given(file.task_user, (name) => readAccountName(name, named("task_user"))),
     accounts: given(file.accounts, (entries) => readAccounts(entries, named("accounts"))),
     enforcement: given(file.enforcement, (mode) => readEnforcement(mode, named("enforcement"))),
-    cgroupDelegated: file.cgroup_delegated,
-    strictEnvironment: file.strict_environment,
-    sleeps: file.sleeps,
-    acceptClusterTypes: file.accept_cluster_types,
     applyDirectory: pathAt("apply"),
-    readOnly: file.read_only,
     requestsPerSecondMax: file.requests_per_second_max,
     tlsCertificate: pathAt("tls_cert"),
     tlsKey: pathAt("tls_key"),
-    stopTasks: file.stop_tasks,
+    ...switches(file),
   });
+}
+
+function switches(file: ConfigFile) {
+  return {
+    mdns: file.mdns,
+    fencing: file.fencing,
+    allowExec: file.allow_exec,
+    fairShare: file.fair_share,
+    insecure: file.insecure,
+    cgroupDelegated: file.cgroup_delegated,
+    strictEnvironment: file.strict_environment,
+    sleeps: file.sleeps,
+    wakeOnLan: file.wake_on_lan,
+    acceptClusterTypes: file.accept_cluster_types,
+    readOnly: file.read_only,
+    stopTasks: file.stop_tasks,
+  };
 }
 
 function gpuSettings(file: ConfigFile, named: (key: keyof ConfigFile) => string) {
@@ -117,9 +146,9 @@ function readCapacity(
   refuse: ReturnType<typeof refusalIn>,
 ): Settings["resources"] {
   // In this table, any name would be read as a count.
-  for (const key of ["gpu_busy_memory", "hide_gpus", "gpus_per_owner"]) {
+  for (const key of ["gpu_busy_memory", "hide_gpus", "gpus_per_owner", "timeout_max"]) {
     if (key in table)
-      refuse(`resources.${key}`, `${key} is not a resource; move it above the file's first table.`);
+      refuse(`resources.${key}`, `${key} is not a resource; move it above the first table.`);
   }
   return toResourcesView(readResources(table, "node", refuse));
 }

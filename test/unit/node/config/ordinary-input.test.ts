@@ -76,6 +76,35 @@ describe("blanket.toml", () => {
   });
 });
 
+describe("a top-level key below a table", () => {
+  const phone = '[channels.phone]\nkind = "webhook"\nurl = "http://127.0.0.1:1"';
+  const allocation = '[allocations.big]\ndriver = "slurm"';
+
+  test.each([
+    phone,
+    allocation,
+    `${allocation}\n[allocations.big.resources]`,
+    '[plugins.lab]\nkind = "driver"\ncommand = ["lab"]',
+    ...["channels", "resources", "retention", "container", "slurm"].map((name) => `[${name}]`),
+  ])("is named after %j", (table) => {
+    const line = table.split("\n").length + 1;
+    expect(() => read(`${table}\nhttp = "0.0.0.0:8773"`)).toThrow(
+      new RegExp(`toml:${line}:1: http is a top-level key.*move it above the first table`),
+    );
+  });
+
+  test.each(["[resources]\nslots = 2", `${phone}\n[channels.phone.headers]\nhttp = "8783"`])(
+    "gets a warning if the table takes any name: %j",
+    (toml) => expect(read(toml).notes.join("\n")).toContain("move it above the first table"),
+  );
+
+  test.each([
+    `${allocation}\nslots = 2`,
+    phone.replace("phone", "http"),
+    "resources = { slots = 2 }",
+  ])("is not seen in %j", (toml) => expect(read(toml).notes.join("\n")).not.toContain("move it"));
+});
+
 describe("~", () => {
   test("is the home directory in a file, a flag and a variable", () => {
     const config = read('data = "~/data"\ntypes = ["$HOME/types"]');
