@@ -1,7 +1,7 @@
 // `blanket node --apply DIR`. @see docs/task-types.md#apply-a-directory-automatically
 
 import { readFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 
 import { writeSynced } from "../adapters/identity-libp2p/data-file.ts";
 import { bundleFiles, type BundlePart } from "../archive/bundle.ts";
@@ -12,12 +12,15 @@ import type { Placement } from "../config/task-type/match-includes.ts";
 import { stampOf } from "../config/task-type/read-type-file.ts";
 import {
   includesOf,
+  listTypeFiles,
   readTypeSource,
   typeFilesAt,
   type TypeSource,
 } from "../config/task-type/type-source.ts";
 import type { NodeConfig } from "../contract/config/config.ts";
 import { BlanketError, errnoOf } from "../core/errors.ts";
+import { limits } from "../core/limits.ts";
+import type { Unapplied } from "../core/membership/member.ts";
 import { movingSchedules, scheduleSourceOf } from "../core/task-type/applied.ts";
 import { placedProblem } from "../core/task-type/task-type.ts";
 import { createPeriodic } from "../engine/base/lifecycle.ts";
@@ -33,6 +36,8 @@ interface ApplyDeps {
   readonly files: Pick<Files, "storeBlob">;
   readonly clock: Clock;
   readonly log: Log;
+  /** Receives the current problem of each path. */
+  readonly failures: Map<string, string>;
 }
 
 type ApplyConfig = Pick<NodeConfig, "applyDirectory" | "dataDirectory" | "uploadBytesMax" | "name">;
@@ -51,8 +56,6 @@ interface State extends ApplyDeps {
   readonly applied: Map<string, string>;
   /** By path. */
   readonly seen: Map<string, Seen>;
-  /** The last problem that was logged for each path. */
-  readonly logged: Map<string, string>;
 }
 
 const checkMs = 1_000;
@@ -68,7 +71,7 @@ export async function startApplying(
   if (applyDirectory === undefined) return async () => undefined;
   const statePath = join(config.dataDirectory, "applied.json");
   const applied = await readApplied(statePath);
-  const state: State = { ...deps, config, statePath, applied, seen: new Map(), logged: new Map() };
+  const state: State = { ...deps, config, statePath, applied, seen: new Map() };
   for (const path of typeFilesBelow(applyDirectory)) {
     if (readTypeSource(path, timetable).type)
       deps.log.warn(`not applying ${path}, which is in a subdirectory`);
@@ -77,7 +80,11 @@ export async function startApplying(
     logProblem(state, applyDirectory, async () => {
       // A node that is still joining does not know the cluster's types yet.
       if (deps.control.status().syncing) return;
-      for (const path of typeFilesAt(applyDirectory)) {
+      const paths = listTypeFiles(applyDirectory);
+      for (const path of deps.failures.keys()) {
+        if (!paths.includes(path)) deps.failures.delete(path);
+      }
+      for (const path of paths) {
         await logProblem(state, path, () => checkFile(state, path));
       }
     }),
@@ -86,21 +93,31 @@ export async function startApplying(
   return async () => loop.stop();
 }
 
+/** The failures in a form that is small enough for gossip. */
+export function unappliedOf(failures: ReadonlyMap<string, string>): Unapplied {
+  const paths = [...failures.keys()].toSorted().slice(0, limits.memberUnappliedMax);
+  const files = paths.map((path) => ({
+    path: path.slice(-limits.memberTextMax).toWellFormed(),
+    error: (failures.get(path) ?? "").slice(0, limits.memberTextMax).toWellFormed(),
+  }));
+  return { count: failures.size, files };
+}
+
 /** Logs a failure once, although it is retried. */
 async function logProblem(state: State, path: string, work: () => Promise<void>): Promise<void> {
   try {
     await work();
-    state.logged.delete(path);
+    state.failures.delete(path);
   } catch (error) {
     const reason = errorMessage(error);
-    if (state.logged.get(path) !== reason) state.log.warn(`cannot apply ${path} yet: ${reason}`);
-    state.logged.set(path, reason);
+    if (state.failures.get(path) !== reason) state.log.warn(`cannot apply ${path} yet: ${reason}`);
+    state.failures.set(path, reason);
   }
 }
 
 async function checkFile(state: State, path: string): Promise<void> {
   const source = readTypeSource(path, timetable);
-  const problems = source.problems.map((problem) => placedProblem(path, problem));
+  const problems = source.problems.map((problem) => placedProblem(basename(path), problem));
   if (problems.length > 0) throw new BlanketError("TYPE_INVALID", problems.join(" "));
   const includes = await includesOf(source);
   const stamp = JSON.stringify([
@@ -135,7 +152,9 @@ async function applyIfNew(state: State, source: TypeSource, files: Placement): P
   );
   await writeApplied(state.statePath, new Map(applied).set(name, hash));
   applied.set(name, hash);
-  const changes = schedules.map((schedule) => `, schedule ${schedule.name} ${schedule.result}`);
+  const changes = schedules.map(
+    (schedule) => `, schedule ${schedule.name} ${schedule.adopted ? "adopted" : schedule.result}`,
+  );
   log.info(`applied ${path}: type ${name} ${result}${changes.join("")}`);
   for (const warning of warnings) log.warn(warning);
 }

@@ -34,7 +34,7 @@ export async function exportDefinitions(
   const types = all.types.filter(({ name }) => only?.includes(name) ?? true);
   const schedules = all.schedules.filter(({ task }) => only?.includes(task.type) ?? true);
   // Types share pools, so an export of some types still has every pool.
-  const { pools = [], pausedSchedules } = all;
+  const { pools = [], pausedSchedules, typeSources } = all;
   const pausedTypes = (all.pausedTypes ?? []).filter((name) => only?.includes(name) ?? true);
   const limits = pools.length + pausedTypes.length;
   if (types.length + schedules.length + limits === 0) return undefined;
@@ -46,7 +46,7 @@ export async function exportDefinitions(
     await mkdir(dirname(place), { recursive: true });
     await saveFile(() => client.exportDefinitionUpload(sha256), place);
   }
-  const text = `${JSON.stringify({ types, schedules, ...(pausedSchedules && { pausedSchedules }), ...(limits > 0 && { pools, pausedTypes }) }, undefined, 2)}\n`;
+  const text = `${JSON.stringify({ types, typeSources, schedules, ...(pausedSchedules && { pausedSchedules }), ...(limits > 0 && { pools, pausedTypes }) }, undefined, 2)}\n`;
   await saveFile(async () => Readable.from([Buffer.from(text)]), join(directory, definitionsFile));
   return { types: types.length, schedules: schedules.length, ...(limits > 0 && { limits }) };
 }

@@ -62,8 +62,10 @@ export async function importDefinitions(
     .exportDefinitions()
     .catch(explainOldNode(client, "type"))
     .catch(refuse("the cluster types and schedules were"));
+  const sources = new Map(Object.entries(definitions.typeSources ?? {}));
   for (const { name, ...type } of types) {
-    const save = () => client.applyTaskType(name, type, { schedules: false });
+    const save = () =>
+      client.applyTaskType(name, type, { schedules: false, source: sources.get(name) });
     await restore("types", name, type.uploads, save);
   }
   const limits = present ? await restoreLimits(client, definitions, present, refuse) : 0;

@@ -10,7 +10,7 @@ export function changeLines(change: AppliedType | RemovedType, isDryRun = false)
     line("type", change),
     ...diff.map((each) => `  ${each}`),
     ...change.schedules.flatMap(({ diff: own = [], ...schedule }) => [
-      line("schedule", schedule),
+      line("schedule", schedule.adopted ? { ...schedule, result: "adopted" } : schedule),
       ...(isDryRun ? own : []).map((each) => `  ${each}`),
     ]),
   ]

@@ -3,6 +3,7 @@ import { isNestingProblem } from "../../core/group/nesting.ts";
 import {
   type AppliedType,
   movingSchedules,
+  prunedTypes,
   type RemovedType,
   scheduleSourceOf,
 } from "../../core/task-type/applied.ts";
@@ -13,14 +14,24 @@ import { sendMissing } from "../apply/requests.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
-import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { print, sayWarnings } from "../terminal/terminal.ts";
 import { typeWarnings } from "../validate/step-warnings.ts";
 
 const applyFlags = {
   "dry-run": { kind: "switch", summary: "Show what would change, and change nothing." },
+  adopt: {
+    kind: "switch",
+    summary: "Take over added or imported schedules of the same names, with their history.",
+  },
+  source: {
+    kind: "text",
+    value: "NAME",
+    summary: "Mark the types with this name, and limit --prune to the types that have it.",
+  },
   prune: {
     kind: "switch",
     summary: "Also remove the cluster types that are not among the files, and their schedules.",
@@ -39,7 +50,8 @@ export class Apply extends Command {
   static override examples = [
     "blanket apply backup.toml",
     "blanket apply jobs/ --dry-run",
-    "blanket apply jobs/ --prune",
+    "blanket apply jobs/ --adopt",
+    "blanket apply jobs/ --source jobs --prune",
   ];
   static override args = {
     path: wordArgument({
@@ -52,6 +64,7 @@ export class Apply extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Apply);
+    if (flags.source === "") refuseFlags(flags, ["source"], "is empty; pass a name");
     const isDryRun = flags["dry-run"];
     const { leaveOut, readTypes } = await import("../apply/read-types.ts");
     const { typeFilesBelow } = await import("../../config/task-type/files-below.ts");
@@ -59,12 +72,12 @@ export class Apply extends Command {
     const spared = flags.recursive ? [] : leaveOut(below);
     const types = await readTypes(args.path, flags.recursive ? below : []);
     const client = connect(flags);
-    const steps = await stepsFor(client, types, flags.prune, spared).catch(
+    const steps = await stepsFor(client, types, flags, spared).catch(
       explainOldNode(client, "type"),
     );
     // The node checks every file before the first one is stored.
     const planned: Change[] = [];
-    for (const step of steps) planned.push(await step(true).catch(explainOldNode(client, "type")));
+    for (const step of steps) planned.push(await step(true).catch(explainRefusal(client, flags)));
     const changes: Change[] = [];
     try {
       for (const [index, step] of steps.entries()) {
@@ -79,44 +92,56 @@ export class Apply extends Command {
   }
 }
 
+const pruneWarning =
+  "--prune without --source removes every other cluster type, including those from the web UI and other directories; add --source NAME to remove only what that source applied";
+
 type Change = AppliedType | RemovedType;
 type Step = (dryRun: boolean) => Promise<Change>;
+
+/** An older node refuses the parameters that it does not know. */
+function explainRefusal(client: Client, { source, adopt }: GivenFlags<typeof applyFlags>) {
+  if (source === undefined && !adopt) return explainOldNode(client, "type");
+  const feature = source === undefined ? "adopt" : "type-sources";
+  return explainOldNode(client, feature, ({ code }) => code === "QUERY_INVALID");
+}
 
 async function stepsFor(
   client: Client,
   types: readonly LocalType[],
-  prunes: boolean,
+  { prune, source, adopt = false }: GivenFlags<typeof applyFlags>,
   spared: readonly string[],
 ): Promise<readonly Step[]> {
-  const { types: all, schedules, pausedSchedules = [] } = await client.exportDefinitions();
-  const stored = prunes ? all : [];
-  const others = stored.filter(
-    ({ name }) => !spared.includes(name) && types.every((type) => type.name !== name),
-  );
+  const definitions = await client.exportDefinitions();
+  const { schedules, pausedSchedules = [] } = definitions;
+  const listed = [...spared, ...types.map(({ name }) => name)];
+  const others = prune ? prunedTypes(definitions, listed, source) : [];
+  if (prune && source === undefined) sayWarnings([pruneWarning]);
   const existing = types.some(({ type }) => type?.steps) ? await client.taskTypes() : [];
-  const kept = existing.filter(
-    ({ name, source }) => !prunes || source !== "cluster" || spared.includes(name),
-  );
+  const kept = existing.filter((type) => type.source !== "cluster" || !others.includes(type.name));
   const known = [...types.map(({ name, document }) => ({ ...document, name })), ...kept];
   const { assertNesting } = await import("../apply/read-types.ts");
   assertNesting(types, known);
   const moving = movingSchedules(
     types.flatMap(({ type }) => type ?? []),
-    new Map(schedules.map(({ name, source }) => [name, source])),
-    (source) => others.some(({ name }) => scheduleSourceOf(name) === source),
+    new Map(schedules.map((schedule) => [schedule.name, schedule.source])),
+    (origin) => others.map(scheduleSourceOf).includes(origin),
   );
   const applies = types.map((type): Step => async (dryRun) => {
     const { name, toml, parts } = type;
     await sendMissing(client, parts);
     const uploads = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
-    const applied = await client.applyTaskType(name, { toml, uploads }, { dryRun, moving });
+    const applied = await client.applyTaskType(
+      name,
+      { toml, uploads },
+      { dryRun, moving, adopt, source },
+    );
     // The node does not know which of its types the following files replace.
     const fromNode = applied.warnings.filter((warning) => !isNestingProblem(warning));
     const warnings = [...fromNode, ...typeWarnings(type, known)];
     return { ...applied, warnings };
   });
-  const removals = others.map(({ name }): Step => async (dryRun) => {
-    const removed = await client.removeTaskType(name, { dryRun });
+  const removals = others.map((name): Step => async (dryRun) => {
+    const removed = await client.removeTaskType(name, { dryRun, source });
     const gone = removed.schedules.filter((schedule) => !moving.includes(schedule.name));
     const isPaused = gone.some((one) => one.name === name && pausedSchedules.includes(name));
     const advice = `the paused schedule ${name} goes with its type; if the file was renamed, add name = "${name}" to its [[schedule]] to keep the pause and the history`;

@@ -14,7 +14,7 @@ import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
 import { unreadableMessage } from "./file-errors.ts";
 import { loadType } from "./load-type.ts";
-import { matchIncludes, type Placement } from "./match-includes.ts";
+import { type IncludeFilter, matchIncludes, type Placement } from "./match-includes.ts";
 import { readTypeFile } from "./read-type-file.ts";
 import { isMisnamed, preferredTo, typeNameOf } from "./type-file-name.ts";
 import { formatOf, parseDocument, whyNotAType } from "./type-format.ts";
@@ -37,6 +37,14 @@ export interface TypeSource {
  * MessagePack file that is left out. @throws COMMAND_INVALID
  */
 export function typeFilesAt(path: string, onSkip?: (notice: string) => void): readonly string[] {
+  const types = listTypeFiles(path, onSkip);
+  if (types.length > 0) return types;
+  const message = `${path} contains no .toml files, and no task types in .json or .msgpack files.`;
+  throw new BlanketError("COMMAND_INVALID", message, { file: path });
+}
+
+/** Like `typeFilesAt`, but a directory may be empty. */
+export function listTypeFiles(path: string, onSkip?: (notice: string) => void): readonly string[] {
   let files: readonly string[];
   try {
     if (!statSync(path).isDirectory()) return [path];
@@ -47,24 +55,29 @@ export function typeFilesAt(path: string, onSkip?: (notice: string) => void): re
     throw new BlanketError("COMMAND_INVALID", `${path}: ${why}`, { file: path }, cause);
   }
   const paths = files.toSorted().map((file) => join(path, file));
-  const types = paths.filter((each) => {
+  return paths.filter((each) => {
     const why = whyNotAType(each);
     if (why !== undefined) onSkip?.(`ignoring ${each}: ${why}`);
     return why === undefined;
   });
-  if (types.length > 0) return types;
-  const message = `${path} contains no .toml files, and no task types in .json or .msgpack files.`;
-  throw new BlanketError("COMMAND_INVALID", message, { file: path });
 }
 
-/** Checks a file as a node does, and also its name and the times of its schedules. */
-export function readTypeSource(path: string, timetable: (timing: Timing) => Timetable): TypeSource {
+/**
+ * Checks a file as a node does, and also the times of its schedules. Its own name must be that of a
+ * type, unless it gets a `givenName`.
+ */
+export function readTypeSource(
+  path: string,
+  timetable: (timing: Timing) => Timetable,
+  givenName?: string,
+): TypeSource {
   const fileName = basename(path);
-  const name = typeNameOf(fileName) ?? fileName;
+  const name = givenName ?? typeNameOf(fileName) ?? fileName;
+  const ofName = givenName === undefined ? nameProblems(fileName) : [];
   const file = readTypeFile(path);
   if (file.kind !== "bytes") {
     const message = file.kind === "absent" ? "it does not exist." : file.message;
-    return { name, path, toml: "", problems: [...nameProblems(fileName), { message }] };
+    return { name, path, toml: "", problems: [...ofName, { message }] };
   }
   const format = formatOf(path);
   const parsed = parseDocument(format, file.bytes);
@@ -81,7 +94,8 @@ export function readTypeSource(path: string, timetable: (timing: Timing) => Time
       return [placeProblem({ message: error.message, key }, places())];
     }
   });
-  const problems = [...nameProblems(fileName), ...twinProblems(path), ...found, ...timing];
+  const twins = givenName === undefined ? twinProblems(path) : [];
+  const problems = [...ofName, ...twins, ...found, ...timing];
   const valid = type && problems.length === 0 && { type };
   return { name, path, toml, document, problems, places, ...valid };
 }
@@ -112,8 +126,16 @@ function twinProblems(path: string): readonly TypeProblem[] {
 }
 
 /** The files to store with a type. @throws FILE_UNKNOWN, UPLOAD_INVALID */
-export async function includesOf({ path, type }: TypeSource): Promise<Placement> {
-  const placement = await matchIncludes(dirname(path), type?.filesToInclude ?? [], cannotInclude);
+export async function includesOf(
+  { path, type }: TypeSource,
+  leavesOut?: IncludeFilter,
+): Promise<Placement> {
+  const placement = await matchIncludes(
+    dirname(path),
+    type?.filesToInclude ?? [],
+    cannotInclude,
+    leavesOut,
+  );
   for (const destination of placement.keys()) checkUploadPath(destination);
   return placement;
 }

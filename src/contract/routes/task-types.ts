@@ -4,7 +4,8 @@ import type { Definitions } from "../../core/task-type/applied.ts";
 import type { Route } from "../rest/route.ts";
 import { Uploads } from "./blobs.ts";
 import { exportUpload } from "./export-import.ts";
-import { Definition } from "./schedules/schedules.ts";
+import { getSchedule } from "./schedules/schedules.ts";
+import { Definition, fileAuthor } from "./schedules/schemas.ts";
 import { UnixSeconds } from "./shared.ts";
 
 const digest = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
@@ -99,12 +100,16 @@ const NewTaskType = Type.Object(
   },
 );
 
+const sourceParameter = (description: string) =>
+  Type.Optional(Type.String({ description, examples: ["jobs"] }));
+
 const changes = {
   name: Type.String({ examples: ["greet"] }),
   schedules: Type.Array(
     Type.Object({
       name: Type.String(),
       result: Type.Enum(["created", "changed", "unchanged", "removed"]),
+      adopted: Type.Optional(Type.Boolean({ description: "The type takes it over." })),
       diff: Type.Optional(
         Type.Array(Type.String(), { description: "The fields that change, if any." }),
       ),
@@ -140,6 +145,14 @@ export const applyTaskType = {
       dryRun,
       schedules: Type.Optional(
         Type.Boolean({ description: "If false, leave all schedules as they are. Default: true." }),
+      ),
+      adopt: Type.Optional(
+        Type.Boolean({
+          description: "Take over schedules of the same names that belong to no type or person.",
+        }),
+      ),
+      source: sourceParameter(
+        "Names the set of files that it comes from. Default: its current source.",
       ),
       moving: Type.Optional(
         Type.String({
@@ -186,9 +199,12 @@ export const removeTaskType = {
   refusesAnybody: true,
   summary: "Delete a cluster type and the schedules of its file.",
   params,
-  query: Type.Object({ dryRun }, closed),
+  query: Type.Object(
+    { dryRun, source: sourceParameter("Delete it only if it has this source.") },
+    closed,
+  ),
   answers: { 200: Type.Object({ ...changes, result: Type.Enum(["removed"]) }) },
-  errors: ["TYPE_NOT_FOUND", ...changeFaults],
+  errors: ["TYPE_NOT_FOUND", "TASK_CHANGED", "FIELD_INVALID", ...changeFaults],
 } as const satisfies Route;
 
 const definitionList = <Item extends Type.TSchema>(item: Item, route: string) =>
@@ -201,6 +217,10 @@ const TypeDefinition = Type.Object({
   name: Type.String(),
   toml: Type.String(),
   uploads: Type.Unsafe<Definitions["types"][number]["uploads"]>(Uploads),
+});
+const ExportedSchedule = Type.Object({
+  ...Definition.properties,
+  fileAuthor: Type.Optional(fileAuthor),
 });
 const PoolLimit = Type.Object({ name: Type.String(), limit: Type.Integer() });
 
@@ -218,12 +238,39 @@ export const exportDefinitions = {
           description: "Each type's revision, by name. Send it as `If-Match` with a change.",
         }),
       ),
-      schedules: definitionList(Definition, "/schedule/{name}"),
+      typeSources: Type.Optional(
+        Type.Record(Type.String(), Type.String(), {
+          description: "The source of each type that was applied with one.",
+        }),
+      ),
+      schedules: definitionList(ExportedSchedule, "/schedule/{name}"),
       pools: Type.Optional(definitionList(PoolLimit, "/pool/{name}/limit")),
       pausedTypes: Type.Optional(Type.Array(Type.String())),
       pausedSchedules: Type.Optional(Type.Array(Type.String())),
     }),
   },
+} as const satisfies Route;
+
+export const getScheduleFile = {
+  method: "GET",
+  path: "/schedule/:name/file",
+  scope: "admin",
+  refusesAnybody: true,
+  summary: "Get a schedule as a type file, unmasked.",
+  params: getSchedule.params,
+  answers: {
+    200: Type.Object({
+      file: Type.String({ description: "The name to save it under.", examples: ["backup.toml"] }),
+      toml: Type.String(),
+      uploads: TypeDefinition.properties.uploads,
+      omitted: Type.Array(Type.String(), {
+        description: "The settings that a file cannot express.",
+        examples: [[]],
+      }),
+      warnings: changes.warnings,
+    }),
+  },
+  errors: ["SCHEDULE_UNKNOWN", "TYPE_NOT_FOUND"],
 } as const satisfies Route;
 
 export const exportDefinitionUpload = {

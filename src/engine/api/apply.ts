@@ -2,28 +2,15 @@ import { personOf } from "../../core/access/person.ts";
 import { inputRulesOf } from "../../core/access/restriction.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
-import {
-  alwaysFeature,
-  checkpointPathsFeature,
-  hooksFeature,
-  pipelinesFeature,
-  shmSizeFeature,
-  streamsFeature,
-  killGraceFeature,
-  oomPolicyFeature,
-  optionKeysFeature,
-  packsFeature,
-  preciseRetriesFeature,
-} from "../../core/features.ts";
+import { typeSourcesFeature } from "../../core/features.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
 import { describeUnavailable } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
 import { namedSpec } from "../../core/named/named.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import type { StoredType } from "../../core/named/values.ts";
-import { featuresOfRule, type NotifyRule } from "../../core/notify/rule.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
-import { isAlways } from "../../core/schedule/schedule.ts";
+import { wrapperWarnings } from "../../core/schedule/cron-wrapper.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
 import {
   type AppliedType,
@@ -33,10 +20,11 @@ import {
   scheduleSourceOf,
 } from "../../core/task-type/applied.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
-import { hasOptionKeys, placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
+import { featuresOfKeys, rulesOf } from "../../core/task-type/key-features.ts";
+import { isSubmittedType, authorOf } from "../../core/task-type/submitted-file.ts";
+import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import { diffTypes } from "../../core/task-type/type-diff.ts";
 import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
-import { featuresOfGpus } from "../../core/task/user-fields.ts";
 import type { ApplyControl, TypeUpdate } from "../../ports/control/task-types.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
@@ -48,7 +36,7 @@ import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
-import { syncSchedules, type TypeSchedulesDeps } from "./type-schedules.ts";
+import { adoptionWarnings, syncSchedules, type TypeSchedulesDeps } from "./type-schedules.ts";
 
 interface ApplyApiDeps extends TypeSchedulesDeps {
   readonly options: EngineOptions;
@@ -61,7 +49,7 @@ interface ApplyApiDeps extends TypeSchedulesDeps {
 export function createApplyApi(deps: ApplyApiDeps): ApplyControl {
   return {
     applyType: (...request) => applyType(deps, ...request),
-    removeType: (name, isDryRun = false) => removeType(deps, name, isDryRun),
+    removeType: (name, isDryRun = false, source) => removeType(deps, name, isDryRun, source),
     appliedTypes: () => deps.named.all("type").map(({ name }) => name),
     definitions: () => definitions(deps),
     async definitionUpload(sha256) {
@@ -82,17 +70,20 @@ async function applyType(
   owner?: string,
 ): Promise<AppliedType> {
   const { ports, named, namedRecords } = deps;
-  const { name, toml, includes = [], isDryRun = false, withSchedules = true, moving } = update;
+  const { name, toml, includes = [], isDryRun = false, withSchedules = true } = update;
+  const { moving, adopts, source } = update;
   assertReady(deps);
-  assertClusterSupports(deps, { requires: ["type"] }, `the type ${name}`);
+  const requires = source === undefined ? ["type"] : ["type", typeSourcesFeature];
+  assertClusterSupports(deps, { requires }, `the type ${name}`);
   const loaded = ports.types.parse(name, toml);
   const type = checkedType(deps, update, loaded);
   assertClusterSupports(deps, { requires: featuresOfKeys(type) }, `the type ${name}`);
   assertHookNamesFree(deps, type);
   const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
   assertSpecSize(namedSpec("type", name, value));
-  const wanted = { type: name, schedules: type.schedules ?? [], by, owner, moving };
+  const wanted = { type: name, schedules: type.schedules ?? [], by, owner, moving, adopts };
   const planned = withSchedules ? await syncSchedules(deps, wanted, true) : [];
+  const losses = adoptionWarnings(deps, type, planned);
 
   const isSame = (stored?: StoredType) =>
     stored?.toml === toml && sameData(stored.includes, includes);
@@ -100,7 +91,12 @@ async function applyType(
   if (isDryRun) check(named.all("type").find((each) => each.name === name)?.revision);
   const { before } = isDryRun
     ? { before: named.get("type", name) }
-    : await namedRecords.update("type", name, (stored) => (isSame(stored) ? stored : value), check);
+    : await namedRecords.update(
+        "type",
+        name,
+        (stored) => withSource(stored && isSame(stored) ? stored : value, source ?? stored?.source),
+        check,
+      );
   const schedules = isDryRun || !withSchedules ? planned : await syncSchedules(deps, wanted, false);
   const contentOf = (stored?: StoredType) => ({
     document: (stored && ports.types.parse(name, stored.toml).document) ?? {},
@@ -113,6 +109,9 @@ async function applyType(
     diff: diffTypes(contentOf(before), contentOf(value)),
     schedules,
     warnings: [
+      ...losses,
+      ...wrapperWarnings(type.command.source),
+      ...sourceWarnings(update, before),
       ...(await warningsFor(deps, type)),
       ...nestingWarnings(deps, name, loaded),
       ...(isSame(before) ? [] : runsOf(deps, name)),
@@ -120,50 +119,13 @@ async function applyType(
   };
 }
 
-function featuresOfHooks({ hooks }: TaskType): readonly string[] {
-  if (hooks === undefined) return [];
-  const hasNot = hooks.some(({ matchNot }) => matchNot);
-  return hasNot ? [hooksFeature, preciseRetriesFeature] : [hooksFeature];
+function withSource(type: StoredType, source: string | undefined): StoredType {
+  return source === undefined ? type : { ...type, source };
 }
 
-function featuresOfOptionKeys(type: TaskType): readonly string[] {
-  const isInSchedule = type.schedules?.some(({ startsPaused, definition: { task } }) =>
-    [startsPaused, task.name, task.oomPolicy, task.tty, task.ports, task.outputs].some(
-      (value) => value !== undefined,
-    ),
-  );
-  return isInSchedule || hasOptionKeys(type) ? [optionKeysFeature] : [];
-}
-
-/** An older node would find the file invalid. */
-function featuresOfKeys(type: TaskType): readonly string[] {
-  const steps = (type.steps ?? []).flatMap(({ work }) => (work.kind === "inline" ? work.type : []));
-  const overrides = (type.steps ?? []).flatMap(({ work }) =>
-    work.kind === "type" ? work.overrides : [],
-  );
-  const scheduled = (type.schedules ?? []).map(({ definition }) => definition.task);
-  const hasShmSize = [type, ...steps].some((each) => each.driverTables?.container?.["shm_size"]);
-  return [
-    ...(type.hasPipelineKeys ? [pipelinesFeature] : []),
-    ...(hasShmSize ? [shmSizeFeature] : []),
-    ...(type.steps?.some(({ pack }) => pack) ? [packsFeature] : []),
-    ...(type.steps?.some(({ condition, uses }) => condition === "no_failure" || uses)
-      ? [preciseRetriesFeature]
-      : []),
-    ...featuresOfHooks(type),
-    ...featuresOfOptionKeys(type),
-    ...(type.schedules?.some(({ definition }) => isAlways(definition)) ? [alwaysFeature] : []),
-    ...([type, ...steps].some((each) => (each.tty ?? each.ports) !== undefined)
-      ? [streamsFeature]
-      : []),
-    ...([type, ...steps].some((each) => each.oomPolicy) ? [oomPolicyFeature] : []),
-    ...([type, ...steps, ...scheduled].some((each) => each.checkpointPaths)
-      ? [checkpointPathsFeature]
-      : []),
-    ...scheduled.flatMap(({ killGraceMs }) => (killGraceMs === undefined ? [] : killGraceFeature)),
-    ...rulesOf(type).flatMap(featuresOfRule),
-    ...[type, ...steps, ...overrides, ...scheduled].flatMap(featuresOfGpus),
-  ];
+function sourceWarnings({ name, source }: TypeUpdate, before?: StoredType): readonly string[] {
+  if (source === undefined || before?.source === undefined || before.source === source) return [];
+  return [`the type ${name} passes from the source ${before.source} to ${source}`];
 }
 
 function checkedType(
@@ -249,11 +211,6 @@ function nestingWarnings(
   return [check(name) ?? []].flat();
 }
 
-function rulesOf(type: TaskType): readonly NotifyRule[] {
-  const tasks = (type.schedules ?? []).map(({ definition }) => definition.task);
-  return [type, ...tasks].flatMap(({ notify }) => notify ?? []);
-}
-
 function unknownChannels(deps: ApplyApiDeps, type: TaskType): readonly string[] {
   const names = new Set(rulesOf(type).flatMap(({ to }) => to));
   return [...names].filter((name) => channelNodes(deps, name).length === 0);
@@ -263,13 +220,21 @@ async function removeType(
   deps: ApplyApiDeps,
   name: string,
   isDryRun: boolean,
+  source?: string,
 ): Promise<RemovedType> {
   assertReady(deps);
+  const checked = (stored?: StoredType) => {
+    if (source === undefined || stored === undefined || stored.source === source) return stored;
+    const message = `the type ${name} does not belong to the source ${source}, so it was not removed; apply again.`;
+    throw new BlanketError("TASK_CHANGED", message, { type: name });
+  };
+  // This reads from a quorum, because the replica may have missed a change of the source.
+  if (source !== undefined) await deps.namedRecords.update("type", name, checked);
   // The schedules go first, so that none of their ticks finds the type missing.
   const schedules = await syncSchedules(deps, { type: name, schedules: [], by: "" }, isDryRun);
   const { before } = isDryRun
     ? { before: deps.named.get("type", name) }
-    : await deps.namedRecords.update("type", name, () => undefined);
+    : await deps.namedRecords.update("type", name, (stored) => void checked(stored));
   if (before !== undefined || schedules.length > 0) {
     return { name, result: "removed", schedules, warnings: remainingUses(deps, name) };
   }
@@ -333,6 +298,9 @@ function definitions(deps: ApplyApiDeps): Definitions {
   const pausedSchedules = deps.named
     .all("schedule")
     .flatMap(({ name, value }) => (value.paused ? name : []));
+  const sources = types.flatMap(({ name, value: { source } }) =>
+    source ? [[name, source] as const] : [],
+  );
   return {
     ...(pausedSchedules.length > 0 && { pausedSchedules }),
     ...(pools.length > 0 && { pools }),
@@ -342,11 +310,15 @@ function definitions(deps: ApplyApiDeps): Definitions {
       toml,
       uploads: includes.map(({ sizeBytes: _size, ...upload }) => upload),
     })),
+    ...(sources.length > 0 && { typeSources: Object.fromEntries(sources) }),
     typeRevisions: Object.fromEntries(types.map(({ name, revision }) => [name, revision])),
     schedules: deps.named.all("schedule").map(({ name, value }) => ({
       name,
       ...toDefinitionView(value.definition),
       ...personOf(value),
+      ...(isSubmittedType(value.definition.task.type) && {
+        fileAuthor: authorOf(value.definition.task),
+      }),
     })),
   };
 }

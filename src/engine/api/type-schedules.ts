@@ -4,8 +4,13 @@ import { BlanketError } from "../../core/errors.ts";
 import { withSettings } from "../../core/schedule/change.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
-import { type ScheduleChange, scheduleSourceOf } from "../../core/task-type/applied.ts";
-import type { TypeSchedule } from "../../core/task-type/task-type.ts";
+import {
+  changedByAdoption,
+  isFromType,
+  type ScheduleChange,
+  scheduleSourceOf,
+} from "../../core/task-type/applied.ts";
+import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
 import { diffTypes, type TypeContent } from "../../core/task-type/type-diff.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { NamedRecords, Update } from "../named/named-records.ts";
@@ -25,6 +30,7 @@ interface Wanted {
   readonly by: string;
   readonly owner?: string | undefined;
   readonly moving?: readonly string[] | undefined;
+  readonly adopts?: boolean | undefined;
 }
 
 /**
@@ -52,7 +58,11 @@ function changeOf(before?: Schedule, after?: Schedule): Omit<ScheduleChange, "na
   if (before === after) return { result: "unchanged" };
   if (after === undefined) return { result: "removed" };
   if (before === undefined) return { result: "created" };
-  return { result: "changed", diff: diffTypes(contentOf(before), contentOf(after)) };
+  return {
+    result: "changed",
+    diff: diffTypes(contentOf(before), contentOf(after)),
+    ...(!isFromType(before.definition.source) && { adopted: true }),
+  };
 }
 
 function contentOf({ definition }: Schedule): TypeContent {
@@ -78,23 +88,55 @@ function updatesFor(
   return updates;
 }
 
-function nextOf(
-  { ports, scheduleClock }: TypeSchedulesDeps,
-  { type, by, owner, moving = [] }: Wanted,
-  { name, definition, startsPaused }: TypeSchedule,
-  current: Schedule | undefined,
-): Schedule {
-  const source = current?.definition.source ?? null;
-  const isMoving = source !== null && moving.includes(name);
-  if (current !== undefined && source !== definition.source && !isMoving) {
-    const origin = source === null ? "was added or imported" : `comes from ${source}`;
-    const move = source === null ? "" : " If that type's file was renamed, apply with --prune.";
-    throw new BlanketError(
-      "SCHEDULE_EXISTS",
-      `the schedule ${name} already exists and ${origin}; give the [[schedule]] of ${type} another name, or run \`blanket schedule rm ${name}\`.${move}`,
-      { name, source },
+function assertMayTake(wanted: Wanted, schedule: TypeSchedule, current: Schedule): void {
+  const { name, definition } = schedule;
+  const { source = null } = current.definition;
+  if (source === definition.source || (source !== null && wanted.moving?.includes(name))) return;
+  const rename = `give the [[schedule]] of ${wanted.type} another name`;
+  const refusal = (why: string) =>
+    new BlanketError("SCHEDULE_EXISTS", `the schedule ${name} already exists and ${why}`, {
+      name,
+      source,
+    });
+  if (current.account !== undefined)
+    throw refusal(`runs as ${current.account}, so no file can adopt it; ${rename}.`);
+  if (isFromType(source)) {
+    throw refusal(
+      `comes from ${source}; ${rename}, or run \`blanket schedule rm ${name}\`. If that type's file was renamed, apply with --prune.`,
     );
   }
+  if (wanted.adopts || schedule.adopts) return;
+  const origin = source === null ? "was added or imported" : `comes from ${source}`;
+  throw refusal(
+    `${origin}; to take it over with its history, use \`blanket apply --adopt\` or add adopt = true to its [[schedule]]. Otherwise, rename it in the file.`,
+  );
+}
+
+/** Names the settings that adopted schedules lose. Call it before they are changed. */
+export function adoptionWarnings(
+  { named }: TypeSchedulesDeps,
+  type: TaskType,
+  planned: readonly ScheduleChange[],
+): readonly string[] {
+  return (type.schedules ?? []).flatMap(({ name, definition }) => {
+    const before = named.get("schedule", name);
+    if (!before || !planned.some((change) => change.name === name && change.adopted)) return [];
+    const changed = changedByAdoption(before.definition, definition, type).join(", ");
+    return changed === ""
+      ? []
+      : `the file changes or drops these settings of the schedule ${name}: ${changed}`;
+  });
+}
+
+function nextOf(
+  { ports, scheduleClock }: TypeSchedulesDeps,
+  wanted: Wanted,
+  schedule: TypeSchedule,
+  current: Schedule | undefined,
+): Schedule {
+  const { type, by, owner } = wanted;
+  const { name, definition, startsPaused } = schedule;
+  if (current !== undefined) assertMayTake(wanted, schedule, current);
   try {
     const now = scheduleClock.changeTime(name);
     const facts = { name, by, now, timetable: ports.calendar.timetable };

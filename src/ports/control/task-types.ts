@@ -31,6 +31,10 @@ export interface TypeUpdate extends TypeCondition {
   readonly withSchedules?: boolean | undefined;
   /** Schedules that pass from one type to another: this type may take them, and removes none. */
   readonly moving?: readonly string[] | undefined;
+  /** Takes over the schedules of the same names that belong to no type and no person. */
+  readonly adopts?: boolean | undefined;
+  /** Names the set of files that it comes from. If absent, the type keeps its source. */
+  readonly source?: string | undefined;
 }
 
 /** Manages cluster types. A change may throw FEATURE_UNSUPPORTED or TASK_UNDECIDED. */
@@ -40,8 +44,11 @@ export interface ApplyControl {
    * finishes it. @throws TYPE_INVALID, SCHEDULE_EXISTS, SPEC_TOO_LARGE, TASK_CHANGED
    */
   applyType(update: TypeUpdate, by: string, owner?: string): Promise<AppliedType>;
-  /** Also removes the schedules of its `[[schedule]]` tables. @throws TYPE_NOT_FOUND */
-  removeType(name: string, isDryRun?: boolean): Promise<RemovedType>;
+  /**
+   * Also removes the schedules of its `[[schedule]]` tables.
+   * @throws TYPE_NOT_FOUND, TASK_CHANGED if `source` is given and is not the type's
+   */
+  removeType(name: string, isDryRun?: boolean, source?: string): Promise<RemovedType>;
   /** The names of the cluster types, sorted. */
   appliedTypes(): readonly string[];
   definitions(): Definitions;

@@ -2,7 +2,7 @@
  * Goal: types that are applied through one node run on the others, with their files and schedules.
  * @module-tag smoke
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
@@ -11,7 +11,10 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { createCli } from "../../support/cli.ts";
 import { joinTestCluster, startTestCluster } from "../../support/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
+import { checkout } from "../../support/fault-tree.ts";
+import { needs } from "../../support/needs.ts";
 import { startTestNode } from "../../support/node.ts";
+import { openTerminal, pageText, printedCommands } from "../../support/printed-commands.ts";
 
 const root = mkdtempSync(join(tmpdir(), "blanket-apply-"));
 const at = (path: string) => join(root, path);
@@ -26,6 +29,12 @@ function write(path: string, text: string, mode = 0o644) {
 const runOn = async (node: string, type: string, through = cli) =>
   (await through.blanket("submit", type, "--tags", `node:${node}`, "--follow")).out;
 const typeOf = async (name: string) => (await nodes[1].request("GET", `/task_type/${name}`)).json();
+
+async function pruneAll(...flags: string[]): Promise<string> {
+  const ended = await cli.blanket("apply", at("jobs"), "--prune", ...flags);
+  expect(ended).toMatchObject({ code: 0, err: expect.stringMatching(/^.*warning.*--source.*\n$/) });
+  return ended.out;
+}
 
 beforeAll(async () => {
   write(
@@ -101,7 +110,7 @@ test("--apply follows its directory, and does not revert a later change after a 
 
 test("--prune and rm type remove types", async () => {
   expect(await cli.output("rm", "type", "later")).toBe("type later removed\n");
-  const changes = JSON.parse(await cli.output("apply", at("jobs"), "--prune", "--json"));
+  const changes = JSON.parse(await pruneAll("--json"));
   expect(changes.map(({ name, result }) => `${name} ${result}`)).toEqual([
     "job unchanged",
     "tree unchanged",
@@ -117,14 +126,14 @@ test("a file in a subdirectory is named and not pruned, and --recursive applies 
   expect(pruned).toMatchObject({ code: 0, err: expect.stringContaining("db/deep.toml") });
   expect(pruned.out).not.toContain("removed");
   rmSync(at("jobs/db"), { recursive: true });
-  expect(await cli.output("apply", at("jobs"), "--prune")).toContain("type deep removed");
+  expect(await pruneAll()).toContain("type deep removed");
 });
 
 test("a schedule moves to another file in one apply, with its pause and its runs", async () => {
   const table = (when: string) =>
     `command = "true"\n[[schedule]]\nname = "nightly"\nwhen = "${when}"`;
   const nightly = async () => (await nodes[0].request("GET", "/schedule/nightly")).json();
-  const apply = (...flags) => cli.output("apply", at("jobs"), "--prune", ...flags);
+  const apply = (...flags) => pruneAll(...flags);
   write("jobs/a.toml", table("@yearly"));
   await apply();
   await cli.output("schedule", "pause", "all");
@@ -174,7 +183,47 @@ test("a cycle or deep nesting is refused in whichever order the files come", asy
   const put = await fetch(`${nodes[0].url}/task_type/ping`, { method: "PUT", body });
   expect((await put.json()).warnings).toEqual([expect.stringContaining("ping → pong → ping")]);
   expect(await cli.blanket("validate", "ping")).toMatchObject({ code: 1 });
-  await cli.output("apply", at("jobs"), "--prune");
+  await pruneAll();
+});
+
+test("the recipe for Git moves a job with its uploads, and prunes only its own", async () => {
+  needs("git");
+  write("tools/.hidden/say", "#!/bin/sh\ncat note", 0o755);
+  write("note", "frogs");
+  write("gitconfig", "[user]\nname = Ada\nemail = ada@example.com");
+  const own = {
+    PATH: `${join(checkout, "bin")}:${process.env["PATH"]}`,
+    BLANKET_URL: nodes[0].url,
+  };
+  const env = { ...process.env, ...own, GIT_CONFIG_GLOBAL: at("gitconfig") };
+  const shell = openTerminal({ cwd: root, env, rewrite: (line) => line });
+  await nodes[0].request("DELETE", "/schedule/job");
+  await shell.run("blanket schedule add say @yearly -f tools -f note -- tools/.hidden/say");
+  for (const { line } of printedCommands({ page: "docs/git.md" })) await shell.run(line);
+  expect(pageText("docs/git.md")).toContain(readFileSync(at("my-jobs/space.toml"), "utf8"));
+  expect(await runOn("otter", "say")).toContain("frogs");
+  expect(await cli.output("apply", at("jobs/job.toml"), "--source", "my-jobs", "--prune")).toBe(
+    "type job unchanged\nschedule job created\ntype say removed\nschedule say removed\ntype space removed\nschedule space removed\n",
+  );
+});
+
+test("another node names unapplied files until they are fixed or deleted", async () => {
+  async function unapplied(): Promise<string> {
+    const { findings } = await (await nodes[0].request("GET", "/health/report")).json();
+    return findings.flatMap(({ text }) => (text.includes("watched") ? text : [])).join("\n");
+  }
+  const file = 'command = "true"\n[[schedule]]\nwhen = "@yearly"\n';
+  await nodes[0].request("PUT", "/schedule/mine", { when: "@yearly", task: { type: "tree" } });
+  write("watched/mine.toml", file);
+  write("watched/new.toml", 'comand = "date"');
+  await eventually("both are named", async () =>
+    /adopt = true.*\nbadger .*new\.toml.*comand/.test(await unapplied()),
+  );
+  write("watched/mine.toml", `${file}adopt = true`);
+  rmSync(at("watched/new.toml"));
+  await eventually("it is adopted", () => nodes[2].output().includes("schedule mine adopted"));
+  await eventually("none is named", async () => (await unapplied()) === "");
+  expect((await nodes[0].request("DELETE", "/task_type/mine")).status).toBe(200);
 });
 
 test("an import restores the types, and the schedules paused", async () => {
@@ -191,6 +240,8 @@ test("an import restores the types, and the schedules paused", async () => {
     "type job unchanged\nschedule job unchanged\n",
   );
   expect((await (await node.request("GET", "/schedule/job")).json()).paused).toBe(true);
+  const { typeSources } = await (await node.request("GET", "/export/definitions")).json();
+  expect(typeSources).toEqual({ job: "my-jobs" });
 });
 
 test("a node that joins after the applying node is gone runs the type", async () => {

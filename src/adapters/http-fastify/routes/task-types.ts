@@ -1,11 +1,13 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
+import { scheduleFile } from "../../../config/task-type/schedule-file.ts";
 import { parseTypeBody } from "../../../config/task-type/type-body.ts";
 import {
   applyTaskType,
   exportDefinitions,
   exportDefinitionUpload,
   findTaskType,
+  getScheduleFile,
   listTaskTypes,
   removeTaskType,
 } from "../../../contract/routes/task-types.ts";
@@ -16,6 +18,7 @@ import { maskTypeDocument } from "../../../core/task-type/mask.ts";
 import { isTypeName, typeNameAdvice } from "../../../core/task-type/type-name.ts";
 import { hasTimes } from "../../../core/task/file-reference.ts";
 import type { PoolControl } from "../../../ports/control/pools.ts";
+import type { ScheduleControl } from "../../../ports/control/schedules.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { ApplyControl, ClusterType, TypeControl } from "../../../ports/control/task-types.ts";
 import { decodeBody } from "../body.ts";
@@ -27,7 +30,11 @@ import { serve, type RouteDeps } from "../serve.ts";
 import { allUploads } from "./blobs.ts";
 
 type Deps = RouteDeps<
-  TypeControl & ApplyControl & Pick<SubmitControl, "findUploads"> & Pick<PoolControl, "pausedTypes">
+  TypeControl &
+    ApplyControl &
+    Pick<SubmitControl, "findUploads"> &
+    Pick<PoolControl, "pausedTypes"> &
+    Pick<ScheduleControl, "schedule">
 >;
 
 export function serveTaskTypes(app: FastifyInstance, { control }: Deps): void {
@@ -55,16 +62,28 @@ export function serveTaskTypes(app: FastifyInstance, { control }: Deps): void {
     const mustBeNew = request.headers["if-none-match"]?.trim() === "*";
     const condition = { revisions: revisionsOf(request), mustBeNew };
     const applied = await controlFor(request, control).applyType(
-      { ...update, ...condition },
+      { ...update, ...condition, adopts: request.query.adopt, source: sourceOf(request.query) },
       submitterOf(request),
     );
     return reply.code(applied.result === "created" && !isDryRun ? 201 : 200).send(applied);
   });
-  serve(app, removeTaskType, ({ params, query }) => control.removeType(params.name, query.dryRun));
+  serve(app, removeTaskType, ({ params, query }) =>
+    control.removeType(params.name, query.dryRun, sourceOf(query)),
+  );
   serve(app, exportDefinitions, () => control.definitions());
+  serve(app, getScheduleFile, async ({ params }) => {
+    const { name } = await control.schedule(params.name);
+    return scheduleFile(name, { entries: await control.types(), ...control.definitions() });
+  });
   serve(app, exportDefinitionUpload, async ({ params: { sha256 } }, reply) =>
     sendFile(reply, { node: await control.definitionUpload(sha256), path: `${sha256}.bin` }),
   );
+}
+
+function sourceOf({ source }: { readonly source?: string }): string | undefined {
+  if (source === undefined || isTypeName(source)) return source;
+  const shown = JSON.stringify(source.slice(0, 80));
+  throw invalid("source", `${shown} is not a valid name for a source; ${typeNameAdvice}.`);
 }
 
 function textOf(request: FastifyRequest): string {

@@ -192,3 +192,63 @@ test("of two changes to one revision, one is refused and leaves the schedules al
     });
   expect(await apply(plain, { mustBeNew: true })).toMatchObject({ result: "created" });
 });
+
+test("a file adopts a schedule, and each tick runs once", async () => {
+  const { cluster, at, apply } = await start("rabbit", "otter");
+  const environment = environmentOf(10, [0], false);
+  const task = { type: "plain", environment, tags: [], files: [], retries: 2 };
+  const definition = { ...scheduleDefaults, when: "@every 7s", task };
+  await at((control) => control.setSchedule("a", { definition }, "ada"));
+  await at((control) => control.setSchedule("b", { definition, paused: true }, "ada"));
+  const variables = Object.entries(environment).map(
+    ([name, value]) => `environment.${name} = ${JSON.stringify(value)}\n`,
+  );
+  const file =
+    plain + ["a", "b"].map((name) => table(name, "@every 7s") + variables.join("")).join("");
+  await cluster.pass(17_000);
+  await expect(apply(file)).rejects.toMatchObject({
+    code: "SCHEDULE_EXISTS",
+    message: expect.stringContaining("--adopt"),
+  });
+  const planned = await apply(file, { adopts: true, isDryRun: true });
+  expect(planned).toMatchObject({
+    schedules: [{ adopted: true }, { adopted: true }],
+    warnings: [expect.stringMatching(/a: retries$/), expect.stringMatching(/b: retries$/)],
+  });
+  expect(await apply(file, { adopts: true })).toEqual(planned);
+  await cluster.pass(14_000);
+  const [a, b] = await at((control) => control.schedules());
+  const ticks = a.recentRuns.map(({ scheduledAt }) => Date.parse(scheduledAt));
+  expect(ticks.map((tick) => ticks[0] - tick)).toEqual([0, 7_000, 14_000, 21_000]);
+  expect([a, b]).toMatchObject([
+    { source: "type:job", owner: "ada", skipped: [], lastFailure: null },
+    { paused: true },
+  ]);
+  await expect(apply(file, { name: "other", adopts: true })).rejects.toMatchObject({
+    code: "SCHEDULE_EXISTS",
+  });
+});
+
+test("no file adopts a person's schedule", async () => {
+  const { at, apply } = await start("rabbit");
+  const task = { type: "plain", environment: {}, tags: [], files: [] };
+  const definition = { ...scheduleDefaults, when: "@daily", task };
+  await at((control) =>
+    control.setSchedule("a", { definition, person: { account: "ada" } }, "ada"),
+  );
+  await expect(apply(plain + table("a"), { adopts: true })).rejects.toMatchObject({
+    code: "SCHEDULE_EXISTS",
+  });
+});
+
+test("a type keeps its source until another takes it, and only that one removes it", async () => {
+  const { at, apply, schedules } = await start("rabbit");
+  await apply(plain, { source: "one" });
+  await apply(plain + table("a"));
+  const { warnings } = await apply(plain + table("a"), { source: "two" });
+  expect(warnings).toEqual([expect.stringContaining("one to two")]);
+  const remove = (source: string) => at((control) => control.removeType("job", false, source));
+  await expect(remove("one")).rejects.toMatchObject({ code: "TASK_CHANGED" });
+  expect(await schedules()).toEqual(["a"]);
+  expect(await remove("two")).toMatchObject({ result: "removed" });
+});
