@@ -30,12 +30,14 @@ export type ScheduleTask = Pick<TemplateView, "type"> &
 export interface NewSchedule extends Partial<
   Pick<DefinitionView, "timezone" | "overlap" | "catchUp" | "nodes" | "keepRuns" | "source">
 > {
+  readonly title?: string;
   readonly when: string;
   readonly task: ScheduleTask;
   readonly catchUpWindow?: Amount;
   readonly jitter?: Amount;
   readonly startAt?: Amount | null;
   readonly endAt?: Amount | null;
+  readonly keepRunsChosen?: boolean;
   readonly paused?: boolean;
 }
 
@@ -105,8 +107,9 @@ export function scheduleRequests(http: Http): ScheduleRequests {
     schedules: (filter = {}) => api("GET /schedule/", filter).catch(ifTooOld("owners")),
     schedule: (name) => api("GET /schedule/:name", { name }),
     setSchedule: (name, schedule, { replace } = {}) =>
-      api("PUT /schedule/:name", { name, replace }, schedule),
-    editSchedule: (name, edit) => api("PATCH /schedule/:name", { name }, edit),
+      sendToAnyRelease(schedule, (body) => api("PUT /schedule/:name", { name, replace }, body)),
+    editSchedule: (name, edit) =>
+      sendToAnyRelease(edit, (body) => api("PATCH /schedule/:name", { name }, body)),
     removeSchedule: (name) => api("DELETE /schedule/:name", { name }),
     runSchedule: async (name) =>
       (await api("POST /schedule/:name/run", { name })).map(withGroupFields),
@@ -115,4 +118,18 @@ export function scheduleRequests(http: Http): ScheduleRequests {
     previewSchedule: (options) => api("GET /calendar/preview", options),
     upcomingTicks: (options) => api("GET /calendar/upcoming", options),
   };
+}
+
+/** An older node refuses `keepRunsChosen`, but takes every `keepRuns` as chosen anyway. */
+function sendToAnyRelease<Fields extends Pick<ScheduleEdit, "keepRunsChosen">>(
+  fields: Fields,
+  send: (body: Omit<Fields, "keepRunsChosen">) => Promise<SavedSchedule>,
+): Promise<SavedSchedule> {
+  const { keepRunsChosen, ...rest } = fields;
+  return send(fields).catch((error: unknown) => {
+    const isRefused =
+      hasCode(error, "FIELD_INVALID") && error.details["field"] === "keepRunsChosen";
+    if (isRefused && keepRunsChosen === true) return send(rest);
+    throw error;
+  });
 }

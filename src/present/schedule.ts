@@ -1,16 +1,61 @@
+import { limits } from "../core/limits.ts";
 import type { RemovalPreview } from "../core/membership/removal.ts";
 import { importedCommand } from "../core/schedule/imported.ts";
-import { hasTicks } from "../core/schedule/schedule.ts";
+import { isLimitChosen } from "../core/schedule/kept-runs.ts";
+import { hasTicks, isAlways } from "../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../core/schedule/view.ts";
-import { commandText, privateName } from "./task-name.ts";
+import { hasFailed } from "../core/task/state.ts";
+import { counted } from "./count.ts";
+import { commandLines, commandText, privateName } from "./task-name.ts";
 
 export function dependsOnZone({ when }: Pick<ScheduleView, "when">): boolean {
   return hasTicks({ when }) && !/^@every\b/i.test(when);
 }
 
+export function keptText(schedule: ScheduleView): string {
+  const runs = counted(schedule.keepRuns, "run");
+  if (isLimitChosen(schedule))
+    return `up to ${runs} until their retention ends; always the last run and the last failure`;
+  const failures = counted(limits.failedRunsKept, "failure");
+  const last = counted(limits.lastRunsKept, schedule.nodes === null ? "run" : "tick");
+  return `up to ${runs} plus ${failures}; the last ${last} outlive the default retention`;
+}
+
 /** The next ticks, or none if the schedule is not expected to handle them. */
 export function expectedTicks({ state, cause, next }: ScheduleView): readonly string[] {
   return state === "HELD" || cause === "overdue" ? [] : next;
+}
+
+/**
+ * Counts the latest ticks that failed in a row. A tick with runs on several nodes fails if one of
+ * them does. A cancelled or skipped run says nothing about whether the schedule works.
+ */
+export function failedTicks({ when, next, recentRuns }: ScheduleView): number {
+  // An @always schedule has recovered once no restart is pending, although no run has succeeded.
+  if (isAlways({ when }) && next.length === 0) return 0;
+  const decisive = recentRuns
+    .filter(({ state, isRetried }) => !isRetried && (state === "SUCCESS" || hasFailed(state)))
+    .toSorted((a, b) => Date.parse(b.scheduledAt) - Date.parse(a.scheduledAt));
+  const ticks = [...Map.groupBy(decisive, ({ scheduledAt }) => scheduledAt).values()];
+  const success = ticks.findIndex((runs) => runs.every(({ state }) => state === "SUCCESS"));
+  return success === -1 ? ticks.length : success;
+}
+
+/** A schedule's state, with ACTIVE divided by its health. The most urgent comes first. */
+export const conditions = ["held", "stuck", "failing", "active", "paused", "finished"] as const;
+
+export function conditionOf(schedule: ScheduleView): (typeof conditions)[number] {
+  switch (schedule.state) {
+    case "HELD":
+      return "held";
+    case "PAUSED":
+      return "paused";
+    case "FINISHED":
+      return "finished";
+    case "ACTIVE":
+      if (schedule.reason !== null) return "stuck";
+      return failedTicks(schedule) > 0 ? "failing" : "active";
+  }
 }
 
 /** What to do about a HELD schedule. An older node sends no advice. */
@@ -25,9 +70,14 @@ export function adviceFor({ state, advice, voters }: ScheduleView): readonly str
 }
 
 /** The task of a schedule in one line. */
-export function templateText(task: TemplateView): string {
+function templateText(task: TemplateView): string {
   const imported = importedCommand(task);
   return commandText(task.type, imported ? { DEFAULT_COMMAND: imported } : task.environment);
+}
+
+/** The command of a schedule, line by line. */
+export function scriptText(task: TemplateView): string {
+  return commandLines(importedCommand(task) ?? task.environment["DEFAULT_COMMAND"] ?? "");
 }
 
 /** What a schedule runs, as far as the caller may see it. */

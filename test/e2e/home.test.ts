@@ -2,7 +2,8 @@
  * Goal: a reader who follows docs/home.md has their cron jobs in Blanket, hears of a failure, and
  * can restore the backup.
  * Method: bash runs the guide against a real node in a temporary home directory. A local server
- * stands in for ntfy, and scripts stand in for crontab, systemctl and loginctl.
+ * stands in for ntfy, and scripts stand in for crontab, systemctl and loginctl. The last step
+ * listens on the network, so only test/faults/home.test.ts follows it.
  *
  * @module-tag smoke
  */
@@ -52,7 +53,7 @@ test("the guide leads from a crontab to alerts and a backup", { timeout: 120_000
     eventually(`the phone shows ${pattern}`, () =>
       phone.requests.map(messageOf).some((message) => pattern.test(message)),
     );
-  expect(steps.filter(({ section }) => !/^[1-7]\. /.test(section))).toEqual([]);
+  expect(steps.filter(({ section }) => !/^[1-79]\. /.test(section))).toEqual([]);
 
   await followSection(1);
   const config = readFileSync(join(home, ".config/blanket/blanket.toml"), "utf8");
@@ -62,15 +63,15 @@ test("the guide leads from a crontab to alerts and a backup", { timeout: 120_000
   expect(existsSync(join(home, "spool"))).toBe(false);
 
   await followSection(4);
-  await phoneShows(/copied 12 photos/);
-  await phoneShows(/sync-photos.* failed: exit code 126[^]*Permission denied/);
+  await phoneShows(/Sync photos.* failed: exit code 126[^]*Permission denied/);
+  expect(phone.requests.map(messageOf).join("\n")).not.toContain("copied 12 photos");
 
   await followSection(5);
   await powerOff(home, data);
   await shell.run("systemctl --user enable --now blanket");
   await shell.run("until blanket ps > /dev/null 2>&1; do sleep 0.2; done");
   await shell.run('blanket schedule run "$JOB" --wait');
-  await phoneShows(/sync-photos.* recovered/);
+  await phoneShows(/Sync photos.* recovered/);
 
   await followSection(6);
   expect(readdirSync(join(home, "backups"))).toEqual([
@@ -93,7 +94,7 @@ async function openShell(home: string, phoneUrl: string) {
   for (const [name, script] of Object.entries(scripts)) {
     writeFileSync(join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   }
-  writeFileSync(join(home, "spool"), "30 2 * * * $HOME/bin/sync-photos\n");
+  writeFileSync(join(home, "spool"), "# Sync photos\n30 2 * * * $HOME/bin/sync-photos\n");
   const shell = openTerminal({
     cwd: home,
     env: {

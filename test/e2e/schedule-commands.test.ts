@@ -222,3 +222,25 @@ test("a manual run beside another one has a warning", async () => {
   });
   await output("blanket cancel all -y --schedule single");
 });
+
+test("the retry of a run warns that its schedule has changed", async () => {
+  const save = (command: string) =>
+    node.request("PUT", "/schedule/repaired", {
+      when: "@yearly",
+      task: { type: "bash_task", environment: { DEFAULT_COMMAND: command } },
+    });
+  await save("false");
+  const [{ id }] = await (await node.request("POST", "/schedule/repaired/run")).json();
+  await eventually("the run fails", async () => (await get(`/task/${id}`)).state === "ERROR");
+  await save("true");
+  const { code, err } = await typed(`blanket retry ${id}`);
+  expect(code).toBe(0);
+  expect(err).toMatch(/warning: .*has changed.*`blanket schedule run repaired`/);
+});
+
+test("schedule show keeps the lines of a script", async () => {
+  await output("blanket schedule add lines @yearly -- $'echo one # first\\n\\n  echo two'");
+  expect(await output("blanket schedule show lines")).toMatch(
+    /^command( +)echo one # first\n +\n {9}\1echo two$/m,
+  );
+});

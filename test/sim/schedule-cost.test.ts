@@ -20,6 +20,6 @@ test.each([5, 2_000])("a tick's run of %i ms is sent to one other voter, once", 
   const count = (pattern: RegExp): number => lines.filter((line) => pattern.test(line)).length;
   expect(count(/command starts/)).toBe(4);
   expect(count(/question \d+: accept \d+ OPEN/)).toBe(4);
-  expect(count(/question \d+: store/)).toBe(4);
+  expect(count(/question \d+: store(?!-sheets)/)).toBe(4);
   expect(scene.fault()).toBeUndefined();
 });

@@ -2,6 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { usage } from "../flags/read-flag.ts";
 import { shellLine } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { hasTypeExtension } from "../type-file/names.ts";
 
 export const scheduleArgument = wordArgument({
   required: true,
@@ -27,6 +28,19 @@ export function splitCommand(argv: readonly string[]): {
   const words = argv.slice(end + 1);
   if (words.join("").trim() === "") throw usage("the command after -- is empty.");
   return { own: argv.slice(0, end), command: shellLine(words) };
+}
+
+/**
+ * Separates a type's file from the words of the expression, and returns it in place of `--type`.
+ * After other words, it is more likely to come from an unquoted `*`. @throws COMMAND_INVALID
+ */
+export function splitFile(words: readonly string[], type: string | undefined) {
+  const last = words.at(-1) ?? "";
+  const whenWordsMax = /^@(?:every|at)$/i.test(words[0] ?? "") ? Infinity : 1;
+  if (!hasTypeExtension(last) || words.length > whenWordsMax + 1) return { words, type };
+  if (type !== undefined)
+    throw usage(`pass either ${last} or --type ${type}; for tags, use --tags.`);
+  return { words: words.slice(0, -1), type: last };
 }
 
 /** `rest` has the arguments that follow the expression. @throws COMMAND_INVALID */

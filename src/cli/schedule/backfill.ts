@@ -1,4 +1,5 @@
 import { rfc3339 } from "../../core/rfc3339.ts";
+import { isLimitChosen } from "../../core/schedule/kept-runs.ts";
 import type { BackfillView, ScheduleView } from "../../core/schedule/view.ts";
 import { counted } from "../../present/count.ts";
 import { asJson } from "../actions/submit.ts";
@@ -58,7 +59,8 @@ export class ScheduleBackfill extends Command {
     await print(flags.json ? asJson(result) : `${sentence(schedule, result, flags.again)}\n`);
     if (result.queued.length > schedule.keepRuns) {
       const advice = `to keep more, run \`blanket schedule edit ${schedule.name} --keep-runs N\``;
-      say(`blanket: warning: only the newest ${schedule.keepRuns} runs are kept; ${advice}.`);
+      const runs = isLimitChosen(schedule) ? "runs" : "successful runs";
+      say(`blanket: warning: only the newest ${schedule.keepRuns} ${runs} are kept; ${advice}.`);
     }
   }
 }

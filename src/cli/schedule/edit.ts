@@ -1,9 +1,15 @@
 import { canonicalZone } from "../../calendar/calendar.ts";
 import type { Upload } from "../../client/blobs.ts";
-import type { ScheduleEdit as Edit } from "../../client/schedules.ts";
+import type { Client } from "../../client/client.ts";
+import type { SavedSchedule, ScheduleEdit as Edit } from "../../client/schedules.ts";
 import { withoutSlashes } from "../../client/uploads/upload-word.ts";
+import { sameData } from "../../core/compare.ts";
+import { unwrapJob, wrapJob, startsWithWrapper } from "../../core/schedule/cron-wrapper.ts";
 import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
+import { scheduleSourceOf } from "../../core/task-type/applied.ts";
+import { isMasked } from "../../core/task-type/mask.ts";
+import { isFilePart } from "../../core/task-type/submitted-file.ts";
 import { isFinal } from "../../core/task/state.ts";
 import { withUploads } from "../actions/with-uploads.ts";
 import { Command } from "../command.ts";
@@ -11,10 +17,11 @@ import { editFlags as taskEditFlags, readChanges } from "../commands/edit.ts";
 import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { invalidFlag, usage } from "../flags/read-flag.ts";
+import { invalidFlag, refuseFlags, usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { readGang } from "../groups/flags.ts";
-import { say } from "../terminal/terminal.ts";
+import { say, sayWarnings } from "../terminal/terminal.ts";
+import { explainType, replacementIn, sendIfFile } from "../type-file/word.ts";
 import {
   commandTask,
   explainTaskFlag,
@@ -23,7 +30,9 @@ import {
   splitCommand,
   whenSummary,
   withoutOneTimeFlags,
+  splitFile,
 } from "./arguments.ts";
+import { findSchedule } from "./find.ts";
 import { policyFlags, readPolicies } from "./policy-flags.ts";
 import { quietFlag, reportSaved } from "./report.ts";
 
@@ -38,6 +47,10 @@ const editFlags = {
     value: "TAGS",
     summary: "Replace the tags that a worker must have in addition to the type's; '' removes them.",
   },
+  "notify-default": {
+    kind: "switch",
+    summary: "Remove the schedule's own alerts, so that its type's or the default channels apply.",
+  },
   ...quietFlag,
 } as const satisfies FlagTable;
 
@@ -46,10 +59,10 @@ type Flags = GivenFlags<typeof editFlags>;
 export class ScheduleEdit extends Command {
   static override summary = "Change a schedule.";
   static override description = [
-    "Changes only what you pass, for the runs that do not exist yet. Words after -- replace the command. A new time applies from now on, and makes no past tick due.",
-    "To clear --start, --end, --nodes, --name or --cwd, pass an empty value. --nodes '' also undoes --on-every-node and --gang.",
+    "Changes only what you pass, for the runs that do not exist yet. Words after -- replace the command, and a file such as ./flow.toml replaces the type or the earlier file. A new time applies from now on, and makes no past tick due.",
+    "To clear --title, --start, --end, --nodes, --keep-runs, --name or --cwd, pass an empty value. --nodes '' also undoes --on-every-node and --gang.",
   ].join("\n\n");
-  static override usage = "schedule edit SCHEDULE [WHEN] [-- COMMAND…]";
+  static override usage = "schedule edit SCHEDULE [WHEN] [FILE|-- COMMAND…]";
   static override examples = [
     'blanket schedule edit backup "0 14 * * *"',
     "blanket schedule edit backup --overlap queue -e TARGET=/home --end ''",
@@ -62,38 +75,76 @@ export class ScheduleEdit extends Command {
   static override flags = oclifFlags(editFlags);
   static override usualFlags = {
     Timing: ["when", "tz", "overlap", "catch-up"],
-    Task: ["tags", "file", "env", "cwd", "timeout", "retries"],
-    Alerts: ["notify"],
+    Task: ["title", "tags", "file", "env", "cwd", "timeout", "retries"],
+    Alerts: ["notify", "notify-default"],
   };
 
   async run(): Promise<void> {
     const { own, command } = splitCommand(this.argv);
     const { args, flags } = await this.parse(ScheduleEdit, own).catch(explainTaskFlag);
-    const [first, ...rest] = [flags.when ?? [], args.when ?? []].flat();
+    const { words, type } = splitFile([flags.when ?? [], args.when ?? []].flat(), flags.type);
+    const [first, ...rest] = words;
     const when = first === undefined ? {} : { when: readWhen(first, rest) };
     const zone = flags.tz === undefined ? {} : { timezone: canonicalZone(flags.tz) };
     const client = connect(flags);
-    const before = await client.schedule(args.schedule);
+    const before = await findSchedule(client, args.schedule);
     const policies = readPolicies(flags, zone.timezone ?? before.timezone);
-    const changes = { ...taskChanges(before, flags, command), ...gangChange(before, flags) };
-    const kept = keptUploads(before, flags);
-    const saved = await withUploads(flags, (files, options) => {
-      const hasFiles = files.length > 0 || flags["rm-file"] !== undefined;
+    const implied = impliedAlerts(before, flags);
+    const { file, words: uploaded } = await sendFile(client, before, type, flags);
+    const changes = {
+      ...taskChanges(before, { ...flags, ...implied, type: file?.fields.type ?? type }, command),
+      ...gangChange(before, flags),
+      ...alertsReset(flags),
+    };
+    const old = keptUploads(before, flags);
+    const hasNewType = (file ?? type ?? command) !== undefined;
+    const kept = [
+      ...(file?.fields.uploads ?? []),
+      ...old.filter((upload) => !(hasNewType && isFilePart(upload))),
+    ];
+    const saved = await withUploads({ ...flags, file: uploaded }, (files, options) => {
+      const hasFiles = files.length > 0 || !sameData(kept, before.task.uploads ?? []);
       const task = { ...changes, ...(hasFiles && { uploads: kept }) };
       const edit = { ...when, ...zone, ...policies, ...(isEmpty(task) ? {} : { task }) };
       if (isEmpty(edit)) throw usage("nothing to change; see `blanket schedule edit --help`.");
       return client.editSchedule(before.name, edit as Edit, { ...options, files });
-    });
-    if (saved.source !== null && saved.result === "changed") {
-      say(`blanket: warning: it comes from ${saved.source}; applying that again undoes this edit.`);
-    }
-    const isRunning = saved.recentRuns.some(({ state }) => !isFinal(state));
-    if (isAlways(saved) && saved.result === "changed" && isRunning && !saved.paused) {
-      const restart = `blanket cancel all --schedule ${saved.name}`;
-      say(`Its current runs do not change. To restart them: ${restart}`);
-    }
+    }).catch(explainType(type, file));
+    sayEffects(before, saved, command);
     await reportSaved(saved, flags);
   }
+}
+
+async function sendFile(
+  client: Client,
+  { task }: ScheduleView,
+  type: string | undefined,
+  flags: Flags,
+) {
+  if (type !== undefined) return { file: await sendIfFile(client, type), words: flags.file };
+  return replacementIn(client, { type: task.type, files: task.uploads ?? [] }, flags.file);
+}
+
+function sayEffects(before: ScheduleView, saved: SavedSchedule, command: string | undefined): void {
+  if (saved.source !== null && saved.result === "changed") {
+    say(`blanket: warning: it comes from ${saved.source}; applying that again undoes this edit.`);
+  }
+  if (command !== undefined) sayWarnings(lostTypeWarnings(before));
+  const isRunning = saved.recentRuns.some(({ state }) => !isFinal(state));
+  if (isAlways(saved) && saved.result === "changed" && isRunning && !saved.paused) {
+    const restart = `blanket cancel all --schedule ${saved.name}`;
+    say(`Its current runs do not change. To restart them: ${restart}`);
+  }
+}
+
+function lostTypeWarnings({ task: { type }, source }: ScheduleView): readonly string[] {
+  if (type === "bash_task") return [];
+  const advice =
+    source === scheduleSourceOf(type)
+      ? `to keep them, change the command in ${type}.toml and apply that file`
+      : `to go back, pass --type ${type}`;
+  return [
+    `it now runs as bash_task, without the directory, shell, variables and other settings of the type ${type}; ${advice}`,
+  ];
 }
 
 function isEmpty(fields: object): boolean {
@@ -113,10 +164,37 @@ function taskChanges({ task }: ScheduleView, flags: Flags, command: string | und
   };
   const { type } = flags;
   const { environment } = changes;
-  if (command !== undefined) return { ...changes, ...commandTask(command, { type, environment }) };
+  if (command !== undefined)
+    return { ...changes, ...commandTask(inWrapper(task, command), { type, environment }) };
   if (type === undefined) return changes;
   if (task.type !== "bash_task" || type === task.type) return { ...changes, type };
   return { ...changes, type, environment: { DEFAULT_COMMAND: null, ...environment } };
+}
+
+/** An older node shows an imported job's wrapper, and would run a plain command without it. */
+function inWrapper({ environment }: ScheduleView["task"], command: string): string {
+  const job = unwrapJob(environment["DEFAULT_COMMAND"]);
+  if (job === undefined || startsWithWrapper(command)) return command;
+  if (isMasked(job.input ?? ""))
+    throw usage("its input has a hidden password, which this node would lose; upgrade the node.");
+  return wrapJob({ ...job, command });
+}
+
+const ruleFlags = ["notify-on", "notify-overdue", "notify-after-failures"] as const;
+
+/** Without `--notify`, a new rule starts from the channels and events in effect. */
+function impliedAlerts({ alerts, task }: ScheduleView, flags: Flags) {
+  if (flags.notify || ruleFlags.every((name) => flags[name] === undefined)) return undefined;
+  const rule = alerts ?? task.notify;
+  if (!rule?.to?.length) return undefined;
+  const events = rule.on.filter((event) => event !== "overdue");
+  return { notify: [...rule.to], "notify-on": flags["notify-on"] ?? events };
+}
+
+function alertsReset(flags: Flags): object {
+  if (!flags["notify-default"]) return {};
+  refuseFlags(flags, ["notify", ...ruleFlags], "cannot be combined with --notify-default");
+  return { notify: null };
 }
 
 function gangChange({ task }: ScheduleView, flags: Flags): object {

@@ -1,8 +1,9 @@
 import type { Client } from "../../client/client.ts";
+import { hasCode } from "../../client/failures.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { isTaskId, isTaskIdPrefix } from "../../core/ids.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
-import { resolveId, type Use } from "../actions/task-ids.ts";
+import { onlyUnfinished, resolveId, type Use } from "../actions/task-ids.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
@@ -23,6 +24,22 @@ const ifNoSchedule = undefinedIf(
   "SCOPE_EXCEEDED",
 );
 
+/** If the word is a title, the error names the schedule. @throws SCHEDULE_UNKNOWN */
+export async function findSchedule(client: Client, word: string): Promise<ScheduleView> {
+  try {
+    return await client.schedule(word);
+  } catch (error) {
+    if (!hasCode(error, "SCHEDULE_UNKNOWN")) throw error;
+    // The list has only the titles that this caller may see.
+    const names = (await client.schedules())
+      .filter(({ title }) => title?.toLowerCase() === word.toLowerCase())
+      .map(({ name }) => name);
+    if (names.length === 0) throw error;
+    const message = `${JSON.stringify(word)} is a title, not a name; did you mean ${names.join(" or ")}?`;
+    throw new BlanketError(error.code, message, error.details);
+  }
+}
+
 /** A task's id, or else the schedule with that name. */
 export async function findTaskOrSchedule(
   client: Client,
@@ -39,8 +56,7 @@ export async function findTaskOrSchedule(
     // A node with a full disk cannot show an ended task, but may still have its files.
     if (code === "STORE_UNAVAILABLE" && isTaskIdPrefix(word.toLowerCase())) return word;
     const found = code === "TASK_UNKNOWN" || code === "ID_AMBIGUOUS" ? await schedule() : undefined;
-    if (found === undefined) throw error;
-    return found;
+    return found ?? onlyUnfinished(error);
   }
 }
 

@@ -13,7 +13,7 @@ import { quietFlag } from "./report.ts";
 export class ScheduleLs extends Command {
   static override summary = "List schedules.";
   static override description =
-    "RECENT shows the last ten runs, oldest first: ✓ succeeded, ✗ failed, o was cancelled or never ran, > has not ended. TAKES is the median duration of those that succeeded.";
+    "RECENT shows the last ten runs, oldest first: ✓ succeeded, ✗ failed, o was cancelled or never ran, > has not ended. TAKES is the median duration of those that succeeded. A narrow terminal gets fewer columns, and the title under TASK; -o wide shows all.";
   static override usage = "schedule ls";
   static override examples = ["blanket schedule ls", "blanket schedule ls --json"];
   static override flags = oclifFlags({

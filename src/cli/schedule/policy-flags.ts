@@ -1,6 +1,7 @@
 import type { NewSchedule } from "../../client/schedules.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
+import { choiceMark } from "../../core/schedule/kept-runs.ts";
 import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { invalidFlag, readWholeNumber, refuseFlags } from "../flags/read-flag.ts";
@@ -10,6 +11,7 @@ import { offsetIn } from "./ticks.ts";
 
 /** The flags that `add` and `edit` share. The defaults are those of a new schedule. */
 export const policyFlags = {
+  title: { kind: "text", value: "TEXT", summary: "One line that lists show beside the name." },
   overlap: {
     kind: "text",
     value: "skip|queue|replace|allow",
@@ -49,8 +51,8 @@ export const policyFlags = {
   "keep-runs": {
     kind: "text",
     value: "N",
-    summary: "How many ended runs to keep.",
-    fallback: "100",
+    summary: "How many ended runs to keep, failed or not.",
+    fallback: "100, plus 1,000 failed runs",
   },
   paused: { kind: "switch", summary: "Run nothing until `blanket schedule resume`." },
 } as const satisfies FlagTable;
@@ -58,7 +60,7 @@ export const policyFlags = {
 type Flags = GivenFlags<typeof policyFlags>;
 type Policies = Omit<NewSchedule, "when" | "timezone" | "task">;
 
-/** The fields for the flags that were given. An empty value gives null. @throws COMMAND_INVALID */
+/** The fields for the flags that were given. An empty value clears one. @throws COMMAND_INVALID */
 export function readPolicies(flags: Flags, timezone: string): Policies {
   if (flags["on-every-node"] === true) {
     refuseFlags(flags, ["nodes", "gang"], "cannot be combined with --on-every-node");
@@ -74,6 +76,7 @@ export function readPolicies(flags: Flags, timezone: string): Policies {
     text === "" || flags.gang === true ? null : readWholeNumber(flag, text, 1, limits.fanOutMax),
   );
   const fields = {
+    title: flags.title,
     overlap: read("overlap", choiceOf(overlapPolicies)),
     catchUp: read("catch-up", choiceOf(catchUpPolicies)),
     catchUpWindow: read("catch-up-window", seconds),
@@ -81,13 +84,16 @@ export function readPolicies(flags: Flags, timezone: string): Policies {
     startAt: read("start", time(false)),
     endAt: read("end", time(true)),
     nodes: flags["on-every-node"] === true ? "all" : nodes,
-    keepRuns: read("keep-runs", (flag, text) => readWholeNumber(flag, text, 1, limits.keepRunsMax)),
+    keepRuns: read("keep-runs", (flag, text) =>
+      text === "" ? null : readWholeNumber(flag, text, 1, limits.keepRunsMax),
+    ),
     paused: flags.paused === true ? true : undefined,
   };
   if (fields.startAt && fields.endAt && fields.endAt < fields.startAt) {
     throw invalidFlag("--end", flags.end ?? "", "use a time after --start");
   }
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+  const given = Object.entries(fields).filter(([, value]) => value !== undefined);
+  return { ...Object.fromEntries(given), ...choiceMark(fields.keepRuns) };
 }
 
 function seconds(flag: string, text: string): number {

@@ -1,15 +1,18 @@
 import { formatDuration } from "../../core/duration.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
+import { shownLabels } from "../../core/schedule/imported.ts";
 import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../../core/schedule/view.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
-import { privateText } from "../../present/owners.ts";
+import { byText, privateText } from "../../present/owners.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
+import { keptText } from "../../present/schedule.ts";
 import { checkpointPathsText, killGraceText } from "../../present/stop-options.ts";
+import { shownPath } from "../../present/submitted-file.ts";
 import { age, shortDuration } from "../../present/times.ts";
 import { colourOf, paint } from "../present/colour.ts";
-import { describeNotification, describeNotify } from "../present/notifications.ts";
+import { describeAlerts, describeNotification } from "../present/notifications.ts";
 import { shortId } from "../present/short-id.ts";
 import { renderRows, type ListScreen } from "../present/table.ts";
 import { nextTicks, runText, skippedText, timeIn, timingText } from "./describe.ts";
@@ -25,17 +28,19 @@ export function renderSchedule(schedule: ScheduleView, screen: ListScreen): stri
   const { now } = screen;
   const rows: readonly Row[] = [
     ["name", name],
+    ["title", schedule.title],
     ["when", `${when}: ${timingText(schedule)}`],
     ["state", reason === null || state === "PAUSED" ? state : `${state}: ${reason}`],
     ...nextTicks(schedule, now).map((tick): Row => ["next", tick]),
     ["queued", queued > 0 && counted(queued, "tick")],
     ...(schedule.private ? [["private", privateText(schedule)] as const] : taskRows(schedule.task)),
+    ["notify", !schedule.private && describeAlerts(schedule)],
     ...policyRows(schedule),
     ["voters", schedule.voters.join(", ")],
     ["source", schedule.source],
     ["owner", schedule.owner ?? schedule.updatedBy],
     ["account", schedule.account],
-    ["changed", `${age(updatedAt, now)} ago by ${schedule.updatedBy}`],
+    ["changed", `${age(updatedAt, now)} ago${byText(schedule.updatedBy, schedule)}`],
     ["last success", lastSuccessAt && `${age(lastSuccessAt, now)} ago (${lastSuccessAt})`],
     ["last failure", schedule.lastFailure && runText(schedule.lastFailure, now)],
     ["takes", typicalDuration !== null && shortDuration(typicalDuration * 1_000)],
@@ -59,36 +64,50 @@ function taskRows(task: TemplateView): readonly Row[] {
     name,
     cwd,
     onLost,
-    notify,
+    notify: _notify,
     resources,
     gpuMemory,
     gpuModel,
     killGrace,
     checkpointPaths,
     driverOptions = {},
+    cron,
+    cronInput,
+    cronUser,
+    hasSealedEnvironment,
     ...others
   } = rest;
   const { DEFAULT_COMMAND: command, ...variables } = environment;
   const isCommand = type === "bash_task" && command !== undefined;
-  const files = uploads.map(({ path, unpack }) => (unpack === true ? `${path}/` : path));
+  const files = uploads.map(({ path, unpack }) => shownPath(type, path) + (unpack ? "/" : ""));
   return [
-    isCommand ? ["command", command] : ["type", type],
+    ...(isCommand ? commandRows(command) : [["type", type] as const]),
     ...pairs(isCommand ? variables : environment).map((pair): Row => ["variable", pair]),
     ...[...new Set(files)].map((file): Row => ["file", file]),
     ["needs", tags.join(", ")],
     ["resources", resources && resourcesText(fromResourcesView(resources))],
     ["GPU choice", gpuChoiceText({ gpuMemory, gpuModel })],
     ["task name", name],
-    ["labels", pairs(labels).join(", ")],
-    ["runs in", cwd],
+    ["labels", pairs(shownLabels(labels)).join(", ")],
+    ["runs in", cwd ?? (cron && "the home directory")],
+    ["environment", hasSealedEnvironment && "the owner's, sealed"],
+    ["input", cronInput],
+    ["user", cronUser],
     ["timeout", timeout !== undefined && (timeout === 0 ? "none" : seconds(timeout))],
     ["kill grace", killGraceText({ killGrace })],
     ["saves", checkpointPathsText({ checkpointPaths })],
     ["if lost", onLost],
-    ["notify", notify && describeNotify(notify)],
     ...Object.entries(others).map(([field, value]): Row => [field, String(value)]),
     ["driver options", pairs(driverOptions).join(", ")],
   ];
+}
+
+/** A blank line is a space, because an empty row would be omitted. */
+function commandRows(command: string): readonly Row[] {
+  return command
+    .trim()
+    .split(/\r?\n/)
+    .map((line) => ["command", line || " "]);
 }
 
 function pairs(values: Readonly<Record<string, string>>): readonly string[] {
@@ -96,7 +115,7 @@ function pairs(values: Readonly<Record<string, string>>): readonly string[] {
 }
 
 function policyRows(schedule: ScheduleView): readonly Row[] {
-  const { overlap, catchUp, catchUpWindow, jitter, startAt, endAt, nodes, keepRuns } = schedule;
+  const { overlap, catchUp, catchUpWindow, jitter, startAt, endAt, nodes } = schedule;
   const window = catchUpWindow === 0 ? "however late" : `within ${seconds(catchUpWindow)}`;
   return [
     ["start", startAt && timeIn(schedule, startAt)],
@@ -105,7 +124,7 @@ function policyRows(schedule: ScheduleView): readonly Row[] {
     ["nodes", nodes !== null && String(nodes)],
     ["overlap", !isAlways(schedule) && overlap],
     ["catch-up", !isAlways(schedule) && (catchUp === "none" ? catchUp : `${catchUp}, ${window}`)],
-    ["keeps", counted(keepRuns, "run")],
+    ["keeps", keptText(schedule)],
   ];
 }
 

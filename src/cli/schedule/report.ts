@@ -1,6 +1,7 @@
 import type { SavedSchedule } from "../../client/schedules.ts";
 import { asJson } from "../actions/submit.ts";
 import type { FlagTable, GivenFlags, jsonFlag } from "../flags/flag-table.ts";
+import { describeAlerts } from "../present/notifications.ts";
 import { print, say } from "../terminal/terminal.ts";
 import { nextTicks, timingText } from "./describe.ts";
 
@@ -19,6 +20,7 @@ export async function reportSaved(saved: SavedSchedule, flags: OutputFlags): Pro
   const lines = [
     `${name} ${result === "unchanged" ? "is" : "was"} ${result}: ${timingText(saved)}`,
     ...nextTicks(saved, Date.now()).map((tick) => `  ${tick}`),
+    ...(saved.alerts ? [`It alerts ${describeAlerts(saved)}.`] : []),
     ...(state === "PAUSED" ? [`It is paused; to start it: blanket schedule resume ${name}`] : []),
     ...(state !== "PAUSED" && reason !== null ? [`No run will start: ${reason}.`] : []),
   ];

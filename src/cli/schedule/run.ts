@@ -10,6 +10,7 @@ import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { interruptedExitCode, say } from "../terminal/terminal.ts";
 import { scheduleArgument } from "./arguments.ts";
+import { findSchedule } from "./find.ts";
 
 export class ScheduleRun extends Command {
   static override summary = "Start a run of a schedule now.";
@@ -24,7 +25,7 @@ export class ScheduleRun extends Command {
     const { args, flags } = await this.parse(ScheduleRun);
     await checkReportFlags(flags);
     const client = connect(flags);
-    const { overlap, recentRuns } = await client.schedule(args.schedule);
+    const { overlap, recentRuns } = await findSchedule(client, args.schedule);
     const tasks = await client.runSchedule(args.schedule);
     const other = overlap === "allow" ? undefined : recentRuns.find(({ state }) => !isFinal(state));
     if (other !== undefined) {

@@ -5,9 +5,17 @@ import { personOf } from "../../core/access/person.ts";
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isTable } from "../../core/input/is-table.ts";
+import { patched } from "../../core/input/merge-patch.ts";
+import { hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
 import type { BackfillRequest } from "../../core/schedule/change.ts";
+import {
+  startsWithWrapper,
+  storedEnvironment,
+  toEditableTask,
+} from "../../core/schedule/cron-wrapper.ts";
+import { choiceMark } from "../../core/schedule/kept-runs.ts";
 import {
   hasTicks,
   isAlways,
@@ -16,12 +24,12 @@ import {
   type TaskTemplate,
 } from "../../core/schedule/schedule.ts";
 import type { PreviewRequest, UpcomingRequest } from "../../core/schedule/upcoming.ts";
+import type { DefinitionView } from "../../core/schedule/view.ts";
+import type { FileAuthor } from "../../core/task/file-reference.ts";
+import type { Submission } from "../../core/task/submission.ts";
 import type { previewSchedule, upcomingTicks } from "../routes/schedules/calendar.ts";
-import {
-  type BackfillBody,
-  ScheduleFields,
-  SchedulePerson,
-} from "../routes/schedules/schedules.ts";
+import { type BackfillBody } from "../routes/schedules/schedules.ts";
+import { fileAuthor, ScheduleFields, SchedulePerson } from "../routes/schedules/schemas.ts";
 import { lazyValidator } from "../schema/compiled-once.ts";
 import { relaxChoices } from "../schema/relax.ts";
 import { invalid } from "../schema/text-checks.ts";
@@ -31,7 +39,7 @@ import { describeValidationError } from "./validation-error.ts";
 /** The parsed body of `PUT /schedule/:name`. The task's uploads are resolved separately. */
 export interface ParsedSchedule {
   readonly definition: Omit<ScheduleDefinition, "task">;
-  readonly task: Omit<TaskTemplate, "files">;
+  readonly task: Omit<TaskTemplate, "files"> & Pick<Submission, "sealedEnvironment">;
   readonly paused?: boolean;
 }
 
@@ -39,6 +47,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const shape = lazyValidator(ScheduleFields);
 const personShape = lazyValidator(SchedulePerson);
+const authorShape = lazyValidator(fileAuthor);
 const example = '{"when": "30 2 * * *", "task": {"type": "backup"}}';
 
 /** A run is named after its schedule, and `last` and `all` select tasks. */
@@ -75,7 +84,7 @@ export function parseSchedule(body: unknown): ParsedSchedule {
   }
   const { paused } = given;
   const definition = parseDefinition(given);
-  const template = parseTemplate(task);
+  const template = parseTask(task);
   if (template.gang !== undefined && definition.nodes !== undefined) {
     throw invalid("nodes", "a gang chooses its own nodes; remove nodes or task.gang.");
   }
@@ -94,6 +103,14 @@ export function splitPerson(body: unknown): { readonly person: Person; readonly 
   throw invalid("account", "account must be a Unix user's name, and asTaskUser true or absent.");
 }
 
+/** Like `splitPerson`, for the author of a submitted file. @throws FIELD_INVALID */
+export function splitAuthor(body: Fields): { readonly author?: FileAuthor; readonly rest: Fields } {
+  const { fileAuthor: author = null, ...rest } = body;
+  if (author === null) return { rest };
+  if (authorShape().Check(author)) return { author, rest };
+  throw invalid("fileAuthor", "fileAuthor is not valid; send it as it is in the export.");
+}
+
 /** `notify` beside `task` is short for `task.notify`. @throws BODY_MALFORMED, FIELD_INVALID */
 export function withNotifyInTask(body: unknown): Fields {
   const { notify, ...fields } = objectOf(body);
@@ -105,11 +122,22 @@ export function withNotifyInTask(body: unknown): Fields {
 }
 
 function parseDefinition(given: Static<typeof ScheduleFields>): ParsedSchedule["definition"] {
-  const { catchUpWindow, jitter, startAt, endAt, paused: _paused, ...plain } = given;
+  const {
+    title = "",
+    catchUpWindow,
+    jitter,
+    startAt,
+    endAt,
+    keepRunsChosen,
+    paused: _paused,
+    ...plain
+  } = given;
   const when = given.when.trim().replaceAll(/\s+/g, " ");
   const definition = {
     ...scheduleDefaults,
     ...plain,
+    ...(title.trim() !== "" && { title: checkTitle(title.trim()) }),
+    ...(keepRunsChosen && choiceMark(given.keepRuns)),
     when: hasTicks({ when: when.toLowerCase() }) ? when : when.toLowerCase(),
     ...(catchUpWindow === undefined
       ? {}
@@ -123,6 +151,18 @@ function parseDefinition(given: Static<typeof ScheduleFields>): ParsedSchedule["
   }
   if (isAlways(definition)) assertNoTickPolicy(definition);
   return definition;
+}
+
+function checkTitle(title: string): string {
+  if (hasControlCharacter(title) || !title.isWellFormed())
+    throw invalid("title", "title has a line break or an unprintable character; remove it.");
+  const { length } = Array.from(title);
+  const lengthMax = limits.scheduleTitleCharactersMax;
+  if (length <= lengthMax) return title;
+  throw invalid(
+    "title",
+    `title has ${length} characters, but the limit is ${lengthMax}; shorten it.`,
+  );
 }
 
 /** A default passes, because an edit and an export send every field. */
@@ -155,11 +195,60 @@ function assertNoCommand(fields: Fields): void {
   );
 }
 
-function parseTemplate(task: unknown): ParsedSchedule["task"] {
+function parseTask(task: unknown): ParsedSchedule["task"] {
   if (!isTable(task)) throw invalid("task", `the field task must be an object, as in ${example}.`);
+  const { cron, cronInput = null, cronUser = null, ...rest } = task;
+  const template = parseTemplate(rest);
+  const texts = withoutNulls({ cronInput, cronUser });
+  if (typeof (cron ?? false) !== "boolean")
+    throw invalid("task.cron", "task.cron must be true or false.");
+  for (const [name, value] of Object.entries(texts)) {
+    const field = `task.${name}`;
+    if (cron !== true) throw invalid(field, `${field} needs "cron": true; add that, or remove it.`);
+    if (typeof value !== "string") throw invalid(field, `${field} must be a string.`);
+  }
+  if (cron !== true) return template;
+  if (template.type !== "bash_task" || template.environment["DEFAULT_COMMAND"] === undefined)
+    throw invalid(
+      "task.cron",
+      "task.cron needs a bash_task with a DEFAULT_COMMAND; add one, or remove cron.",
+    );
+  return parseTemplate({ ...rest, environment: storedEnvironment({ ...template, ...texts }) });
+}
+
+/**
+ * Applies a patch to an imported job as users see it. An import sends the wrapper, and another
+ * type has no use for it, so those patches apply to the stored form.
+ */
+export function patchSchedule(before: DefinitionView, patch: Fields): Fields {
+  const { task } = patch;
+  if (!isTable(task)) return mergePatch(before, patch);
+  const { type = before.task.type, environment } = task;
+  const command = isTable(environment) && environment["DEFAULT_COMMAND"];
+  const isStored =
+    type !== "bash_task" || (typeof command === "string" && startsWithWrapper(command));
+  return mergePatch(isStored ? before : { ...before, task: toEditableTask(before.task) }, patch);
+}
+
+const addHere = "use `blanket schedule add --replace --here`";
+
+/** Takes the mark of a sealed environment out of a patched schedule. @throws FIELD_INVALID */
+export function splitSealed(body: Fields): { readonly isSealed: boolean; readonly rest: Fields } {
+  if (!isTable(body["task"])) return { isSealed: false, rest: body };
+  const { hasSealedEnvironment, ...task } = body["task"];
+  if (Object.hasOwn(task, "sealedEnvironment"))
+    throw invalid("task.sealedEnvironment", `an edit cannot seal an environment; ${addHere}.`);
+  return { isSealed: Boolean(hasSealedEnvironment), rest: { ...body, task } };
+}
+
+function parseTemplate(task: Fields): ParsedSchedule["task"] {
   assertNoCommand(task);
-  const { key, notBefore, expires, after, array, sealedEnvironment, ...template } =
-    parseSubmission(task);
+  if (Object.hasOwn(task, "hasSealedEnvironment"))
+    throw invalid(
+      "task.hasSealedEnvironment",
+      `a sealed environment cannot be copied; ${addHere}.`,
+    );
+  const { key, notBefore, expires, after, array, ...template } = parseSubmission(task);
   if (after !== undefined || array !== undefined) {
     const [field, what] =
       after === undefined ? ["array", "be an array"] : ["after", "have dependencies"];
@@ -170,8 +259,6 @@ function parseTemplate(task: unknown): ParsedSchedule["task"] {
   }
   if (template.interactive === true || template.here === true)
     throw invalid("task.interactive", "a schedule's task has no client to wait for; use tty.");
-  if (sealedEnvironment !== undefined)
-    throw invalid("task.sealedEnvironment", "a schedule cannot store an environment; use secrets.");
   if (key !== undefined) {
     throw invalid(
       "task.key",
@@ -220,11 +307,7 @@ export function parseUpcoming({
 
 /** JSON Merge Patch (RFC 7396). @throws BODY_MALFORMED if the patch is not an object */
 export function mergePatch(target: object, patch: unknown): Fields {
-  const changes = Object.entries(objectOf(patch)).map(([name, value]): [string, unknown] => {
-    const before: unknown = Object.hasOwn(target, name) ? (target as Fields)[name] : undefined;
-    return [name, isTable(value) ? mergePatch(isTable(before) ? before : {}, value) : value];
-  });
-  return withoutNulls({ ...target, ...Object.fromEntries(changes) });
+  return patched(target, objectOf(patch));
 }
 
 function objectOf(body: unknown): Fields {

@@ -33,7 +33,7 @@ const timingKeys = {
   start_at: amount("No tick is due before this time."),
   end_at: amount("No tick is due after this time."),
   nodes: amount('Runs each tick on this many eligible nodes, or on "all".'),
-  keep_runs: integer("How many ended runs to keep. Default: 100."),
+  keep_runs: integer("How many ended runs to keep. Default: 100, and failed runs separately."),
 };
 
 const taskKeys = {
@@ -71,11 +71,17 @@ export const scheduleTables = Type.Array(
   Type.Object(
     {
       name: text("The schedule's name. Default: the type's name, if there is one table."),
+      title: text("One line of text that lists show beside the name."),
       tz: text("Short for timezone."),
       task_name: text("The name of each run. Default: the schedule's name."),
       start_paused: Type.Optional(
         Type.Boolean({
           description: "Create the schedule paused. An existing one keeps its state.",
+        }),
+      ),
+      adopt: Type.Optional(
+        Type.Boolean({
+          description: "Take over an existing schedule of this name, as `apply --adopt` does.",
         }),
       ),
       ...timingKeys,
@@ -107,6 +113,9 @@ export function readSchedules(type: TaskType, tables: Tables, note: Note): reado
     if (table.tz !== undefined && table.timezone !== undefined) {
       noteAt("tz", "tz is short for timezone: remove one of them.");
     }
+    // Older nodes cannot read the key, and only a title that is set requires their upgrade.
+    if (table.title?.trim() === "")
+      noteAt("title", "title is empty: write one, or remove the key.");
     try {
       const schedule = readSchedule(type, name, table);
       checkFitsType(type, schedule, noteAt);
@@ -143,8 +152,10 @@ const restNames =
 
 function readSchedule(type: TaskType, name: string, table: Tables[number]): TypeSchedule {
   const { definition, task } = parseSchedule({
+    ...(table.title !== undefined && { title: table.title }),
     ...(table.tz !== undefined && { timezone: table.tz }),
     ...restFieldsOf(table, timingKeys),
+    keepRunsChosen: table.keep_runs !== undefined,
     source: scheduleSourceOf(type.name),
     task: {
       type: type.name,
@@ -157,6 +168,7 @@ function readSchedule(type: TaskType, name: string, table: Tables[number]): Type
     name: checkScheduleName(name),
     definition: { ...definition, task: { ...task, files: [] } },
     ...(table.start_paused !== undefined && { startsPaused: table.start_paused }),
+    ...(table.adopt !== undefined && { adopts: table.adopt }),
   };
 }
 

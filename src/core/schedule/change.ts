@@ -5,11 +5,13 @@ import type { Rights, Person } from "../access/owner.ts";
 import { personOf } from "../access/person.ts";
 import { notTheirs } from "../access/privacy.ts";
 import { narrowed } from "../access/rights.ts";
+import type { Scope } from "../access/scope.ts";
 import { canonicalBytes } from "../canonical.ts";
 import { sameData } from "../compare.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
 import { rfc3339 } from "../rfc3339.ts";
+import type { Submission } from "../task/submission.ts";
 import { withoutDelays } from "./always.ts";
 import {
   hasTicks,
@@ -34,12 +36,17 @@ export interface ChangeFacts {
  * A definition, and whether the schedule is paused. If `paused` is absent, that does not change.
  */
 export interface ScheduleSettings {
-  readonly definition: ScheduleDefinition;
+  /** The plain variables are in the task, so that the checks of rights see it as changed. */
+  readonly definition: ScheduleDefinition & {
+    readonly task: Pick<Submission, "sealedEnvironment">;
+  };
   readonly paused?: boolean;
   /** Used only for a new schedule. */
   readonly owner?: string | undefined;
   /** The caller's, which narrow those of the schedule. */
   readonly rights?: Rights | undefined;
+  /** The caller's. Absent if they need no token, and may do everything. */
+  readonly scope?: Scope | undefined;
   /** Whom the task was checked for. Absent on a node without `accounts`. */
   readonly person?: Person;
   /** Skips the queued ticks even if the schedule was already paused, which ends a backfill. */

@@ -1,6 +1,8 @@
+import { canonicalText } from "../canonical.ts";
 import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
 import type { Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
+import { undated } from "../task/file-reference.ts";
 import { firstRecord, type TaskRecord } from "../task/record.ts";
 import { noRetry, type TaskSpec, withRequirements } from "../task/spec.ts";
 import type { Outbox, PlannedRun, TaskTemplate } from "./schedule.ts";
@@ -32,6 +34,11 @@ export function runSpec(
     ...(notBefore === undefined ? {} : { notBefore }),
   };
   return withRequirements(spec, [...(base.requires ?? []), "schedule"]);
+}
+
+/** Identifies what a schedule runs. Its timing, its alerts and the dates of files do not count. */
+export function templateHash(hash: Hash, { notify: _notify, ...task }: TaskTemplate): string {
+  return hash(canonicalText({ ...task, files: undated(task.files) })).slice(0, 16);
 }
 
 /** The variables that a run's command, and each of its members, gets from its schedule. */

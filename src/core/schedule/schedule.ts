@@ -30,6 +30,8 @@ export type TaskTemplate = Omit<PlainSubmission, "key" | "notBefore" | "expires"
 
 /** The part of a schedule that users write. */
 export interface ScheduleDefinition {
+  /** One line of free text, never empty. Unlike the name, it identifies nothing. */
+  readonly title?: string;
   readonly when: string;
   readonly timezone: string;
   readonly task: TaskTemplate;
@@ -45,6 +47,8 @@ export interface ScheduleDefinition {
   /** Each tick makes one run for each of this many nodes, pinned to that node. */
   readonly nodes?: number | "all";
   readonly keepRuns: number;
+  /** The user chose `keepRuns`, although it equals the default. */
+  readonly keepRunsChosen?: true;
   /** Identifies the file that manages the schedule, if any. */
   readonly source?: string;
 }

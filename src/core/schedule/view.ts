@@ -4,8 +4,9 @@ import { type NotifyView, toNotifyView } from "../notify/rule.ts";
 import { type ResourcesView, toResourcesView } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { maskSecrets } from "../task-type/mask.ts";
-import { type ListedUpload, listedUploads } from "../task/file-reference.ts";
+import { type ListedUpload, listedUploads, sealedEnvironmentOf } from "../task/file-reference.ts";
 import type { TaskView } from "../task/task-view.ts";
+import type { CronFields } from "./cron-wrapper.ts";
 import {
   type Schedule,
   type ScheduleDefinition,
@@ -21,20 +22,22 @@ export const scheduleStates = ["ACTIVE", "PAUSED", "HELD", "FINISHED"] as const;
 export type TemplateView = Omit<
   TaskTemplate,
   "timeoutMs" | "killGraceMs" | "files" | "notify" | "resources"
-> & {
-  readonly notify?: NotifyView;
-  readonly resources?: ResourcesView;
-  /** In seconds. */
-  readonly timeout?: number;
-  /** In seconds. */
-  readonly killGrace?: number;
-  readonly uploads?: readonly Omit<ListedUpload, "sizeBytes">[];
-};
+> &
+  CronFields & {
+    readonly notify?: NotifyView;
+    readonly resources?: ResourcesView;
+    /** In seconds. */
+    readonly timeout?: number;
+    /** In seconds. */
+    readonly killGrace?: number;
+    readonly hasSealedEnvironment?: true;
+    readonly uploads?: readonly Omit<ListedUpload, "sizeBytes">[];
+  };
 
 /** A definition as `PUT /schedule/:name` takes it. Durations are in seconds. */
 export interface DefinitionView extends Pick<
   ScheduleDefinition,
-  "when" | "timezone" | "overlap" | "catchUp" | "keepRuns"
+  "title" | "when" | "timezone" | "overlap" | "catchUp" | "keepRuns" | "keepRunsChosen"
 > {
   readonly task: TemplateView;
   readonly catchUpWindow: number;
@@ -59,6 +62,11 @@ export interface SkippedView extends Pick<SkippedTicks, "kind" | "count" | "reas
   readonly isEstimate: boolean;
 }
 
+export interface AlertsView extends NotifyView {
+  /** Neither the schedule nor its type names channels. */
+  readonly isDefault: boolean;
+}
+
 /** What a node computes about a schedule from its runs, its timetable and the cluster. */
 export interface ScheduleStatus {
   readonly state: (typeof scheduleStates)[number];
@@ -75,6 +83,8 @@ export interface ScheduleStatus {
   readonly recentRuns: readonly RunSummary[];
   readonly lastSuccessAt: string | null;
   readonly lastFailure: RunSummary | null;
+  /** The rule in effect, if any. Older nodes leave it out. */
+  readonly alerts?: AlertsView | null;
   /** The messages about missed ticks: each channel's latest, and those still to be sent. */
   readonly notifications: TaskView["notifications"];
   readonly voters: readonly string[];
@@ -137,8 +147,10 @@ export function toScheduleView(
 export function toDefinitionView(definition: ScheduleDefinition): DefinitionView {
   const { when, timezone, overlap, catchUp, keepRuns, startAt, endAt } = definition;
   const { timeoutMs, killGraceMs, files, notify, resources, ...task } = definition.task;
-  const uploads = listedUploads(files).map(({ sizeBytes: _size, ...upload }) => upload);
+  const listed = listedUploads(files.filter(({ isEnvironment }) => !isEnvironment));
+  const uploads = listed.map(({ sizeBytes: _size, ...upload }) => upload);
   return {
+    ...(definition.title !== undefined && { title: definition.title }),
     when,
     timezone,
     task: {
@@ -147,6 +159,7 @@ export function toDefinitionView(definition: ScheduleDefinition): DefinitionView
       ...(killGraceMs === undefined ? {} : { killGrace: killGraceMs / 1_000 }),
       ...(notify && { notify: toNotifyView(notify) }),
       ...(resources && { resources: toResourcesView(resources) }),
+      ...(sealedEnvironmentOf({ files }) && { hasSealedEnvironment: true }),
       ...(uploads.length === 0 ? {} : { uploads }),
     },
     overlap,
@@ -157,6 +170,7 @@ export function toDefinitionView(definition: ScheduleDefinition): DefinitionView
     endAt: endAt === undefined ? null : rfc3339(endAt),
     nodes: definition.nodes ?? null,
     keepRuns,
+    ...(definition.keepRunsChosen && { keepRunsChosen: true }),
     source: definition.source ?? null,
   };
 }

@@ -1,6 +1,7 @@
 import { withChanger } from "../../core/access/caller.ts";
 import type { Rights } from "../../core/access/owner.ts";
 import { withPerson } from "../../core/access/person.ts";
+import { isAdmin } from "../../core/access/privacy.ts";
 import { narrowed } from "../../core/access/rights.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
@@ -8,8 +9,8 @@ import { BlanketError } from "../../core/errors.ts";
 import { alwaysFeature } from "../../core/features.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { namedId } from "../../core/named/named.ts";
+import { ownerAddress } from "../../core/notify/addresses.ts";
 import { bareAddress } from "../../core/notify/channel.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
@@ -20,7 +21,8 @@ import {
   withBackfill,
   withSettings,
 } from "../../core/schedule/change.ts";
-import { runSpec } from "../../core/schedule/runs.ts";
+import { wrapperWarnings } from "../../core/schedule/cron-wrapper.ts";
+import { runSpec, templateHash } from "../../core/schedule/runs.ts";
 import { isAlways, type Schedule, scheduleOwner } from "../../core/schedule/schedule.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
 import { previewOf, upcomingOf } from "../../core/schedule/upcoming.ts";
@@ -30,6 +32,7 @@ import {
   toDefinitionView,
   toScheduleView,
 } from "../../core/schedule/view.ts";
+import { sleep } from "../../core/sleep.ts";
 import { undated } from "../../core/task/file-reference.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -37,6 +40,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";
 import { rightsWarnings, underRights } from "../access/task-rights.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
+import { chunksOf } from "../base/chunks.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
@@ -46,14 +50,17 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
+import { defaultWarnings, withDefaultRule } from "../schedules/alerts.ts";
 import type { OutboxDelivery } from "../schedules/deliver.ts";
 import { taskToSubmit } from "../schedules/imported-runs.ts";
 import type { RunPlanner } from "../schedules/plan-runs.ts";
 import { scheduleStatus, type ScheduleStatusDeps } from "../schedules/status.ts";
 import { assertDriversRunPerson } from "../submission/check-person.ts";
-import { checkedSpec } from "../submission/checked-spec.ts";
+import { scheduledSpec } from "../submission/checked-spec.ts";
 import type { Submitter } from "../submission/submit.ts";
+import { assertOwnTimeout, timeoutWarnings, underTimeoutMax } from "../submission/timeout-max.ts";
 import { assertDeclared } from "./input-rules.ts";
+import { type SealDeps, sealSchedule } from "./seal-environment.ts";
 
 interface ScheduleApiDeps extends ScheduleStatusDeps {
   readonly options: EngineOptions;
@@ -68,10 +75,10 @@ interface ScheduleApiDeps extends ScheduleStatusDeps {
   readonly typeVersions: TypeVersions;
 }
 
-/** Schedules whose runs are read from disk at once for a list. */
-const readsMax = 16;
+/** A list yields to the event loop after this many schedules, so that ticks are not delayed. */
+const schedulesPerTurn = 100;
 
-export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
+export function createScheduleApi(deps: ScheduleApiDeps & SealDeps): ScheduleControl {
   const { named, namedRecords } = deps;
   const calendarFacts = () => ({
     now: deps.scheduleClock.now(),
@@ -82,14 +89,21 @@ export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
       assertLoaded(deps);
       const all = named.all("schedule");
       const selected = all.filter(({ value }) => owners?.includes(scheduleOwner(value)) ?? true);
-      return mapConcurrent(selected, readsMax, ({ name, value }) => show(deps, name, value));
+      const views: ScheduleView[] = [];
+      for (const chunk of chunksOf(selected, schedulesPerTurn)) {
+        if (views.length > 0) await sleep(deps.ports.clock, 0);
+        views.push(...chunk.map(({ name, value }) => show(deps, name, value)));
+      }
+      return views;
     },
     schedule: async (name) => show(deps, name, find(deps, name)),
-    setSchedule: (name, settings, by, { replace = true } = {}) =>
-      save(deps, name, by, (before) => {
+    async setSchedule(name, given, by, { replace = true } = {}) {
+      const settings = await sealSchedule(deps, given);
+      return save(deps, name, by, (before) => {
         if (!replace && before !== undefined) assertSame(name, before, settings);
         return settings;
-      }),
+      });
+    },
     editSchedule: (name, edit, by) =>
       save(deps, name, by, (before) => edit(existing(deps, name, before).definition)),
     async removeSchedule(name) {
@@ -167,9 +181,9 @@ async function syncRuns(deps: ScheduleApiDeps, name: string): Promise<void> {
   throw new BlanketError("TASK_UNDECIDED", message, { name });
 }
 
-async function show(deps: ScheduleApiDeps, name: string, value: Schedule): Promise<ScheduleView> {
+function show(deps: ScheduleApiDeps, name: string, value: Schedule): ScheduleView {
   const id = namedId(deps.ports.hash, "schedule", name);
-  return toScheduleView(name, value, await scheduleStatus(deps, { id, name, value }));
+  return toScheduleView(name, value, scheduleStatus(deps, { id, name, value }));
 }
 
 function find(deps: ScheduleApiDeps, name: string): Schedule {
@@ -192,8 +206,9 @@ function existing(
   throw new BlanketError("SCHEDULE_UNKNOWN", message, { name });
 }
 
-function compared({ task, ...rest }: Schedule["definition"]) {
-  return toDefinitionView({ ...rest, task: { ...task, files: undated(task.files) } });
+/** Repeating a command with `--keep-runs 100` must succeed, even if an older release stored it. */
+function compared({ task, keepRunsChosen: _mark, ...rest }: Schedule["definition"]) {
+  return toDefinitionView({ title: "", ...rest, task: { ...task, files: undated(task.files) } });
 }
 
 function assertSame(name: string, before: Schedule, { definition }: ScheduleSettings): void {
@@ -228,8 +243,9 @@ async function save(
     // An unchanged task is not checked again, so that a schedule whose type is gone can be paused.
     if (sameData(current?.definition.task, next.definition.task)) return next;
     if (deps.options.strictEnvironment === true) await assertDeclared(deps, next.definition.task);
-    const asked = await checkedSpec(deps, next.definition.task, by);
-    const spec = withPerson(underRights(deps, asked, next.rights), next);
+    const asked = await scheduledSpec(deps, next.definition.task, by, next);
+    const spec = underTimeoutMax(deps, withPerson(underRights(deps, asked, next.rights), next));
+    if (!isAdmin(settings)) assertOwnTimeout(deps, spec);
     assertClusterSupports(deps, spec);
     await assertDriversRunPerson(ports, spec);
     assertPoolKnown(spec, (pool) => deps.named.get("pool", pool));
@@ -237,22 +253,37 @@ async function save(
     warnings = [
       ...submitter.warningsFor(spec),
       ...mailWarnings(deps, spec),
+      ...(spec.notify ? [] : defaultWarnings(deps, next)),
+      ...wrapperWarnings(spec.environment["DEFAULT_COMMAND"]),
       ...rightsWarnings(deps, asked, next.rights),
+      ...(await timeoutWarnings(
+        deps,
+        isAlways(next.definition) ? { timeoutMs: 0, ...spec } : spec,
+      )),
     ];
     return next;
   });
-  const schedule = await show(deps, name, existing(deps, name, after));
+  const schedule = show(deps, name, existing(deps, name, after));
   const result = before === undefined ? "created" : before === after ? "unchanged" : "changed";
   return { schedule, result, warnings };
 }
 
 /** A channel's addresses stay on its nodes, so only those can tell that `MAILTO` is right. */
-function mailWarnings({ options }: ScheduleApiDeps, { environment, notify }: TaskSpec): string[] {
+function mailWarnings(
+  { options }: ScheduleApiDeps,
+  { environment, notify, account }: TaskSpec,
+): string[] {
   const wanted = environment["MAILTO"]?.toLowerCase().match(/[^\s,]+/g);
   if (!wanted || !notify?.on.includes("output")) return [];
   const actual = notify.to
     .map((name) => options.channels?.[name])
-    .flatMap((channel) => (channel?.kind === "mail" ? channel.to : []))
+    .flatMap((channel) => {
+      if (channel?.kind !== "mail") return [];
+      // The fixed addresses never get a person's output.
+      return channel.toOwner && account
+        ? (ownerAddress(channel.toOwner, account) ?? [])
+        : channel.to;
+    })
     .map((address) => bareAddress(address).toLowerCase());
   if (sameData(actual.toSorted(), wanted.toSorted())) return [];
   return [`MAILTO is ignored: the output goes to the recipients of ${notify.to.join(", ")}`];
@@ -275,8 +306,11 @@ async function runNow(
     const message = `${name} is an @always schedule, which starts its own runs; ${advice}.`;
     throw new BlanketError("TRANSITION_ILLEGAL", message, { name });
   }
-  const asked = await checkedSpec(deps, taskToSubmit(deps.members, schedule.definition), by);
-  const spec = withPerson(underRights(deps, asked, narrowed(schedule.rights, rights)), schedule);
+  const task = taskToSubmit(deps.members, schedule.definition);
+  const checked = await scheduledSpec(deps, task, by, schedule);
+  const asked = withDefaultRule(deps, schedule, checked);
+  const allowed = underRights(deps, asked, narrowed(schedule.rights, rights));
+  const spec = withPerson(underTimeoutMax(deps, allowed), schedule);
   const scheduledAt = scheduleClock.changeTime(name);
   const nodes = runPlanner.nodesFor(schedule, spec, scheduledAt);
   if (nodes?.length === 0) {
@@ -290,6 +324,7 @@ async function runNow(
         ...runSpec(spec, name, run),
         owner: scheduleOwner(schedule),
         isManualRun: true,
+        templateHash: templateHash(deps.ports.hash, schedule.definition.task),
       }),
     ),
   );

@@ -1,7 +1,10 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { ScheduleLoss } from "../../core/membership/removal.ts";
+import { isSubmittedType, runTypeName } from "../../core/task-type/submitted-file.ts";
+import { entryOfTask } from "../files/submitted-files.ts";
 import { channelsOn, type ChannelNodesDeps } from "../membership/channel-nodes.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
+import { ruleOf } from "../schedules/alerts.ts";
 
 export interface ScheduleLossDeps extends ChannelNodesDeps {
   readonly named: NamedIndex;
@@ -26,10 +29,11 @@ export function scheduleLosses(
     const { task } = value.definition;
     const types = new Set([task.type]);
     for (const each of types) {
-      for (const { work } of ports.types.lookup(each)?.type?.steps ?? [])
+      for (const { work } of entryOfTask(ports, { ...task, type: each })?.type?.steps ?? [])
         if (work.kind === "type") types.add(work.name);
     }
-    const notify = task.notify ?? ports.types.lookup(task.type)?.type?.notify;
+    if (isSubmittedType(task.type)) types.add(runTypeName);
+    const notify = ruleOf(deps, value);
     return { name, type: [...types], channel: notify?.to ?? [] };
   });
 

@@ -1,3 +1,4 @@
+import { sameData } from "../../core/compare.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { valueIn } from "../../core/named/named.ts";
 import { withMissedNotice } from "../../core/notify/notices.ts";
@@ -26,6 +27,7 @@ import { errorMessage } from "../base/session.ts";
 import type { NamedRecords } from "../named/named-records.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
+import { defaultRule } from "./alerts.ts";
 import type { OutboxDelivery } from "./deliver.ts";
 import { absentNodes, type RunPlanner } from "./plan-runs.ts";
 import { afterRestarts, type RestartDeps, restartDueInMs } from "./restarts.ts";
@@ -242,7 +244,8 @@ async function withRuns(
   const recorded =
     fault?.cause === "missed" ? withAbsence(schedule, fired, fault.reason) : schedule;
   const { fault: _fault, notify: _notify, ...rest } = recorded;
-  const { notify } = outbox.spec;
+  // A stored default would pass for the rule of the type.
+  const notify = sameData(outbox.spec.notify, defaultRule(deps)) ? undefined : outbox.spec.notify;
   const latest = { outbox, lastRuns, firedAt: placement.now };
   return { ...rest, ...latest, ...(fault && { fault }), ...(notify && { notify }) };
 }

@@ -6,7 +6,7 @@ import { limits } from "../../core/limits.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
 import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
-import { runId, uncheckedSpec } from "../../core/schedule/runs.ts";
+import { runId, templateHash, uncheckedSpec } from "../../core/schedule/runs.ts";
 import {
   isAlways,
   type Outbox,
@@ -14,6 +14,7 @@ import {
   type Schedule,
   scheduleOwner,
 } from "../../core/schedule/schedule.ts";
+import { offersType } from "../../core/task-type/submitted-file.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { requiring, type TaskSpec } from "../../core/task/spec.ts";
 import { underRights } from "../access/task-rights.ts";
@@ -22,10 +23,14 @@ import type { Session } from "../base/session.ts";
 import type { Workers } from "../execution/workers.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
 import type { Members } from "../membership/members.ts";
+import { wakeableFor, wakeGraceMs } from "../membership/wakeable.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
-import { checkedSpec } from "../submission/checked-spec.ts";
+import { scheduledSpec } from "../submission/checked-spec.ts";
 import { assertQueueNotFull } from "../submission/submit.ts";
+import { underTimeoutMax } from "../submission/timeout-max.ts";
+import { ruleOf, withDefaultRule } from "./alerts.ts";
 import { taskToSubmit, withHours } from "./imported-runs.ts";
 import { whyUnrunnable } from "./why-unrunnable.ts";
 
@@ -36,6 +41,7 @@ interface RunPlannerDeps {
   readonly replica: Replica;
   readonly members: Members;
   readonly workers: Workers;
+  readonly named: NamedIndex;
   readonly typeVersions: TypeVersions;
 }
 
@@ -66,7 +72,7 @@ export interface RunPlanner {
   nodesFor(schedule: Schedule, spec: TaskSpec, tick: number): readonly string[] | undefined;
   /** Like `nodesFor`, for a schedule that runs on every node. @throws NODE_AWAY */
   eligibleNodes(schedule: Schedule): Promise<readonly string[] | undefined>;
-  /** The schedule's rule, or else its type's. @throws NODE_AWAY */
+  /** The schedule's rule, or else its type's, or else the default. @throws NODE_AWAY */
   notifyRule(schedule: Schedule): Promise<TaskSpec["notify"]>;
 }
 
@@ -91,7 +97,12 @@ async function plan(
 ): Promise<Outbox | undefined> {
   const { options, session } = deps;
   const checked = await check(deps, schedule);
-  const spec = withPerson({ ...checked.spec, owner: scheduleOwner(schedule) }, schedule);
+  const run = {
+    ...checked.spec,
+    owner: scheduleOwner(schedule),
+    templateHash: templateHash(deps.ports.hash, schedule.definition.task),
+  };
+  const spec = withPerson(run, schedule);
   const pinned = only ?? nodesFor(deps, schedule, spec, ticks[0] ?? now);
   const failure = checked.failure ?? pinningFailure(deps, spec, pinned?.length);
   const nodes =
@@ -105,7 +116,7 @@ async function plan(
     boot: session.boot,
     createdAt: now,
     voters: votersOf(record),
-    spec: startBy === undefined ? spec : { ...spec, startBy },
+    spec: startBy === undefined ? spec : { ...spec, startBy: startBy + wakeGraceMs(deps, spec) },
     ...(failure === undefined ? {} : { failure }),
     runs: [],
   };
@@ -122,24 +133,17 @@ async function check(
   const { definition, updatedBy } = schedule;
   try {
     assertQueueNotFull(deps);
-    const spec = await checkedSpec(deps, taskToSubmit(deps.members, definition), updatedBy);
+    const task = taskToSubmit(deps.members, definition);
+    const spec = await scheduledSpec(deps, task, updatedBy, schedule);
     const run = isAlways(definition) ? requiring(spec, alwaysFeature) : withHours(spec, definition);
-    return { spec: underRights(deps, run, schedule.rights) };
+    const allowed = underRights(deps, withDefaultRule(deps, schedule, run), schedule.rights);
+    return { spec: underTimeoutMax(deps, allowed) };
   } catch (error) {
     if (!(error instanceof BlanketError) || errorKinds[error.code] === "unavailable") throw error;
     const notify = ruleOf(deps, schedule);
     const task = { ...definition.task, ...(notify && { notify }) };
     return { spec: uncheckedSpec(task, updatedBy), failure: `could not start: ${error.message}` };
   }
-}
-
-/** The schedule's rule, or else its type's, without asking another node. */
-export function ruleOf(
-  { ports }: Pick<RunPlannerDeps, "ports">,
-  { definition: { task }, notify }: Schedule,
-): TaskSpec["notify"] {
-  const type = ports.types.lookup(task.type)?.type;
-  return task.notify ?? (type === undefined ? notify : type.notify);
 }
 
 /** The names of the unreachable members that would get a run of each tick if they were alive. */
@@ -153,8 +157,7 @@ export function absentNodes(
   );
   const absent = members.all().filter(({ member }) => {
     const isExcused = member.cordoned || members.isDeparting(member.id);
-    if (isExcused || present.has(member.name) || member.types[needs.type] === undefined)
-      return false;
+    if (isExcused || present.has(member.name) || !offersType(member, needs.type)) return false;
     if (whyNotForPerson(member, needs) !== undefined) return false;
     return member.groups.some(({ slots, tags }) => slots > 0 && hasTags(needs.tags, new Set(tags)));
   });
@@ -185,8 +188,11 @@ function nodesFor(
   const eligible = isEnough ? ready : members.eligible(needs, "syncing");
   const ranked = nodes === "all" ? eligible : rendezvousOrder(ports.hash, String(tick), eligible);
   // A machine that returns with a new identity shares its name until the old one is declared dead.
-  const names = [...new Set(members.sleepersLast(ranked).map(members.nameOf))];
-  return (nodes === "all" ? names : names.slice(0, nodes)).toSorted();
+  const names = new Set(members.sleepersLast(ranked).map(members.nameOf));
+  if (nodes === "all" && names.size > 0) return [...names].toSorted();
+  // A run that is pinned to a sleeping machine wakes it.
+  for (const { seen } of wakeableFor({ ports, members }, needs)) names.add(seen.member.name);
+  return [...names].slice(0, nodes === "all" ? undefined : nodes).toSorted();
 }
 
 function runNeeds(spec: TaskSpec): Needs {

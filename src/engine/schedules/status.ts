@@ -13,14 +13,17 @@ import {
 import { firstTicks, ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import type { Trouble } from "../../core/schedule/trouble.ts";
 import type { RunSummary, ScheduleStatus } from "../../core/schedule/view.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { votersOf } from "../../core/task/record.ts";
+import type { TaskState } from "../../core/task/state.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { entryOfTask } from "../files/submitted-files.ts";
 import type { Members } from "../membership/members.ts";
 import { type NoticesDeps, showNotifications } from "../query/notifications.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import { isFailedRun } from "../replica/kept-runs.ts";
-import { readRecords } from "../replica/read-records.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { Row } from "../replica/rows/row.ts";
+import { alertsOf } from "./alerts.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
 import { type NamedSchedule, type TroubleDeps, troubleOf } from "./trouble.ts";
@@ -39,10 +42,10 @@ export interface ScheduleStatusDeps extends NoticesDeps, TroubleDeps {
 const nextTicksShown = 3;
 
 /** Reads the state of a schedule and its latest runs. It changes nothing. */
-export async function scheduleStatus(
+export function scheduleStatus(
   deps: ScheduleStatusDeps,
   { id, name, value: schedule }: NamedSchedule,
-): Promise<ScheduleStatus> {
+): ScheduleStatus {
   const { ports, replica, members, scheduleClock, runHistory } = deps;
   const timetable = ports.calendar.timetable(timingOf(name, schedule));
   const now = scheduleClock.now(name);
@@ -56,13 +59,7 @@ export async function scheduleStatus(
   const voters = record === undefined ? [] : votersOf(record);
   const lastSuccessAt = Math.max(runHistory.lastSuccessAt(name), schedule.lastSuccessAt ?? 0);
   const runs = runHistory.runs(name);
-  const summaries = async (rows: typeof runs): Promise<readonly RunSummary[]> =>
-    (
-      await readRecords(
-        deps,
-        rows.map((row) => row.id),
-      )
-    ).map((run) => summaryOf(deps, run));
+  const lastFailure = runs.find(isFailedRun);
   const isOver = ticks(cursor) === undefined && hasTicks(schedule.definition);
   // The restarts on one node must not hide the runs that are going on the others.
   const recent = isKeptRunning
@@ -72,9 +69,12 @@ export async function scheduleStatus(
     ...stateOf(deps, schedule, troubleOf(deps, { id, name, value: schedule }), isOver),
     description: timetable.describe(),
     next: schedule.paused ? [] : next.map(rfc3339),
-    recentRuns: await summaries(recent.slice(0, limits.recentRunsShown)),
-    lastFailure: (await summaries(runs.filter(isFailedRun).slice(0, 1)))[0] ?? null,
+    recentRuns: liveFirst(replica, recent.slice(0, limits.recentRunsShown)).map((run) =>
+      summaryOf(deps, run),
+    ),
+    lastFailure: lastFailure === undefined ? null : summaryOf(deps, lastFailure),
     lastSuccessAt: lastSuccessAt === 0 ? null : rfc3339(lastSuccessAt),
+    alerts: alertsOf(deps, schedule),
     notifications: record === undefined ? [] : showNotifications(deps, record),
     voters: voters.map(members.nameOf),
   };
@@ -101,7 +101,7 @@ function stateOf(
 function whyRunsFail(deps: ScheduleStatusDeps, { when, task }: ScheduleDefinition): string | null {
   // Such a schedule expects its machine to be down at times.
   if (when === atBoot) return null;
-  const typeTags = deps.ports.types.lookup(task.type)?.type?.tags ?? [];
+  const typeTags = entryOfTask(deps.ports, task)?.type?.tags ?? [];
   const tags = [...task.tags, ...typeTags];
   const why = whyUnrunnable(deps, { type: task.type, tags });
   if (why === undefined || hasSleepingNode(deps.members, tags)) return null;
@@ -115,19 +115,24 @@ function hasSleepingNode(members: Members, tags: readonly string[]): boolean {
     .some(({ member }) => member.groups.some((group) => hasTags(tags, new Set(group.tags))));
 }
 
-function summaryOf(deps: ScheduleStatusDeps, record: TaskRecord): RunSummary {
-  const { members, startGate, replica } = deps;
-  const { value, spec } = record.decided;
-  const started = record.started[value.n];
-  const finishedAt = value.phase === "CLOSED" ? (value.outcome?.at ?? record.createdAt) : undefined;
-  const isTimed = started !== undefined && finishedAt !== undefined;
+function liveFirst(replica: Replica, runs: readonly Row[]): readonly Row[] {
+  const isLive = ({ id }: Row): boolean => replica.live(id) !== undefined;
+  return [...runs.filter(isLive), ...runs.filter((run) => !isLive(run))];
+}
+
+/** Uses only the index, because a list of schedules shows thousands of runs. */
+function summaryOf({ members, startGate, replica }: ScheduleStatusDeps, run: Row): RunSummary {
+  const { id, record, details, finishedAt } = run;
+  const started = details?.started;
+  const isTimed = started !== undefined && finishedAt !== 0;
   return {
-    id: record.id,
-    state: startGate.stateOf(record),
-    scheduledAt: rfc3339(spec.schedule?.at ?? record.createdAt),
+    id,
+    // A row without a record is closed, so its bucket is its state.
+    state: record === undefined ? (run.bucket as TaskState) : startGate.stateOf(record),
+    scheduledAt: rfc3339(details?.schedule?.at ?? run.createdAt),
     node: started === undefined ? null : members.nameOf(started.node),
-    finishedAt: finishedAt === undefined ? null : rfc3339(finishedAt),
+    finishedAt: finishedAt === 0 ? null : rfc3339(finishedAt),
     duration: isTimed ? Math.max(0, finishedAt - started.at) / 1_000 : null,
-    isRetried: replica.rows.retriedBy(record.id) !== undefined,
+    isRetried: replica.rows.retriedBy(id) !== undefined,
   };
 }

@@ -19,6 +19,7 @@ import {
 import { olderCause } from "../../core/task/causes.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { isCaughtUp } from "../base/session.ts";
+import { wakeGraceMs } from "../membership/wakeable.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import { claimedMembers } from "../replica/claimed-members.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -154,7 +155,8 @@ function waiting(
   );
   const graceMs = hasLostTick ? 0 : startGraceMs;
   const isLate = ({ createdAt, decided: { spec, value } }: TaskRecord): boolean =>
-    value.phase === "OPEN" && Math.max(createdAt, spec.notBefore ?? 0) + graceMs <= now;
+    value.phase === "OPEN" &&
+    Math.max(createdAt, spec.notBefore ?? 0) + graceMs + wakeGraceMs(deps, spec) <= now;
   if (!isLate(run) || claimedMembers(replica.rows, run).length > 0) return undefined;
   const view = presenter.show(run);
   const tick = run.decided.spec.schedule?.at ?? run.createdAt;
@@ -198,7 +200,8 @@ function hung(
     .slice(0, limits.recentRunsShown)
     .map((row) => row.finishedAt - row.createdAt);
   const limitMs = hungAfterMs(durations);
-  if (deps.scheduleClock.now(name) - run.createdAt < limitMs) return undefined;
+  const graceMs = run.decided.value.phase === "OPEN" ? wakeGraceMs(deps, run.decided.spec) : 0;
+  if (deps.scheduleClock.now(name) - run.createdAt < limitMs + graceMs) return undefined;
   const limit = formatDuration(Math.round(limitMs / 1_000) * 1_000);
   const reason = `its run ${run.id.slice(0, shortIdDigits)} has run for more than ${limit}, and keeps later ticks from starting`;
   return { cause: "overlap", tick, reason };

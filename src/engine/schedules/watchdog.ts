@@ -12,7 +12,7 @@ import { fetchRecords } from "../membership/record-rpc.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Merger } from "../replication/merge-records.ts";
-import { ruleOf } from "./plan-runs.ts";
+import { ruleOf } from "./alerts.ts";
 import {
   type NamedSchedule,
   type TroubleDeps,

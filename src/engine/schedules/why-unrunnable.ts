@@ -6,6 +6,7 @@ import type { Session } from "../base/session.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
+import { wakeableFor } from "../membership/wakeable.ts";
 
 export interface UnrunnableDeps {
   readonly ports: EnginePorts;
@@ -15,8 +16,12 @@ export interface UnrunnableDeps {
   readonly workers: Workers;
 }
 
-/** Why no live node could start a run with these needs, even if it were idle; else undefined. */
+/**
+ * Why no live node could start a run with these needs, even if it were idle. Undefined if one
+ * could, or if a machine can be woken for it.
+ */
 export function whyUnrunnable(deps: UnrunnableDeps, needs: Needs): string | undefined {
+  if (wakeableFor(deps, needs).length > 0) return undefined;
   const name = pinnedNode(needs.tags);
   const node = name === undefined ? undefined : deps.members.idOf(name);
   if (node !== undefined && !deps.members.isAlive(node)) {

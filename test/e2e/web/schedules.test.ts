@@ -1,6 +1,7 @@
 import { expect, onTestFinished } from "vitest";
 
 import type { Definitions } from "../../../src/core/task-type/applied.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { expectAccessible, test } from "../../support/browser.ts";
 
 const smoke = { tags: ["smoke"] };
@@ -78,3 +79,29 @@ test(
     });
   },
 );
+
+test("a run of a changed schedule offers the current version", smoke, async ({ open, node }) => {
+  const path = "/schedule/ui-changed";
+  const save = (version: string) =>
+    node.request("PUT", path, {
+      title: "Back up the photos",
+      when: "@yearly",
+      task: { type: "echo_task", labels: { version } },
+    });
+  await save("old");
+  onTestFinished(async () => void (await node.request("DELETE", path)));
+  const [old] = (await (await node.request("POST", `${path}/run`)).json()) as [TaskView];
+  await save("new");
+
+  const page = await open(`tasks/${old.id}`);
+  await page.getByText("schedule Back up the photos (changed since)").waitFor();
+  const button = page.getByRole("button", { name: "Run current version" });
+  await button.click();
+  await page.waitForURL(({ pathname }) => !pathname.includes(old.id));
+  const current = await node.request("GET", `/task/${page.url().split("/").at(-1)}`);
+  expect(await current.json()).toMatchObject({
+    schedule: "ui-changed",
+    labels: { version: "new" },
+  });
+  await button.waitFor({ state: "detached" });
+});

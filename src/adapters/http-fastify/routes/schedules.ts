@@ -2,13 +2,15 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import {
   checkScheduleName,
-  mergePatch,
   parseBackfill,
   parsePreview,
   parseSchedule,
   parseUpcoming,
+  patchSchedule,
   withNotifyInTask,
+  splitAuthor,
   splitPerson,
+  splitSealed,
 } from "../../../contract/rest/schedule.ts";
 import { parseOwners } from "../../../contract/rest/task-query.ts";
 import { previewSchedule, upcomingTicks } from "../../../contract/routes/schedules/calendar.ts";
@@ -21,12 +23,19 @@ import {
   runSchedule,
   setSchedule,
 } from "../../../contract/routes/schedules/schedules.ts";
+import { actorOf, withAuthor } from "../../../core/access/file-rights.ts";
 import type { Person } from "../../../core/access/owner.ts";
 import { isAdmin } from "../../../core/access/privacy.ts";
 import { loginOf } from "../../../core/access/rights.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
-import { toDefinitionView } from "../../../core/schedule/view.ts";
+import { toEditableTask } from "../../../core/schedule/cron-wrapper.ts";
+import { type ScheduleView, toDefinitionView } from "../../../core/schedule/view.ts";
+import {
+  type FileAuthor,
+  type FileReference,
+  sealedEnvironmentOf,
+} from "../../../core/task/file-reference.ts";
 import type { ScheduleControl } from "../../../ports/control/schedules.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { readJsonBody } from "../body.ts";
@@ -40,43 +49,48 @@ type Deps = RouteDeps<ScheduleControl & Pick<SubmitControl, "findUploads">>;
 const example = '{"when": "30 2 * * *", "task": {"type": "backup"}}';
 
 export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
-  async function settingsOf(request: FastifyRequest, body: unknown): Promise<ScheduleSettings> {
-    const { definition, task, ...paused } = parseSchedule(body);
-    const files = await allUploads(
-      controlFor(request, control),
-      (body as { readonly task: unknown }).task,
-    );
-    return { definition: { ...definition, task: { ...task, files } }, ...paused };
-  }
-
+  // The list keeps the wrappers, by which the imports of older releases recognize their jobs.
   serve(app, listSchedules, (request) =>
     controlFor(request, control).schedules(parseOwners(request.query)),
   );
-  serve(app, getSchedule, (request) => controlFor(request, control).schedule(request.params.name));
+  serve(app, getSchedule, (request) =>
+    controlFor(request, control).schedule(request.params.name).then(editable),
+  );
   serve(app, setSchedule, async (request, reply) => {
     const name = checkScheduleName(request.params.name);
-    const { person, rest } = splitPerson(readJsonBody(request, example));
-    const forPerson = onBehalfOf(request, person);
+    const { person, rest: fields } = splitPerson(readJsonBody(request, example));
+    const { author, rest } = splitAuthor(fields);
+    const forPerson = onBehalfOf(request, person) ?? onBehalfOfAuthor(request, author);
     const api = forPerson ? control : controlFor(request, control);
     const { schedule, ...saved } = await api.setSchedule(
       name,
-      { ...(await settingsOf(request, rest)), ...forPerson },
+      { ...authoredBy(person, author, await settingsOf(control, request, rest)), ...forPerson },
       submitterOf(request),
       request.query,
     );
-    return reply.code(saved.result === "created" ? 201 : 200).send({ ...schedule, ...saved });
+    return reply
+      .code(saved.result === "created" ? 201 : 200)
+      .send({ ...editable(schedule), ...saved });
   });
   serve(app, editSchedule, async (request) => {
     const patch = withNotifyInTask(readJsonBody(request, '{"paused": true}'));
     const { schedule, ...saved } = await controlFor(request, control).editSchedule(
       request.params.name,
-      (before) => settingsOf(request, mergePatch(toDefinitionView(before), patch)),
+      (before) => {
+        const { isSealed, rest } = splitSealed(patchSchedule(toDefinitionView(before), patch));
+        return settingsOf(
+          control,
+          request,
+          rest,
+          isSealed ? sealedEnvironmentOf(before.task) : undefined,
+        );
+      },
       submitterOf(request),
     );
-    return { ...schedule, ...saved };
+    return { ...editable(schedule), ...saved };
   });
   serve(app, removeSchedule, (request) =>
-    controlFor(request, control).removeSchedule(request.params.name),
+    controlFor(request, control).removeSchedule(request.params.name).then(editable),
   );
   serve(app, runSchedule, async (request, reply) =>
     reply
@@ -99,6 +113,25 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
   serve(app, upcomingTicks, (request) => control.upcomingTicks(parseUpcoming(request.query)));
 }
 
+async function settingsOf(
+  control: Deps["control"],
+  request: FastifyRequest,
+  body: unknown,
+  sealed?: FileReference,
+): Promise<ScheduleSettings> {
+  const { definition, task, ...paused } = parseSchedule(body);
+  const uploads = await allUploads(
+    controlFor(request, control),
+    (body as { readonly task: unknown }).task,
+  );
+  const files = sealed ? [...uploads, sealed] : uploads;
+  return { definition: { ...definition, task: { ...task, files } }, ...paused };
+}
+
+function editable(schedule: ScheduleView): ScheduleView {
+  return { ...schedule, task: toEditableTask(schedule.task) };
+}
+
 /** An imported schedule gets the limits of its person's login. @throws SCOPE_EXCEEDED */
 function onBehalfOf(
   { actor }: FastifyRequest,
@@ -109,4 +142,33 @@ function onBehalfOf(
   if (isAdmin(actor)) return { person, owner: account, rights: loginOf(account).rights };
   const message = "only an admin can set the account of a schedule; leave out account.";
   throw new BlanketError("SCOPE_EXCEEDED", message, { field: "account" });
+}
+
+/** A file that had no account must not run as the admin who imports it. @throws SCOPE_EXCEEDED */
+function onBehalfOfAuthor(
+  { actor }: FastifyRequest,
+  author: FileAuthor | undefined,
+): Omit<ScheduleSettings, "definition"> | undefined {
+  if (author === undefined) return undefined;
+  if (!isAdmin(actor)) {
+    const message = "only an admin can set the author of a file; leave out fileAuthor.";
+    throw new BlanketError("SCOPE_EXCEEDED", message, { field: "fileAuthor" });
+  }
+  const { owner, ...limits } = actorOf(author);
+  // An export does not say whether the author's token had `own`.
+  const limited = { name: "local", ...limits, own: true } as const;
+  return { person: {}, owner, rights: author.isAdmin ? actor.rights : limited };
+}
+
+/** An imported file has the rights of its author, and not those of the admin who imports it. */
+function authoredBy(
+  { account }: Person,
+  author: FileAuthor | undefined,
+  settings: ScheduleSettings,
+): ScheduleSettings {
+  const login = account === undefined ? undefined : loginOf(account);
+  const actor = author ? actorOf(author) : login;
+  if (actor === undefined) return settings;
+  const task = withAuthor(actor, settings.definition.task);
+  return { ...settings, definition: { ...settings.definition, task } };
 }

@@ -3,7 +3,7 @@ import { Type } from "typebox";
 import { limits } from "../../../core/limits.ts";
 import type { Route } from "../../rest/route.ts";
 import { Rfc3339 } from "../shared.ts";
-import { Schedule, timezone, when } from "./schedules.ts";
+import { Schedule, timezone, when } from "./schemas.ts";
 
 const closed = { additionalProperties: false } as const;
 const text = (description: string, example: string) =>

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 
+import { isLimitChosen } from "../../../core/schedule/kept-runs.ts";
 import type { BackfillView, ScheduleView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
 import { refreshAll } from "../../api/events.ts";
@@ -88,12 +89,13 @@ function Plan({
       ? ""
       : ` on each ${nodes === "all" ? "eligible node" : `of ${counted(nodes, "node")}`}`;
   const isOverKept = queued.length * (typeof nodes === "number" ? nodes : 1) > keepRuns;
+  const runs = isLimitChosen(schedule) ? "runs" : "successful runs";
   const sentences = [
     queued.length === 0
       ? "Nothing to run."
       : `This makes ${counted(queued.length, "run")}${where}: ${range}.`,
     alreadyRun > 0 && `It leaves out ${counted(alreadyRun, "tick")} already run or queued.`,
-    isOverKept && `Only the newest ${keepRuns} runs are kept.`,
+    isOverKept && `Only the newest ${keepRuns} ${runs} are kept.`,
   ];
   return (
     <p class="notice" data-tone={isOverKept ? "warning" : "active"}>

@@ -1,27 +1,38 @@
 // A schedule as the editor holds it, and the requests that save it.
 
 import { formatDuration } from "../../../core/duration.ts";
+import type { CronFields } from "../../../core/schedule/cron-wrapper.ts";
+import { choiceMark, isLimitChosen } from "../../../core/schedule/kept-runs.ts";
 import type { DefinitionView } from "../../../core/schedule/view.ts";
 import {
+  invalid,
   optionChanges,
   rowsOf,
   variableChanges,
   type VariableRow,
 } from "../../task-form/changes.ts";
-import { scheduleOptions, type Texts } from "../../task-form/options.ts";
+import { type OptionName, options, scheduleOptions, type Texts } from "../../task-form/options.ts";
 import { textsOf } from "../../task-form/texts.ts";
 import { fromInputTime, toInputTime } from "../../ui/input-time.ts";
+
+type Audience = "default" | "chosen" | "nobody";
 
 export interface ScheduleForm extends Pick<
   DefinitionView,
   "when" | "timezone" | "overlap" | "catchUp"
 > {
   readonly name: string;
+  /** A draft that an older release saved lacks it. */
+  readonly title?: string;
   readonly runs: "command" | "type";
   readonly command: string;
+  /** Only an imported job has it. */
+  readonly cron?: CronFields;
   readonly type: string;
   readonly variables: readonly VariableRow[];
   readonly options: Texts;
+  /** Set if the channels in `options` do not tell the choice. */
+  readonly audience?: Audience;
   readonly catchUpWindow: string;
   readonly jitter: string;
   readonly startAt: string;
@@ -64,13 +75,16 @@ export function formOf(name: string, schedule: DefinitionView): ScheduleForm {
   const isCommand = task.type === "bash_task" && command !== undefined;
   return {
     name,
+    title: schedule.title ?? "",
     when,
     timezone,
     runs: isCommand ? "command" : "type",
     command: isCommand ? command : "",
+    ...(task.cron && { cron: task }),
     type: isCommand ? "" : task.type,
     variables: rowsOf(isCommand ? others : task.environment),
     options: textsOf(task, scheduleOptions),
+    ...(task.notify?.to.length === 0 && { audience: "nobody" }),
     overlap,
     catchUp,
     catchUpWindow: durationText(schedule.catchUpWindow),
@@ -78,7 +92,7 @@ export function formOf(name: string, schedule: DefinitionView): ScheduleForm {
     startAt: startAt === null ? "" : toInputTime(startAt),
     endAt: endAt === null ? "" : toInputTime(endAt),
     nodes: String(schedule.nodes ?? ""),
-    keepRuns: String(schedule.keepRuns),
+    keepRuns: isLimitChosen(schedule) ? String(schedule.keepRuns) : "",
   };
 }
 
@@ -98,6 +112,7 @@ export const typeOf = ({ runs, type }: ScheduleForm): string =>
 /** Null stands for a field's default. */
 function settingsOf(form: ScheduleForm): Readonly<Record<string, unknown>> {
   return {
+    title: textOrNull(form.title ?? ""),
     when: form.when,
     timezone: textOrNull(form.timezone),
     overlap: form.overlap,
@@ -108,13 +123,42 @@ function settingsOf(form: ScheduleForm): Readonly<Record<string, unknown>> {
     endAt: textOrNull(fromInputTime(form.endAt)),
     nodes: countOrText(form.nodes),
     keepRuns: countOrText(form.keepRuns),
+    ...choiceMark(countOrText(form.keepRuns)),
   };
+}
+
+export function audienceOf(form: ScheduleForm): Audience {
+  return form.audience ?? (form.options.to ? "chosen" : "default");
+}
+
+function withoutRule(texts: Texts): Texts {
+  return Object.fromEntries(
+    Object.entries(texts).filter(([name]) => options[name as OptionName].inside !== "notify"),
+  );
+}
+
+/** @throws FIELD_INVALID */
+function taskOptionChanges(before: ScheduleForm, after: ScheduleForm): object {
+  const { audience } = after;
+  if (audience === undefined) return optionChanges(before.options, after.options);
+  if (audience === "chosen") {
+    if (!after.options.to) throw invalid("to", "Choose a channel, or alert nobody.");
+    return optionChanges(before.options, after.options);
+  }
+  const changes = optionChanges(withoutRule(before.options), withoutRule(after.options));
+  if (audience === audienceOf(before)) return changes;
+  return { ...changes, notify: audience === "nobody" ? { to: [] } : null };
 }
 
 /** The body of `PUT`. @throws FIELD_INVALID */
 export function bodyOf(form: ScheduleForm): object {
-  const task = { ...variableChanges([], variablesOf(form)), ...optionChanges({}, form.options) };
-  return { ...settingsOf(form), task: { type: typeOf(form), ...task } };
+  const task = {
+    ...variableChanges([], variablesOf(form)),
+    ...taskOptionChanges(emptyForm(""), form),
+  };
+  const { cron, cronInput, cronUser } = (form.runs === "command" && form.cron) || {};
+  const imported = cron && { cron, cronInput, cronUser };
+  return { ...settingsOf(form), task: { type: typeOf(form), ...imported, ...task } };
 }
 
 /**
@@ -128,7 +172,7 @@ export function patchOf(before: ScheduleForm, after: ScheduleForm): object {
   const task = {
     ...(typeOf(after) !== typeOf(before) && { type: typeOf(after) }),
     ...variableChanges(variablesOf(before), variablesOf(after)),
-    ...optionChanges(before.options, after.options),
+    ...taskOptionChanges(before, after),
   };
   return { ...Object.fromEntries(changed), ...(Object.keys(task).length > 0 && { task }) };
 }

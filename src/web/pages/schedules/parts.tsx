@@ -3,6 +3,7 @@
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { hasFailed } from "../../../core/task/state.ts";
 import { counted } from "../../../present/count.ts";
+import { conditionOf } from "../../../present/schedule.ts";
 import { link } from "../../api/urls.ts";
 import { Badge, toneOf } from "../../ui/badge.tsx";
 import { tickText } from "./times.ts";
@@ -13,37 +14,18 @@ export function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
+const badges = {
+  held: { tone: "warning", icon: "alert" },
+  stuck: { tone: "danger", icon: "alert" },
+  failing: { tone: "danger", icon: "close" },
+  active: { tone: "success", icon: "clock" },
+  paused: { tone: "warning", icon: "pause" },
+  finished: { tone: "neutral", icon: "check" },
+} as const;
+
 export function ScheduleBadge({ schedule }: { readonly schedule: ScheduleView }) {
-  const { state, reason } = schedule;
-  if (state === "PAUSED")
-    return (
-      <Badge tone="warning" icon="pause">
-        Paused
-      </Badge>
-    );
-  if (state === "HELD")
-    return (
-      <Badge tone="warning" icon="alert">
-        Held
-      </Badge>
-    );
-  if (state === "FINISHED")
-    return (
-      <Badge tone="neutral" icon="check">
-        Finished
-      </Badge>
-    );
-  if (reason !== null)
-    return (
-      <Badge tone="danger" icon="alert">
-        Stuck
-      </Badge>
-    );
-  return (
-    <Badge tone="success" icon="clock">
-      Active
-    </Badge>
-  );
+  const condition = conditionOf(schedule);
+  return <Badge {...badges[condition]}>{capitalized(condition)}</Badge>;
 }
 
 const stripLength = 10;

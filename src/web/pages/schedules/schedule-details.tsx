@@ -1,4 +1,5 @@
 import { formatDuration } from "../../../core/duration.ts";
+import { shownLabels } from "../../../core/schedule/imported.ts";
 import { isAlways } from "../../../core/schedule/schedule.ts";
 import type { ScheduleView, SkippedView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
@@ -7,17 +8,22 @@ import {
   adviceFor,
   dependsOnZone,
   expectedTicks,
-  templateText,
+  keptText,
+  scriptText,
 } from "../../../present/schedule.ts";
 import { checkpointPathsText, killGraceText } from "../../../present/stop-options.ts";
+import { shownPath } from "../../../present/submitted-file.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
+import { durationText } from "../../task-form/texts.ts";
 import { Badge } from "../../ui/badge.tsx";
 import { byCaller } from "../../ui/by-caller.ts";
 import { Card, Facts, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
+import { TypeLink } from "../../ui/type-link.tsx";
 import { ScheduleActions } from "./actions.tsx";
+import { useScheduledType } from "./alert-fields.tsx";
 import { onRuns } from "./on-runs.ts";
 import { capitalized, ScheduleBadge, schedulesTrail, SourceNotice } from "./parts.tsx";
 import { catchUpLabels, overlapLabels } from "./policies.ts";
@@ -33,10 +39,10 @@ export function ScheduleDetails({ name }: { readonly name: string }) {
   const zone = data && dependsOnZone(data) ? ` (${data.timezone})` : "";
   return (
     <Page
-      title={name}
+      title={data?.title ?? name}
       trail={schedulesTrail}
       badge={data && <ScheduleBadge schedule={data} />}
-      subtitle={data && capitalized(data.description) + zone}
+      subtitle={data && (data.title ? `${name} · ` : "") + capitalized(data.description) + zone}
       actions={data && <ScheduleActions schedule={data} />}
     >
       <Loaded query={query}>
@@ -196,27 +202,38 @@ function lines(values: Readonly<Record<string, string>>) {
   return pairs.length > 0 && <code class="schedules-lines">{pairs.join("\n")}</code>;
 }
 
-function Template({ schedule: { task, owner, account } }: { readonly schedule: ScheduleView }) {
-  const { type, environment, tags, labels = {}, uploads = [], timeout, cwd, notify } = task;
+function alertsText({ alerts }: ScheduleView): string {
+  if (!alerts || alerts.to.length === 0) return "Nobody";
+  return `${alerts.to.join(", ")} on ${alerts.on.join(", ")}${alerts.isDefault ? " (by default)" : ""}`;
+}
+
+function Template({ schedule }: { readonly schedule: ScheduleView }) {
+  const { task, owner, account, when } = schedule;
+  const stored = useScheduledType(task.type, when);
+  const inherited = stored?.defaults.timeout;
+  const { type, environment, tags, labels = {}, uploads = [], cwd } = task;
+  const timeout = task.timeout === undefined ? inherited : durationText(task.timeout * 1_000);
   const { DEFAULT_COMMAND: command, ...variables } = environment;
   const isCommand = type === "bash_task" && command !== undefined;
+  const script = isCommand ? scriptText(task) : stored?.command;
   return (
     <Card title="Task">
       <Facts
         rows={[
-          ["Type", <a href={link("types", type)}>{type}</a>],
+          ["Type", <TypeLink type={type} />],
           ["Owner", owner],
           ["Account", account],
-          ["Command", isCommand && <code>{templateText(task)}</code>],
+          ["Command", script && <code class="schedules-lines">{script}</code>],
           ["Variables", lines(isCommand ? variables : environment)],
-          ["Files", [...new Set(uploads.map(({ path }) => path))].join(", ")],
+          ["Files", [...new Set(uploads.map(({ path }) => shownPath(type, path)))].join(", ")],
           ["Tags", tags.join(", ")],
-          ["Labels", lines(labels)],
+          ["Labels", lines(shownLabels(labels))],
           ["Directory", cwd],
-          ["Timeout", timeout !== undefined && (timeout === 0 ? "None" : seconds(timeout))],
+          ["Environment", task.hasSealedEnvironment && "The owner’s, sealed"],
+          ["Timeout", timeout === "0" ? "None" : timeout],
           ["Kill grace", killGraceText(task)],
           ["Checkpoint paths", checkpointPathsText(task)],
-          ["Notifies", notify?.to.join(", ")],
+          ["Alerts", alertsText(schedule)],
         ]}
       />
     </Card>
@@ -224,7 +241,7 @@ function Template({ schedule: { task, owner, account } }: { readonly schedule: S
 }
 
 function Policies({ schedule }: { readonly schedule: ScheduleView }) {
-  const { overlap, catchUp, catchUpWindow, jitter, nodes, keepRuns, voters } = schedule;
+  const { overlap, catchUp, catchUpWindow, jitter, nodes, voters } = schedule;
   const window = catchUpWindow === 0 ? "however late" : `within ${seconds(catchUpWindow)}`;
   return (
     <Card title="Policies">
@@ -238,7 +255,7 @@ function Policies({ schedule }: { readonly schedule: ScheduleView }) {
           ],
           ["Jitter", jitter > 0 && `Up to ${seconds(jitter)}`],
           ["Runs on", nodes !== null && (nodes === "all" ? "Every node" : counted(nodes, "node"))],
-          ["Keeps", counted(keepRuns, "run")],
+          ["Keeps", keptText(schedule)],
           [
             isAlways(schedule) ? "Restarted by" : "Ticks fired by",
             voters.length > 1 ? `${voters.join(", ")} (a majority must be up)` : voters[0],

@@ -2,6 +2,7 @@ import { useLocation } from "preact-iso";
 import { useState } from "preact/hooks";
 
 import type { Answer, Body } from "../../../client/api/endpoint.ts";
+import { personOf } from "../../../core/access/person.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { api, messageOf } from "../../api/request.ts";
@@ -16,6 +17,8 @@ import { useDraft } from "../../ui/draft.ts";
 import { toast } from "../../ui/overlays.tsx";
 import { Card, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
+import { AlertFields } from "./alert-fields.tsx";
+import { bodyOfCopy, copyOf } from "./copy.ts";
 import { Choice, Field } from "./field.tsx";
 import { bodyOf, emptyForm, formOf, type FormProps, patchOf, type ScheduleForm } from "./form.ts";
 import { schedulesTrail, SourceNotice } from "./parts.tsx";
@@ -55,6 +58,21 @@ export function EditSchedule({ name }: { readonly name: string }) {
   );
 }
 
+export function DuplicateSchedule({ name }: { readonly name: string }) {
+  const query = useQuery("GET /schedule/:name", { name });
+  return (
+    <Page title={`Duplicate ${query.data?.title ?? name}`} trail={schedulesTrail}>
+      <Loaded query={query}>
+        {(original) => {
+          if (original.private || !can("submit")) return <Forbidden />;
+          const copy = copyOf(original);
+          return <Editor initial={formOf(copy.name, copy)} copy={copy} />;
+        }}
+      </Loaded>
+    </Page>
+  );
+}
+
 function Forbidden() {
   if (can("submit"))
     return <Empty icon="alert" title="Your token can change only your own schedules" />;
@@ -71,13 +89,19 @@ interface Edit {
   readonly form: ScheduleForm;
 }
 
-async function save({ base, form }: Edit, isNew: boolean): Promise<Answer<"PUT /schedule/:name">> {
+async function save(
+  { base, form }: Edit,
+  isNew: boolean,
+  copy?: ScheduleView,
+): Promise<Answer<"PUT /schedule/:name">> {
   const name = form.name.trim();
   // A URL cannot carry these names to the node, which checks all others.
   if (/^\.{0,2}$/.test(name)) throw new Error("Start the name with a letter or digit.");
   if (!isNew) return api("PATCH /schedule/:name", { name }, patchOf(base, form));
+  // An admin's copy of a person's command must not run with the admin's rights.
+  const copied = copy && { ...bodyOfCopy(copy, form), ...(can("admin") && personOf(copy)) };
   // The body has whatever the user typed, and the node reports what is wrong with it.
-  const body = bodyOf(form) as Body<"PUT /schedule/:name">;
+  const body = (copied ?? bodyOf(form)) as Body<"PUT /schedule/:name">;
   try {
     return await api("PUT /schedule/:name", { name, replace: false }, body);
   } catch (error) {
@@ -100,12 +124,14 @@ const faultyOptions = scheduleOptions.filter((name) => name !== "name");
 function Editor({
   initial,
   stored,
+  copy,
 }: {
   readonly initial: ScheduleForm;
   readonly stored?: ScheduleView;
+  readonly copy?: ScheduleView;
 }) {
   const { route } = useLocation();
-  const draft = useDraft<Edit>(`schedule/${initial.name}`);
+  const draft = useDraft<Edit>(`${copy ? "schedule-copy" : "schedule"}/${initial.name}`);
   const [{ isBusy, error, problems }, setSaving] = useState<Saving>({});
   const element = useFocusOnProblem<HTMLFormElement>(problems ?? error);
   const { base, form } = draft.value ?? { base: initial, form: initial };
@@ -116,7 +142,7 @@ function Editor({
     event.preventDefault();
     setSaving({ isBusy: true });
     try {
-      const { name, result, warnings } = await save({ base, form }, stored === undefined);
+      const { name, result, warnings } = await save({ base, form }, stored === undefined, copy);
       toast(result === "unchanged" ? `Nothing changed in ${name}.` : `Saved ${name}.`);
       for (const warning of warnings) toast(messageOf(warning), "danger");
       draft.set(undefined);
@@ -136,7 +162,8 @@ function Editor({
     >
       <TimingFields {...fields} isNew={stored === undefined} />
       <Preview form={form} preview={preview} />
-      <TaskFields {...fields} problems={problems} />
+      <TaskFields {...fields} isCopy={copy !== undefined} problems={problems} />
+      <AlertFields {...fields} problems={problems} />
       <PolicyFields {...fields} />
       <div class="row schedules-save">
         {error !== undefined && (
@@ -202,7 +229,7 @@ function PolicyFields({ form, change, invalid }: FormProps & { readonly invalid:
           hint='A number or "all": one run on each.'
           {...bind("nodes")}
         />
-        <Field label="Runs to keep" placeholder="100" {...bind("keepRuns")} />
+        <Field label="Runs to keep" placeholder="100, plus failures" {...bind("keepRuns")} />
         <Field label="Start" type="datetime-local" hint={zone} {...bind("startAt")} />
         <Field label="End" type="datetime-local" hint={zone} {...bind("endAt")} />
       </div>

@@ -1,23 +1,51 @@
+import { useLocation } from "preact-iso";
+import { useState } from "preact/hooks";
+
 import type { ScheduleView } from "../../../core/schedule/view.ts";
+import { counted, countText } from "../../../present/count.ts";
 import { hasSeveralOwners } from "../../../present/owners.ts";
 import { dependsOnZone, expectedTicks, scheduledText } from "../../../present/schedule.ts";
 import { shortDuration } from "../../../present/times.ts";
-import { link } from "../../api/urls.ts";
+import { link, withQuery } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
-import { can } from "../../app/caller.ts";
+import { can, canChange } from "../../app/caller.ts";
 import { Command } from "../../ui/copy.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Card, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { OwnerCell } from "../../ui/task-table.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
+import { DuplicateLink, PauseAction } from "./actions.tsx";
+import { matching, type Order, parseOrder, sorted } from "./list-order.ts";
 import { onRuns } from "./on-runs.ts";
 import { capitalized, OutcomeStrip, ScheduleBadge } from "./parts.tsx";
 import { Timeline } from "./timeline.tsx";
 
+/** More rows come on request, because a browser is slow to lay out a thousand. */
+const firstRows = 50;
+
+/** The search and the order are in the URL, so that they survive Back and a reload. */
+function useListQuery() {
+  const { query, route } = useLocation();
+  const { q = "", sort } = query;
+  const change = (fields: { readonly q?: string; readonly sort?: string }): void =>
+    route(withQuery(link("schedules"), { q, sort, ...fields }), true);
+  return { search: q, order: parseOrder(sort), change };
+}
+
 export function ScheduleList() {
   const query = useQuery("GET /schedule/", {}, { on: onRuns });
-  const showsOwner = hasSeveralOwners(query.data ?? []);
+  const { search, change } = useListQuery();
+  const searchBox = query.data?.length !== 0 && (
+    <input
+      type="search"
+      aria-label="Search schedules"
+      placeholder="Search"
+      class="schedules-search"
+      value={search}
+      onInput={(event) => change({ q: event.currentTarget.value })}
+    />
+  );
   const add = can("submit") && (
     <a class="button primary" href={`${link("schedules")}?new`}>
       <Icon name="plus" />
@@ -25,7 +53,15 @@ export function ScheduleList() {
     </a>
   );
   return (
-    <Page title="Schedules" actions={add}>
+    <Page
+      title="Schedules"
+      actions={
+        <>
+          {searchBox}
+          {add}
+        </>
+      }
+    >
       <Loaded query={query}>
         {(schedules) =>
           schedules.length === 0 ? (
@@ -37,27 +73,8 @@ export function ScheduleList() {
             </Card>
           ) : (
             <>
-              <Timeline />
-              <Card isFlush>
-                <table class="table schedules-table">
-                  <thead>
-                    <tr>
-                      <th>Schedule</th>
-                      <th class="wide-only">When</th>
-                      {showsOwner && <th class="wide-only">Owner</th>}
-                      <th>State</th>
-                      <th class="wide-only">Recent runs</th>
-                      <th class="number wide-only">Takes</th>
-                      <th class="number">Next run</th>
-                    </tr>
-                  </thead>
-                  <tbody>
-                    {schedules.map((schedule) => (
-                      <Row key={schedule.name} schedule={schedule} showsOwner={showsOwner} />
-                    ))}
-                  </tbody>
-                </table>
-              </Card>
+              {search.trim() === "" && <Timeline schedules={schedules} />}
+              <Table schedules={schedules} />
             </>
           )
         }
@@ -66,16 +83,84 @@ export function ScheduleList() {
   );
 }
 
+function Table({ schedules }: { readonly schedules: readonly ScheduleView[] }) {
+  const { search, order } = useListQuery();
+  const [rowsMax, setRowsMax] = useState(firstRows);
+  const showsOwner = hasSeveralOwners(schedules);
+  const found = sorted(matching(schedules, search), order);
+  if (found.length === 0)
+    return (
+      <Card>
+        <Empty icon="search" title="No schedule matches" />
+      </Card>
+    );
+  return (
+    <>
+      <Card isFlush>
+        <table class="table schedules-table">
+          <thead>
+            <tr>
+              <Heading by="name" label="Schedule" />
+              <th class="wide-only">When</th>
+              {showsOwner && <th class="wide-only">Owner</th>}
+              <Heading by="state" label="State" />
+              <Heading by="last" label="Recent runs" class="wide-only" />
+              <Heading by="takes" label="Takes" class="number wide-only" />
+              <Heading by="next" label="Next" class="number" />
+              <th>
+                <span class="visually-hidden">Actions</span>
+              </th>
+            </tr>
+          </thead>
+          <tbody>
+            {found.slice(0, rowsMax).map((schedule) => (
+              <Row key={schedule.name} schedule={schedule} showsOwner={showsOwner} />
+            ))}
+          </tbody>
+        </table>
+      </Card>
+      {found.length > rowsMax && (
+        <div class="row end muted">
+          The first {countText(rowsMax)} of {counted(found.length, "schedule")}
+          <button type="button" class="button" onClick={() => setRowsMax(rowsMax * 4)}>
+            Show more schedules
+          </button>
+        </div>
+      )}
+    </>
+  );
+}
+
+function Heading(props: {
+  readonly by: Order["key"];
+  readonly label: string;
+  readonly class?: string;
+}) {
+  const { order, change } = useListQuery();
+  const isSorted = order.key === props.by;
+  const direction = order.isDescending ? "descending" : "ascending";
+  const sort = isSorted && !order.isDescending ? `-${props.by}` : props.by;
+  return (
+    <th class={props.class} aria-sort={isSorted ? direction : undefined}>
+      <button type="button" onClick={() => change({ sort })}>
+        {props.label}
+        <Icon name="chevron" />
+      </button>
+    </th>
+  );
+}
+
 function Row(props: { readonly schedule: ScheduleView; readonly showsOwner: boolean }) {
   const { schedule, showsOwner } = props;
-  const { name, when, timezone, reason, recentRuns, typicalDuration } = schedule;
+  const { name, title, when, timezone, reason, recentRuns, typicalDuration } = schedule;
   const [next] = expectedTicks(schedule);
-  const [words, task] = [capitalized(schedule.description), scheduledText(schedule)];
+  const words = capitalized(schedule.description);
+  const task = scheduledText(schedule);
   return (
     <tr>
       <td class="schedules-text">
-        <a class="truncate" href={link("schedules", name)}>
-          {name}
+        <a class="truncate" href={link("schedules", name)} title={title && `${title} (${name})`}>
+          {title ?? name}
         </a>
         <code class="muted truncate wide-only" title={task}>
           {task}
@@ -105,6 +190,10 @@ function Row(props: { readonly schedule: ScheduleView; readonly showsOwner: bool
         {typicalDuration === null ? "–" : shortDuration(typicalDuration * 1_000)}
       </td>
       <td class="number">{next === undefined ? "–" : <RelativeTime at={next} />}</td>
+      <td class="schedules-actions">
+        {canChange(schedule) && <PauseAction schedule={schedule} isCompact />}
+        <DuplicateLink schedule={schedule} isCompact />
+      </td>
     </tr>
   );
 }

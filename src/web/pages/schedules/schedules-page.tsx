@@ -1,7 +1,7 @@
 import { useRoute } from "preact-iso";
 
 import { ScheduleDetails } from "./schedule-details.tsx";
-import { EditSchedule, NewSchedule } from "./schedule-editor.tsx";
+import { DuplicateSchedule, EditSchedule, NewSchedule } from "./schedule-editor.tsx";
 import { ScheduleList } from "./schedule-list.tsx";
 
 import "./schedules.css";
@@ -11,5 +11,6 @@ export function SchedulesPage() {
   const { name, tab } = params;
   if (name === undefined) return "new" in query ? <NewSchedule /> : <ScheduleList />;
   if (tab === "edit") return <EditSchedule key={name} name={name} />;
+  if (tab === "duplicate") return <DuplicateSchedule key={name} name={name} />;
   return <ScheduleDetails key={name} name={name} />;
 }

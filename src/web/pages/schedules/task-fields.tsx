@@ -1,7 +1,9 @@
+import { wrapperWarnings } from "../../../core/schedule/cron-wrapper.ts";
+import { isSubmittedType } from "../../../core/task-type/submitted-file.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { formType } from "../../task-form/form-type.ts";
 import { OptionSections } from "../../task-form/option-sections.tsx";
-import { type Problems, scheduleOptions } from "../../task-form/options.ts";
+import { foldedScheduleOptions, type Problems } from "../../task-form/options.ts";
 import { VariableRows } from "../../task-form/variable-rows.tsx";
 import { Card } from "../../ui/page.tsx";
 import { textOf } from "../types/document.ts";
@@ -17,7 +19,8 @@ export function TaskFields({
   form,
   change,
   problems,
-}: FormProps & { readonly problems: Problems | undefined }) {
+  isCopy,
+}: FormProps & { readonly isCopy: boolean; readonly problems: Problems | undefined }) {
   const types = useQuery("GET /task_type/", {}, { everyMs: 30_000 }).data ?? [];
   const forms = types.map(formType);
   const chosen = forms.find(({ name }) => name === typeOf(form));
@@ -25,6 +28,8 @@ export function TaskFields({
     form.type,
     ...types.filter(({ valid }) => valid).map(({ name }) => name),
   ].toSorted();
+
+  const isFile = isSubmittedType(form.type);
 
   function choose(type: string): void {
     const kept = form.variables.filter(({ value }) => value !== "");
@@ -35,21 +40,18 @@ export function TaskFields({
   }
 
   return (
-    <Card title="Task" actions={<KindSwitch form={form} change={change} />}>
+    <Card title="Task" actions={!isFile && <KindSwitch form={form} change={change} />}>
       <div class="stack task-form">
         {form.runs === "command" ? (
-          <label class="field">
-            Command
-            <textarea
-              class="mono schedules-command"
-              required
-              spellcheck={false}
-              autocapitalize="off"
-              placeholder="restic backup /srv"
-              value={form.command}
-              onInput={(event) => change({ command: event.currentTarget.value })}
-            />
-          </label>
+          <CommandField form={form} change={change} />
+        ) : isFile ? (
+          <p>
+            Runs the file <code>{form.type}</code>. To replace it, use{" "}
+            <code>
+              blanket schedule edit {form.name} {form.type}
+            </code>
+            .
+          </p>
         ) : (
           <Choice
             label="Type"
@@ -59,14 +61,16 @@ export function TaskFields({
             onValue={choose}
           />
         )}
+        {form.runs === "command" && form.cron && <small>{cronText(form)}</small>}
         <VariableRows
           rows={form.variables}
+          isCopy={isCopy}
           declared={(form.runs === "type" && chosen?.variables) || []}
           onChange={(variables) => change({ variables })}
         />
         <div>
           <OptionSections
-            names={scheduleOptions}
+            names={foldedScheduleOptions}
             texts={form.options}
             defaults={chosen?.defaults ?? {}}
             problems={problems}
@@ -76,6 +80,33 @@ export function TaskFields({
       </div>
     </Card>
   );
+}
+
+function CommandField({ form, change }: FormProps) {
+  return (
+    <label class="field">
+      Command
+      <textarea
+        class="mono schedules-command"
+        required
+        spellcheck={false}
+        autocapitalize="off"
+        placeholder="restic backup /srv"
+        value={form.command}
+        onInput={(event) => change({ command: event.currentTarget.value })}
+      />
+      {wrapperWarnings(form.command).map((text) => (
+        <small key={text}>Warning: {text}.</small>
+      ))}
+    </label>
+  );
+}
+
+function cronText({ cron, options, command }: FormProps["form"]): string {
+  const program = command.startsWith("#!") ? "the program in its first line" : "SHELL";
+  const user = cron?.cronUser === undefined ? "" : `, and only as ${cron.cronUser}`;
+  const input = cron?.cronInput === undefined ? "" : ` Its input is “${cron.cronInput}”.`;
+  return `Runs with ${program} in ${options.cwd || "the home directory"}${user}.${input}`;
 }
 
 function KindSwitch({ form, change }: FormProps) {

@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 
 import type { UpcomingTicks, UpcomingView } from "../../../core/schedule/upcoming.ts";
+import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
 import { link } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
@@ -11,7 +12,7 @@ import { clockText, localZone, tickText } from "./times.ts";
 
 const rows = { folded: 8, unfolded: 200 };
 
-export function Timeline() {
+export function Timeline({ schedules }: { readonly schedules: readonly ScheduleView[] }) {
   const [isUnfolded, setUnfolded] = useState(false);
   const limit = isUnfolded ? rows.unfolded : rows.folded;
   const query = useQuery(
@@ -27,7 +28,7 @@ export function Timeline() {
             <p class="muted">No schedule is due in the next 24 hours.</p>
           ) : (
             <>
-              <Lanes view={view} />
+              <Lanes view={view} schedules={schedules} />
               {view.total > rows.folded && (
                 <div class="row end muted">
                   <small>
@@ -50,7 +51,15 @@ export function Timeline() {
   );
 }
 
-function Lanes({ view }: { readonly view: UpcomingView }) {
+function Lanes({
+  view,
+  schedules,
+}: {
+  readonly view: UpcomingView;
+  readonly schedules: readonly ScheduleView[];
+}) {
+  const titles = new Map(schedules.map(({ name, title }) => [name, title]));
+  const labelOf = ({ name }: UpcomingTicks): string => titles.get(name) ?? name;
   const marks = hourMarks(view);
   return (
     <div class="schedules-timeline">
@@ -62,18 +71,20 @@ function Lanes({ view }: { readonly view: UpcomingView }) {
         ))}
       </div>
       {view.schedules
-        .toSorted((a, b) => a.name.localeCompare(b.name))
+        .toSorted((a, b) => labelOf(a).localeCompare(labelOf(b)))
         .map((schedule) => (
-          <Lane key={schedule.name} schedule={schedule} view={view} />
+          <Lane key={schedule.name} label={labelOf(schedule)} schedule={schedule} view={view} />
         ))}
     </div>
   );
 }
 
 function Lane({
+  label,
   schedule,
   view,
 }: {
+  readonly label: string;
   readonly schedule: UpcomingTicks;
   readonly view: UpcomingView;
 }) {
@@ -82,7 +93,7 @@ function Lane({
   return (
     <div class="schedules-lane">
       <a class="truncate" href={link("schedules", name)}>
-        {name}
+        {label}
       </a>
       <div role="img" aria-label={`${runs}, the first on ${tickText(ticks[0] ?? "")}`}>
         {spansOf(schedule, view).map(({ at, left, width }) => (

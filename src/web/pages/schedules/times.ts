@@ -5,6 +5,16 @@ export function clockText(time: number): string {
   return new Date(time).toLocaleTimeString(undefined, clock);
 }
 
+const formats = new Map<string, Intl.DateTimeFormat>();
+
+/** Creating a format takes far longer than using it, and a list shows hundreds of times. */
+function formatFor(options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
+  const key = JSON.stringify(options);
+  const format = formats.get(key) ?? new Intl.DateTimeFormat(undefined, options);
+  formats.set(key, format);
+  return format;
+}
+
 /** Such as "Mon, Jan 4, 02:30". Seconds and the year appear only if they matter. */
 export function tickText(at: string, timeZone?: string): string {
   const date = new Date(at);
@@ -17,7 +27,7 @@ export function tickText(at: string, timeZone?: string): string {
     year: date.getFullYear() === new Date().getFullYear() ? undefined : "numeric",
   } as const;
   try {
-    return date.toLocaleString(undefined, { ...options, timeZone });
+    return formatFor({ ...options, timeZone }).format(date);
   } catch {
     // The node may know a zone that the browser does not.
     return date.toLocaleString(undefined, { ...options, timeZoneName: "short" });

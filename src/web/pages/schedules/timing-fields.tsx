@@ -26,8 +26,8 @@ export function TimingFields(
   props: FormProps & { readonly invalid: unknown; readonly isNew: boolean },
 ) {
   const { form, change, invalid, isNew } = props;
-  const bind = (field: "name" | "when" | "timezone") => ({
-    value: form[field],
+  const bind = (field: "name" | "title" | "when" | "timezone") => ({
+    value: form[field] ?? "",
     isInvalid: invalid === field,
     onValue: (value: string) => change({ [field]: value }),
   });
@@ -37,6 +37,7 @@ export function TimingFields(
         {isNew && (
           <Field label="Schedule name" required placeholder="nightly-backup" {...bind("name")} />
         )}
+        <Field label="Title" hint="Optional. You can change it at any time." {...bind("title")} />
         <div class="schedules-fields">
           <Field
             label="Expression"

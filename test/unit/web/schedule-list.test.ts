@@ -1,0 +1,91 @@
+import { expect, test } from "vitest";
+
+import { scheduleOf } from "../../../src/cli/crontab/crontab-schedules.ts";
+import { nameEntries } from "../../../src/cli/crontab/name-entries.ts";
+import { renderSchedules } from "../../../src/cli/schedule/render-list.ts";
+import { parseSchedule } from "../../../src/contract/rest/schedule.ts";
+import { privateSchedule } from "../../../src/core/access/privacy.ts";
+import { toEditableTask } from "../../../src/core/schedule/cron-wrapper.ts";
+import { toDefinitionView } from "../../../src/core/schedule/view.ts";
+import { bodyOfCopy, copyOf } from "../../../src/web/pages/schedules/copy.ts";
+import { formOf, patchOf } from "../../../src/web/pages/schedules/form.ts";
+import { matching, parseOrder, sorted } from "../../../src/web/pages/schedules/list-order.ts";
+
+function view(name, body = {}, more = {}) {
+  const { definition, task } = parseSchedule({ when: "@daily", task: { type: "plain" }, ...body });
+  const status = { state: "ACTIVE", reason: null, next: [], recentRuns: [], typicalDuration: null };
+  return {
+    name,
+    ...toDefinitionView({ ...definition, task: { ...task, files: [] } }),
+    ...status,
+    ...more,
+  };
+}
+
+function duplicate(original) {
+  const copy = copyOf(original);
+  return bodyOfCopy(copy, formOf(copy.name, copy));
+}
+
+test("a title is one private line, and an empty one is none", () => {
+  expect(view("a", { title: " " })).not.toHaveProperty("title");
+  expect(privateSchedule(view("a", { title: "Taxes" }))).not.toHaveProperty("title");
+  for (const title of ["a\nb", "\u001B[2J", "\uD800", "x".repeat(201)])
+    expect(() => view("a", { title })).toThrow(/title/);
+});
+
+test("lists find and sort by title and health", () => {
+  const failed = { recentRuns: [{ state: "ERROR", finishedAt: null }], typicalDuration: 1 };
+  const all = [view("a", { title: "Disk 10" }, failed), view("b", { title: "disk 9\u202E" })];
+  const first = (order) => sorted(all, parseOrder(order))[0].name;
+  expect(["toString", "state", "takes", "-takes"].map(first)).toEqual(["b", "a", "a", "a"]);
+  expect(matching(all, "FAILING disk")).toEqual([all[0]]);
+  expect(renderSchedules(all, { now: 0 })).toMatch(/ACTIVE,failing.*Disk 10[^\u202E]*$/);
+});
+
+test("a copy keeps uploads and the pause, and no import prunes it", () => {
+  const options = { node: "rabbit", origin: "mine", source: "mine", timezone: "UTC" };
+  const entry = { schedule: "@daily", command: "ls", stdin: null, environment: {}, user: null };
+  const job = view("job", scheduleOf(entry, options), { paused: true });
+  job.task.uploads = [{ path: "a", sha256: "0" }];
+  const copy = { ...duplicate(job), name: "job-copy", source: null };
+  expect(copy).toMatchObject({ paused: true, task: { ...job.task, labels: { crontab: "mine" } } });
+  expect(nameEntries([], [job, copy], options).stale).toEqual(["job"]);
+});
+
+test("a copy never stores a mask", () => {
+  const task = { type: "plain", environment: { API_TOKEN: "***" } };
+  expect(() => duplicate(view("a", { task }))).toThrow(/API_TOKEN/);
+});
+
+function importedJob() {
+  const environment = { DEFAULT_COMMAND: "cat", PATH: "/bin" };
+  const labels = { crontab: "mine", "crontab-line": "a", "crontab-parts": "b" };
+  const task = { type: "bash_task", environment, labels, cron: true, cronInput: "in" };
+  const stored = view("job", { title: "x".repeat(200), task });
+  return { stored, shown: { ...stored, task: toEditableTask(stored.task) } };
+}
+
+test("the form hides the notes of an import, and does not remove them", () => {
+  const form = formOf("job", importedJob().shown);
+  expect(form.options.labels).toBe("crontab=mine");
+  expect(patchOf(form, { ...form, options: {} })).toEqual({ task: { labels: { crontab: null } } });
+});
+
+test("the copy of an imported job runs alike, or runs a type instead", () => {
+  const { stored, shown } = importedJob();
+  const labels = { crontab: "mine", "crontab-source": "(copy)" };
+  expect(view("copy", duplicate(shown)).task).toEqual({ ...stored.task, labels });
+  const copy = copyOf(shown);
+  const form = { ...formOf("copy", copy), runs: "type", type: "plain" };
+  expect(view("copy", bodyOfCopy(copy, form)).task.type).toBe("plain");
+});
+
+test.each([60, 80, 100])("schedule ls fits %i columns, with whole names", (columns) => {
+  const name = "cron-sync-photos-0a1b2c3d";
+  const definition = { title: "Sync photos to the disk in the attic", timezone: "Europe/Berlin" };
+  const all = [view(name, definition, { recentRuns: [{ state: "ERROR", finishedAt: null }] })];
+  const text = renderSchedules(all, { now: 0, columns });
+  expect(text.split("\n").filter((line) => line.length > columns)).toEqual([]);
+  expect(text).toMatch(new RegExp(`${name} .*failing.*Sync photos`));
+});
