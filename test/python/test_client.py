@@ -135,3 +135,43 @@ def test_a_task_submits_in_the_name_of_its_owner(client):
     token = client.request("POST", "/token/", {"scope": "submit", "user": "ada"})["token"]
     inner = "import blanket_client as b; print(b.Client().run('true').fields['owner'])"
     assert Client(token=token).run([sys.executable, "-c", inner]).wait().logs("stdout") == "ada\n"
+
+
+def test_a_file_runs_with_its_includes_and_is_retried_after_an_edit(client):
+    Path("jobs/data").mkdir(parents=True)
+    for number in range(20):
+        Path(f"jobs/data/{number}.txt").write_text("x\n")
+    flow = Path("jobs/my flow.toml")
+    start = 'files_to_include = [["data/*.txt", "in"]]\nsteps.a.command = "true"\n'
+    flow.write_text(start + 'steps.b = { needs = ["a"], command = "false" }')
+    task = client.submit(flow).wait(check=False)
+    kept = task.members()[0].id
+    flow.write_text(start + 'steps.b = { needs = ["a"], command = "cat in/* | wc -l" }')
+    assert task.retry(flow).wait().logs() == "20\n"
+    assert task.members()[0].id == kept
+    flow.write_text('command = "true"\nfiles_to_include = [["data/{1,2}.txt"]]')
+    with pytest.raises(BlanketError, match="matches only"):
+        client.submit(flow)
+
+
+def test_a_file_includes_its_directory_as_in_the_cli(client, caplog):
+    for path in ("pkg/a.py", "pkg/a.log", "pkg/__pycache__/a.pyc", "venv/pyvenv.cfg", "named.log"):
+        Path("job", path).parent.mkdir(parents=True, exist_ok=True)
+        Path("job", path).touch()
+    Path("job/.blanketignore").write_text("*.log")
+    flow = Path("job/flow.toml")
+    flow.write_text('files_to_include = [["./"], ["named.log"]]\nsteps.a.command = "false"')
+    task = client.submit(flow, files=["job/pkg/a.log"]).wait(check=False)
+    sent = {file["path"].removeprefix(".blanket/includes/") for file in task.fields["files"]}
+    assert sent == {".blanket/type.toml", ".blanketignore", "named.log", "pkg/a.py", "a.log"}
+    task.retry(flow).wait(check=False)
+    assert 'uses the upload "a.log" as' in caplog.text
+    flow.write_text('steps.z.command = "true"')
+    with pytest.raises(BlanketError, match="shares no step"):
+        task.retry(flow)
+
+
+def test_a_file_without_a_slash_gets_its_path_as_advice(client):
+    with pytest.raises(BlanketError, match=r"write '\./flow\.toml'") as caught:
+        client.submit("flow.toml")
+    assert caught.value.code == "TYPE_UNKNOWN"

@@ -4,6 +4,8 @@ import { hasCode } from "../../client/failures.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import { withFiles } from "../../client/uploads/with-uploads.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { limitWarnings } from "../../present/timeout.ts";
 import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
 import { followToEnd } from "../actions/submit.ts";
 import { idsArgument } from "../actions/task-ids.ts";
@@ -17,7 +19,8 @@ import { argumentsBeforeEnd, type Word } from "../flags/read-words.ts";
 import { planLines, type Retried, resumeLine, retrySentence } from "../groups/retry-plan.ts";
 import { skippedBehind } from "../groups/skipped-behind.ts";
 import { shortId } from "../present/short-id.ts";
-import { interruptedExitCode, say } from "../terminal/terminal.ts";
+import { interruptedExitCode, say, sayWarnings } from "../terminal/terminal.ts";
+import { createFileRetry, type FileRetry } from "../type-file/retry.ts";
 import { editFlags, readChanges } from "./edit.ts";
 
 const { name: _name, label: _label, ...editableFlags } = editFlags;
@@ -49,6 +52,7 @@ export class Retry extends Command {
   static override description = [
     "Submits a copy of each task and prints the new id. `all` selects every ERROR, TIMEDOUT, STOPPED or LOST task that has not been retried yet; with --force, it selects every HELD task instead.",
     "A group keeps its id. An array reruns only the members that did not succeed, unless the retry changes a variable or a file that they use. A workflow run is planned again from its current file, keeps the successful steps that have not changed, and prints its plan on stderr.",
+    "A task from `submit ./flow.toml` keeps the file as it was sent. To use your edits to it or to its included files, pass -f flow.toml, or put the file after the id. Each edited upload needs its own -f too.",
     "--from takes the paths that `logs` prints, such as build, align/7, sub/step or an index of an array. align/failed names the members that failed under allow_failure.",
     "A task or member that did not succeed resumes from its checkpoint, if it saved one.",
     "The flags of `edit`, such as --memory, -e and -f, change the retry. --name and --label are filters here.",
@@ -56,6 +60,7 @@ export class Retry extends Command {
   ].join("\n\n");
   static override examples = [
     "blanket retry 0e4f",
+    "blanket retry last -f flow.toml",
     "blanket retry thumbs --memory 8GB --wait",
     "blanket retry release --from build --dry-run",
     "blanket retry all -s ERROR -t render",
@@ -89,40 +94,52 @@ export class Retry extends Command {
       ...(flags.fresh && { fresh: true }),
     };
     const client = connect(flags);
+    const fromFile = await createFileRetry(client, args.id, flags.file);
     // One upload serves all tasks.
     const tasks = await withUploads(flags, (given, options) =>
       withFiles(client, given, options, (fields, files) => {
         options.end();
-        return retryAll(args.id, flags, { ...changes, ...fields }, files);
+        return retryAll(fromFile, flags, { ...changes, ...fields }, files);
       }),
     );
+    fromFile.sayIfUnchanged(tasks);
+    warnOfChangedSchedules(tasks);
+    if (flags.timeout === undefined && !dryRun) sayWarnings(limitWarnings(tasks));
     if (!flags.fresh && !quiet && !json) await sayResumed(client, tasks, dryRun);
     await saySkipped(client, tasks, args.id, flags);
     await checkUploads(client, tasks[0], flags);
-    if (flags.follow) {
-      for (const task of tasks) {
-        if (process.exitCode !== interruptedExitCode)
-          await followToEnd(client, task, { quiet, json });
-      }
-    } else if (flags.wait) {
-      const { waitForAll } = await import("../actions/wait-for-all.ts");
-      await waitForAll(
-        client,
-        tasks.map(({ id }) => id),
-        { quiet: quiet || json },
-      );
+    await awaitEnds(client, tasks, flags);
+  }
+}
+
+async function awaitEnds(
+  client: Client,
+  tasks: readonly TaskView[],
+  { follow, wait, quiet, json }: GivenFlags<typeof retryFlags>,
+): Promise<void> {
+  if (follow) {
+    for (const task of tasks) {
+      if (process.exitCode !== interruptedExitCode)
+        await followToEnd(client, task, { quiet, json });
     }
+  } else if (wait) {
+    const { waitForAll } = await import("../actions/wait-for-all.ts");
+    await waitForAll(
+      client,
+      tasks.map(({ id }) => id),
+      { quiet: quiet || json },
+    );
   }
 }
 
 async function retryAll(
-  words: readonly string[],
+  fromFile: FileRetry,
   flags: GivenFlags<typeof retryFlags>,
   changes: RetryChanges,
   files: readonly UploadFile[],
 ) {
   const { "dry-run": isDryRun = false, follow = false } = flags;
-  const tasks = await changeTasks(words, isDryRun ? { ...flags, yes: true } : flags, {
+  const tasks = await changeTasks(fromFile.ids, isDryRun ? { ...flags, yes: true } : flags, {
     verb: "Retry",
     states: flags.force ? ["HELD"] : actionStates.retry,
     skipsRetried: true,
@@ -131,14 +148,16 @@ async function retryAll(
     risk: flags.force
       ? "A HELD task may still be running on its node, so a retry could run it twice."
       : undefined,
-    preview: previewOf(changes, files),
+    preview: previewOf(fromFile, changes, files),
     async change(client, id) {
       const { task, steps } = await client
-        .retryWith(id, changes, files)
+        .retryWith(id, await fromFile.changesFor(id, changes), files)
         .catch(async (error: unknown) => {
-          // A misplaced upload is a likely reason why nothing has changed.
-          if (hasCode(error, "TRANSITION_ILLEGAL") && flags.file)
-            await checkUploads(client, await client.task(id), flags);
+          if (!hasCode(error, "TRANSITION_ILLEGAL")) throw error;
+          // A misplaced upload or an unsent edit is a likely reason why nothing has changed.
+          const original = await client.task(id);
+          await checkUploads(client, original, flags);
+          if (original.state === "SUCCESS") fromFile.sayIfUnchanged([original]);
           throw error;
         });
       return { ...task, steps };
@@ -150,6 +169,14 @@ async function retryAll(
   });
   if (!isDryRun && !flags.quiet && !flags.json) sayPlans(tasks, flags);
   return tasks;
+}
+
+function warnOfChangedSchedules(tasks: readonly Retried[]): void {
+  const outdated = tasks.filter(({ scheduleChanged }) => scheduleChanged);
+  for (const name of new Set(outdated.map(({ schedule }) => schedule))) {
+    const advice = `to run the current version, use \`blanket schedule run ${name}\``;
+    sayWarnings([`the schedule ${name} has changed, and a retry ignores that change; ${advice}`]);
+  }
 }
 
 async function saySkipped(
@@ -193,11 +220,11 @@ function sayPlans(
 /**
  * A forced retry may repeat work, so it says beforehand which. Its own request reports any error.
  */
-function previewOf(changes: RetryChanges, files: readonly UploadFile[]) {
+function previewOf(fromFile: FileRetry, changes: RetryChanges, files: readonly UploadFile[]) {
   if (!changes.force || changes.dryRun) return undefined;
   return async (client: Client, id: string): Promise<void> => {
     const planned = await client
-      .retryWith(id, { ...changes, dryRun: true }, files)
+      .retryWith(id, { ...(await fromFile.changesFor(id, changes)), dryRun: true }, files)
       .catch(() => undefined);
     if (!planned?.task.group) return;
     const task = { ...planned.task, steps: planned.steps };

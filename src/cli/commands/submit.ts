@@ -1,20 +1,17 @@
-import { basename } from "node:path";
-
-import { hasCode } from "../../client/failures.ts";
+import type { NewTask } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { shellWord } from "../../present/shell-word.ts";
 import { submitAndReport, reportFlags, withLastResolved } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { refuseFlags } from "../flags/read-flag.ts";
+import { refuseFlags, usage } from "../flags/read-flag.ts";
 import { argumentsOf, type Word } from "../flags/read-words.ts";
 import { newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { groupFlags, readGroupFields } from "../groups/flags.ts";
-import { isLocalFile } from "../present/missing-files.ts";
 import { submitLines } from "../task-list/submit-lines.ts";
+import { explainType, namesFile, sendIfFile } from "../type-file/word.ts";
 
 const submitFlags = {
   type: {
@@ -28,6 +25,16 @@ const submitFlags = {
     kind: "texts",
     value: "TAGS",
     summary: "Comma-separated tags that a worker must have, in addition to the type's tags.",
+  },
+  here: {
+    kind: "switch",
+    summary:
+      "With -d, run the task or each step in this directory, with this environment, which is stored encrypted. The type's timeout applies.",
+  },
+  detach: {
+    kind: "switch",
+    char: "d",
+    summary: "With --here, queue the task, as `run --here -d` does.",
   },
   ...newTaskFlags,
   ...groupFlags,
@@ -47,15 +54,17 @@ const submitFlags = {
 } as const satisfies FlagTable;
 
 export class Submit extends Command {
-  static override summary = "Submit a task of a given type.";
+  static override summary = "Submit a task from a type or a file.";
   static override description = [
     "A task type is a TOML file with a command, or with the steps of a workflow. See docs/task-types.md.",
+    "A path such as ./flow.toml runs that file with its included files, and stores no type. After an edit, `blanket retry RUN -f flow.toml` repeats only what changed.",
     "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. Members see $BLANKET_ITEM and $BLANKET_INDEX. See docs/arrays.md.",
     "--nodes N --gang starts one member on each of N nodes together. Members see $BLANKET_RANK, $BLANKET_SIZE and $BLANKET_HOSTS. See docs/gangs.md.",
-    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its line and does not stop the others. You cannot combine --from with --key, --file, --stdin, --each, --dry-run, --wait, --follow or --get.",
+    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its line and does not stop the others. You cannot combine --from with --key, --file, --stdin, --each, --here, --dry-run, --wait, --follow or --get.",
     '    seq 1000 | sed \'s/.*/{"environment": {"FRAME": &}}/\' | blanket submit render --from - -q | blanket wait -',
   ].join("\n\n");
   static override examples = [
+    "blanket submit ./flow.toml --follow",
     "blanket submit bash_task -e DEFAULT_COMMAND='make test'",
     "blanket submit python_hello -f data.csv:input/data.csv --wait",
     "blanket submit train -t gpu -e EPOCHS=3",
@@ -67,7 +76,9 @@ export class Submit extends Command {
     `blanket submit -t python_hello -e '{"frogs": 5, "CATS": 2}'`,
   ];
   static override args = {
-    type: wordArgument({ description: "Task type. Run `blanket ls types` to list them." }),
+    type: wordArgument({
+      description: "A type from `blanket ls types`, or a file such as ./flow.toml.",
+    }),
   };
   static override flags = oclifFlags(submitFlags);
   static override usualFlags = {
@@ -86,6 +97,9 @@ export class Submit extends Command {
         "`blanket submit` takes a task type; to run a command, use `blanket run -- COMMAND`.",
       );
     }
+    const given = new Set(words.map((word) => word.kind === "flag" && word.flag.name));
+    if (given.has("detach") && !given.has("here"))
+      throw usage("-d is only for --here; leave it out, because tasks run in the background.");
     return words.map((word) =>
       type !== undefined && word.kind === "flag" && word.typed === "-t" && word.value !== type
         ? { ...word, flag: { name: "tags", value: submitFlags.tags.value } }
@@ -96,6 +110,13 @@ export class Submit extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Submit);
 
+    // `run --here` stands in for a local command, which a workflow cannot do.
+    if (!flags.detach)
+      refuseFlags(
+        flags,
+        ["here"],
+        "needs -d, because `submit` only queues; to watch the output, also add --follow",
+      );
     const { from } = flags;
     const type = typeOf(args.type, flags.type);
     const fields = { ...readNewTask(flags), ...readGroupFields(flags) };
@@ -104,6 +125,8 @@ export class Submit extends Command {
     if (from !== undefined) {
       refuseForMany(flags);
       const client = connect(flags);
+      if (type !== undefined && (await namesFile(client, type)))
+        throw usage(`--from needs a stored type; to run ${type} for many items, use --each.`);
       const defaults = await withLastResolved(client, {
         ...fields,
         ...(type === undefined ? {} : { type }),
@@ -112,25 +135,24 @@ export class Submit extends Command {
       return submitLines(client, { from, defaults, quiet, json });
     }
     if (type === undefined) throw noType();
-
-    const act = flags["dry-run"]
-      ? (await import("../groups/preview.ts")).previewAndReport
-      : submitAndReport;
-    await act(connect(flags), { type, ...fields }, flags).catch((error: unknown) => {
-      throw withScriptHint(error, type);
-    });
+    await submitOne({ type, ...fields }, flags);
   }
 }
 
-/** `sbatch` and `qsub` take a script in place of the type. */
-function withScriptHint(error: unknown, type: string): unknown {
-  if (!hasCode(error, "TYPE_UNKNOWN") || !isLocalFile(type)) return error;
-  const command = `blanket run -f ${shellWord(type)} -- ${shellWord(`./${basename(type)}`)}`;
-  const advice = type.endsWith(".toml")
-    ? `To add this file as a type, run \`blanket apply ${shellWord(type)}\`.`
-    : `To run this file, use \`${command}\`.`;
-  const message = `there is no task type ${type}. ${advice}`;
-  return new BlanketError(error.code, message, error.details, error);
+async function submitOne(given: NewTask, flags: GivenFlags<typeof submitFlags>): Promise<void> {
+  const client = connect(flags);
+  const file = await sendIfFile(client, given.type);
+  let task = { ...given, ...file?.fields };
+  if (flags.here) {
+    const { hereFields } = await import("../type-file/here.ts");
+    task = { ...(await hereFields(client, given, file)), ...task };
+  }
+  const act = flags["dry-run"]
+    ? (await import("../groups/preview.ts")).previewAndReport
+    : submitAndReport;
+  // The flag `here` would attach the caller to the task.
+  const { here: _here, ...others } = flags;
+  await act(client, task, others).catch(explainType(given.type, file));
 }
 
 function typeOf(argument: string | undefined, flag: string | undefined): string | undefined {
@@ -146,14 +168,14 @@ function typeOf(argument: string | undefined, flag: string | undefined): string 
 function noType(): BlanketError {
   return new BlanketError(
     "COMMAND_INVALID",
-    "missing task type, as in `blanket submit bash_task`; run `blanket ls types` to list them.",
+    "missing task type, as in `blanket submit bash_task` or `blanket submit ./flow.toml`; run `blanket ls types` to list them.",
   );
 }
 
 function refuseForMany(flags: GivenFlags<typeof submitFlags>): void {
   refuseFlags(
     flags,
-    ["key", "file", "stdin", "each", "dry-run"],
+    ["key", "file", "stdin", "each", "dry-run", "here"],
     "applies to a single task and cannot be used with --from",
   );
   refuseFlags(

@@ -4,6 +4,7 @@ import { inputRulesOf } from "../../core/access/restriction.ts";
 import { isJsonArray } from "../../core/group/item-file.ts";
 import type { Heading, ItemTable } from "../../core/group/item-table.ts";
 import type { Items } from "../../core/group/items.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { fit } from "../present/width.ts";
@@ -46,7 +47,7 @@ async function harmfulColumn(
   const command = "DEFAULT_COMMAND";
   if (names.includes(command) && Object.hasOwn(environment, command)) return command;
   const risky = names.filter((name) => shellVariable.test(name));
-  if (risky.length === 0) return undefined;
+  if (risky.length === 0 || isSubmittedType(type)) return risky[0];
   const view = await client.taskType(type);
   // The node refuses an invalid type with a better message.
   if (!view.valid) return undefined;

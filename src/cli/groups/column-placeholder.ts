@@ -1,7 +1,8 @@
 import { type Columns, variableNameOf } from "../../core/group/item-table.ts";
+import { otherLanguageOf } from "../../core/task-type/shebang.ts";
 import { scanShell } from "../../core/task-type/shell-scan.ts";
 import type { Place } from "../../core/task-type/shell-state.ts";
-import { columnMark, isScript } from "./item-placeholder.ts";
+import { columnMark, isScript, placeholder } from "./item-placeholder.ts";
 
 // `{2}`, `{NAME}` and `{{.NAME}}` also have meanings in regular expressions, awk, jq and Python. So
 // they are filled in only where those are ruled out, and otherwise stay as they are, with a
@@ -49,6 +50,9 @@ export function markColumns(
   command: readonly string[],
   columns: Columns,
 ): { readonly words: readonly string[]; readonly warnings: readonly string[] } {
+  const [script = ""] = command;
+  const language = otherLanguageOf(script);
+  if (language) return { words: command, warnings: unfilledWarnings(script, language, columns) };
   const warnings = new Set<string>();
   function mark(word: string, index: number): string {
     const isLine = command.length === 1 || isScript(command, index);
@@ -76,6 +80,16 @@ export function markColumns(
 /** The placeholders in `text` that name one of `columns`. */
 export function columnFormsIn(text: string, columns: Columns): readonly string[] {
   return (text.match(candidate) ?? []).filter((form) => columnOf(form, columns) !== undefined);
+}
+
+/** Not an error, because braces are syntax in most languages. */
+function unfilledWarnings(script: string, language: string, columns: Columns): readonly string[] {
+  const form = columnFormsIn(script, columns)[0] ?? placeholder.exec(script)?.[0];
+  if (form === undefined) return [];
+  const name = columnOf(form, columns) ?? "BLANKET_ITEM";
+  return [
+    `${form} is passed on as text, because the script is for ${language}; read ${name} from the environment`,
+  ];
 }
 
 function columnOf(form: string, columns: Columns): string | undefined {

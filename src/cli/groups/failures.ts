@@ -13,6 +13,7 @@ import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { fit } from "../present/width.ts";
 import { say } from "../terminal/terminal.ts";
+import { resendFlags } from "../type-file/resend.ts";
 
 const itemColumnsMax = 60;
 const errorColumnsMax = 200;
@@ -67,12 +68,13 @@ export async function failureLines(
 }
 
 /** Returns undefined unless the group timed out, or ended with failed or cancelled members. */
-export function retryAdvice({ id, state, group }: TaskView): string | undefined {
+export function retryAdvice({ id, type, files, state, group }: TaskView): string | undefined {
   if (!group || !isFinal(state) || state === "SUCCESS") return undefined;
   if (group.failed + group.cancelled === 0 && state !== "TIMEDOUT") return undefined;
-  if (group.gang) return `To rerun the whole gang: blanket retry ${shortId(id)}`;
+  const command = `blanket retry ${shortId(id)}${resendFlags({ type, files })}`;
+  if (group.gang) return `To rerun the whole gang: ${command}`;
   const what = group.kind === "array" ? "rerun the members" : "resume at the steps";
-  return `To ${what} that did not succeed: blanket retry ${shortId(id)}`;
+  return `To ${what} that did not succeed: ${command}`;
 }
 
 /** Follows the error line of a group that did not succeed. Does nothing for another task. */

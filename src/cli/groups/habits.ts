@@ -52,7 +52,8 @@ export function habitWarnings(
   flags: GroupFlags,
   command?: readonly string[],
 ): readonly string[] {
-  const warnings = command === undefined ? [] : separatorWarnings(command);
+  const warnings =
+    command === undefined ? [] : [...separatorWarnings(command), ...typeFileWarnings(command)];
   if (fields.array === undefined) return warnings;
   for (const [flag, glob] of globFlags(fields)) {
     const form = formsIn(glob)[0];
@@ -92,6 +93,14 @@ function separatorWarnings(command: readonly string[]): readonly string[] {
     return [];
   return [
     "::: is passed to the command as an ordinary argument; list the items with --each or --matrix",
+  ];
+}
+
+/** Only a warning, because a program may have such a name. */
+function typeFileWarnings([program = ""]: readonly string[]): readonly string[] {
+  if (!/^[\p{L}\p{N}_./~-]+\.toml$/u.test(program)) return [];
+  return [
+    `${program} is run as a shell command; for a workflow or a task type, use \`blanket submit ${program}\``,
   ];
 }
 

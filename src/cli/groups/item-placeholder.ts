@@ -2,6 +2,7 @@ import { posix } from "node:path";
 
 import { BlanketError } from "../../core/errors.ts";
 import type { Item } from "../../core/group/items.ts";
+import { otherLanguageOf } from "../../core/task-type/shebang.ts";
 import { scanShell } from "../../core/task-type/shell-scan.ts";
 import type { Place } from "../../core/task-type/shell-state.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -99,7 +100,7 @@ function joinWords(
   ofLine: (line: string) => string,
 ): string {
   const [only] = words;
-  if (words.length === 1 && only !== undefined) return ofLine(only);
+  if (words.length === 1 && only !== undefined) return otherLanguageOf(only) ? only : ofLine(only);
   return words
     .map((word, index) => (isScript(words, index) ? shellWord(ofLine(word)) : ofWord(word)))
     .join(" ");

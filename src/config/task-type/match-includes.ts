@@ -9,7 +9,13 @@ import type { TaskType } from "../../core/task-type/task-type.ts";
 /** Maps a destination in the task's directory to its source file. */
 export type Placement = Map<string, string>;
 
+/** Whether to leave out a file or directory that `pattern` has reached. */
+export type IncludeFilter = (path: string, pattern: string) => boolean;
+
 interface Search {
+  readonly pattern: string;
+  /** Only a submitted file has one. */
+  readonly leavesOut: IncludeFilter | undefined;
   readonly placement: Placement;
   /** Makes the error for a path that cannot be examined, or returns nothing to skip the path. */
   readonly fault: (error: unknown, path: string) => Error | undefined;
@@ -20,10 +26,12 @@ export async function matchIncludes(
   from: string,
   patterns: TaskType["filesToInclude"],
   fault: Search["fault"],
+  leavesOut?: IncludeFilter,
 ): Promise<Placement> {
-  const search: Search = { placement: new Map(), fault };
-  for (const [pattern, destination] of patterns) await include(search, from, pattern, destination);
-  return search.placement;
+  const placement: Placement = new Map();
+  for (const [pattern, destination] of patterns)
+    await include({ pattern, leavesOut, placement, fault }, from, destination);
+  return placement;
 }
 
 /** Defense in depth: submission already rejects `..` and absolute paths. */
@@ -42,12 +50,10 @@ export function contained(path: string): string {
  * Preserves directories below the fixed part of the pattern: `lib/*` copies `lib/a/b.py` to
  * `a/b.py`. A pattern with `**` matches files one by one; other patterns copy directories whole.
  */
-async function include(
-  search: Search,
-  from: string,
-  pattern: string,
-  destination: string,
-): Promise<void> {
+async function include(search: Search, from: string, destination: string): Promise<void> {
+  const { pattern } = search;
+  const isWhole = /^\.(?:\/\.?)*$/.test(pattern);
+  if (isWhole && search.leavesOut) return includeAt(search, from, destination, true);
   const fixed = splitInclude(pattern).fixed.join("/");
   let found = 0;
   for await (const match of glob(pattern, { cwd: from })) {
@@ -57,11 +63,13 @@ async function include(
     await includeAt(search, source, path, !pattern.includes("**"));
   }
   if (found > 0 || hasWildcard(pattern)) return;
-  throw new BlanketError(
-    "FILE_UNKNOWN",
-    `files_to_include lists ${pattern}, which does not exist in ${from}; add the file or fix the path.`,
-    { pattern, from },
-  );
+  const problem = isWhole
+    ? "works only in a submitted file; use * in a stored type"
+    : `does not exist in ${from}; add the file or fix the path`;
+  throw new BlanketError("FILE_UNKNOWN", `files_to_include lists ${pattern}, which ${problem}.`, {
+    pattern,
+    from,
+  });
 }
 
 /** Skips special files, and links to directories because they can form cycles. */
@@ -71,12 +79,14 @@ async function includeAt(
   path: string,
   takesDirectories: boolean,
 ): Promise<void> {
+  if (search.leavesOut?.(source, search.pattern)) return;
   const found = await statOf(search, source);
   if (found === undefined) return;
   if (found.isFile()) addFile(search.placement, path, source);
   if (!found.isDirectory() || !takesDirectories) return;
   for (const entry of await readdir(source, { withFileTypes: true })) {
     const below = join(source, entry.name);
+    if (entry.isSymbolicLink() && search.leavesOut?.(below, search.pattern)) continue;
     const isLinkedDirectory =
       entry.isSymbolicLink() && (await statOf(search, below))?.isDirectory();
     if (isLinkedDirectory === true) continue;

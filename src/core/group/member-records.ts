@@ -6,6 +6,8 @@ import { packsFeature, preciseRetriesFeature } from "../features.ts";
 import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
 import { nodeTag, scheduleVariables } from "../schedule/runs.ts";
 import type { Environment } from "../task-type/environment.ts";
+import { isSubmittedType, isFilePart, submittedFilePath } from "../task-type/submitted-file.ts";
+import type { FileReference } from "../task/file-reference.ts";
 import { firstRecord, type TaskRecord } from "../task/record.ts";
 import {
   featuresOfFiles,
@@ -81,11 +83,7 @@ function memberSpec(
   const { inputs = [], variables } = launch;
   const { file, node = launch.node } = place?.item ?? {};
   const notBefore = spec.progress?.gang?.notBefore;
-  const isNested = step.spec.workflow !== undefined;
-  // With `uses`, the launch has the uploads.
-  const shared = spec.files.filter((each) =>
-    isGroupFile(each) ? isNested && isPlanFile(each) : !(step.uses && isRunFile(spec, each)),
-  );
+  const shared = spec.files.filter((each) => isShared(spec, step, each));
   const files = [...shared, ...inputs, ...(file ? [file] : [])];
   const inherited = {
     ...spec.inherited,
@@ -107,6 +105,14 @@ function memberSpec(
   const requires = step.spec.requires ?? [];
   const features = [...requires, "groups", ...featuresOfFiles(files)];
   return withRightsOf(spec, withRequirements(member, features));
+}
+
+/** With `uses`, the launch has the uploads and the included files. */
+function isShared(group: TaskSpec, step: PlanStep, file: FileReference): boolean {
+  if (isGroupFile(file)) return step.spec.workflow !== undefined && isPlanFile(file);
+  if (isSubmittedType(group.type) && isFilePart(file))
+    return step.spec.type === group.type && (!step.uses || file.path === submittedFilePath);
+  return !(step.uses && isRunFile(group, file));
 }
 
 /** A row is no variable of the run, so it also reaches the nested steps that have `uses`. */

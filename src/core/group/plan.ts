@@ -1,5 +1,6 @@
 import { BlanketError } from "../errors.ts";
 import type { Environment } from "../task-type/environment.ts";
+import { isSubmittedType, isFilePart } from "../task-type/submitted-file.ts";
 import { type FileReference, type ListedUpload, listedUploads } from "../task/file-reference.ts";
 import { noRetry, type TaskSpec } from "../task/spec.ts";
 import { memberFields, pickUserFields } from "../task/user-fields.ts";
@@ -88,7 +89,8 @@ export function isInputFile({ path }: FileReference): boolean {
 }
 
 /** An upload of a run, as opposed to its own files and the outputs of what it waited for. */
-export function isRunFile({ after, member }: TaskSpec, file: FileReference): boolean {
+export function isRunFile({ type, after, member }: TaskSpec, file: FileReference): boolean {
+  if (file.isEnvironment || (isSubmittedType(type) && isFilePart(file))) return false;
   return !isGroupFile(file) && !((after ?? member) !== undefined && isInputFile(file));
 }
 

@@ -160,13 +160,19 @@ export function retryViews(
       why,
       members: tally ? membersView(tally, change) : null,
       resumes: why !== null && !change.cause && step.spec.workflow?.given !== undefined,
-      ...(why === "changed" && change.reasons),
+      ...(why === "changed" && reasonsOf(steps, tallies, change)),
     };
   });
   const kept = new Set(changes.map(({ was }) => was));
   const gone = { action: "drop", why: null, members: null, resumes: false } as const;
   const dropped = lastPlan.filter((_, number) => !kept.has(number));
   return [...views, ...dropped.map(({ name, condition }) => ({ name, if: condition, ...gone }))];
+}
+
+/** A step that has no success to keep would have run anyway. */
+function reasonsOf(steps: string, tallies: Progress["tallies"], { was = -1, reasons }: StepChange) {
+  const hasSuccess = isSettled(steps[was]) || Boolean(tallies[was]?.succeeded);
+  return reasons && { ...reasons, isPrecaution: hasSuccess && reasons.isPrecaution === true };
 }
 
 function membersView({ total, succeeded: kept }: Tally, { redo }: StepChange) {

@@ -93,6 +93,11 @@ export function filesOfSteps(
       : [],
   );
   const named = new Set(files.filter((file) => texts.some((text) => names(text, file))));
+  const readersOf = ({ path, unpack }: FileReference) =>
+    sheets.filter((sheet) => sheet.path === path && !unpack);
+  // Any step may read such a file without naming it, as `make` reads its Makefile.
+  const hasUnnamed = files.some((file) => !named.has(file) && readersOf(file).length === 0);
+  const modules = new Set(files.map(moduleName).filter((name) => name !== ""));
   const values = Object.values(variables).join("\n");
   return steps.map((step, number) => {
     const text = texts[number] ?? "";
@@ -100,12 +105,14 @@ export function filesOfSteps(
     const expanded = [text, ...used.map(([, value]) => value)].join("\n");
     // Items, expansions, globs and the content of a file can lead to any other file.
     const mayReachAny =
+      hasUnnamed ||
       step.items !== undefined ||
       /[$`*?[{%]/.test(text) ||
-      files.some((file) => names(`${text}\n${values}`, file));
+      files.some((file) => names(`${text}\n${values}`, file)) ||
+      text.split(/[^\w-]+/).some((word) => modules.has(word));
     return files.filter((file) => {
-      const readers = sheets.filter(({ path }) => path === file.path && !file.unpack);
-      if (readers.length === 0) return mayReachAny || !named.has(file);
+      const readers = readersOf(file);
+      if (readers.length === 0) return mayReachAny;
       // Otherwise one changed row would repeat every member.
       const isExempt = step.items !== undefined || readers.some(({ above }) => above.has(step));
       return isExempt ? names(expanded, file) : mayReachAny;
@@ -120,4 +127,9 @@ export function expands(text: string, variable: string): boolean {
 function names(text: string, { path }: FileReference): boolean {
   const parts = path.split("/");
   return path !== "." && [parts[0], parts.at(-1)].some((part) => text.includes(part ?? ""));
+}
+
+/** `python -m train` and `import train` name train.py. */
+function moduleName({ path }: FileReference): string {
+  return path.slice(path.lastIndexOf("/") + 1).replace(/\.\w+$/, "");
 }

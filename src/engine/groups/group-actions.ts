@@ -22,6 +22,7 @@ import type { MemberStates } from "../query/member-states.ts";
 import { continuedBy } from "../replica/continued-by.ts";
 import { type StoreOnQuorumDeps, storeOnQuorum } from "../replication/store-on-quorum.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
+import { retriedUnderTimeoutMax } from "../submission/timeout-max.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { propose, type ProposeDeps } from "./propose.ts";
 import { type ReplanDeps, revisedSpec } from "./replan.ts";
@@ -96,7 +97,7 @@ export async function retryGroup(
 function assertRetryable(deps: RetryGroupDeps, group: TaskRecord): void {
   const { replica, members } = deps;
   if (replica.isOver(group.id, members.time() + retentionMarginMs))
-    throw refused(group, "is about to be deleted; submit it again");
+    throw refused(group, "is at or past the end of its retention; submit it again");
   const noQuorum = isStranded(members, group) ? undefined : members.whyUndecided(votersOf(group));
   if (noQuorum !== undefined)
     throw refused(group, `cannot be retried now: ${noQuorum}; try again later, or submit it again`);
@@ -129,7 +130,8 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   // Members do not inherit types alone, and storing them would make this a retry with changes.
   const rights = isLimited(options.rights) ? options.rights : undefined;
   const revised = underRights(deps, await revisedSpec(deps, group, asked, edit), rights);
-  const spec = await withPathsChecked(deps, group, revised, from);
+  const limited = retriedUnderTimeoutMax(deps, revised, edit, options.rights);
+  const spec = await withPathsChecked(deps, group, limited, from);
   const { progress: last, ...definition } = spec;
   if (last === undefined) throw refused(group, "has not started");
   const progress = countEnds(last, deps.memberStates.snapshot(last));

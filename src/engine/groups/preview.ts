@@ -10,6 +10,7 @@ import { maskDerived } from "../../core/task-type/mask.ts";
 import { renderTemplate, templateNames } from "../../core/task-type/template.ts";
 import { firstRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
+import { entryOfTask } from "../files/submitted-files.ts";
 import { isTemporary } from "./availability.ts";
 import type { InputsDeps } from "./inputs.ts";
 import type { StepOf } from "./member-rows.ts";
@@ -98,7 +99,7 @@ function hasLateItems({ items }: PlanStep, plan: Plan): boolean {
 }
 
 function commandOf({ ports }: InputsDeps, spec: TaskSpec, given: Environment = {}): string | null {
-  const type = ports.types.lookup(spec.type)?.type;
+  const type = entryOfTask(ports, spec)?.type;
   if (type === undefined) return null;
   const { variables } = maskDerived(mergedEnvironment(type, given), true);
   const isKnown = templateNames(type.command).every((name) => Object.hasOwn(variables, name));

@@ -9,6 +9,7 @@ import { assertDefined, filledWhole } from "../../core/group/step-controls.ts";
 import { limits } from "../../core/limits.ts";
 import { isWithin, matchPaths, slicesOf } from "../../core/output/match-tree.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
+import { withoutFileParts } from "../../core/task-type/submitted-file.ts";
 import { type FileReference, parseFileList, undated } from "../../core/task/file-reference.ts";
 import { pathBelow, type TaskSpec } from "../../core/task/spec.ts";
 import type { StoredBlob, TreeFile } from "../../ports/files.ts";
@@ -141,7 +142,9 @@ async function splitOutputs(
 
 /** The files that the step's members get from the run. The last one with a path wins. */
 async function filesOf(deps: PlansDeps, { group, step }: StepOf) {
-  const uploads = group.decided.spec.files.filter((file) => !isGroupFile(file));
+  const uploads = withoutFileParts(group.decided.spec).filter(
+    (file) => !isGroupFile(file) && !file.isEnvironment,
+  );
   for (const list of uploads.filter(({ isList }) => isList))
     await requireBlob(deps, list, list.path);
   return [...(step.includes ?? []), ...undated(await expandLists(deps.ports, uploads))];

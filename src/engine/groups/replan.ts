@@ -1,3 +1,4 @@
+import { checkedAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures } from "../../core/features.ts";
 import {
@@ -11,8 +12,11 @@ import {
 } from "../../core/group/plan.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edit.ts";
+import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import { changesKind } from "../../core/task/refile.ts";
 import { type TaskSpec, withOptionsApplied, withRequirements } from "../../core/task/spec.ts";
 import {
   changeUserFields,
@@ -47,13 +51,13 @@ export async function revisedSpec(
   if (isGroup(spec)) assertNoGroupFile([...files.map(({ path }) => path), ...removedFiles]);
   if (spec.workflow?.given !== undefined) return replanned(deps, record, spec, edit);
   if (Object.keys(edit).length === 0) return spec;
-  if (spec.workflow !== undefined) assertKeepsPlan(spec, edit);
+  if (spec.workflow !== undefined) assertKeepsPlan(record, spec, edit);
   return deps.editor.edited(spec, edit);
 }
 
-function assertKeepsPlan(spec: TaskSpec, edit: TaskEdit): void {
+function assertKeepsPlan({ id }: TaskRecord, spec: TaskSpec, edit: TaskEdit): void {
   try {
-    assertKeepsMembers(spec, edit);
+    assertKeepsMembers(id, spec, edit);
   } catch (error) {
     if (!(error instanceof BlanketError)) throw error;
     const message =
@@ -75,7 +79,7 @@ async function replanned(
     edit,
   );
   const isUpload = (file: TaskSpec["files"][number]) =>
-    !isGroupFile(file) && !(after.length > 0 && isInputFile(file));
+    !file.isEnvironment && !isGroupFile(file) && !(after.length > 0 && isInputFile(file));
   const own = pickUserFields(changeUserFields(options, edit));
   const submission = {
     ...changeUserFields(own, { name: null, labels: null, notBefore: null, expires: null }),
@@ -88,7 +92,13 @@ async function replanned(
     ...after.map(({ name }) => variablePrefix(name)),
     ...(array ? itemVariables : []),
   ];
-  const planned = await checkedSpec(deps, submission, submittedBy, { deferred });
+  const isSealed = sealedEnvironmentOf(before) !== undefined;
+  const planned = await checkedSpec(deps, submission, submittedBy, {
+    deferred,
+    isSealed,
+    ...checkedAs(before),
+  });
+  if (isSubmittedType(type) && planned.workflow === undefined) throw changesKind(type);
   // What the new plan does not set, such as a pool that the file no longer has, must go too.
   const { concurrency: _pool, ...rest } = changeUserFields(edited, cleared(before));
   const spec = withOptionsApplied({

@@ -20,6 +20,7 @@ from ._http import NODE_FAILURES, PATIENCE_SECONDS, Cluster, ask, request, with_
 from ._options import TaskOptions, camel_case, fields_of, with_caller, word_of
 from ._settings import resolve
 from ._task import Task
+from ._type_file import explain_bare_name, explain_old_node, is_path, read_type_file
 from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, earlier_results, sources_of, uploads_of
 from ._versions import NOTHING_SENT, sent_of
 
@@ -102,22 +103,23 @@ class Client:
         options["env"] = {**(options.get("env") or {}), "DEFAULT_COMMAND": line}
         return self.submit("bash_task", files=files, **options)
 
-    def submit(self, type: str, *, files: Files = (), **options: Unpack[TaskOptions]) -> Task:
-        """Submits a task of this type.
+    def submit(self, type: LocalPath, *, files: Files = (), **options: Unpack[TaskOptions]) -> Task:
+        """Submits a task of this type, or from a file: a `Path`, or a text such as "./flow.toml".
 
         The options are `env`, `cpus`, `memory`, `gpus`, `pids`, and every field of `POST /task/`
         in snake case, such as `name`, `tags`, `timeout`, `retries`, `on_lost` and `after`.
         `here=True` runs the task in your directory and with your environment.
         """
-        fields = with_caller(fields_of({"type": type, **options}))
+        name, own = read_type_file(type) if is_path(type) else (str(type), [])
+        fields = with_caller(fields_of({"type": name, **options}))
         started_at = time.time_ns() // 1_000_000
         uploads = uploads_of(sources_of(files))
         for warning in earlier_results(uploads):
             self._warn_once(warning)
         sent = self._last_sent = sent_of(uploads, started_at, self._last_sent)
-        [result] = self._submit([Submission(fields, uploads)])
+        [result] = self._submit([Submission(fields, [*own, *uploads])])
         if isinstance(result, BlanketError):
-            raise result
+            raise explain_old_node(result) if own else explain_bare_name(result, name)
         task = Task(self, result)
         task._sent = sent
         return task

@@ -18,6 +18,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 from urllib.parse import quote
 
+from ._blobs import send_missing, timeout_for
+from ._connection import Node
 from ._download import report, unpack
 from ._errors import BlanketError, Json, TaskFailed, failure_of, log
 from ._exclude import in_each_folder, read_patterns, warn_of_environments
@@ -27,6 +29,7 @@ from ._merge import Download, Merge, make_directory
 from ._packs import STREAMS, Piece, bytes_of, download_items, items_of
 from ._results import Trust, check_kind, result_of, results_of
 from ._resume import fetch_file, fetch_tarball
+from ._type_file import check_related, is_path, is_workflow, read_type_file, warn_of_unsent
 from ._uploads import LocalPath
 from ._versions import NOTHING_SENT, Sent
 
@@ -151,6 +154,30 @@ class Task:
     def cancel(self) -> None:
         self._client.cancel(ids=[self.id])
         self.refresh()
+
+    def retry(self, file: LocalPath | None = None) -> Task:
+        """Runs an ended task again. A group keeps its id, and repeats only what failed or changed.
+
+        file: the new version of the file that was submitted. Its included files are sent too.
+        """
+        name = self.fields["type"]
+        if file is not None and not is_path(name):
+            raise ValueError(f"task {self.id} has the stored type {name}, so it takes no file")
+        if file is not None and is_workflow(self.fields):
+            check_related(file, self._client.request("GET", f"/task/{self.id}/steps"))
+        if is_path(name):
+            warn_of_unsent(self.fields, is_file_sent=file is not None)
+        uploads = [] if file is None else read_type_file(file)[1]
+        blobs = [upload.blob for upload in uploads]
+        body = {"uploads": [upload.to_json() for upload in uploads]} if uploads else {}
+
+        def post(node: Node) -> Any:
+            send_missing(node, blobs)
+            return ask(node, "POST", f"/task/{self.id}/retry", body, timeout_for(blobs))
+
+        task = Task(self._client, self._cluster.through(post, is_repeatable=False)["task"])
+        task._sent = self._sent
+        return task
 
     def members(self) -> list[Task]:
         """The members that a group has launched, by step and index."""

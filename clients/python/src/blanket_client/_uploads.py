@@ -38,6 +38,8 @@ PART_BYTES = 1 << 20
 UPLOADS_MAX = 100
 # The rest are for an executor's own uploads.
 PARTS_MAX = 64
+# As in the CLI, so that a retry from there sees the same files.
+SINGLE_INCLUDES_MAX = 16
 
 
 @dataclass
@@ -49,6 +51,8 @@ class Entry:
     sha256: str = ""
     # Of a file, the mode that it has on the node.
     file_mode: int = 0
+    # The absolute path of a file that is not below the root.
+    source: str = ""
 
     @property
     def mode(self) -> int:
@@ -124,6 +128,19 @@ def uploads_of(
     )
     # The later upload wins, so a single file overrides the same path in a directory.
     return [one if (one.local, one.path) in named else one.undated() for one in parts + singles]
+
+
+def bundle(directory: str, files: Mapping[str, str]) -> list[Upload]:
+    """Local files by their path in `directory`: an upload each if they are few, or one tar file."""
+    ordered = sorted(files.items())
+    if len(files) <= SINGLE_INCLUDES_MAX:
+        return [_file_upload(local, f"{directory}/{path}").undated() for path, local in ordered]
+    entries = []
+    for path, local in ordered:
+        seen = os.stat(local)
+        source = os.path.abspath(local)
+        entries.append(Entry(path, seen, file_mode=mode_of(local, seen), source=source))
+    return [Upload(directory, blob_of(partial(_pack, "", entries)), ["unpack"])]
 
 
 def earlier_results(uploads: Iterable[Upload]) -> Iterator[str]:
@@ -298,7 +315,7 @@ def _pack(root: str, entries: list[Entry]) -> Iterator[bytes]:
         yield header.tobuf(tarfile.GNU_FORMAT)
         if header.isfile():
             digest = hashlib.sha256()
-            for chunk in read_unchanged(os.path.join(root, entry.path), entry.seen):
+            for chunk in read_unchanged(entry.source or os.path.join(root, entry.path), entry.seen):
                 if not entry.sha256:
                     digest.update(chunk)
                 yield chunk

@@ -1,3 +1,4 @@
+import { boundedTimeout } from "../../../core/access/timeout-max.ts";
 import { sameData } from "../../../core/compare.ts";
 import { memberEnvironment } from "../../../core/group/member-records.ts";
 import type { Membership } from "../../../core/group/progress.ts";
@@ -81,7 +82,7 @@ async function prepare(
     directory: { ...plan.directory, manifest: { name, text: JSON.stringify(manifest) } },
   });
   return made.kind === "ready"
-    ? { ...made, request: runnerRequest(deps, plan.request, name) }
+    ? { ...made, request: runnerRequest(deps, spec, plan.request, name) }
     : made;
 }
 
@@ -123,6 +124,7 @@ function planItem(
 /** The runner applies the timeout, the limits and the masks to each item. */
 function runnerRequest(
   { options }: Deps,
+  spec: TaskSpec,
   { masked: _masked, ...request }: RunRequest,
   manifest: string,
 ): RunRequest {
@@ -137,7 +139,8 @@ function runnerRequest(
     ...request,
     argv: [...argv, manifest],
     environment: { ...Object.fromEntries(variables), ...environment },
-    timeoutMs: 0,
+    // The pack holds its slot from its first item to its last.
+    timeoutMs: boundedTimeout(spec, 0),
     ...(request.limits && { limits: { ...request.limits, oomPolicy: "item" } }),
   };
 }

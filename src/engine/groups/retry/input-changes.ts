@@ -15,6 +15,7 @@ import { type FileReference, undated } from "../../../core/task/file-reference.t
 import type { TaskRecord } from "../../../core/task/record.ts";
 import type { TaskSpec } from "../../../core/task/spec.ts";
 import { joined, readIndex } from "../../files/run-files.ts";
+import { entryOfTask } from "../../files/submitted-files.ts";
 import { isTemporary } from "../availability.ts";
 import type { InputsDeps } from "../inputs.ts";
 import { readItems } from "../read-items.ts";
@@ -175,12 +176,14 @@ function declaredChanges(pair: Pair, files: readonly string[]): readonly InputCh
   if (!before.parts || !step.parts) return [...variables, ...named("file", files), unknown];
   const parts = changedNames(before.parts, step.parts);
   if (parts.includes("uses")) return named("key", ["uses"]);
+  // Many included files become one archive, which changes the parts of the unchanged ones too.
+  const isRepacked = "/." in before.parts !== "/." in step.parts && files.length > 0;
   const changes = parts.flatMap((part) => {
     if (part.startsWith("$")) return named("variable", [part.slice(1)]);
     if (!part.startsWith("/")) return named("key", [part]);
     const root = part.slice(1);
     const inside = files.filter((path) => root === "." || `${path}/`.startsWith(`${root}/`));
-    return named("file", inside.length > 0 ? inside : [root]);
+    return named("file", inside.length > 0 || isRepacked ? inside : [root]);
   });
   return [...variables, ...changes];
 }
@@ -210,7 +213,9 @@ function nestedChanges({ step, before }: Pair, files: readonly string[]): readon
 function isPrecaution({ ports }: InputsDeps, pair: Pair, changes: readonly InputChange[]): boolean {
   if (pair.step.uses !== undefined || changes.length === 0) return false;
   const typeOf = (name: string) => ports.types.lookup(name)?.type;
-  const step = typeOf(pair.spec.type)?.steps?.find(({ name }) => name === pair.step.name);
+  const step = entryOfTask(ports, pair.spec)?.type?.steps?.find(
+    ({ name }) => name === pair.step.name,
+  );
   if (step === undefined) return false;
   const text = textOf(step, typeOf(pair.step.spec.type));
   return changes.every(({ kind, name }) =>

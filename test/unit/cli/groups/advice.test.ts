@@ -117,3 +117,10 @@ test("an item stays in its cell of items.tsv", () => {
   const task = shownTask({ state: "ERROR", item: "a\tb\n\\n\u001B" });
   expect(itemRow({ task, path: ["s", "1"] })).toBe("s/1\tERROR\ta\\tb\\n\\\\n\\u001b\n");
 });
+
+test("a TOML file as the command suggests submit", () => {
+  for (const file of ["./flow.toml", "flow.toml"])
+    expect(habitWarnings({}, {}, [file]).join()).toContain(`blanket submit ${file}`);
+  for (const command of [["cat", "a.toml"], ["cat a.toml"], ["wc<a.toml"], ["A=a.toml", "make"]])
+    expect(habitWarnings({}, {}, command)).toEqual([]);
+});

@@ -161,15 +161,18 @@ join = { command = "join", needs = ["a", "b"] }`;
   });
 });
 
-test("a changed upload repeats the steps that name it, or all if none does", async () => {
+test("a changed upload repeats the steps that name it, or all if a file has no such step", async () => {
   const { workflow, upload, ended, retryWith } = await startGroupCluster(alone);
   const files = [await upload("report.py", "1"), await upload("lib.sh", "1")];
   const toml = '[steps]\na = { command = "a" }\nb = { command = "python report.py" }';
-  const run = await ended(await workflow(toml, { files }));
-  const after = async (path) =>
+  const named = await ended(await workflow(toml, { files: files.slice(0, 1) }));
+  const both = await ended(await workflow(toml, { files }));
+  const after = async (run, path) =>
     actions(await retryWith(run, { edit: { files: [await upload(path, "2")] }, isDryRun: true }));
-  expect(await after("report.py")).toEqual(["a: keep", "b: changed"]);
-  expect(await after("lib.sh")).toEqual(["a: changed", "b: changed"]);
+  expect(await after(named, "report.py")).toEqual(["a: keep", "b: changed"]);
+  expect(await after(both, "lib.sh")).toEqual(["a: changed", "b: changed"]);
+  // The step a may run lib.sh, which may run report.py.
+  expect(await after(both, "report.py")).toEqual(["a: changed", "b: changed"]);
 });
 
 test("a retry with other variables keeps no member, although its plan reaches the driver late", async () => {

@@ -157,6 +157,35 @@ plot = { command = "plot p.R $TITLE", ${outputs} }`;
   expect((await again(run, {})).lines).toEqual(["Changed for plot: the key as"]);
 });
 
+test("a step that had failed is not called a precaution", async () => {
+  const { workflow, upload, ended, again, script } = await start();
+  script["index $PWD"] = { exits: [1] };
+  const run = await workflow('steps.index.command = "index $PWD"', {
+    files: [await upload("p.R", "1")],
+  });
+  await ended(run);
+  script["index $PWD"] = {};
+  const { lines } = await again(run, { files: [await upload("p.R", "2")] });
+  expect(lines).toEqual(["Changed for index: the file p.R"]);
+});
+
+test.each<[string, string[], boolean]>([
+  ["python3 -m train", [], true],
+  ["python3 -c 'import train'", [], true],
+  ["python3 -m evaluate", ["evaluate.py"], true],
+  ["make", ["Makefile"], true],
+  ["fetch training-data", [], false],
+])("after an edit of train.py, %j with %j is repeated: %j", async (command, more, isRepeated) => {
+  const { workflow, upload, ended, again } = await start();
+  const files = [];
+  for (const path of ["train.py", ...more]) files.push(await upload(path, "1"));
+  const steps = `steps.a.command = "${command}"\nsteps.b.command = "python3 train.py"`;
+  const run = await workflow(steps, { files });
+  await ended(run);
+  const { started } = await again(run, { files: [await upload("train.py", "2")] });
+  expect(started.includes(command)).toBe(isRepeated);
+});
+
 test("a path that the run does not have is refused, with the nearest name", async () => {
   const { workflow, upload, ended, step, runs } = await start();
   const files = [await upload("scripts/plot.R", "x"), await upload("a.fq", "a")];

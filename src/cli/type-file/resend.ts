@@ -1,0 +1,56 @@
+// The flags that send a task's file and uploads again. A task has only their names, but the command
+// that sent them also knows their local paths.
+
+import { existsSync } from "node:fs";
+import { posix } from "node:path";
+
+import { readUploads } from "../../client/uploads/upload-word.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { harmless } from "../../present/harmless.ts";
+import { shellWord } from "../../present/shell-word.ts";
+import { isLocalFile } from "../present/missing-files.ts";
+
+const sentPaths = new Map<string, string>();
+let sentUploads = { words: [] as readonly string[], gitignore: false };
+
+export function rememberPath(type: string, path: string): void {
+  sentPaths.set(type, path);
+}
+
+/** `words` are the values of `-f`. */
+export function rememberUploads(words: readonly string[] = [], gitignore = false): void {
+  sentUploads = { words, gitignore };
+}
+
+/** The file's parts, stdin, lists of items and the outputs of other tasks. */
+const addedByBlanket = /^(?:\.blanket\/|blanket\.(?:stdin|inputs)|blanket-items|inputs\/)/;
+
+/** The paths of what the user sent with `-f`. */
+export function ownUploads({ files }: Pick<TaskView, "files">): readonly string[] {
+  return [...new Set(files.map(({ path }) => path))].filter((path) => !addedByBlanket.test(path));
+}
+
+export function fileFlag(type: string): string {
+  const path = sentPaths.get(type) ?? (isLocalFile(type) ? type : posix.join("PATH/TO", type));
+  return `-f ${shellWord(path)}`;
+}
+
+/** The end of a `blanket retry` command that sends everything again, if the task has a file. */
+export function resendFlags(task: Pick<TaskView, "type" | "files">): string {
+  if (!isSubmittedType(task.type)) return "";
+  const words = new Set(ownUploads(task).flatMap((path) => wordsFor(path, task.type)));
+  const flags = [fileFlag(task.type), ...[...words].map((word) => `-f ${shellWord(word)}`)];
+  if (sentUploads.gitignore) flags.push("--gitignore");
+  return harmless(` ${[...new Set(flags)].join(" ")}`);
+}
+
+function wordsFor(path: string, type: string): readonly string[] {
+  const given = sentUploads.words.filter((word) =>
+    readUploads([word]).some(({ destination }) => destination === path),
+  );
+  if (given.length > 0) return given;
+  // `.` exists everywhere, so the task's file must show that this is the right directory.
+  const local = existsSync(path === "." ? type : path) ? path : `PATH/TO/${path}`;
+  return [path.includes("/") ? `${local}:${path}` : local];
+}

@@ -1,0 +1,132 @@
+// Reads the submitted files of tasks, so that `types.lookup` has them by their version.
+
+import { decodeText } from "../../core/decode-text.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import {
+  typeVersionOf,
+  type TaskFiles,
+  submittedFileOf,
+  submittedFilePath,
+  isSubmittedType,
+} from "../../core/task-type/submitted-file.ts";
+import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import type { Loop } from "../base/lifecycle.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Replica } from "../replica/replica.ts";
+import { type TypeVersions, fileKey } from "../replica/type-versions.ts";
+import { readWholeBlob } from "./blob-text.ts";
+import type { FetchBlobsDeps } from "./fetch-blobs.ts";
+import { requireBlob } from "./require-blob.ts";
+
+export interface SubmittedFileDeps extends FetchBlobsDeps {
+  readonly typeVersions: TypeVersions;
+}
+
+/** The task's version of its type. Undefined if this node lacks it, or has not read it yet. */
+export function entryOfTask(
+  { types }: Pick<EnginePorts, "types">,
+  task: Pick<TaskSpec, "type" | "files" | "typeVersion">,
+): TypeEntry | undefined {
+  return types.lookup(task.type, typeVersionOf(task));
+}
+
+/**
+ * The entry may have problems. It has no included files, because those belong to each task.
+ * @throws TYPE_UNKNOWN, SPEC_TOO_LARGE, NODE_AWAY, FILES_GONE
+ */
+export async function readSubmittedFile(
+  deps: SubmittedFileDeps,
+  task: TaskFiles,
+): Promise<TypeEntry> {
+  const { type } = task;
+  const file = submittedFileOf(task);
+  if (file === undefined) {
+    const message = `${type} names a submitted file, but its text is missing; upload it as ${submittedFilePath}, or use \`blanket submit ${type}\`.`;
+    throw new BlanketError("TYPE_UNKNOWN", message, { type });
+  }
+  const known = entryOfTask(deps.ports, task);
+  if (known !== undefined) return known;
+  const entry = await parsed(deps, type, file);
+  deps.typeVersions.addFile(keyOf(task), entry);
+  // The port marks the missing secrets.
+  return entryOfTask(deps.ports, task) ?? entry;
+}
+
+function keyOf(task: TaskFiles): string {
+  return fileKey(task.type, typeVersionOf(task));
+}
+
+async function parsed(
+  deps: SubmittedFileDeps,
+  name: string,
+  file: FileReference,
+): Promise<TypeEntry> {
+  const { sha256, sizeBytes: bytes } = file;
+  const bytesMax = limits.clusterTypeBytesMax;
+  if (bytes > bytesMax) {
+    const message = `${name} is ${Math.ceil(bytes / 1_024)} KiB, but the limit is ${bytesMax / 1_024} KiB; move long commands into scripts and list them in files_to_include.`;
+    throw new BlanketError("SPEC_TOO_LARGE", message, { bytes, bytesMax });
+  }
+  await requireBlob(deps, file, name);
+  const { text, problem } = decodeText(await readWholeBlob(deps.ports, sha256));
+  const loaded = problem
+    ? { name, document: null, problems: [{ ...problem, message: `the file ${problem.message}` }] }
+    : deps.ports.types.parse(name, text);
+  return {
+    ...loaded,
+    digest: sha256,
+    source: "cluster",
+    configFile: name,
+    loadedAt: 0,
+    includes: [],
+  };
+}
+
+/** For callers that can go on without the file, and that handle a missing type. */
+export async function tryReadingFile(deps: SubmittedFileDeps, task: TaskFiles): Promise<void> {
+  if (!isSubmittedType(task.type)) return;
+  await readSubmittedFile(deps, task).catch((error: unknown) =>
+    deps.ports.log.debug("could not read a submitted file", { type: task.type, error }),
+  );
+}
+
+/** Keeps the files of all unfinished tasks in memory, because plans and views need their keys. */
+export function createFileReader(deps: SubmittedFileDeps & { readonly replica: Replica }): Loop {
+  const { replica, typeVersions } = deps;
+  const wanted = new Map<string, TaskFiles>();
+  let isStarted = false;
+
+  async function readAll(): Promise<void> {
+    // The loop also visits the entries that are added meanwhile.
+    for (const [key, task] of wanted) {
+      await tryReadingFile(deps, task);
+      wanted.delete(key);
+    }
+  }
+
+  function want({ decided: { spec, value } }: TaskRecord): void {
+    if (!isStarted || value.phase === "CLOSED" || !isSubmittedType(spec.type)) return;
+    const isIdle = wanted.size === 0;
+    wanted.set(keyOf(spec), spec);
+    if (isIdle) void readAll();
+  }
+
+  typeVersions.keepFilesOf(() =>
+    Array.from(replica.liveTasks(), ({ working }) => keyOf(working.decided.spec)),
+  );
+  replica.onPublished(({ record }) => want(record));
+  return {
+    start() {
+      isStarted = true;
+      for (const { working } of replica.liveTasks()) want(working);
+    },
+    stop() {
+      isStarted = false;
+      wanted.clear();
+    },
+  };
+}
