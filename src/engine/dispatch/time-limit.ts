@@ -1,3 +1,4 @@
+import { boundedTimeout } from "../../core/access/timeout-max.ts";
 import { decodeCodes } from "../../core/pack/pack.ts";
 import type { TimeLimit } from "../../core/placement/host.ts";
 import { longestStopMs } from "../../core/stop/grace.ts";
@@ -15,11 +16,15 @@ export interface TimeLimitDeps {
 /** How long an attempt may keep its place. `started` is given for one that runs. */
 export function timeLimitOf(deps: TimeLimitDeps, spec: TaskSpec, started?: Started): TimeLimit {
   const type = typeOfTask(deps.ports, spec);
-  const timeoutMs = spec.timeoutMs ?? started?.timeoutMs ?? type?.timeoutMs;
+  const timeoutMs = boundedTimeout(
+    spec,
+    spec.timeoutMs ?? started?.timeoutMs ?? type?.timeoutMs ?? 0,
+  );
   const graceMs = spec.killGraceMs ?? type?.killGraceMs ?? 0;
   if (!timeoutMs) return { timeoutMs: Infinity, graceMs };
   const stopMs = longestStopMs(graceMs);
-  return { timeoutMs: commandsOf(deps, spec) * (timeoutMs + stopMs) - stopMs, graceMs };
+  const totalMs = commandsOf(deps, spec) * (timeoutMs + stopMs) - stopMs;
+  return { timeoutMs: boundedTimeout(spec, totalMs), graceMs };
 }
 
 /** A pack's timeout applies to each item, and it retries an item without giving up its place. */

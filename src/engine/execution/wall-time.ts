@@ -1,7 +1,9 @@
+import { boundedTimeout } from "../../core/access/timeout-max.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { whyOutlasts } from "../../core/membership/temporary.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { typeToRun } from "../../core/task-type/run-variables.ts";
+import { typeVersionOf } from "../../core/task-type/submitted-file.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -17,7 +19,8 @@ export interface WallTimeDeps {
 
 /** 0 is none. Undefined if it depends on a type that this node lacks. */
 export function timeoutOf(ports: Pick<EnginePorts, "types">, spec: TaskSpec): number | undefined {
-  return spec.timeoutMs ?? typeOfTask(ports, spec)?.timeoutMs;
+  const timeoutMs = spec.timeoutMs ?? typeOfTask(ports, spec)?.timeoutMs;
+  return timeoutMs === undefined ? undefined : boundedTimeout(spec, timeoutMs);
 }
 
 /** The type, step or cleanup that the task would run here. */
@@ -25,7 +28,7 @@ export function typeOfTask(
   { types }: Pick<EnginePorts, "types">,
   spec: TaskSpec,
 ): ReturnType<typeof typeToRun> {
-  const type = (types.lookup(spec.type, spec.typeVersion) ?? types.lookup(spec.type))?.type;
+  const type = (types.lookup(spec.type, typeVersionOf(spec)) ?? types.lookup(spec.type))?.type;
   return type && typeToRun(type, spec);
 }
 

@@ -1,0 +1,31 @@
+import type { TimeoutMaxStatus } from "../../core/access/timeout-max.ts";
+import { timeoutMaxFeature } from "../../core/features.ts";
+import type { EngineOptions } from "../base/ports.ts";
+import { membersLacking } from "./feature-gate.ts";
+import type { Members } from "./members.ts";
+
+export interface TimeoutMaxDeps {
+  readonly options: EngineOptions;
+  readonly members: Members;
+}
+
+function liveNodes({ options, members }: TimeoutMaxDeps) {
+  return [options, ...members.others().flatMap((id) => members.find(id)?.member ?? [])];
+}
+
+/** The lowest `timeout_max` of the live nodes, so it also binds a node without the key. */
+export function timeoutMaxOf(deps: TimeoutMaxDeps): number | undefined {
+  const values = liveNodes(deps).flatMap(({ timeoutMsMax }) => timeoutMsMax ?? []);
+  return values.length === 0 ? undefined : Math.min(...values);
+}
+
+export function timeoutMaxStatus(deps: TimeoutMaxDeps): TimeoutMaxStatus | undefined {
+  const limitMs = timeoutMaxOf(deps);
+  if (limitMs === undefined) return undefined;
+  const older = membersLacking(deps, timeoutMaxFeature);
+  const differing = liveNodes(deps)
+    .filter((node) => !("temporary" in node && node.temporary))
+    .filter(({ name, timeoutMsMax }) => timeoutMsMax !== limitMs && !older.includes(name))
+    .map(({ name }) => name);
+  return { seconds: limitMs / 1_000, differing: differing.toSorted(), older };
+}
