@@ -1,7 +1,7 @@
 #!/bin/sh
 # Usage: test-tools.sh NAME...
-# Names: cpython cron docker jupyter mcp nginx node22 pbs promtool pytest python rocksdb sshd
-#   sssd training typescript wine
+# Names: apptainer cpython cron docker jupyter mcp nginx node22 pbs promtool pytest python rocksdb
+#   sshd sssd training typescript wine
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
@@ -80,6 +80,9 @@ for name; do
   mkdir -p "$tools/$name"
   cd "$tools/$name"
   case $name in
+  apptainer)
+    micromamba create --quiet --yes --prefix "$PWD/env" --channel conda-forge apptainer=1.4.5 >log
+    ;;
   cpython) unpack libpython3.11-testsuite ;;
   cron) debian usr/sbin/cron cron ;;
   docker) unpack docker.io containerd runc tini docker-registry ;;

@@ -7,6 +7,7 @@ const root = join(import.meta.dirname, "../..");
 /** The directory of a third-party program. Installs it if necessary, and throws if that fails. */
 export async function testTool(
   name:
+    | "apptainer"
     | "cron"
     | "docker"
     | "jupyter"

@@ -18,6 +18,7 @@ import { reportPath } from "./entry-script.ts";
 import { mountsOf } from "./mounts.ts";
 import { readOptions } from "./options.ts";
 import { outcomeOf, parseReport } from "./outcome.ts";
+import { personRequest } from "./person.ts";
 import { accountOf, imageOf, initialize, milliCpusMaxOf, passwdOf } from "./runtime-facts.ts";
 import { containerName, type Host, reportFile, type Runtime } from "./runtime.ts";
 
@@ -28,6 +29,13 @@ const passable = 0o711;
 
 /** Returns the keeper's request. @throws an error whose message is the task's reason */
 export async function prepare(host: Host, runtime: Runtime, request: DriverRequest) {
+  const { account } = request;
+  return account
+    ? personRequest(host, runtime, request, account)
+    : prepareFiles(host, runtime, request);
+}
+
+async function prepareFiles(host: Host, runtime: Runtime, request: DriverRequest) {
   const name = containerName(host, request.id, request.attempt);
   const directory = join(host.directory, name);
   const report = { source: reportFile(host, name), target: reportPath, isReadOnly: false };
@@ -106,6 +114,8 @@ async function makeScratch({ taskUser }: Host, directory: string): Promise<void>
 /** The end of the attempt's command, given that of the runtime's client. */
 export async function conclude(host: Host, runtime: Runtime, name: string, end: RunEnd) {
   const at = (file: string): string => join(host.directory, name, file);
+  // A person's container has no files here, and ends like any command.
+  if (runtime.name === "apptainer" && !(await exists(at("terms")))) return end;
   const [terms, text, hasOomFile] = await Promise.all([
     fs.readFile(at("terms"), "utf8").then(fieldsOf),
     tailOf(reportFile(host, name), reportBytesMax),

@@ -272,7 +272,7 @@ function mountFlag({ source, target, isReadOnly }: Mount): string {
 export const scratchName = "scratch";
 
 /** Apptainer may run as the task user, who must not see the rest of the node's environment. */
-const forApptainer = /^(?:(?:APPTAINER|SINGULARITY)_|(?:https?|no)_proxy$|SSL_CERT_|PATH$)/i;
+export const forApptainer = /^(?:(?:APPTAINER|SINGULARITY)_|(?:https?|no)_proxy$|SSL_CERT_|PATH$)/i;
 
 /**
  * The keeper's request for Apptainer. Its containers are ordinary descendants of the client, so the
@@ -281,25 +281,14 @@ const forApptainer = /^(?:(?:APPTAINER|SINGULARITY)_|(?:https?|no)_proxy$|SSL_CE
 export function apptainerRequest(request: DriverRequest, container: Container): RunRequest {
   const { host, runtime, options } = container;
   const { input, ...rest } = request;
-  if (options.user !== undefined) {
-    throw new Refusal("Apptainer cannot change the user; remove the container's user.");
-  }
-  if (options.shmBytes !== undefined) {
-    throw new Refusal("Apptainer cannot set the size of /dev/shm; remove shm_size.");
-  }
   const entry = entryOf(request, container.account.name);
-  const { network = "host" } = options;
   const flags = [
     "--containall",
-    "--no-eval",
     // Otherwise /tmp and the home directory share 64 MB of memory.
     `--workdir=${container.clientDirectory}/${scratchName}`,
     `--home=${container.clientDirectory}/${scratchName}/home:${homePath}`,
-    `--pwd=${request.directory}`,
     ...(options.pull === "always" ? ["--disable-cache"] : []),
-    ...(network === "host" ? [] : ["--net", `--network=${network}`]),
-    ...(gpusOf(request).length === 0 ? [] : ["--nv"]),
-    ...container.mounts.map(mountFlag),
+    ...apptainerFlags(request, options, container.mounts),
   ];
   const image = apptainerImage(options);
   const inherited = Object.entries(request.environment).filter(([name]) =>
@@ -324,6 +313,28 @@ export function apptainerRequest(request: DriverRequest, container: Container): 
     },
     masked: entry.masked.map((name) => `APPTAINERENV_${name}`),
   };
+}
+
+/** The flags that every container of Apptainer has. @throws Refusal */
+export function apptainerFlags(
+  request: DriverRequest,
+  options: ContainerOptions,
+  mounts: readonly Mount[],
+): readonly string[] {
+  if (options.user !== undefined) {
+    throw new Refusal("Apptainer cannot change the user; remove the container's user.");
+  }
+  if (options.shmBytes !== undefined) {
+    throw new Refusal("Apptainer cannot set the size of /dev/shm; remove shm_size.");
+  }
+  const { network = "host" } = options;
+  return [
+    "--no-eval",
+    `--pwd=${request.directory}`,
+    ...(network === "host" ? [] : ["--net", `--network=${network}`]),
+    ...(gpusOf(request).length === 0 ? [] : ["--nv"]),
+    ...mounts.map(mountFlag),
+  ];
 }
 
 function apptainerImage({ image, pull }: ContainerOptions): string {

@@ -64,10 +64,10 @@ export interface EntryOptions {
   readonly limits?: RunLimits;
 }
 
-/** @throws Refusal */
+/** Without `user`, the runtime provides the name and the home. @throws Refusal */
 export function entryOf(
   { argv, environment, masked = [], input, io }: DriverRequest,
-  user: string,
+  user: string | undefined,
   { isExec = false, limits = {} }: EntryOptions = {},
 ): Entry {
   const names = Object.keys(environment).filter((name) => !input?.inherited.includes(name));
@@ -97,7 +97,7 @@ export function entryOf(
  * shell's own stderr is closed, so that it does not add "Killed" to the log. After a stop it waits
  * for the remaining processes, which would die with it.
  */
-function scriptFor(setUp: string, user: string, limits: RunLimits): string {
+function scriptFor(setUp: string, user: string | undefined, limits: RunLimits): string {
   return `dump() {
   for file; do
     while read -r line; do echo "$file $line"; done </sys/fs/cgroup/$file
@@ -146,7 +146,8 @@ function oomWatchLines({ oomPolicy, memoryBytes }: RunLimits): string {
 ) &`;
 }
 
-function accountLines(user: string): string {
+function accountLines(user: string | undefined): string {
+  if (user === undefined) return "";
   return `[ -w "$HOME" ] || { mkdir -p ${homePath} 2>/dev/null && HOME=${homePath} || HOME=$PWD; }
 export HOME USER=${quoteWord(user)} LOGNAME=${quoteWord(user)}`;
 }

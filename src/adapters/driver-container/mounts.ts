@@ -10,10 +10,11 @@ import { type Mount, quoted, Refusal } from "./options.ts";
  * covers it. `allowed` is from the node's config. @throws Refusal
  */
 export async function mountsOf(
-  { directory, environment, input }: DriverRequest,
+  request: DriverRequest,
   asked: readonly Mount[],
   allowed: readonly string[],
 ): Promise<readonly Mount[]> {
+  const { directory, input } = request;
   const cwd = resolve(directory, input?.cwd ?? ".");
   const isCovered = [directory, ...asked.map(({ target }) => target)].some((target) =>
     isWithin(cwd, target),
@@ -21,14 +22,18 @@ export async function mountsOf(
   const wanted = isCovered ? asked : [...asked, atSamePath(cwd)];
   const roots = (await Promise.all(allowed.map((path) => realpath(path).catch(() => [])))).flat();
   const checked = await Promise.all(wanted.map((mount) => check(mount, roots)));
-  // A cleanup works on the directory of the attempt that failed, unless that has been removed.
+  return [...checked, ...(await failedMounts(request)), atSamePath(directory)];
+}
+
+/** A cleanup works on the directory of the attempt that failed, unless that has been removed. */
+export async function failedMounts({ directory, environment }: DriverRequest) {
   const failed = resolve(environment["BLANKET_FAILED_DIRECTORY"] ?? "/");
   const isBeside = failed !== directory && resolve(failed, "..") === resolve(directory, "..");
   const hasFailed = isBeside && (await realpath(failed).catch(() => "")) !== "";
-  return [...checked, ...(hasFailed ? [atSamePath(failed)] : []), atSamePath(directory)];
+  return hasFailed ? [atSamePath(failed)] : [];
 }
 
-function atSamePath(path: string): Mount {
+export function atSamePath(path: string): Mount {
   return { source: path, target: path, isReadOnly: false };
 }
 

@@ -30,14 +30,18 @@ const forms = {
   user: [/^\w[\w.-]*(?::\w[\w.-]*)?$/, "USER or USER:GROUP, as names or numbers"],
 } as const;
 
+/** A person's image may be any path, because it is made absolute. */
+const personForms = { ...forms, image: [/^[^-]/, forms.image[1]] } as const;
+
 /** Checks the type's table with the task's options on top. @throws Refusal */
-export function readOptions(options: DriverOptions): ContainerOptions {
+export function readOptions(options: DriverOptions, { isPerson = false } = {}): ContainerOptions {
   const unknown = Object.keys(options).find((key) => !keys.includes(key));
   if (unknown !== undefined) {
     throw new Refusal(`${quoted(unknown)} is not a container option; use ${keys.join(", ")}.`);
   }
   const read = (key: keyof typeof forms): string | undefined => {
-    const [value, [form, advice]] = [options[key], forms[key]];
+    const value = options[key];
+    const [form, advice] = (isPerson ? personForms : forms)[key];
     if (value === undefined || (typeof value === "string" && form.test(value))) return value;
     throw new Refusal(`The container's ${key} must be ${advice}, not ${quoted(value)}.`);
   };

@@ -2,6 +2,8 @@
 
 import type { Person } from "../../core/access/owner.ts";
 import { runsAs } from "../../core/access/person.ts";
+import { isOwnContainer } from "../../core/driver/accounts.ts";
+import type { TaskDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import type { LocalAccount } from "../../ports/accounts.ts";
@@ -25,8 +27,12 @@ export async function accountOf(
 }
 
 /** The task's type may have changed since the submission. */
-export function whyNotAs(name: string, { masked, input }: DriverRequest): string | undefined {
-  if (input !== undefined) return `its driver cannot run it as ${name}.`;
+export function whyNotAs(
+  name: string,
+  task: Person & TaskDriver,
+  { masked, input }: DriverRequest,
+): string | undefined {
+  if (input !== undefined && !isOwnContainer(task)) return `its driver cannot run it as ${name}.`;
   if (masked === undefined) return undefined;
   return `its task type now has secrets, which ${name} may not read; submit the task again.`;
 }
