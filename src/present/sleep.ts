@@ -11,6 +11,11 @@ export function isAsleep({ sleeps, state }: Pick<NodeView, "sleeps" | "state">):
   return sleeps === true && state !== "alive";
 }
 
+/** The state of a machine that is asleep. */
+export function sleepState({ wakeOnLan }: NodeView): "asleep" | "waking" {
+  return wakeOnLan?.state === "waking" ? "waking" : "asleep";
+}
+
 /** Takes all members, and drops their setting if the cluster ignores it. */
 export function withEffectiveSleep(nodes: readonly NodeView[]): readonly NodeView[] {
   return nodes.some(staysOn) ? nodes : nodes.map(({ sleeps: _ignored, ...node }) => node);

@@ -6,6 +6,7 @@
 import { describe, expect, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
+import { allowInhibitor } from "../support/hosts/inhibitor.ts";
 import type { SystemdMachine } from "../support/hosts/systemd-machines.ts";
 import { useMachines } from "../support/hosts/use-machines.ts";
 
@@ -60,6 +61,7 @@ describe("a server with two desktops", () => {
   }
 
   test("add names --sleeps at three machines, and gives it to a busy member", async () => {
+    await Promise.all(desktops().map(allowInhibitor));
     archive = `--archive ${site().archiveWith("first")}`;
     await output(`blanket add --self --slots 8 ${archive}`);
     expect(await run(`blanket add --sleeps badger ${archive}`)).toMatchObject({

@@ -33,6 +33,8 @@ const addFlags = {
   slots: withoutVariable(nodeFlags.slots),
   sleeps: withoutVariable(nodeFlags.sleeps),
   "no-sleeps": { kind: "switch", summary: "Undo --sleeps: the machine stays on, and votes." },
+  "wake-on-lan": withoutVariable(nodeFlags["wake-on-lan"]),
+  "no-wake-on-lan": { kind: "switch", summary: "Undo --wake-on-lan. The machine still sleeps." },
   accounts: {
     kind: "text",
     value: "NAMES",
@@ -63,7 +65,7 @@ export class Add extends Command {
   static override examples = [
     "blanket add --self otter badger",
     "blanket add --new otter badger mole",
-    "blanket add --sleeps desktop",
+    "blanket add --sleeps --wake-on-lan desktop",
     "blanket add root@gpu1 --system --tags gpu --slots 2",
     "blanket add --new --system --accounts @lab root@otter root@badger",
     "blanket add pi@shed --archive release/blanket-0.5.0-linux-arm64.tar.gz",
@@ -99,6 +101,8 @@ function checkFlags(flags: Flags, hosts: Hosts): void {
   if (hosts.length > (self ? 0 : 1))
     refuseFlags(flags, ["name"], "names one node; add each on its own");
   if (flags.sleeps) refuseFlags(flags, ["no-sleeps"], "does not go together with --sleeps");
+  if (flags["wake-on-lan"])
+    refuseFlags(flags, ["no-sleeps", "no-wake-on-lan"], "does not go together with --wake-on-lan");
   if (!flags.system)
     refuseFlags(flags, ["accounts"], "needs --system, because the node runs as root");
   if (flags.accounts !== undefined && readList(flags.accounts).length === 0)
@@ -115,10 +119,18 @@ function wishOf(flags: Flags): Wish {
     ...(tags !== undefined && { tags: readList(tags) }),
     ...(accounts !== undefined && { accounts: readList(accounts) }),
     ...(slots !== undefined && { slots: /^\d+$/.test(slots) ? Number(slots) : slots }),
-    ...(flags.sleeps && { sleeps: true }),
-    ...(flags["no-sleeps"] && { sleeps: null }),
+    ...sleepSettings(flags),
   };
   return { settings, isPrefixChosen: prefix !== undefined, isDryRun };
+}
+
+function sleepSettings(flags: Flags): Wish["settings"] {
+  if (flags["wake-on-lan"]) return { sleeps: true, wake_on_lan: true };
+  if (flags["no-sleeps"]) return { sleeps: null, wake_on_lan: null };
+  return {
+    ...(flags.sleeps && { sleeps: true }),
+    ...(flags["no-wake-on-lan"] && { wake_on_lan: null }),
+  };
 }
 
 /** Starts a node here if none is running. Returns false if there still is none. */

@@ -14,7 +14,7 @@ import { asJson } from "../actions/submit.ts";
 import { refusePrivate } from "../actions/task-ids.ts";
 import { createObserver } from "../actions/transfer-progress.ts";
 import { Command } from "../command.ts";
-import { connect } from "../connect/connect.ts";
+import { connectWaking } from "../connect/waking.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readAttempt, refuseFlags } from "../flags/read-flag.ts";
@@ -64,7 +64,7 @@ const getFlags = {
 export class Get extends Command {
   static override summary = "Download a task's files.";
   static override description =
-    "Downloads the task's directory, including its logs, from the node that has it. If the download fails, the partial files are removed. Anything that is left out is named on stderr, and the exit code is 1 if that includes a file that the node cannot read. A group gets a folder for each member: DIR/INDEX, DIR/STEP or DIR/STEP/INDEX. DIR/items.tsv lists the folder, state and item of each member of an array. DIR/blanket.items.csv adds the columns, and is safe for spreadsheets.";
+    "Downloads the task's directory, including its logs, from the node that has it. A sleeping machine with wake_on_lan is woken first. If the download fails, the partial files are removed. Anything that is left out is named on stderr, and the exit code is 1 if that includes a file that the node cannot read. A group gets a folder for each member: DIR/INDEX, DIR/STEP or DIR/STEP/INDEX. DIR/items.tsv lists the folder, state and item of each member of an array. DIR/blanket.items.csv adds the columns, and is safe for spreadsheets.";
   static override examples = [
     "blanket get 0e4f",
     "blanket get last results/frogs",
@@ -90,7 +90,7 @@ export class Get extends Command {
     const { file, output } = flags;
     checkDestination(args.dir, flags);
     checkExclude(flags.exclude);
-    const client = connect(flags);
+    const client = connectWaking(flags, ({ details }) => !(flags.outputs && details["hasOutputs"]));
     const named = await client.task(await resolveRun(client, args.id));
     const { task, step } = await findStep(client, named, flags.step?.split("/"));
     const { id } = task;

@@ -1,5 +1,6 @@
 import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-nodes.ts";
 import { Command } from "../command.ts";
+import { connectWaking } from "../connect/waking.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 
 export class Uncordon extends Command {
@@ -15,6 +16,8 @@ export class Uncordon extends Command {
       flags,
       (client, name) => client.cordonNode(name, false),
       ({ name }) => `${name} is accepting tasks again`,
+      // No task wakes a cordoned machine, so nothing else would bring it back.
+      connectWaking(flags),
     );
   }
 }

@@ -2,7 +2,7 @@
 
 import type { Client } from "../../client/client.ts";
 import { until } from "../../client/retry.ts";
-import { knowsRecords, knowsSleeps, type Release } from "../../config/installed.ts";
+import { knowsRecords, knowsKey, type Release } from "../../config/installed.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import {
@@ -61,12 +61,15 @@ export async function addWork(
 
 /** @throws INSTALL_FAILED if that release cannot do what the settings ask for */
 export function settingsFor(release: Release | undefined, settings: Settings): Settings {
-  if (knowsSleeps(release)) return settings;
-  const { sleeps, ...known } = settings;
-  refuse(
-    sleeps === true &&
-      "that version does not know --sleeps; use a newer one, which `blanket upgrade` installs on a member, and try again.",
-  );
+  const known = { ...settings };
+  for (const key of ["sleeps", "wake_on_lan"] as const) {
+    if (knowsKey(release, key)) continue;
+    refuse(
+      known[key] === true &&
+        `that version does not know --${key.replaceAll("_", "-")}; use a newer one, which \`blanket upgrade\` installs on a member, and try again.`,
+    );
+    delete known[key];
+  }
   return known;
 }
 

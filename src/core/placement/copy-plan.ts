@@ -31,11 +31,19 @@ export function directoryTargets(record: TaskRecord, n: number, facts: CopyFacts
   return targetsFor(holders, unlessTrimmed(record, n, copiesWanted(record, facts.copies)), facts);
 }
 
-/** The attempt whose log tail is kept on two nodes: the last one of a task that did not succeed. */
-export function tailAttemptOf(record: TaskRecord): number | undefined {
-  const { phase, n } = record.decided.value;
-  if (phase !== "CLOSED" || ownState(record) === "SUCCESS") return undefined;
-  return endedAttemptsOf(record).includes(n) ? n : undefined;
+/**
+ * The attempt whose log tail is kept on two nodes: the last one of a task that did not succeed, or
+ * that ran on a machine that sleeps.
+ */
+export function tailAttemptOf(
+  record: TaskRecord,
+  sleeps: (node: NodeId) => boolean,
+): number | undefined {
+  const { value } = record.decided;
+  if (value.phase !== "CLOSED") return undefined;
+  const hasRunOnSleeper = value.owner !== undefined && sleeps(value.owner);
+  if (!hasRunOnSleeper && ownState(record) === "SUCCESS") return undefined;
+  return endedAttemptsOf(record).includes(value.n) ? value.n : undefined;
 }
 
 export function tailTargets(record: TaskRecord, n: number, facts: CopyFacts): CopyTargets {

@@ -17,9 +17,10 @@ import { createCopyReceiver, type CopyReceiver } from "./receive.ts";
 import { sendFiles, sendTail, type SendDeps } from "./send.ts";
 
 /**
- * Keeps logs and results on other nodes: the log tail of every task that did not succeed, whole
- * directories if `retention.copies` asks for them, and everything if this node is leaving. Each
- * holder compares the records with its disk, so the work resumes after any restart.
+ * Keeps logs and results on other nodes: the log tail of every task that did not succeed or ran on
+ * a machine that sleeps, whole directories if `retention.copies` asks for them, and everything if
+ * this node is leaving. Each holder compares the records with its disk, so the work resumes after
+ * any restart.
  * @see docs/protocol.md#copies-of-logs-and-results
  */
 export interface Copies extends Loop, Resettable, Pick<CopyReceiver, "receive"> {
@@ -28,6 +29,8 @@ export interface Copies extends Loop, Resettable, Pick<CopyReceiver, "receive"> 
    * them are on a live node that stays, or if this node is not leaving.
    */
   remaining(): number;
+  /** Whether a copy is due or on its way, other than one that the nodes have refused. */
+  isSending(): boolean;
   /** Why the last try to copy some task's files failed, if a retry alone may not fix that. */
   problem(): string | undefined;
   /** The ended tasks of which some logs and results exist only on these nodes. */
@@ -66,9 +69,10 @@ export function createCopies(deps: SendDeps): Copies {
   const { replica, members, session } = deps;
   const receiver = createCopyReceiver(deps);
   const failures = new Map<TaskId, string>();
+  const tailFailures = new Map<TaskId, string>();
   const state: State = {
     deps,
-    tails: queueFor(deps, "log_tails", sendTail, new Map()),
+    tails: queueFor(deps, "log_tails", sendTail, tailFailures),
     directories: queueFor(deps, "copies", sendFiles, failures),
     isStarted: false,
     scannedIn: undefined,
@@ -78,6 +82,7 @@ export function createCopies(deps: SendDeps): Copies {
 
   function forget(): void {
     failures.clear();
+    tailFailures.clear();
     state.scannedIn = undefined;
   }
 
@@ -113,6 +118,9 @@ export function createCopies(deps: SendDeps): Copies {
       const ran = rowsWhere(deps, ({ node }) => node === deps.options.nodeId).length;
       return size > 0 ? size : Math.max(1, ran);
     },
+    isSending: () =>
+      state.tails.keys().some((id) => !tailFailures.has(id)) ||
+      state.directories.keys().some((id) => !failures.has(id)),
     problem() {
       const [first] = failures;
       return first && `the files of ${first[0]} cannot be copied: ${first[1].replace(/\.$/, "")}`;
@@ -158,9 +166,10 @@ function isActive({ deps, isStarted }: State): boolean {
 }
 
 /** Whether this node may have files of the task. This runs for every write, so it is cheap. */
-function isInvolved({ options, members, session }: SendDeps, record: TaskRecord): boolean {
+function isInvolved(deps: SendDeps, record: TaskRecord): boolean {
+  const { options, members, session } = deps;
   if (session.isLeaving) return true;
-  if (!needsCopies(record, options.retention.copies)) return false;
+  if (!needsCopies(deps, record)) return false;
   if (holdingsOf(record).has(options.nodeId)) return true;
   return endedAttemptsOf(record).some((attempt) => {
     const original = holderOf(record, attempt);
@@ -168,17 +177,17 @@ function isInvolved({ options, members, session }: SendDeps, record: TaskRecord)
   });
 }
 
-function needsCopies(record: TaskRecord, nodeDefault: number | undefined): boolean {
+function needsCopies({ options, members }: SendDeps, record: TaskRecord): boolean {
   return (
-    copiesWanted(record, nodeDefault) > 1 ||
-    tailAttemptOf(record) !== undefined ||
+    copiesWanted(record, options.retention.copies) > 1 ||
+    tailAttemptOf(record, members.sleeps) !== undefined ||
     hasHoldings(record)
   );
 }
 
 function consider({ deps, tails, directories }: State, record: TaskRecord): void {
   const hasUploads = deps.session.isLeaving && referencedFiles(record).length > 0;
-  if (tailAttemptOf(record) !== undefined) tails.add(record.id);
+  if (tailAttemptOf(record, deps.members.sleeps) !== undefined) tails.add(record.id);
   if (hasUploads || endedAttemptsOf(record).length > 0) directories.add(record.id);
 }
 
@@ -226,7 +235,8 @@ async function scan(state: State): Promise<boolean> {
   }
   if (!isReady() || !state.isStarted) return false;
   for (const id of ids) {
-    if (replica.rows.get(id)?.bucket !== "SUCCESS") state.tails.add(id);
+    const row = replica.rows.get(id);
+    if (row?.bucket !== "SUCCESS" || hasRunOnSleeper(deps, row)) state.tails.add(id);
     state.directories.add(id);
   }
   state.scannedIn = situation;
@@ -234,11 +244,16 @@ async function scan(state: State): Promise<boolean> {
 }
 
 /** Spares reading the record of the usual task, which succeeded here and needs no copy. */
-function mayNeed({ options, session }: SendDeps, row: Row | undefined): boolean {
+function mayNeed(deps: SendDeps, row: Row | undefined): boolean {
+  const { options, session } = deps;
   if (row === undefined) return false;
   if (session.isLeaving || (options.retention.copies ?? 1) > 1) return true;
   const isUsual = row.bucket === "SUCCESS" && row.node === options.nodeId;
-  return !isUsual || row.details?.hasCopies === true;
+  return !isUsual || row.details?.hasCopies === true || hasRunOnSleeper(deps, row);
+}
+
+function hasRunOnSleeper({ members }: SendDeps, { node }: Row): boolean {
+  return node !== undefined && members.sleeps(node);
 }
 
 function rowsWhere(

@@ -28,11 +28,11 @@ export interface SendDeps extends HoldingsDeps {
   readonly merger: Merger;
 }
 
-/** Copies the tail of a failed task's log until two nodes have it. False asks for a retry. */
+/** Copies the tail of a task's log until two nodes have it. False asks for a retry. */
 export async function sendTail(deps: SendDeps, id: TaskId): Promise<boolean> {
-  const { ports, options } = deps;
+  const { ports, options, members } = deps;
   const record = await refreshHolding(deps, id);
-  const attempt = record === undefined ? undefined : tailAttemptOf(record);
+  const attempt = record && tailAttemptOf(record, members.sleeps);
   if (record === undefined || attempt === undefined) return true;
   return copyUntilEnough(deps, record, attempt, tailTargets, async () => {
     const tail = holdersOf(record, attempt).includes(options.nodeId)

@@ -23,6 +23,17 @@ export const homeBugs: Bugs = {
       },
     ],
   },
+  "wakes-without-pause": {
+    story: "deaf-desktop",
+    what: "a machine that does not answer is woken again at once (F106)",
+    changes: [
+      {
+        file: "src/core/membership/wake.ts",
+        text: "until: now + backoffMs(pauseMs, wake.failures),",
+        fault: "until: now,",
+      },
+    ],
+  },
   "handoff-permanent": {
     story: "restarted-server",
     what: "a node that returns does not get its votes back (F97)",

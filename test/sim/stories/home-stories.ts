@@ -101,7 +101,30 @@ const restartedServer: Story = {
   },
 };
 
+/** A task needs the desktop, whose network card hears nothing. */
+const deafDesktop: Story = {
+  machines: 2,
+  async tell(scene) {
+    const { history, judge, machines, trace } = scene.world;
+    Object.assign(machines[1], { sleeps: true, wakeOnLan: true });
+    const [server, desktop] = await begin(scene);
+    await scene.ask(server, (control) => control.cordon(server.name, true));
+    const endDisturbance = history.disturbances.begin([desktop.name]);
+    await turnOff(scene, desktop);
+    await submitForLater(scene, server, 30_000);
+    await scene.pass(12 * 60_000);
+    if (!trace.counts().has("magic packet")) judge.find(new Finding("liveness", "nothing woke it"));
+    desktop.resume();
+    desktop.restorePower();
+    desktop.startDaemon();
+    await scene.ask(server, (control) => control.cordon(server.name, false));
+    endDisturbance();
+    if (scene.fault() === undefined) await scene.rest();
+  },
+};
+
 export const homeStories = {
+  "deaf-desktop": deafDesktop,
   "server-with-desktops": serverWithDesktops,
   "restarted-server": restartedServer,
 };

@@ -37,3 +37,9 @@ test("add says that a machine may be off only if the cluster honours that", () =
   expect(voterAdvice([], [desk]).join()).toMatch(/ignored/);
   expect(voterAdvice([], [node("old", { features: [] }), desk]).join()).toMatch(/upgrade.*old/);
 });
+
+test("a release that knows only --sleeps refuses --wake-on-lan", () => {
+  const old = { version: "0.5.0", commit: null, arch: "x64", build: "a", features: ["sleeps"] };
+  expect(() => settingsFor(old, { sleeps: true, wake_on_lan: true })).toThrow(/--wake-on-lan/);
+  expect(settingsFor(old, { sleeps: null, wake_on_lan: null })).toEqual({ sleeps: null });
+});

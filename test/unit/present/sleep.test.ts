@@ -88,3 +88,28 @@ it("does not advise removing a desktop along with a lost server", () => {
   const nodes = [rabbit, node("otter", { state: "dead" }), { ...desk, state: "dead" }];
   expect(problemsOf(nodes, { quorums })).toMatchObject([{ command: "blanket recover otter" }]);
 });
+
+const interfaces = [{ mac: "3c:7c:3f:1e:42:a9", cidr: "192.168.1.20/24" }];
+const withWake = (state, more = {}) => ({ interfaces, state, pausedUntil: null, ...more });
+
+it.each([
+  [{ wakeOnLan: withWake("no-answer") }, /did not answer.*firmware.*3c:7c/],
+  [{ wakeOnLan: withWake("took-nothing") }, /took no task.*blanket why/],
+  [{ wakeOnLan: withWake("no-sender") }, /subnet.*192\.168\.1\.20\/24/],
+  [{ wakeOnLan: withWake("no-sender", { interfaces: [] }) }, /no wired interface/],
+  [{ inhibitorProblem: "it fails for the user ada" }, /user ada.*polkit rule/],
+])("doctor warns once of %j, whether the desktop is on or off", (facts, pattern) => {
+  for (const state of ["alive", "dead", "left"])
+    expect(problemsOf([rabbit, { ...desk, ...facts, state, evidence: "heard" }])).toMatchObject([
+      saying(pattern),
+    ]);
+});
+
+it("a desktop that is being woken is no problem", () => {
+  const waking = { ...desk, state: "left", wakeOnLan: withWake("waking") };
+  expect(nodeState(waking)).toBe("waking");
+  expect(problemsOf([rabbit, waking])).toEqual([]);
+  expect(findingsOf([rabbit, waking])).toContainEqual(
+    expect.objectContaining(saying(/is waking it/)),
+  );
+});

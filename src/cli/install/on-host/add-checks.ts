@@ -7,6 +7,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 
 import { storedNodeId } from "../../../config/node-id.ts";
+import { wiredInterfaces } from "../../../config/wired-interfaces.ts";
 import {
   formatClusterFile,
   parseClusterFile,
@@ -88,13 +89,22 @@ async function joined(site: Installation, word: string): Promise<string | undefi
   throw failure(`it cannot connect to the cluster's peer port at ${blocked}; ${advice}.`);
 }
 
-/** A variable in the unit wins over the config file. */
-export function assertSleepsApplies(
+export function checkSleepSettings(
   { config, unitPath }: Installation,
   { settings }: Addition,
 ): void {
-  if ("sleeps" in settings && config.sleeps !== (settings["sleeps"] === true))
-    throw failure(`BLANKET_SLEEPS in ${unitPath} overrides its config file; remove it there.`);
+  const inForce = { wake_on_lan: config.wakeOnLan, sleeps: config.sleeps };
+  for (const [key, isSet] of Object.entries(inForce)) {
+    // A variable in the unit wins over the config file.
+    if (key in settings && isSet !== (settings[key] === true))
+      throw failure(
+        `BLANKET_${key.toUpperCase()} in ${unitPath} overrides its config file; remove it there.`,
+      );
+  }
+  if (settings["wake_on_lan"] === true && wiredInterfaces().length === 0)
+    throw failure(
+      "it has no wired interface with an IPv4 address, and cannot be woken over Wi-Fi or a VPN; plug in a cable, or leave out --wake-on-lan.",
+    );
 }
 
 export function assertNameFree({ config: { name } }: Installation, names: readonly string[]): void {

@@ -12,7 +12,7 @@ import { isLoopbackAddress } from "../../../contract/config/peer-address.ts";
 import { BlanketError, orUndefined } from "../../../core/errors.ts";
 import type { Addition, Note, Outcome, Settings, Visit } from "../request.ts";
 import { checkAccounts, formerOwner, handToRoot } from "./accounts.ts";
-import { assertNameFree, assertSleepsApplies, checkHost } from "./add-checks.ts";
+import { assertNameFree, checkHost, checkSleepSettings } from "./add-checks.ts";
 import type { Changes } from "./changes.ts";
 import { configure, draftConfig } from "./configure.ts";
 import { configFileOf, type Installation, run, writeRecord } from "./installation.ts";
@@ -34,7 +34,7 @@ export async function add(request: AddRequest, changes: Changes, note: Note): Pr
     : await draftConfig(request, { layout: readRecord(request.prefix) ?? {} }, request.settings);
   const clusterFile = await checkHost(draft.site, request, running?.layout.dataDirectory);
   await checkAccounts(draft.site, request.settings);
-  assertSleepsApplies(draft.site, request);
+  checkSleepSettings(draft.site, request);
   if (request.isDryRun) return planOf(draft.site, isNew);
 
   const site = await configure(draft, changes);

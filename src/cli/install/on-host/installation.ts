@@ -56,6 +56,7 @@ export interface Installation extends Place, ServicePlan {
     | "http"
     | "listen"
     | "sleeps"
+    | "wakeOnLan"
     | "stopTasks"
     | "localAccess"
     | "tlsCertificate"

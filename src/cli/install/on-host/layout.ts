@@ -28,7 +28,7 @@ export interface Choice {
 }
 
 /** They describe one machine, so the copy of a config file for another leaves them out. */
-const machineKeys = ["name", "tags", "slots", "sleeps", "advertise"];
+const machineKeys = ["name", "tags", "slots", "sleeps", "wake_on_lan", "advertise"];
 
 /** `running` is the layout of a node that `--self` takes over. @throws INSTALL_FAILED */
 export async function chooseLayout(request: Addition & Place, running?: Layout): Promise<Choice> {

@@ -4,7 +4,7 @@ import { existsSync, readlinkSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import { until } from "../../../client/retry.ts";
-import { knowsRecords, knowsSleeps, ownDirectory, readRelease } from "../../../config/installed.ts";
+import { knowsRecords, knowsKey, ownDirectory, readRelease } from "../../../config/installed.ts";
 import { formatDuration } from "../../../core/duration.ts";
 import { buildName, isSameBuild } from "../../../core/membership/build.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
@@ -140,11 +140,18 @@ function checkSleepers(
   peers: readonly NodeView[],
   note: Note,
 ): void {
-  if (knowsSleeps(readRelease(target))) return;
+  const release = readRelease(target);
+  const host = layout.destination ?? "--self";
+  if (knowsKey(release, "sleeps")) {
+    if (!config.wakeOnLan || knowsKey(release, "wake_on_lan")) return;
+    throw failure(
+      `${basename(target)} does not know the setting wake_on_lan; run \`blanket add --no-wake-on-lan ${host}\` first.`,
+    );
+  }
   const unknown = `${basename(target)} does not know the setting sleeps`;
   if (config.sleeps)
     throw failure(
-      `${unknown}; run \`blanket add --no-sleeps ${layout.destination ?? "--self"}\` first, and keep that machine on.`,
+      `${unknown}; run \`blanket add --no-sleeps ${host}\` first, and keep that machine on.`,
     );
   const sleepers = peers.flatMap(({ name, sleeps }) => (sleeps ? name : []));
   if (sleepers.length > 0) note(`${unknown}, so it will choose ${sleepers.join(", ")} to vote.`);

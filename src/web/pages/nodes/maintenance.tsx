@@ -19,10 +19,19 @@ import { Recover } from "./recover.tsx";
 /** The states of a task that occupies its node. */
 const occupying = "CLAIMED,RUNNING,HELD";
 
+function Wake({ node: { id, name, wakeOnLan } }: { readonly node: NodeView }) {
+  async function wake(): Promise<string> {
+    await api("PUT /node/:id/wake", { id });
+    return `Waking ${name}.`;
+  }
+  return wakeOnLan?.state === "waking" ? null : <Action label="Wake" scope="submit" run={wake} />;
+}
+
 export function NodeActions({ node }: { readonly node: NodeView }) {
   // An open dialog keeps its meaning if someone else cordons the node.
   const [asked, setAsked] = useState<"Drain" | "Evacuate">();
   const { id, name, cordoned, draining, leaving } = node;
+  if (!isPresent(node) && node.wakeOnLan) return <Wake node={node} />;
   if (!can("admin")) return null;
   if (!isPresent(node)) return node.state === "dead" && !node.sleeps ? <Recover /> : null;
   // For a draining node, only the evacuation is left to offer.

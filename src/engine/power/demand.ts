@@ -1,0 +1,65 @@
+import { needsKey, needsOf } from "../../core/placement/eligible.ts";
+import { permitRule } from "../../core/pool/membership.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { GpuCap } from "../dispatch/gpu-cap.ts";
+import { type Wakeable, type WakeableDeps, wakeableFor } from "../membership/wakeable.ts";
+import type { Gangs } from "../query/gangs.ts";
+import { shortageFor } from "../query/pool-reasons.ts";
+import type { StartGate } from "../query/start-gate.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
+import type { Replica } from "../replica/replica.ts";
+
+export interface DemandDeps extends WakeableDeps {
+  readonly replica: Replica;
+  readonly named: NamedIndex;
+  readonly startGate: StartGate;
+  readonly gangs: Gangs;
+  readonly gpuCap: Pick<GpuCap, "isReached">;
+}
+
+/** A task that lacks only a machine. */
+export interface Demand {
+  readonly record: TaskRecord;
+  /** One machine, or as many as its gang lacks. */
+  readonly machines: readonly Wakeable[];
+  /** No running machine could run it, even if it were idle. */
+  readonly isUrgent: boolean;
+}
+
+/** The waiting tasks that some of these machines could start, oldest first. */
+export function* demandsFor(deps: DemandDeps, machines: readonly Wakeable[]): Generator<Demand> {
+  const { replica, members } = deps;
+  const ableByNeeds = new Map<string, readonly Wakeable[]>();
+  for (const { record } of replica.rows.bucket("open")) {
+    if (record === undefined) continue;
+    const { spec } = record.decided;
+    const needs = needsOf(spec);
+    const key = needsKey(needs);
+    const able = ableByNeeds.get(key) ?? wakeableFor(deps, needs, machines);
+    ableByNeeds.set(key, able);
+    if (able.length === 0 || !lacksOnlyMachine(deps, record)) continue;
+    const running = members.eligible(needs, "syncing");
+    const lacking = (spec.member?.gang?.size ?? 1) - running.length;
+    const others = able.filter(({ seen }) => !running.includes(seen.member.id));
+    if (lacking <= 0) yield { record, machines: able.slice(0, 1), isUrgent: false };
+    else if (lacking <= others.length)
+      yield { record, machines: others.slice(0, lacking), isUrgent: true };
+  }
+}
+
+export function lacksOnlyMachine(deps: DemandDeps, record: TaskRecord): boolean {
+  const { startGate, gpuCap, gangs, replica } = deps;
+  const { spec } = record.decided;
+  if (gpuCap.isReached({ owner: replica.rows.ownerOf(record), needs: spec })) return false;
+  const blocker = startGate.blocker(record);
+  if (blocker === undefined || blocker.kind === "gang-elsewhere") return true;
+  // A pool grants no permit to a task that no running machine could run.
+  if (blocker.kind === "no-permit") return hasFreePermit(deps, record);
+  if (blocker.kind !== "restrained" || blocker.why !== "gang") return false;
+  return spec.member !== undefined && gangs.standingOf(spec.member.group)?.kind === "too-few";
+}
+
+function hasFreePermit(deps: DemandDeps, { decided: { spec } }: TaskRecord): boolean {
+  const rule = permitRule(spec);
+  return rule === undefined || shortageFor(deps, rule, spec) === undefined;
+}
