@@ -8,7 +8,9 @@ stages="python systems training windows compat soak faults vm properties proof"
 projects() { vitest run --config test/vitest.config.ts "$@"; }
 
 stage_python() { sh scripts/test-tools.sh cpython && npm run -s test:python; }
-stage_systems() { sh scripts/test-tools.sh docker pbs sshd sssd && npm run -s test:systems; }
+stage_systems() {
+  sh scripts/test-tools.sh apptainer docker pbs sshd sssd && npm run -s test:systems
+}
 stage_training() { projects --project training; }
 stage_windows() { sh scripts/test-tools.sh sshd && npm run -s test:windows; }
 stage_compat() { npm run -s test:compat; }

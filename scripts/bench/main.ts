@@ -32,6 +32,7 @@ import { planTime } from "./placement/plan-time.ts";
 import { trace } from "./placement/trace.ts";
 import { psStart } from "./ps-start.ts";
 import { asPerson, privateLists } from "./resources/as-person.ts";
+import { hours } from "./resources/hours.ts";
 import { idleGpus } from "./resources/idle-gpus.ts";
 import { liveUsage } from "./resources/live-usage.ts";
 import { owners } from "./resources/owners.ts";
@@ -40,6 +41,7 @@ import { sizedPicks } from "./resources/sized-picks.ts";
 import { runBench } from "./run-bench.ts";
 import { schedules } from "./schedules.ts";
 import { throughput } from "./throughput.ts";
+import { scheduleList } from "./web/schedules.ts";
 import { web } from "./web/web.ts";
 
 await runBench([
@@ -57,6 +59,7 @@ await runBench([
   backup,
   sizedPicks,
   owners,
+  hours,
   trace,
   planTime,
   schedules,
@@ -82,4 +85,5 @@ await runBench([
   pluginRate,
   allocation,
   web,
+  scheduleList,
 ]);

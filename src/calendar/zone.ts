@@ -39,12 +39,23 @@ function openZone(given: string): Zone {
   return {
     // Intl resolves current names to outdated ones, such as Europe/Kyiv to Europe/Kiev.
     name: resolved.toLowerCase() === name.toLowerCase() ? resolved : capitalized(name),
-    offsetAt(instant) {
+    offsetAt: cachedByDay((instant) => {
       const [, sign, hours = 0, minutes = 0, seconds = 0] =
         /GMT([+-])(\d\d):(\d\d)(?::(\d\d))?/.exec(format.format(instant)) ?? [];
       const ms = ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1_000;
       return sign === "-" ? -ms : ms;
-    },
+    }),
+  };
+}
+
+/** Intl is slow. A day has at most one change, so equal offsets at its ends hold all day. */
+function cachedByDay(offsetAt: Zone["offsetAt"]): Zone["offsetAt"] {
+  const offsets = createCache<number>(limits.zoneDaysCachedMax);
+  const atStartOf = (day: number): number => offsets(String(day), () => offsetAt(day * dayMs));
+  return (instant) => {
+    const day = Math.floor(instant / dayMs);
+    const offset = atStartOf(day);
+    return offset === atStartOf(day + 1) ? offset : offsetAt(instant);
   };
 }
 

@@ -1,11 +1,13 @@
 import type { OwnerView } from "../core/access/owner.ts";
 import type { Scope } from "../core/access/scope.ts";
+import type { IssuedLink } from "../core/access/sign-in-link.ts";
 import type {
   CreatedToken,
   TokenView,
   TokenWork,
   UnconfirmedNodes,
 } from "../core/access/token-view.ts";
+import type { HoursQuery, HoursView } from "../core/hours/view.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import type { Http } from "./http.ts";
 
@@ -25,10 +27,22 @@ export interface TokenOptions {
   readonly expires?: string | undefined;
 }
 
+export interface SignInLink extends IssuedLink {
+  readonly owner: string;
+  readonly scope: Scope;
+  /** The node's address on its network, or on loopback if it has no other. */
+  readonly nodeUrl: string;
+  /** The setting `web_url`, which may lead to another node. */
+  readonly webUrl?: string;
+  readonly webInstalled: boolean;
+}
+
 export interface AccessRequests {
   accessTokens(): Promise<readonly TokenView[]>;
   createAccessToken(options: TokenOptions): Promise<CreatedToken>;
+  createSignInLink(): Promise<SignInLink>;
   owners(): Promise<readonly OwnerView[]>;
+  hours(query: HoursQuery): Promise<HoursView>;
   /** By name, id or unique prefix of an id. A node before 0.3.0 does not name the work. */
   removeAccessToken(
     nameOrId: string,
@@ -41,7 +55,9 @@ export function accessRequests(http: Http): AccessRequests {
   return {
     accessTokens: () => api("GET /token/"),
     createAccessToken: (options) => api("POST /token/", {}, options),
+    createSignInLink: () => api("POST /token/link", {}, {}),
     owners: () => api("GET /owner/"),
+    hours: (query) => api("GET /owner/hours", query),
     removeAccessToken: (id, stop) =>
       api("DELETE /token/:id", { id, stop: stop || undefined }, undefined, stop ? noTimeout : {}),
   };

@@ -68,6 +68,7 @@ export interface HttpOptions {
   readonly ssh?: string;
   readonly timeoutMs: number;
   readonly onRetry?: ((refusal: BlanketError) => void) | undefined;
+  readonly recover?: ((refusal: BlanketError) => Promise<boolean>) | undefined;
 }
 
 /** `blanket wait -` can poll more tasks than a node accepts connections. */
@@ -150,7 +151,10 @@ export function createHttp(options: HttpOptions): Http {
         answer.headers.location,
       );
       const waitMs = shortWaitMs(error);
-      if (waitMs === undefined) throw error;
+      if (waitMs === undefined) {
+        if (request.body?.kind !== "stream" && (await options.recover?.(error))) continue;
+        throw error;
+      }
       options.onRetry?.(error);
       // The jitter keeps clients that were refused together from returning together.
       await sleep(waitMs * (1 + Math.random() / 4), undefined, { signal: request.signal });

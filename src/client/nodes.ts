@@ -24,6 +24,8 @@ export interface NodeRequests {
   cordonNode(nameOrId: string, isCordoned: boolean): Promise<NodeView>;
   /** Cordons the node and returns without waiting for its tasks. */
   drainNode(nameOrId: string): Promise<NodeView>;
+  /** Starts to wake a machine that has the setting `wake_on_lan`. It needs version 0.5.0. */
+  wakeNode(nameOrId: string): Promise<{ readonly id: string }>;
   /** Starts moving everything off the nodes. Poll `evacuationProgress` until it is safe. */
   evacuateNodes(namesOrIds: readonly string[]): Promise<readonly NodeView[]>;
   evacuationProgress(nameOrId: string): Promise<EvacuationProgress>;
@@ -81,6 +83,7 @@ export function nodeRequests(http: Http): NodeRequests {
     cordonNode: (id, isCordoned) =>
       api(`PUT /node/:id/${isCordoned ? "cordon" : "uncordon"}`, { id }),
     drainNode: (id) => api("PUT /node/:id/drain", { id }),
+    wakeNode: (id) => api("PUT /node/:id/wake", { id }),
     evacuateNodes: (nodes) => api("POST /cluster/evacuation", { nodes }),
     evacuationProgress: (id) => api("GET /node/:id/evacuation", { id }),
     // These two read every ended task, which can take longer than the idle timeout.

@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { orUndefined } from "../core/errors.ts";
-import { sleepsFeature } from "../core/features.ts";
+import { sleepsFeature, wakeOnLanFeature } from "../core/features.ts";
 
 /** The version that runs this code. */
 export const ownDirectory = resolve(fileURLToPath(new URL("../..", import.meta.url)));
@@ -50,9 +50,11 @@ export function knowsRecords(release: Release | undefined): boolean {
   return release?.time !== undefined;
 }
 
-/** Older releases refuse a config file with the key `sleeps`, even if it is false. */
-export function knowsSleeps(release: Release | undefined): boolean {
-  return release?.features?.includes(sleepsFeature) === true;
+const featureOfKey = { sleeps: sleepsFeature, wake_on_lan: wakeOnLanFeature };
+
+/** Older releases refuse a config file with such a key, even if it is false. */
+export function knowsKey(release: Release | undefined, key: keyof typeof featureOfKey): boolean {
+  return release?.features?.includes(featureOfKey[key]) === true;
 }
 
 /** Of two builds of one version, the one with the earlier commit is older. */

@@ -5,6 +5,7 @@ import { resolve } from "node:path";
 
 import { parseSwitch, parseTags, splitCommas } from "../contract/schema/text-checks.ts";
 import { localAccessModes, type LocalAccess } from "../core/access/local-access.ts";
+import { adviseOnDuration, parseDuration, unitsMs } from "../core/duration.ts";
 import { BlanketError } from "../core/errors.ts";
 import { adviseOnSize, parseSize } from "../core/input/size.ts";
 import { limits } from "../core/limits.ts";
@@ -97,6 +98,13 @@ export function readGpuCount(text: string, named: string): number {
   throw invalid(named, `${shown(text)}; use a whole number of GPUs, at least 1`);
 }
 
+export function readTimeoutMax(text: string, named: string): number {
+  const ms = parseDuration(text);
+  if (ms === undefined) throw invalid(named, `${shown(text)}; ${adviseOnDuration(text)}`);
+  if (ms >= unitsMs.s) return ms;
+  throw invalid(named, `${shown(text)}; use at least 1s, or remove it for no limit`);
+}
+
 export function readLogBytes(text: string, named: string): number {
   const bytes = readSize(text, named);
   if (bytes >= limits.logBytesMaxMin) return bytes;
@@ -178,4 +186,17 @@ function shown(text: string): string {
 /** `rest` completes the sentence "<named> is". */
 function invalid(named: string, rest: string): BlanketError {
   return new BlanketError("CONFIG_INVALID", `${named} is ${rest}.`, { setting: named });
+}
+
+/** The address below which a browser finds `/ui/`, without a final slash. May be empty. */
+export function readWebUrl(text: string, named: string): string {
+  if (text.trim() === "") return "";
+  const url = URL.parse(text.trim());
+  if (url === null || !/^https?:$/.test(url.protocol) || url.href !== url.origin + url.pathname) {
+    throw invalid(
+      named,
+      "not a plain web address; use one such as http://rabbit.local:8773, without a password, a query or a fragment",
+    );
+  }
+  return url.origin + url.pathname.replace(/(?:\/ui)?\/*$/, "");
 }

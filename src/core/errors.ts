@@ -52,6 +52,7 @@ export const errorKinds = {
   FEATURE_UNSUPPORTED: "conflict",
   STREAM_REFUSED: "conflict",
   FILES_GONE: "gone",
+  LINK_INVALID: "gone",
   TOKEN_REQUIRED: "unauthenticated",
   TOKEN_INVALID: "unauthenticated",
   SIGNATURE_INVALID: "unauthenticated",

@@ -5,6 +5,9 @@
 /** Tasks, schedules and access tokens that belong to a Unix account. */
 export const accountsFeature = "accounts";
 
+/** The key `adopt` of `[[schedule]]`. */
+export const adoptFeature = "adopt";
+
 /** The register command `amend`, which edits a running task. */
 export const amendFeature = "amend";
 
@@ -47,6 +50,9 @@ export const gpuSharesFeature = "gpu-shares";
 /** The `[[hook]]` tables of a type, and the request `deliveries`. */
 export const hooksFeature = "hooks";
 
+/** The node counts the hours of its attempts, and keeps those of other nodes. */
+export const hoursFeature = "hours";
+
 /** The node sends the tarball of one item of a pack. */
 export const itemsFeature = "items";
 
@@ -73,6 +79,9 @@ export const ownersFeature = "owners";
 /** Arrays whose members each run several items, and the key `pack` of a step. */
 export const packsFeature = "packs";
 
+/** The node runs a person's container with Apptainer, as that person. */
+export const personImagesFeature = "person-images";
+
 /**
  * Workflow runs with one version of their files, and the keys of type files that came with them.
  */
@@ -93,8 +102,17 @@ export const repeatedHoldFeature = "repeated-hold";
 /** Tasks that keep the limits of their token, and pass them to their members and cleanups. */
 export const rightsFeature = "rights";
 
+/** The key `title` of `[[schedule]]`. */
+export const scheduleTitlesFeature = "schedule-titles";
+
 /** The sealed environment of `run --here --detach`. */
 export const sealedFeature = "sealed-environment";
+
+/** Workflows and schedules with a sealed environment. */
+export const sealedRunsFeature = "sealed-runs";
+
+/** The node obeys the `#!` line of a command. */
+export const shebangFeature = "shebang";
 
 /** The key `shm_size` of a type's `[container]` table. */
 export const shmSizeFeature = "shm-size";
@@ -108,11 +126,23 @@ export const sleepsFeature = "sleeps";
 /** Streams into tasks, and the options `tty`, `interactive`, `here` and `ports`. */
 export const streamsFeature = "streams";
 
+/** Tasks and schedules whose type is a submitted file. */
+export const submittedFilesFeature = "submitted-files";
+
 /** The node takes over stranded tasks on request. */
 export const takeoverFeature = "takeover";
 
+/** Tasks that keep the limit of `timeout_max`, and pass it to their members and cleanups. */
+export const timeoutMaxFeature = "timeout-max";
+
 /** The node answers `holding` requests, and sends the parts of an archive that are asked for. */
 export const transfersFeature = "transfers";
+
+/** The node keeps the source of a cluster type when it changes that type. */
+export const typeSourcesFeature = "type-sources";
+
+/** The node knows the setting `wake_on_lan`, and wakes the machines that have it. */
+export const wakeOnLanFeature = "wake-on-lan";
 
 /** Append only: a name that was released must keep its meaning. */
 export const supportedFeatures: readonly string[] = [
@@ -160,6 +190,7 @@ export const supportedFeatures: readonly string[] = [
   packsFeature,
   batchesFeature,
   sealedFeature,
+  sealedRunsFeature,
   rightsFeature,
   oomPolicyFeature,
   commandsFeature,
@@ -177,6 +208,15 @@ export const supportedFeatures: readonly string[] = [
   checkpointPathsFeature,
   drainPreemptsFeature,
   gangVariablesFeature,
+  adoptFeature,
+  typeSourcesFeature,
+  scheduleTitlesFeature,
+  shebangFeature,
+  submittedFilesFeature,
+  personImagesFeature,
+  timeoutMaxFeature,
+  hoursFeature,
+  wakeOnLanFeature,
 ];
 
 /** A spec, or anything else that may require features. */

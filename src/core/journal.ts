@@ -1,4 +1,5 @@
 import { externalDriverName, keeperDriverName } from "./driver/names.ts";
+import type { Charge } from "./hours/sheet.ts";
 import type { TaskId } from "./ids.ts";
 import type { Outcome } from "./register/value.ts";
 import type { Reservation } from "./resources/ledger.ts";
@@ -32,6 +33,8 @@ export interface JournalStarting {
   /** Absent for the keeper and for external workers. */
   readonly driver?: string;
   readonly image?: string;
+  /** Absent if an older version claimed the attempt. */
+  readonly charge?: Charge;
   /**
    * Set if an external worker runs the attempt. No local process exists, and no keeper knows it.
    */

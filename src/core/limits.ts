@@ -192,6 +192,8 @@ export const limits = {
   datePatternsCachedMax: 128,
   /** Time zones in memory, each with an Intl formatter. Few clusters use more. */
   zonesCachedMax: 128,
+  /** Days whose offset each zone keeps in memory. Most ticks are within a year. */
+  zoneDaysCachedMax: 512,
   /** Smaller unix times (before March 1973) are mistaken durations, clock times or dates. */
   unixSecondsMin: 100_000_000,
   /** The year 5138. A larger unix time is probably in milliseconds. */
@@ -214,6 +216,14 @@ export const limits = {
   largestResultsMax: 3,
   /** Access tokens per cluster, including revoked ones. Every node keeps all of them in memory. */
   accessTokensMax: 10_000,
+  /** Long enough to fetch a phone. A sign-in link stays in a terminal's scrollback much longer. */
+  linkLifeMs: 5 * 60_000,
+  /** A phone signs in once a month, and a forgotten one loses its access. */
+  linkTokenLifeMs: 30 * 24 * 3_600_000,
+  /** One owner's unused sign-in links on a node: enough for all their devices at once. */
+  ownerLinksMax: 5,
+  /** One owner's valid tokens from links, so that nobody can use up `accessTokensMax`. */
+  ownerLinkTokensMax: 20,
   /** Owners whose last turn fair share remembers. The others count as having waited longest. */
   ownerTurnsMax: 1_000,
   /** Task types that one token can be restricted to, so that it fits in a frame. */

@@ -1,4 +1,5 @@
 import type { AccessToken } from "./access/access-token.ts";
+import type { Sheet } from "./hours/sheet.ts";
 import type { TaskId } from "./ids.ts";
 import type { JournalEntry } from "./journal.ts";
 import type { MemberUpdate } from "./membership/messages.ts";
@@ -21,6 +22,7 @@ import type { StoredWorker } from "./worker.ts";
  * - `token`: `<token id>`: access tokens, including revoked ones
  * - `summary`: `<block number>`: summaries of ended tasks, from which a node starts
  * - `changed`: `<task id>`: the task has no summary, or an outdated one
+ * - `hours`: `<day>/<sheet id>`: the owners' daily totals, from all nodes
  *
  * The keys of `meta`:
  * - `boot`: the number of starts (u32)
@@ -34,6 +36,8 @@ import type { StoredWorker } from "./worker.ts";
  * - `cordoned`, `draining`, `leaving`, `synced`: 0 or 1
  * - `keysSealed`: the last key-space epoch that this node sealed
  * - `summaries`: the start up to which `summary` and `changed` are complete
+ * - `hoursBoot`: the last start of a version that counts hours
+ * - `hoursRunning`: the run time so far of long attempts, as JSON
  * - `schema`: the layout version, written by the store itself
  * - `corrupted`: set to 1 by the store if synced records were lost
  *
@@ -52,6 +56,7 @@ export interface StoreTables {
   readonly token: AccessToken;
   readonly summary: SummaryBlock;
   readonly changed: number;
+  readonly hours: Sheet;
 }
 export type TableName = keyof StoreTables;
 

@@ -19,6 +19,7 @@ import {
   createFeatureServices,
   type FeatureServices,
 } from "./feature-services.ts";
+import { handOverHours } from "./hours/handover.ts";
 import { checkFormerIdentity } from "./membership/former-identity.ts";
 import { checkJoin } from "./membership/join-check.ts";
 import { createNodeServices, type NodeServices } from "./node-services.ts";
@@ -110,6 +111,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
       if (stopTasks) await endRuns(services);
       await handOff(services);
       await Promise.allSettled([...replica.liveTasks()].map((task) => task.committed));
+      await handOverHours(services);
       await cluster.stop();
       for (const work of stopped) await work;
     },

@@ -2,12 +2,14 @@ import { createAllocator } from "./allocations/allocator.ts";
 import { createReaper } from "./allocations/reaper.ts";
 import { createTemporaryLife, type TemporaryLife } from "./allocations/temporary-life.ts";
 import type { ClusterServices } from "./cluster-services.ts";
+import { createFileReader } from "./files/submitted-files.ts";
 import { createGroupAdvancer } from "./groups/advancer.ts";
 import { createCascade } from "./groups/cascade.ts";
 import { createGroupDriver } from "./groups/driver.ts";
 import { createGangBarrier, createGangCleanupHook } from "./groups/gang-barrier.ts";
 import { createGangWatch } from "./groups/gang-watch.ts";
 import { createPackHook } from "./groups/packs/start-hook.ts";
+import { createSpanSaver } from "./hours/saved-spans.ts";
 import { createIncludeFetcher } from "./named/fetch-includes.ts";
 import { createIsolationRecord } from "./named/isolation-record.ts";
 import { createNamedRecords } from "./named/named-records.ts";
@@ -35,6 +37,7 @@ export function createFeatureServices(cluster: ClusterServices) {
   const services = createScheduleServices(createNamedServices(createGroupServices(cluster)));
   watchBlockers(services);
   services.lifecycle.add(createGranter(services));
+  services.lifecycle.add(createSpanSaver(services));
   declarePoolGauges(services);
   return services;
 }
@@ -55,6 +58,7 @@ function createNamedServices(cluster: ReturnType<typeof createGroupServices>) {
   const { lifecycle, named, session, announce, picker } = cluster;
   const services = { ...cluster, namedRecords: createNamedRecords(cluster) };
   lifecycle.add(createNamedTakeover(cluster));
+  lifecycle.add(createFileReader(cluster));
   lifecycle.add(createIncludeFetcher(cluster));
   // Secrets and cluster types both change which task types this node can run.
   for (const kind of ["secret", "type"] as const) {

@@ -2,6 +2,7 @@ import type { DisownedReason } from "../core/membership/state.ts";
 import { recordDigest } from "../core/reconcile/digest.ts";
 import { createDigestTrie, type DigestTrie } from "../core/reconcile/trie.ts";
 import type { TaskRecord } from "../core/task/record.ts";
+import type { Driver } from "../ports/driver.ts";
 import { createPeerGate } from "./access/peer-gate.ts";
 import { createSecrets, withMissingSecrets } from "./access/secrets.ts";
 import { createTokens } from "./access/tokens.ts";
@@ -22,7 +23,9 @@ import { createStartHooks } from "./execution/start-hooks.ts";
 import { createWorkers } from "./execution/workers.ts";
 import { createAppliedHooks } from "./hooks/applied-hooks.ts";
 import { createDeliveryLog } from "./hooks/delivery-log.ts";
-import { createExpiryTime } from "./membership/cluster-time.ts";
+import { createHoursMeter } from "./hours/meter.ts";
+import { createSheets } from "./hours/sheets.ts";
+import { createExpiryTime, scheduleTime } from "./membership/cluster-time.ts";
 import { createFollowing, type Following } from "./membership/following.ts";
 import { createMembers, type Members } from "./membership/members.ts";
 import { createMembershipLoop, type Announce } from "./membership/membership-loop.ts";
@@ -72,11 +75,14 @@ export function createNodeServices(
   const secrets = createSecrets({ ...rawPorts, types, named });
   const summaries = createSummaries({ ports: rawPorts, options, session });
   const peerGate = createPeerGate({ ports: rawPorts, options, session }, callbacks.shutOut);
+  const later = (): Later => ({ members, replica });
+  const hours = createHoursServices(rawPorts, options, lifecycle, later);
+  const { counting, watching } = hours.hoursMeter;
   const ports: EnginePorts = {
     ...rawPorts,
     network: peerGate.network,
     types: withMissingSecrets(types, secrets),
-    store: gateWrites(withSchemaWrites(summaries.store, session), { session, options }),
+    store: gateWrites(counting(withSchemaWrites(summaries.store, session)), { session, options }),
   };
   const { replica, following } = createFollowedReplica(ports, options, (): void =>
     cluster.announceVitals(),
@@ -91,10 +97,8 @@ export function createNodeServices(
     session,
     lifecycle,
     external,
-    drivers: createDrivers(ports.clock, createKeeperDriver(ports.runner), [
-      external,
-      ...(ports.drivers ?? []),
-    ]),
+    drivers: watching(createAllDrivers(ports, external)),
+    ...hours,
     startHooks: createStartHooks(),
     replica,
     following,
@@ -126,6 +130,32 @@ export function createNodeServices(
 
   followRecords({ ...local, votes: consensus.votes, feed });
   return { ...local, ...cluster, ...consensus, keyringSync, localMember, feed, peerGate };
+}
+
+function createAllDrivers({ clock, runner, drivers = [] }: EnginePorts, external: Driver): Drivers {
+  return createDrivers(clock, createKeeperDriver(runner), [external, ...drivers]);
+}
+
+/** The services that are built after the meter, because it wraps their store. */
+interface Later {
+  readonly members: Members;
+  readonly replica: Replica;
+}
+
+function createHoursServices(
+  ports: EnginePorts,
+  options: EngineOptions,
+  lifecycle: Lifecycle,
+  later: () => Later,
+) {
+  const sheets = lifecycle.add(createSheets());
+  // Without voters to fall back on, this node's own clock decides.
+  const agreedTime = (): number => scheduleTime(ports.clock, later().members.all(), () => []);
+  const replica = (): Replica => later().replica;
+  const hoursMeter = lifecycle.add(
+    createHoursMeter({ ports, options, sheets, agreedTime, replica }),
+  );
+  return { sheets, hoursMeter };
 }
 
 function createAcceptedTypes(

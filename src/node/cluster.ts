@@ -112,6 +112,7 @@ const isOfCluster: Readonly<Record<TableName, boolean>> = {
   token: true,
   summary: true,
   changed: true,
+  hours: true,
 };
 
 /** Deletions that clear the previous cluster's data from a store without tasks. */

@@ -1,5 +1,6 @@
 import { listenedHost, whyNot } from "../adapters/http-fastify/bind.ts";
-import type { NodeConfig } from "../contract/config/config.ts";
+import { findService } from "../config/find-service.ts";
+import type { NodeConfig, NodeOptions } from "../contract/config/config.ts";
 import { peerAddressOf, showPeerAddress } from "../contract/config/peer-address.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { NodeId } from "../core/ids.ts";
@@ -11,12 +12,20 @@ const nameBytesMax = 56;
 /**
  * Extends a "port or data directory in use" error with a command that starts a second node. The
  * command keeps the requested addresses that are free, and appends the HTTP port to the data
- * directory and the name.
+ * directory and the name. Beside a service, the advice is to configure that instead.
  */
-export async function withSecondNode(error: unknown, config: NodeConfig): Promise<unknown> {
+export async function withSecondNode(
+  error: unknown,
+  config: NodeConfig,
+  options?: NodeOptions,
+): Promise<unknown> {
   if (!(error instanceof BlanketError)) return error;
   const why = whyTaken(error, config);
   if (why === undefined) return error;
+  const advice = options && adviseOnService(config, options);
+  if (advice !== undefined) {
+    return new BlanketError(error.code, `${why}. ${advice}`, error.details, error);
+  }
   const command = await secondNode(config);
   const details = { ...error.details, command };
   return new BlanketError(
@@ -25,6 +34,23 @@ export async function withSecondNode(error: unknown, config: NodeConfig): Promis
     details,
     error,
   );
+}
+
+function adviseOnService(
+  config: NodeConfig,
+  { flags, environment }: NodeOptions,
+): string | undefined {
+  const wantsAnother = (flags.data ?? flags.name ?? flags.config) !== undefined;
+  // Every unit sets this variable.
+  const isService = config.sources["cgroupDelegated"] === "environment";
+  const service = wantsAnother || isService ? undefined : findService(environment);
+  if (service === undefined) return undefined;
+  const file = service.configFile ?? `${service.configDirectory}/blanket.toml`;
+  const change =
+    flags.http === undefined
+      ? "edit"
+      : `put \`http = "${showPeerAddress(config.http)}"\` at the top of`;
+  return `Blanket is installed as a service here; to change it, ${change} ${file}, and run \`${service.restartCommand}\`.`;
 }
 
 function whyTaken({ code, details }: BlanketError, config: NodeConfig): string | undefined {

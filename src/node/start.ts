@@ -13,6 +13,7 @@ import type { LocalPolicy } from "../adapters/http-fastify/local/local-callers.t
 import { createPinoLog } from "../adapters/log-pino/log-pino.ts";
 import { createPrometheusMetrics } from "../adapters/metrics-prometheus/metrics-prometheus.ts";
 import { createLibp2pNetwork } from "../adapters/network-libp2p/network-libp2p.ts";
+import { createLinuxPower } from "../adapters/power-linux/power-linux.ts";
 import { createSystemRandom } from "../adapters/random-system/random-system.ts";
 import { enterLeaf, openCgroups } from "../adapters/runner-keeper/cgroup-leaf.ts";
 import { createKeeperRunner } from "../adapters/runner-keeper/runner-keeper.ts";
@@ -35,7 +36,7 @@ import type { EnginePorts } from "../engine/base/ports.ts";
 import { createEngine, type Engine } from "../engine/engine.ts";
 import type { VersionInfo } from "../ports/control/status.ts";
 import type { Types } from "../ports/types.ts";
-import { startApplying } from "./apply-directory.ts";
+import { startApplying, unappliedOf } from "./apply-directory.ts";
 import { baseEnvironment } from "./base-environment.ts";
 import { detectTags } from "./capabilities.ts";
 import { detectCapacity } from "./capacity/capacity.ts";
@@ -106,7 +107,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   } catch (error) {
     await stop();
     if (options.temporary) await removeData(config);
-    throw await withSecondNode(await withFullDisk(error, config.dataDirectory), config);
+    throw await withSecondNode(await withFullDisk(error, config.dataDirectory), config, options);
   }
 }
 
@@ -129,7 +130,6 @@ async function build(
   if (config.storeModule !== "level") trustMachineCas(options.environment);
   const { nodeId, cluster, ports, queues } = await openPorts(config, options, users, stops);
   const local = await openLocalPolicy(ports, config, users);
-  const { network } = ports;
   const { environment } = options;
   const detectedTags = detectTags(name, environment);
   const capacity = detectCapacity(config.resources, environment);
@@ -137,6 +137,7 @@ async function build(
   stops.push(async () => gpus?.stop());
   const enginePorts = { ...ports, gpus, accounts: createListedAccounts(ports, users) };
   const tags = [...new Set([...detectedTags, ...config.tags])];
+  const failures = new Map<string, string>();
   const engine = createEngine(enginePorts, {
     nodeId,
     formerId: await readFormerId(ports.store),
@@ -155,6 +156,7 @@ async function build(
     features: supportedFeatures,
     version: versionInfo,
     machineRisks: (secrets) => findMachineRisks(config, options, secrets),
+    unapplied: () => unappliedOf(failures),
     build: ownBuild(),
     installation: () => readInstallation(config.dataDirectory),
     config: { ...shownConfig(config), userId: users.nodeUserId },
@@ -164,9 +166,8 @@ async function build(
   const resumed = await engine.start();
   stops.push(() => engine.stop({ stopTasks: config.stopTasks }));
   const url = await serve(engine, ports, { ...config, local }, stops);
-  stops.push(await startApplying({ ...ports, control: engine.control }, config));
+  stops.push(await startApplying({ ...ports, control: engine.control, failures }, config));
   stops.push(await queues.start(engine.control));
-  const [valid, broken] = countTypes(ports.types);
   return {
     greeting: {
       nodeId,
@@ -175,12 +176,11 @@ async function build(
       url,
       hasWebUi: existsSync(webDirectory(config.dataDirectory)),
       members: engine.control.status().syncing ? undefined : (await engine.control.nodes()).length,
-      peerAddresses: network.addresses(),
+      peerAddresses: ports.network.addresses(),
       dataDirectory: config.dataDirectory,
       ...slots,
       tags,
-      taskTypes: valid.length,
-      brokenTaskTypes: broken,
+      ...countTypes(ports.types),
       resumed,
     },
     ...endingOf(engine, ports, config, nodeId, stop),
@@ -272,7 +272,7 @@ async function openPorts(
     keyring,
     store,
     runner,
-    sockets: createProcSockets(),
+    ...machinePorts(),
     drivers: await openDrivers({ ...driverContext, nodeId, taskUser: user }),
     shareJoinToken: (name, token) => shareJoinToken(config, name, token),
     files: createDiskFiles({ log, clock }, { dataDirectory, taskOwner: user }),
@@ -282,11 +282,19 @@ async function openPorts(
     metrics,
     hash: sha256,
     host: host.read,
-    interfaceOf,
     plugins: plugins.statuses,
-    machineLoad: createLoadProbe(),
   };
   return { nodeId, cluster, ports, queues };
+}
+
+/** The adapters that need only the operating system. */
+function machinePorts(): Pick<EnginePorts, "sockets" | "power" | "interfaceOf" | "machineLoad"> {
+  return {
+    sockets: createProcSockets(),
+    power: createLinuxPower(),
+    interfaceOf,
+    machineLoad: createLoadProbe(),
+  };
 }
 
 async function claimMembership(
@@ -320,11 +328,11 @@ function createRunner(
   return createKeeperRunner(deps, { ...keeper, dataDirectory, libraryPath, user, enforcement });
 }
 
-/** Names of the types that load, and of those that do not. */
-function countTypes(types: Types): readonly [valid: string[], broken: string[]] {
+/** The number of types that load, and the names of those that do not. */
+function countTypes(types: Types): { taskTypes: number; brokenTaskTypes: string[] } {
   const [valid, broken]: [string[], string[]] = [[], []];
   for (const { name, type } of types.all()) (type === undefined ? broken : valid).push(name);
-  return [valid, broken];
+  return { taskTypes: valid.length, brokenTaskTypes: broken };
 }
 
 /** Starts REST before any task, because tasks may call it. Returns the URL. */
@@ -347,6 +355,7 @@ async function serve(
     requestsPerSecondMax: config.requestsPerSecondMax,
     tls: certificate === undefined || key === undefined ? undefined : { certificate, key },
     web: { installed: webDirectory(config.dataDirectory), shipped: shippedWeb },
+    webUrl: config.webUrl || undefined,
   };
   const server = createHttpServer(deps, options);
   const served = await server.start();

@@ -3,7 +3,7 @@ import type { TaskView } from "../core/task/task-view.ts";
 import { harmless } from "./harmless.ts";
 
 /** `NAME=value`, `--name=value` or `--name value`, up to the start of the value. */
-const setting = /(?<![\w-])(?:([\w-]+)=|(--[\w-]+) (?!-))/g;
+const setting = /(?<![\w-])(?:([\w-]+)=|(--[\w-]+) +(?![ -]))/g;
 const shellWord = /^(?:'[^']*'?|"[^"]*"?|\\.|[^ '"])*/;
 
 /** Of a command, only this many characters are shown. */
@@ -41,6 +41,12 @@ export function commandText(type: string, defaultEnv: TaskView["defaultEnv"]): s
   }
   const variables = Object.entries(defaultEnv).filter(([name]) => !name.startsWith("BLANKET_"));
   return oneLine(command || [type, ...variables.map((pair) => pair.join("="))].join(" "));
+}
+
+/** A whole script, with its line breaks and indentation. */
+export function commandLines(command: string): string {
+  const lines = command.trimEnd().replaceAll("\t", "    ").split("\n");
+  return lines.map((line) => maskSettings(harmless(line))).join("\n");
 }
 
 function oneLine(text: string): string {

@@ -1,6 +1,7 @@
 import { render } from "preact";
 
 import { App } from "./app/app.tsx";
+import { takeLinkCode } from "./app/link-sign-in.tsx";
 
 import "./styles/tokens.css";
 import "./styles/base.css";
@@ -16,6 +17,10 @@ try {
   const { locale } = new Intl.NumberFormat().resolvedOptions();
   Object.defineProperty(navigator, "language", { value: locale });
 }
+
+takeLinkCode();
+// A link that is pasted into an open tab does not load the page again.
+addEventListener("hashchange", takeLinkCode);
 
 const root = document.querySelector("#app");
 if (root !== null) render(<App />, root);

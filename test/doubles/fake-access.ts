@@ -18,6 +18,9 @@ export function createFakeAccess(): FakeAccess {
     bearerOf: (word) => bearers.get(word),
     bearerOfTask: (id) => bearers.get(id),
     wasIssued: (word) => word.startsWith("revoked"),
+    createLink: async () => ({ id: "1", code: "2", expiresAt: "", tokenExpiresAt: "" }),
+    hasLink: () => false,
+    redeemLink: () => Promise.reject(new BlanketError("LINK_INVALID", "there is no such link.")),
     accessTokens: () => [...tokens.values()],
     async createAccessToken({ scope, name = "token-1", lifeMs }, createdBy) {
       const createdAt = "2026-12-18T00:00:00Z";

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 
 import { BlanketError } from "../../src/core/errors.ts";
+import { periodOf, toHoursView } from "../../src/core/hours/view.ts";
 import type { TaskId, WorkerId } from "../../src/core/ids.ts";
 import { isFinal } from "../../src/core/task/state.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
@@ -130,6 +131,7 @@ export function createFakeControl(): FakeControl {
     isSharedName: () => false,
     idFor: async (_actor, reference) => reference,
     owners: () => [],
+    hours: async (query) => toHoursView([], periodOf(query)),
     schedules: async () => [],
     channels: () => [],
     hooks: async () => [],
@@ -376,7 +378,7 @@ export function createFakeControl(): FakeControl {
 
     ...fakeNodes(nodes),
     joinToken: () => "blanket1_token",
-    listIsolationRisks: () => [],
+    listIsolationRisks: async () => [],
     liftIsolation: () => Promise.resolve(false),
     rotateSecret: async () => ({ token: "new", nodes: ["rabbit"], interrupted: [], away: [] }),
     status: () => ({

@@ -110,7 +110,9 @@ function createExampleFiles(): void {
   // Unlike the shipped types, this one needs no tags.
   write("task-types/plain.toml", 'command = "true"\n');
   for (const page of ["docs/task-types.md", "docs/workflows.md", "docs/webhooks.md"]) {
-    const examples = pageText(page).matchAll(/```toml\n(# ((?:task-types|jobs)\/\S+)\n.*?)```/gs);
+    const examples = pageText(page).matchAll(
+      /```toml\n(# ((?:task-types|jobs)\/\S+|\w+\.toml)\n.*?)```/gs,
+    );
     for (const [, type, file] of examples) write(file, type);
   }
 }

@@ -102,6 +102,7 @@ const recordOf: { readonly [T in TableName]: Arbitrary<StoreTables[T]> } = {
   token: constantFrom(oneOfEach.token),
   summary: constantFrom(oneOfEach.summary),
   changed: constantFrom(oneOfEach.changed),
+  hours: constantFrom(oneOfEach.hours),
 };
 const tables = Object.keys(recordOf) as TableName[];
 /** A table, a record of it, a key, and the bytes that are stored. */

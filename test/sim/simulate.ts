@@ -154,11 +154,12 @@ function begin(world: World, users: Users, faultsMs: number, userPauseMs: number
   repeat(world, 300 * 10 ** chance.float(), faults.strike);
 }
 
-/** Half of the machines have the setting `sleeps`, and their owners sometimes change it. */
+/** Half of the machines sleep and have Wake-on-LAN, and their owners sometimes change that. */
 function beginSleeping(world: World, faultsMs: number): void {
   const { chance, machines, timeline, trace } = world;
   for (const machine of machines) {
     machine.sleeps = chance.holds(0.5);
+    machine.wakeOnLan = true;
     if (machine.sleeps) trace.count(machine.name, "machine sleeps");
   }
   repeat(world, faultsMs / 2, () => {

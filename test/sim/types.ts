@@ -77,6 +77,7 @@ export type SimType =
   | keyof typeof withCleanup
   | "hooked"
   | "contested"
+  | "bash_task"
   | Workflow;
 
 /** The types that are not workflows. */
@@ -92,12 +93,13 @@ const entries: ReadonlyMap<string, TypeEntry> = new Map(
     "tidy-late" as const,
     "hooked" as const,
     "contested" as const,
+    "bash_task" as const,
   ].map((name) => [name, read(name)]),
 );
 
 function read(name: SimType): TypeEntry {
   const all = { ...documents, ...pooled, ...driven, ...workflows, ...withCleanup };
-  const document = { ...all, hooked, contested }[name];
+  const document = { ...all, hooked, contested, bash_task: documents.plain }[name];
   const reading = parseTaskType(name, document);
   if (reading.kind === "problems") throw new Error(JSON.stringify(reading.problems));
   const configFile = `/types/${name}.toml`;

@@ -13,12 +13,14 @@ import { keySpace, type Cluster, type History } from "./cluster.ts";
 import { createDisturbances } from "./faults/disturbances.ts";
 import { createMachine, type Machine, type MachineWatch } from "./host/machine.ts";
 import { savedBy, statePath } from "./host/program.ts";
+import { createSimPower } from "./host/sim-power.ts";
 import { createTransfers, type TransferWatch } from "./host/sim-transfers.ts";
 import { throughBytes } from "./host/through-bytes.ts";
 import { Finding } from "./judge/finding.ts";
 import { createJudge, type Judge } from "./judge/judge.ts";
 import { wasPreempted } from "./judge/preemption-rules.ts";
 import { featureOf, messageFault, transferFault } from "./judge/transfer-rules.ts";
+import { createPacketWatch } from "./judge/wake-rule.ts";
 import { createSimNetwork, type SimNetwork } from "./network/sim-network.ts";
 import { createVoices, plainVoices } from "./network/voice.ts";
 import { createWeather, type Weather } from "./network/weather.ts";
@@ -116,6 +118,7 @@ export function createWorld(
   const types = [...simTypes, ...moreTypes, ...additions.types];
   const hasContest = additions.hasContest && size <= contestMachinesMax;
 
+  const onPacket = createPacketWatch({ timeline, machines, judge, trace });
   const isFounder = createFounding(machines);
   const names = Array.from({ length: size }, (_, index) => `n${index + 1}`);
   /** Who sets a machine up anew names all others: one of them may be new, too. */
@@ -139,6 +142,7 @@ export function createWorld(
           ? createTransfers(chance, transferWatchOf(judge, trace, name))
           : undefined,
         channels: channelsOf(plan),
+        power: createSimPower(name, (target) => onPacket(name, target)),
         chainEpochsMax: (plan ?? additions).chainEpochsMax,
       },
     );
@@ -255,8 +259,12 @@ function createFounding(machines: readonly Machine[]): (self: NodeId) => boolean
     const isLeft = (): boolean =>
       machines.some(
         // A machine that knows other members takes over the key space itself.
-        ({ disk }) =>
-          disk().get("task", keySpace) !== undefined || disk().rows("member").length > 1,
+        // Its own row may be missing, so the number of rows does not say that.
+        ({ disk, nodeId }) =>
+          disk().get("task", keySpace) !== undefined ||
+          disk()
+            .rows("member")
+            .some(([id]) => id !== nodeId()),
       );
     const founds = decided.get(self) ?? (self.startsWith("n1.") && !isLeft());
     decided.set(self, founds);

@@ -28,7 +28,7 @@ export function stepsOf(page: string): readonly Step[] {
   return steps;
 }
 
-export async function follow(shell: Terminal, steps: readonly Step[]): Promise<void> {
+export async function follow(shell: Pick<Terminal, "run">, steps: readonly Step[]): Promise<void> {
   expect(steps).not.toEqual([]);
   for (const { commands, output } of steps) {
     const printed = await shell.run(commands);

@@ -47,6 +47,7 @@ export const exceptions: readonly (Selection & { readonly why: string })[] = [
   { page: "docs/clusters.md", section: "Create a cluster", why: inNamespaces },
   { page: "docs/connecting.md", why: "see cluster-failover.test.ts and ssh-address.test.ts" },
   { page: "docs/external-workers.md", start: "python3 ", why: "see external-worker.test.ts" },
+  { page: "docs/git.md", why: "takes over every schedule; see test/e2e/cli/apply.test.ts" },
   { page: "docs/gpus.md", why: "needs two nodes with cards; see test/e2e/web/lab.test.ts" },
   { page: "docs/home.md", why: "starts its own node; see test/e2e/home.test.ts" },
   { page: "docs/install.md", section: "From an archive", why: "see test/heavy/release.test.ts" },

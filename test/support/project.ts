@@ -1,9 +1,10 @@
 import { execFile, type ChildProcess } from "node:child_process";
-import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { expect } from "vitest";
 
+import { cacheDirectory } from "../../src/cli/loader/code-cache.ts";
 import { type Ended, launcher } from "./cli.ts";
 import { tempDirectory } from "./temp-directory.ts";
 
@@ -14,6 +15,10 @@ export async function createProject(url: string, files: Contents = {}) {
   const home = await tempDirectory();
   const cwd = join(home, "project");
   const env: NodeJS.ProcessEnv = { ...process.env, BLANKET_URL: url, XDG_CACHE_HOME: home };
+  // Compiling the CLI again would cost more than most commands.
+  const compiled = cacheDirectory(process.env);
+  mkdirSync(join(home, "blanket"), { mode: 0o700 });
+  if (compiled) symlinkSync(compiled, join(home, "blanket/compiled"));
   const at = (path: string) => join(cwd, path);
 
   function write(contents: Contents, mode = 0o644): void {

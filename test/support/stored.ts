@@ -36,6 +36,15 @@ export function taskIdAt(number: number): TaskId {
 /** One record of each table, with every kind of member in it. */
 export const oneOfEach: StoreTables = {
   meta: "rabbit",
+  hours: {
+    id: storedTask(1).id,
+    version: 3,
+    day: 20_781,
+    createdOn: 20_782,
+    owners: ["ada"],
+    cpuMs: [7_200_000],
+    gpuMs: [0],
+  },
   task: storedTask(1, {
     fast: ada,
     decided: {

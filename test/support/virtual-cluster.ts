@@ -9,7 +9,8 @@ import type { Submission } from "../../src/core/task/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { Control } from "../../src/ports/control/control.ts";
 import type { Network, NetworkListener } from "../../src/ports/network.ts";
-import { createMachine, type Machine, type MachineOptions } from "../sim/host/machine.ts";
+import type { MachineOptions } from "../sim/host/machine-options.ts";
+import { createMachine, type Machine } from "../sim/host/machine.ts";
 import { environmentOf } from "../sim/host/program.ts";
 import { createSimProcess } from "../sim/host/sim-process.ts";
 import { createSimNetwork } from "../sim/network/sim-network.ts";
@@ -35,12 +36,17 @@ export interface VirtualMember extends Pick<
   | "gpuBusyMemoryBytes"
   | "hasGpuSlots"
   | "fairShare"
+  | "timeoutMsMax"
   | "gpusPerOwner"
   | "formerId"
+  | "strictEnvironment"
+  | "acceptClusterTypes"
   | "transfers"
   | "confinesTasks"
   | "hasAccounts"
   | "sleeps"
+  | "wakeOnLan"
+  | "power"
 > {
   /** The test starts it. */
   readonly isLate?: boolean;
@@ -141,11 +147,16 @@ export async function startVirtualCluster<Name extends string>(
           gpuBusyMemoryBytes: members[name].gpuBusyMemoryBytes,
           hasGpuSlots: members[name].hasGpuSlots,
           fairShare: members[name].fairShare,
+          timeoutMsMax: members[name].timeoutMsMax,
           gpusPerOwner: members[name].gpusPerOwner,
+          acceptClusterTypes: members[name].acceptClusterTypes,
+          strictEnvironment: members[name].strictEnvironment,
           formerId: members[name].formerId,
           confinesTasks: members[name].confinesTasks,
           hasAccounts: members[name].hasAccounts,
           sleeps: members[name].sleeps,
+          wakeOnLan: members[name].wakeOnLan,
+          power: members[name].power,
           transfers: members[name].transfers,
           seeds,
           aheadMs: 0,

@@ -164,6 +164,77 @@ describe("with accounts", () => {
     }
   });
 
+  it("keeps a submitted file from a colleague", async () => {
+    const toml =
+      'environment.default = [{ name = "A", value = "canary" }]\nsteps.a.command = "echo canary"';
+    const digest = createHash("sha256").update(toml).digest("hex");
+    await lab.ask(alice, `PUT /blob/${digest}`, toml);
+    const body = { type: "./own.toml", uploads: [{ path: ".blanket/type.toml", sha256: digest }] };
+    const id = await submit(body);
+    await lab.node.reaches(id, "SUCCESS");
+    const file = `/task/${id}/files/.blanket/type.toml`;
+    expect((await lab.call(alice, `GET ${file}`)).text).toContain(toml);
+    const bob: Who = { user: "bob" };
+    const ofTask = [file, `/task/${id}`, `/task/${id}/steps`, `/task/?parent=${id}`];
+    for (const path of [...ofTask, "/task_type/", "/task_type/.%2Fown.toml"])
+      expect((await lab.call(bob, `GET ${path}`)).text).not.toMatch(new RegExp(`canary|${digest}`));
+    expect((await lab.call(bob, "POST /task/", body)).text).toContain("UPLOAD_INVALID");
+  });
+
+  // An import lost permissions in apache/streampipes#3887.
+  it("imports a token's scheduled file without the admin's trust or account", async () => {
+    const holder = { user: "guest", token: outsiders["a token without a person"].token } as const;
+    const toml = 'steps.a.type = "later"';
+    const digest = createHash("sha256").update(toml).digest("hex");
+    await lab.ask(admin, "PUT /task_type/later", { toml: 'command = "true"' });
+    await lab.ask(holder, `PUT /blob/${digest}`, toml);
+    const task = { type: "./own.toml", uploads: [{ path: ".blanket/type.toml", sha256: digest }] };
+    await lab.ask(holder, "PUT /schedule/filed", { when: "@yearly", task });
+    const exported = await lab.ask(admin, "GET /export/definitions");
+    const { name: _name, ...body } = exported.schedules.find(({ name }) => name === "filed");
+    expect.soft(await lab.ask(admin, "PUT /schedule/copy", body)).not.toHaveProperty("account");
+    const [run] = await lab.ask(admin, "POST /schedule/copy/run");
+    await lab.node.reaches(run.id, "SUCCESS");
+    await lab.ask(admin, "PUT /secret/KEY", { value: "correct horse" });
+    await lab.ask(admin, "PUT /task_type/later", { toml: 'command = "true"\nsecrets = ["KEY"]' });
+    expect((await lab.call(admin, "POST /schedule/copy/run")).status).toBe(403);
+    const claimed = { ...body, fileAuthor: { owner: "boss", isAdmin: true } };
+    expect((await lab.call(holder, "PUT /schedule/filed", claimed)).status).toBe(403);
+  });
+
+  it("hides a schedule's sealed environment, and keeps its task from others", async () => {
+    const task = {
+      ...job("true"),
+      uploads: [],
+      cwd: "/tmp",
+      sealedEnvironment: { WORD: "unseen" },
+    };
+    const body = { when: "@yearly", task };
+    await lab.ask(alice, "PUT /schedule/sealed", body);
+    for (const who of [admin, outsiders["a colleague"]]) {
+      expect((await lab.call(who, "PUT /schedule/sealed", body)).status).toBe(403);
+      const patch = { task: { cwd: "/" } };
+      expect((await lab.call(who, "PATCH /schedule/sealed", patch)).status).toBe(403);
+    }
+    const paused = await lab.ask(admin, "PATCH /schedule/sealed", { paused: true });
+    expect(paused.task.hasSealedEnvironment).toBe(true);
+    const exported = await lab.ask(admin, "GET /export/definitions");
+    const own = await lab.ask(alice, "GET /schedule/sealed");
+    expect(JSON.stringify([paused, exported, own])).not.toMatch(/unseen|\.blanket\/environment/);
+  });
+
+  it("names what someone has left behind only to an admin", async () => {
+    await lab.ask(admin, "PUT /schedule/left", {
+      when: "@yearly",
+      task: job("true"),
+      account: "gone",
+    });
+    const route = "GET /cluster/accounts/risks";
+    expect((await lab.call(admin, route)).text).toContain("orphaned-schedule");
+    for (const request of [route, "GET /ops/status/"])
+      expect((await lab.call(alice, request)).text).not.toMatch(/orphaned-|password-readable/);
+  });
+
   it("shows a colleague what the queue needs, under the usual keys", async () => {
     const own = await lab.ask(alice, `GET /task/${ids.running}`);
     const seen = await lab.ask({ user: "bob" }, `GET /task/${ids.running}`);

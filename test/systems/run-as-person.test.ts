@@ -75,6 +75,10 @@ it("keeps the modes of uploads, and the umask and limits of --here", async () =>
   expect(await ada(line)).toBe("0027\n300");
 });
 
+it("keeps the umask with --cwd", async () => {
+  expect(await ada("umask 002; blanket run --cwd /tmp --follow -- umask")).toBe("0002");
+});
+
 it.each(["--array 1-2", "--array 1-2 --pack 2", "--nodes 1 --gang", "--here", "--tty"])(
   "runs a task with %s as its person",
   async (flags) => {

@@ -1,9 +1,17 @@
+import { basename } from "node:path";
+
 import type { Browser, Page } from "playwright-core";
 
 import { findProgram } from "../../../test/support/find-program.ts";
 
-/** The whole browser, since the frames of the headless shell are not those that users see. */
-export const chromiumPath = findProgram("chromium");
+/** The whole browser comes first: the frames of the headless shell are not those that users see. */
+const chromiumPath = findProgram("chromium") ?? findProgram("chromium-headless-shell");
+export const browserName = basename(chromiumPath ?? "chromium");
+
+export function lackingBrowser(): string | undefined {
+  if (chromiumPath !== undefined) return undefined;
+  return "neither chromium nor chromium-headless-shell is installed";
+}
 
 export async function withBrowser<T>(act: (browser: Browser) => Promise<T>): Promise<T> {
   const { chromium } = await import("playwright-core");

@@ -11,7 +11,16 @@ import type { Figure, Row } from "../figure.ts";
 import { seedFinished } from "../seed.ts";
 import { median, percentile } from "../statistics.ts";
 import { submitMany, untilSucceeded } from "../submit-many.ts";
-import { chromiumPath, frameTimes, heapMb, timeToShow, withBrowser, withPage } from "./browser.ts";
+import {
+  browserName,
+  frameTimes,
+  heapMb,
+  lackingBrowser,
+  timeToShow,
+  withBrowser,
+  withPage,
+} from "./browser.ts";
+import { scheduleListOpens } from "./schedules.ts";
 
 interface Setting {
   readonly browser: Browser;
@@ -27,10 +36,12 @@ const logType = `command = "seq -f %099.0f 500000; echo end-of-log | tr a-z A-Z"
 /** The web UI in headless Chromium, which shares the machine with the node. */
 export const web: Figure = {
   id: "web",
-  title: "Web UI: 100,000 finished tasks",
-  lacking: () => (chromiumPath === undefined ? "chromium is not installed" : undefined),
+  title: `Web UI in ${browserName}: 100,000 finished tasks, and 1,000 schedules`,
+  lacking: lackingBrowser,
   measure: ({ quick, say }) =>
     inDirectory(async (directory) => {
+      say(scheduleListOpens.name);
+      const schedules = await withBrowser((browser) => scheduleListOpens(browser, quick));
       await prepare(directory, quick ? 5_000 : 100_000);
       const node = await startNode(directory, 2);
       try {
@@ -40,7 +51,7 @@ export const web: Figure = {
             say(part.name);
             rows.push(...(await part({ browser, node, quick })));
           }
-          return rows;
+          return [...rows, ...schedules];
         });
       } finally {
         await node.stop();

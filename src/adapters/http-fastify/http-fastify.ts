@@ -39,6 +39,7 @@ import { serveOutput, withRawBytes } from "./routes/output.ts";
 import { servePools } from "./routes/pools.ts";
 import { serveSchedules } from "./routes/schedules.ts";
 import { serveSecrets } from "./routes/secrets.ts";
+import { serveLinks } from "./routes/sign-in-links.ts";
 import { serveStats } from "./routes/stats.ts";
 import { isWebSocket, serveStreams } from "./routes/streams.ts";
 import { serveSubmit } from "./routes/submit.ts";
@@ -64,6 +65,7 @@ export interface HttpOptions extends BindOptions, CallerOptions {
   /** Undefined for plain HTTP. */
   readonly tls: TlsFiles | undefined;
   readonly web: WebDirectories;
+  readonly webUrl?: string | undefined;
 }
 
 export interface HttpServer {
@@ -190,6 +192,7 @@ async function build(
   const routeDeps = { ...deps, holds, stopping, uploadBytesMax, spareBytes };
   await serveResources(app, routeDeps, sendLongList);
   serveCaller(app, routeDeps, options);
+  serveLinks(app, routeDeps, options);
   serveDeliveries(app, deps, options.readOnly);
   serveDescription(app, routes);
   serveWeb(app, options.web);

@@ -19,6 +19,7 @@ const prefixes = {
   // These sort after `meta!`, because older versions recognize a store by its first key.
   summary: "summ!",
   changed: "summc!",
+  hours: "time!",
 } as const satisfies Record<TableName, string>;
 
 /** The code unit after `!`: above every key of a table, below those of the next. */

@@ -20,8 +20,8 @@ export async function changeNodes(
   flags: GivenFlags<typeof nodeChangeFlags>,
   change: (client: Client, name: string) => Promise<NodeView>,
   sentence: (node: NodeView) => string,
+  client = connect(flags),
 ): Promise<void> {
-  const client = connect(flags);
   await forEachId(names, async (name) => {
     const node = await change(client, name);
     return flags.json === true ? asJson(node) : `${sentence(node)}\n`;

@@ -1,5 +1,5 @@
 import type { Client } from "../../client/client.ts";
-import type { TaskState } from "../../core/task/state.ts";
+import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { connect } from "../connect/connect.ts";
 import {
@@ -13,7 +13,7 @@ import { taskSentence } from "../present/sentence.ts";
 import { confirm, say } from "../terminal/terminal.ts";
 import { forEachId, taskChangesAtOnce } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
-import { readAllFilter, resolveBatches, taskCount } from "./task-ids.ts";
+import { onlyUnfinished, readAllFilter, resolveBatches, taskCount } from "./task-ids.ts";
 
 export const changeFlags = {
   ...filterFlags,
@@ -87,7 +87,11 @@ export async function changeTasks<Task extends TaskView>(
   }
   const changed: Task[] = [];
   async function changeOne(id: string): Promise<string> {
-    const task = await change(client, id);
+    const task = await change(client, id).catch((error: unknown) => {
+      // `retry` may well mean a task that has ended.
+      if (risk !== undefined || states.some(isFinal)) throw error;
+      return change(client, onlyUnfinished(error));
+    });
     changed.push(task);
     if (isSilent) return "";
     if (flags.json === true) return asJson(task);

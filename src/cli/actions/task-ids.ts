@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { hasCode } from "../../client/failures.ts";
 import { pagesOf } from "../../client/follow/task-pages.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { namesOf } from "../../core/access/owner.ts";
@@ -16,6 +17,7 @@ import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { shortId } from "../present/short-id.ts";
 import { confirm, readStdin, say } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
 
@@ -124,7 +126,16 @@ async function select(
 /** Resolves a name at once, because another task may take the same name while the command runs. */
 export async function resolveId(client: Client, word: string, use?: Use): Promise<string> {
   if (word === "last") return lastId(client, use);
-  return word === "" || looksLikeId(word) ? word : (await client.task(word)).id;
+  if (word === "" || looksLikeId(word)) return word;
+  return client.task(word).then(({ id }) => id, onlyUnfinished);
+}
+
+/** For `catch`: the id of the only unfinished task among several of one name. */
+export function onlyUnfinished(error: unknown): string {
+  const id = hasCode(error, "ID_AMBIGUOUS") && error.details["unfinished"];
+  if (typeof id !== "string") throw error;
+  say(`several tasks have that name; using the only unfinished one, ${shortId(id)}`);
+  return id;
 }
 
 function looksLikeId(word: string): boolean {

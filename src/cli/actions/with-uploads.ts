@@ -12,6 +12,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
+import { rememberUploads } from "../type-file/resend.ts";
 import { type TerminalObserver, observed } from "./transfer-progress.ts";
 
 export type UploadFlags = Pick<UploadOptions, "get" | "gitignore" | "sent" | "onScanned"> & {
@@ -38,6 +39,7 @@ export async function withUploads<T>(
   extra: readonly UploadFile[] = [],
 ): Promise<T> {
   const { get, gitignore, sent, onScanned } = flags;
+  rememberUploads(flags.file, gitignore);
   const upload = (given: readonly UploadFile[]) =>
     observed("", (observer) => send(given, { ...observer, get, gitignore, sent, onScanned }));
 

@@ -3,6 +3,7 @@ import { Command } from "../command.ts";
 import { jsonFlag } from "../flags/flag-table.ts";
 import { nodeFlags, readNodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { assertHasNode } from "../install/node-support.ts";
 import { renderConfig } from "../present/config.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print, say } from "../terminal/terminal.ts";
@@ -27,4 +28,11 @@ export class Config extends Command {
     const shown = shownConfig(config);
     await print(json ? asJson(shown) : renderConfig(shown, readScreen(process.env)));
   }
+}
+
+/** @throws CONFIG_INVALID if a node would not start with this environment and no flags */
+export async function checkConfig(environment: NodeJS.ProcessEnv): Promise<void> {
+  assertHasNode("config");
+  const { resolveConfig } = await import("../../node/config/resolve-config.ts");
+  resolveConfig({ flags: {}, environment });
 }

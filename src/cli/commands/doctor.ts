@@ -3,6 +3,7 @@ import { examine, readFacts } from "../../present/health/examine.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
+import { explainDown } from "../doctor/explain-down.ts";
 import { connectionFlags, type FlagTable, type GivenFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -27,6 +28,7 @@ export class Doctor extends Command {
   static override summary = "Check a node for problems.";
   static override description = [
     "Checks the Node.js version, the builds of all nodes, the keeper, GPUs, disk space, the open file limit, ports, local access, the isolation of people, clocks, task types, hooks, pools, schedules, notification channels, replication and stranded tasks. Each result is ok, note or bad. Exits with code 1 if any result is bad. Otherwise, the last line names the notes that need attention, such as a failing schedule or a disk that is filling up.",
+    "If this machine's node is down, it shows any error in the node's configuration.",
     "With --driver, it instead runs one small task with that driver, and checks its start, the shared directory, locks, the environment, the status command and cancel. It waits while the job is queued.",
     "    bad   clocks   badger's clock is 4s behind rabbit's; sync both clocks with NTP\n    note  types    render cannot run here: the node lacks gpu",
   ].join("\n\n");
@@ -39,7 +41,9 @@ export class Doctor extends Command {
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Doctor);
-    const findings = await findingsFor(flags);
+    const findings = await findingsFor(flags).catch(async (error: unknown) => {
+      throw await explainDown(error, process.env);
+    });
     if (flags.json) await print(asJson(findings.map(toResult)));
     else await printColoured(renderFindings(findings, readScreen(process.env)));
     if (findings.some(({ severity }) => severity === "bad")) process.exitCode = 1;

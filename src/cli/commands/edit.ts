@@ -2,6 +2,7 @@ import type { Client } from "../../client/client.ts";
 import type { TaskChanges } from "../../client/edit.ts";
 import { withoutSlashes } from "../../client/uploads/upload-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { limitWarnings } from "../../present/timeout.ts";
 import { changesIn, editableText } from "../actions/edit-text.ts";
 import { asJson } from "../actions/submit.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
@@ -16,8 +17,9 @@ import { envFileFlag, gitignoreFlag, readVariables } from "../flags/task-flags.t
 import { userFieldFlags, readUserFields, stdinFile } from "../flags/user-fields.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, sayWarnings } from "../terminal/terminal.ts";
 import { editText } from "../terminal/text-editor.ts";
+import { replacementIn } from "../type-file/word.ts";
 
 export const editFlags = {
   env: {
@@ -80,12 +82,15 @@ export class Edit extends Command {
 
     const id = await resolveId(client, args.id);
     const isByHand = Object.keys(changes).length === 0 && !flags.file && !flags["env-file"];
+    const sent = flags.file && (await replacementIn(client, await client.task(id), flags.file));
+    const edit = { ...changes, ...(sent?.file && { uploads: sent.file.fields.uploads }) };
     const task = isByHand
       ? await editByHand(client, id)
-      : await withUploads(flags, (files, options) =>
-          client.editTask(id, changes, { ...options, files }),
+      : await withUploads({ ...flags, file: sent?.words }, (files, options) =>
+          client.editTask(id, edit, { ...options, files }),
         );
     await checkUploads(client, task, flags);
+    if (changes.preemptible === false) sayWarnings(limitWarnings([task]));
     const done = task.state === "RUNNING" && task.group === null ? ", with the change" : "";
     await print(flags.json ? asJson(task) : `${taskSentence(task, Date.now())}${done}\n`);
   }

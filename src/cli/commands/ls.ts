@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { TaskList } from "../../client/follow/task-pages.ts";
+import { submitterNames } from "../../core/access/owner.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { currentState, gpuStates } from "../../core/gpu/view.ts";
 import { describeUnanswered } from "../../core/hook/hook.ts";
@@ -13,7 +14,7 @@ import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
-import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
+import { filterNames, readFilter, type Filter, readUtcTimes } from "../flags/filter.ts";
 import {
   connectionFlags,
   filterFlags,
@@ -37,7 +38,7 @@ import {
   renderWorkers,
 } from "../present/lists.ts";
 import type { ListScreen } from "../present/table.ts";
-import { renderOwners } from "../ps/owners.ts";
+import { renderOwners, periodNote, renderDailyHours, renderHours } from "../ps/owners.ts";
 import { cutOff } from "../ps/ps-table.ts";
 import { asIdLines, asJsonArray, newestTasks, selectedPages } from "../ps/task-pages.ts";
 import { readScreen } from "../terminal/screen.ts";
@@ -49,6 +50,7 @@ const lsFlags = {
     kind: "switch",
     summary: "List the tasks in this node's archive, which the cluster no longer stores.",
   },
+  daily: { kind: "switch", summary: "With `ls owners`, show the hours of each day." },
   ...outputFlag,
   quiet: { kind: "switch", char: "q", summary: "Print only ids or names." },
   ...connectionFlags,
@@ -73,14 +75,15 @@ type Kind = (typeof kinds)[number];
 export class Ls extends Command {
   static override summary = "List tasks, types, schedules, pools, nodes and more.";
   static override description = [
-    "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls hooks` shows the webhooks, their recent deliveries and why any started no task. `ls pools` shows each cluster-wide limit, its holders and how many tasks wait. `ls workers` shows the workers on all nodes and their current tasks. `ls owners` shows what each person has running and waiting, and the CPU and GPU hours of their tasks.",
+    "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls hooks` shows the webhooks, their recent deliveries and why any started no task. `ls pools` shows each cluster-wide limit, its holders and how many tasks wait. `ls workers` shows the workers on all nodes and their current tasks. `ls owners` shows what each person has running and waiting, and the CPU and GPU hours of the tasks that are kept. With --since, --until or --daily, it shows the hours of whole days in UTC, including deleted tasks.",
     "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its free disk space. `-o wide` and piped output add the state of replication. See docs/clusters.md#node-status for all columns. `ls gpus` shows each card's memory and load, and the tasks and other programs that use it.",
-    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping), gpus (free, reserved, outside, busy, broken) and nodes (alive, suspect, dead, left). --limit applies to every list, --requiredTags and --maxTags to all but hooks, pools, gpus and owners, --mine and --owner also to schedules, and the other filters only to tasks.",
+    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping), gpus (free, reserved, outside, busy, broken) and nodes (alive, suspect, dead, left). --limit applies to every list, --requiredTags and --maxTags to all but hooks, pools, gpus and owners, --mine and --owner also to schedules and owners, --since and --until also to owners, and the other filters only to tasks.",
   ].join("\n\n");
   static override examples = [
     "blanket ls tasks -s WAITING",
     "blanket ls types",
     "blanket ls nodes -o wide",
+    "blanket ls owners --since 30d",
   ];
   static override args = {
     kind: wordArgument({
@@ -116,8 +119,11 @@ export class Ls extends Command {
 async function printList(kind: Kind, list: List, form: OutputForm | undefined): Promise<void> {
   if (form === "json") await print(asJson(list.rows));
   else if (form === "name") await print(list.names.map((name) => `${name}\n`).join(""));
-  else if (list.names.length === 0) await print(`no ${kind}\n`);
-  else {
+  else if (list.names.length === 0) {
+    await print(`no ${kind}\n`);
+    // Another period may have some.
+    if (kind === "owners") for (const note of list.notes ?? []) say(note);
+  } else {
     const screen = { ...readScreen(process.env), now: Date.now() };
     await printColoured(list.render(screenFor(screen, form)));
     for (const note of list.notes ?? []) say(note);
@@ -131,6 +137,7 @@ async function printList(kind: Kind, list: List, form: OutputForm | undefined): 
 interface ListFilter extends Filter {
   /** Schedule, worker, node or GPU states. */
   readonly ownStates?: readonly string[];
+  readonly isDaily?: boolean | undefined;
 }
 
 const statesOf: Readonly<Partial<Record<Kind, readonly string[]>>> = {
@@ -141,12 +148,20 @@ const statesOf: Readonly<Partial<Record<Kind, readonly string[]>>> = {
 };
 
 function readListFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilter {
+  const { since: _since, until: _until, daily: isDaily, ...others } = flags;
+  if (kind === "owners")
+    return { ...readKindFilter(kind, others), ...readUtcTimes(flags), isDaily };
+  refuseFlags(flags, ["daily"], `cannot be used when listing ${kind}`);
+  return readKindFilter(kind, flags);
+}
+
+function readKindFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilter {
   if (kind === "tasks") return readFilter(flags);
   const known = statesOf[kind];
   const tags = ["hooks", "pools", "gpus", "owners"].includes(kind)
     ? []
     : ["requiredTags", "maxTags"];
-  const owners = kind === "schedules" ? ["mine", "owner"] : [];
+  const owners = ["schedules", "owners"].includes(kind) ? ["mine", "owner"] : [];
   const allowed = [...tags, ...owners, "limit", ...(known === undefined ? [] : ["states"])];
   const refused = [...filterNames.filter((name) => !allowed.includes(name)), "archived"];
   refuseFlags(flags, refused, `cannot be used when listing ${kind}`);
@@ -291,9 +306,37 @@ async function listAllocations(client: Client, filter: Filter): Promise<List> {
   return listOf(all, filter, ({ name }) => name, renderAllocations);
 }
 
-async function listOwners(client: Client, filter: Filter): Promise<List> {
-  const owners = await client.owners().catch(explainOldNode(client, "owners"));
-  return listOf(owners, filter, ({ name }) => name, renderOwners);
+async function listOwners(client: Client, filter: ListFilter): Promise<List> {
+  if (filter.since ?? filter.until ?? filter.isDaily) return listHours(client, filter);
+  const all = await client.owners().catch(explainOldNode(client, "owners"));
+  const owners = await selectedOwners(client, all, filter);
+  const hint = "These hours cover only the tasks that are kept. For all, add --since 30d.";
+  // Cron would mail it after every run of a script.
+  const notes = process.stderr.isTTY ? [hint] : [];
+  return { ...listOf(owners, filter, ({ name }) => name, renderOwners), notes };
+}
+
+async function listHours(client: Client, filter: ListFilter): Promise<List> {
+  const { since, until, isDaily } = filter;
+  const view = await client.hours({ since, until }).catch(explainOldNode(client, "hours"));
+  const owners = await selectedOwners(client, view.owners, filter);
+  return {
+    ...listOf(owners, filter, ({ name }) => name, isDaily ? renderDailyHours : renderHours),
+    notes: [periodNote(view)],
+    warnings: view.gaps.map(({ message }) => message),
+  };
+}
+
+async function selectedOwners<Row extends { readonly name: string }>(
+  client: Client,
+  rows: readonly Row[],
+  { owner, mine }: Filter,
+): Promise<readonly Row[]> {
+  const named = rows.filter(({ name }) => owner?.split(",").includes(name) ?? true);
+  if (!mine) return named;
+  const caller = await client.whoami();
+  const own = submitterNames(caller.owner, caller.name);
+  return named.filter(({ name }) => own.includes(name));
 }
 
 function fits(

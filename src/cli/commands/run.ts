@@ -100,7 +100,7 @@ export class Run extends Command {
         "-e cannot set DEFAULT_COMMAND, because `run` stores the command in it; use another name.",
       );
     }
-    if (fields.array !== undefined || args.command.some((word) => word.includes(":::"))) {
+    if (fields.array !== undefined || args.command.some((word) => /:::|\.toml$/.test(word))) {
       (await import("../groups/habits.ts")).checkHabits(fields, flags, args.command);
     }
     await checkReportFlags(flags);
@@ -138,9 +138,12 @@ export class Run extends Command {
 async function lineToRun(
   client: Client,
   line: string,
-  flags: Partial<Record<"here" | "dry-run", unknown>>,
+  flags: Partial<Record<"here" | "cwd" | "key" | "dry-run", unknown>>,
 ): Promise<string> {
-  if (!flags.here || flags["dry-run"]) return line;
+  // Windows has no umask.
+  // With a key, the task must equal the one that an earlier release submitted.
+  const keepsUmask = flags.here || (flags.cwd && !flags.key && process.platform !== "win32");
+  if (!keepsUmask || flags["dry-run"]) return line;
   return (await import("../enter/own-environment.ts")).withOwnUmask(client, line);
 }
 
@@ -151,17 +154,9 @@ async function detachedFields(
 ): Promise<Partial<NewTask>> {
   if (flags.detach) refuseFlags(flags, ["interactive"], "cannot be used with --detach");
   if (!flags.here) return {};
-  if (process.platform === "win32") {
-    const why = "needs a directory that the node has too, so it does not work on Windows";
-    refuseFlags(flags, ["here"], `${why}; send this one with \`-f . --get .\` instead`);
-  }
-  if (flags.detach) {
-    const { environmentToSeal } = await import("../enter/own-environment.ts");
-    const { directoryId } = await import("../../config/directory-id.ts");
-    const { directoryIdVariable } = await import("../../core/task/local-directory.ts");
-    const id = cwd === undefined && { [directoryIdVariable]: await directoryId(".") };
-    return { cwd: process.cwd(), sealedEnvironment: { ...environmentToSeal(), ...id } };
-  }
+  const { assertHereWorks, sealedFields } = await import("../enter/own-environment.ts");
+  if (flags.detach) return sealedFields(cwd);
+  assertHereWorks();
   if (!(array ?? gang ?? retries)) return {};
   throw new BlanketError(
     "FIELD_INVALID",
@@ -185,5 +180,9 @@ async function fillIn(
   const line = shellLineWithItem(words, flags.array !== undefined);
   // With a key, the task must equal the one that an earlier release submitted.
   const isNamedWell = line === shellLine(command) || (fields.name ?? fields.key) !== undefined;
-  return { words, line: isNamedWell ? line : withTypedCommand(line, typedLine(command)) };
+  const { interpreterOf } = await import("../../core/task-type/shebang.ts");
+  return {
+    words,
+    line: isNamedWell || interpreterOf(line) ? line : withTypedCommand(line, typedLine(command)),
+  };
 }

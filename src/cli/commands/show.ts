@@ -1,13 +1,15 @@
 import type { Client } from "../../client/client.ts";
 import { undefinedIf } from "../../core/errors.ts";
+import { isSubmittedType, submittedFilePath } from "../../core/task-type/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { harmless } from "../../present/harmless.ts";
 import { liveUsageOf } from "../../present/usage.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { refuseFlags } from "../flags/read-flag.ts";
+import { refuseFlags, usage as usageError } from "../flags/read-flag.ts";
 import { describeGroup, graphOf } from "../groups/explain.ts";
 import { renderTask } from "../present/show-task.ts";
 import { fetchLiveUsage } from "../present/usage.ts";
@@ -21,6 +23,7 @@ const showFlags = {
     summary:
       "Print a Mermaid flowchart of a workflow run's steps with their states, or of a task's dependencies. ID may also name a workflow type.",
   },
+  toml: { kind: "switch", summary: "Print the file of a task from `submit ./flow.toml`." },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
@@ -40,9 +43,11 @@ export class Show extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Show);
     if (flags.graph) refuseFlags(flags, ["json"], "cannot be used with --graph");
+    if (flags.toml) refuseFlags(flags, ["json", "graph"], "cannot be used with --toml");
     const client = connect(flags);
     if (flags.graph) return print(await graphOf(client, args.id));
     const task = await client.task(await resolveRun(client, args.id));
+    if (flags.toml) return printFile(client, task);
     const [live, open] = await Promise.all([
       fetchLiveUsage(client, [task]),
       fetchCommands(client, task),
@@ -64,4 +69,16 @@ export class Show extends Command {
 async function fetchCommands(client: Client, task: TaskView) {
   if (task.private || task.group || task.node === null) return undefined;
   return client.commandsInTask(task.id).catch(undefinedIf("ROUTE_UNKNOWN"));
+}
+
+async function printFile(client: Client, task: TaskView): Promise<void> {
+  if (!isSubmittedType(task.type))
+    throw usageError(
+      `--toml needs a task from a file, but this one has the stored type ${task.type}.`,
+    );
+  const { text } = await import("node:stream/consumers");
+  const toml = await text(await client.uploadedFile(task.id, submittedFilePath));
+  await print(
+    process.stdout.isTTY ? toml.replaceAll(/[^\t\r\n]+/g, (part) => harmless(part)) : toml,
+  );
 }

@@ -1,5 +1,6 @@
 import { createClient } from "../../client/client.ts";
 import { configuredUrl } from "../../config/configured-url.ts";
+import { formatDuration } from "../../core/duration.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
@@ -34,6 +35,7 @@ export class Whoami extends Command {
       account: caller.account,
       scope: caller.own ? `${caller.scope}, for this owner's work only` : caller.scope,
       "max priority": caller.maxPriority?.toString(),
+      "max timeout": caller.timeoutMax ? formatDuration(caller.timeoutMax * 1_000) : undefined,
       types: caller.types?.join(", "),
       node: `${caller.node} at ${url}`,
       fallbacks: urls.filter((other) => other !== url).join(", "),

@@ -40,7 +40,8 @@ export async function answerLine(
   environment: Readonly<Record<string, string | undefined>>,
 ): Promise<string> {
   const { typed, kept, values, given } = readLine(await readOutlines(), line);
-  if (values.asked?.kind === "files") return `${filesMark}\n`;
+  const isPath = values.asked?.kind === "types" && /^[.~]|\//.test(typed);
+  if (values.asked?.kind === "files" || isPath) return `${filesMark}\n`;
   const found =
     values.asked?.kind === "contexts"
       ? contextCandidates(contextsPath(environment))

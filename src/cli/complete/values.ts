@@ -54,7 +54,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
   TRIGGERS: notifyEvents,
   TEST: ["test"],
   INSTALL: ["install"],
-  VERB: ["install", "remove"],
+  VERB: ["install", "remove", "link"],
   CHANGE: workerChanges,
   SCHEMA: ["type", "config"],
   SHELL: shells,

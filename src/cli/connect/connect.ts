@@ -11,9 +11,10 @@ import { readConnection } from "./connection.ts";
 export function connect(
   flags: GivenFlags<typeof connectionFlags>,
   environment = process.env,
+  recover?: (refusal: BlanketError) => Promise<boolean>,
 ): Client {
   const options = clientOptions(readConnection(flags, environment, configuredUrl));
-  return createClient({ ...options, onRetry: reportOverloadOnce(), onSilence });
+  return createClient({ ...options, onRetry: reportOverloadOnce(), onSilence, recover });
 }
 
 /** A function of its own, so that a command without streams does not load the notices. */

@@ -6,6 +6,8 @@ import { shortId } from "../present/short-id.ts";
 
 const purposes = {
   type: "store task types",
+  adopt: "print a schedule as a file, or adopt one",
+  "type-sources": "apply with a source",
   preview: "preview a submission",
   accounts: "run tasks as their people",
   whoami: "say who calls it",
@@ -17,7 +19,9 @@ const purposes = {
   restore: "back up or restore a cluster",
   rotation: "rotate the cluster secret",
   "restricted-tokens": "restrict a token to task types",
+  links: "create sign-in links",
   owners: "know owners",
+  hours: "keep hours by day",
   "token-work": "stop a token's work",
 };
 

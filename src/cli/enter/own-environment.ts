@@ -5,8 +5,10 @@ import { bytesText } from "../../core/bytes.ts";
 import { BlanketError, orUndefined, undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { withoutDefaultThreads } from "../../core/resources/cpu-variables.ts";
+import { interpreterOf } from "../../core/task-type/shebang.ts";
 import { callerText, callerVariable, softLimitsIn } from "../../core/task/caller-process.ts";
 import { commandText, withTypedCommand } from "../../present/task-name.ts";
+import { refuseFlags } from "../flags/read-flag.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
 
 /** The variables that `run --here` sends. */
@@ -31,8 +33,24 @@ function ownSettings(): string {
   });
 }
 
-/** The same for `--detach`, which sends them in its submission. @throws BODY_TOO_LARGE */
-export function environmentToSeal(): Record<string, string> {
+/** @throws COMMAND_INVALID */
+export function assertHereWorks(): void {
+  if (process.platform !== "win32") return;
+  const why = "needs a directory that the node has too, so it does not work on Windows";
+  refuseFlags({ here: true }, ["here"], `${why}; send this one with \`-f . --get .\` instead`);
+}
+
+/** The fields of a task that is queued with `--here`. `cwd` is the value of `--cwd`. */
+export async function sealedFields(cwd: string | undefined) {
+  assertHereWorks();
+  const { directoryId } = await import("../../config/directory-id.ts");
+  const { directoryIdVariable } = await import("../../core/task/local-directory.ts");
+  const id = cwd === undefined && { [directoryIdVariable]: await directoryId(".") };
+  return { cwd: process.cwd(), sealedEnvironment: { ...environmentToSeal(), ...id } };
+}
+
+/** The variables for `--detach`, which sends them in its submission. @throws BODY_TOO_LARGE */
+function environmentToSeal(): Record<string, string> {
   const environment = ownEnvironment();
   const bytes = Buffer.byteLength(JSON.stringify(environment));
   const bytesMax = limits.bodyBytesMax - limits.specBytesMax;
@@ -52,10 +70,13 @@ function ownUmask(): number {
   return umask;
 }
 
-/** A 0.4.0 node ignores `callerVariable`, so the command of an account sets the umask too. */
+/**
+ * Lets the command of an account set the umask itself, because `--cwd` sends no `callerVariable`,
+ * and a 0.4.0 node ignores it.
+ */
 export async function withOwnUmask(client: Client, line: string): Promise<string> {
   const umask = ownUmask();
-  if (umask === usualUmask) return line;
+  if (umask === usualUmask || interpreterOf(line)) return line;
   const caller = await client.whoami().catch(undefinedIf("ROUTE_UNKNOWN"));
   if (caller?.account === undefined) return line;
   const typed = commandText("bash_task", { DEFAULT_COMMAND: line });

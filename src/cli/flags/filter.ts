@@ -1,7 +1,8 @@
 import type { TaskQuery } from "../../client/task-query.ts";
+import { typesMeant } from "../type-file/names.ts";
 import { filterFlags, type GivenFlags, type ownerFlags } from "./flag-table.ts";
 import { invalidFlag, readList, readNames, readStates, readWholeNumber } from "./read-flag.ts";
-import { readPastTime } from "./read-time.ts";
+import { readPastTime, readTimeFlag } from "./read-time.ts";
 
 export type Filter = Pick<
   TaskQuery,
@@ -28,7 +29,7 @@ export function readFilter(given: GivenFlags<typeof filterFlags>): Filter {
   const { states, types, requiredTags, maxTags, limit } = given;
   return {
     states: states === undefined ? undefined : readStates("--states", states),
-    types: types === undefined ? undefined : readNames("--types", types),
+    types: types === undefined ? undefined : readNames("--types", types).flatMap(typesMeant),
     requiredTags:
       requiredTags === undefined ? undefined : readNames("--requiredTags", requiredTags),
     maxTags: maxTags === undefined ? undefined : readList(maxTags),
@@ -62,9 +63,15 @@ function readDetails(given: GivenFlags<typeof filterFlags>): Filter {
   return { name, schedule, label, search, nodes: node && readNames("--node", node) };
 }
 
-function readTimes({ since, until }: GivenFlags<typeof filterFlags>): Filter {
-  const from = since === undefined ? undefined : readPastTime("--since", since);
-  const to = until === undefined ? undefined : readPastTime("--until", until);
+/** Like the times of a filter, but a date or a time without a zone is in UTC. */
+export function readUtcTimes(given: GivenFlags<typeof filterFlags>): Filter {
+  const context = { now: Date.now(), direction: "past", offsetAt: () => 0 } as const;
+  return readTimes(given, (flag, text) => readTimeFlag(flag, text, context));
+}
+
+function readTimes({ since, until }: GivenFlags<typeof filterFlags>, read = readPastTime): Filter {
+  const from = since === undefined ? undefined : read("--since", since);
+  const to = until === undefined ? undefined : read("--until", until);
   if (from !== undefined && to !== undefined && to <= from) {
     throw invalidFlag("--until", until ?? "", "use a time after --since, or no task can match");
   }

@@ -122,6 +122,11 @@ export const nodeFlags = {
     summary: "The machine may be off at any time, so only its own tasks depend on it.",
     environment: "BLANKET_SLEEPS",
   },
+  "wake-on-lan": {
+    kind: "switch",
+    summary: "Other nodes wake the machine for waiting tasks. Implies --sleeps.",
+    environment: "BLANKET_WAKE_ON_LAN",
+  },
   "stop-tasks": {
     kind: "switch",
     summary: "Stop running tasks when the node stops. By default they keep running.",
@@ -146,6 +151,7 @@ export async function readNodeFlags(flags: GivenFlags<typeof nodeFlags>): Promis
     tlsCert: flags["tls-cert"],
     tlsKey: flags["tls-key"],
     readOnly: flags["read-only"],
+    wakeOnLan: flags["wake-on-lan"],
     stopTasks: flags["stop-tasks"],
   };
 }

@@ -36,8 +36,11 @@ const dayOffsets: ReadonlyMap<string, number> = new Map([
   ["today", 0],
   ["tomorrow", 1],
 ]);
-const advice =
-  "use a time such as 17:00, 'tomorrow 9:00', '2027-01-05 09:00' or 2027-01-05T09:00:00Z, or a duration such as 2h";
+const advice = {
+  future:
+    "use a time such as 17:00, 'tomorrow 9:00', '2027-01-05 09:00' or 2027-01-05T09:00:00Z, or a duration such as 2h",
+  past: "use a time such as 17:00, yesterday, 2026-12-01 or 2026-12-01T09:00:00Z, or a duration such as 30d",
+};
 
 /** Returns milliseconds. @throws COMMAND_INVALID */
 export function readDurationFlag(flag: string, text: string): number {
@@ -72,10 +75,11 @@ export function readTimeFlag(flag: string, text: string, context: TimeContext): 
   const seconds = secondsOf(text);
   if (seconds !== undefined) {
     const time = parseTime(seconds);
-    if (time === undefined) throw invalidFlag(flag, text, adviseOnNumber(text.trim(), seconds));
+    if (time === undefined)
+      throw invalidFlag(flag, text, adviseOnNumber(text.trim(), seconds, context));
     return time;
   }
-  const parts = splitTime(text.replace(/\bnoon\b/i, "12:00").replace(/^midnight$/i, "00:00"));
+  const parts = splitTime(spelledOut(text, context));
   const [time, repeat] = (parts && instantsOf(parts, context)) ?? [
     relativeTime(text, context) ?? NaN,
   ];
@@ -93,7 +97,11 @@ export function readTimeFlag(flag: string, text: string, context: TimeContext): 
   if (!Number.isNaN(time)) return time;
   const onDuration = adviseOnDuration(text);
   const isDuration = onDuration !== durationAdvice && !text.includes(":");
-  throw invalidFlag(flag, text, adviseOnTime(text, isDuration ? onDuration : advice));
+  throw invalidFlag(
+    flag,
+    text,
+    adviseOnTime(text, isDuration ? onDuration : advice[context.direction]),
+  );
 }
 
 /** Reads the time of a filter, where `2h` means two hours ago. @throws COMMAND_INVALID */
@@ -101,8 +109,14 @@ export function readPastTime(flag: string, text: string): number {
   return readTimeFlag(flag, text, { now: Date.now(), direction: "past" });
 }
 
-function adviseOnNumber(text: string, seconds: number): string {
-  if (seconds >= limits.unixSecondsMax) return adviseOnTime(seconds, advice);
+/** A past month means its first day, which would be wrong as the end of an inclusive range. */
+function spelledOut(text: string, { direction, isEnd }: TimeContext): string {
+  if (direction === "past" && !isEnd && /^\d{4}-\d\d$/.test(text)) return `${text}-01`;
+  return text.replace(/\bnoon\b/i, "12:00").replace(/^midnight$/i, "00:00");
+}
+
+function adviseOnNumber(text: string, seconds: number, { direction }: TimeContext): string {
+  if (seconds >= limits.unixSecondsMax) return adviseOnTime(seconds, advice[direction]);
   const clock = text.replace(
     /^(\d\d?)(\d\d)?$/,
     (_all, hour, minute = "00") => `${hour}:${minute}`,

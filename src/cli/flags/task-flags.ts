@@ -114,5 +114,10 @@ function readJsonObject(word: string): object {
 export function shellLine(words: readonly string[]): string {
   const [only] = words;
   if (words.length === 1 && only !== undefined) return only;
+  if (only?.startsWith("#!")) {
+    const message =
+      "a #! script must be one quoted word, and takes no arguments; pass values with -e NAME=VALUE.";
+    throw new BlanketError("COMMAND_INVALID", message);
+  }
   return words.map(shellWord).join(" ");
 }

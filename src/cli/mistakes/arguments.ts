@@ -35,6 +35,10 @@ function surplus(text: string, id: string, { args, flags, usage, examples }: Out
   if (id === "ps" && /^(?:last|[\da-f-]{4,})$/.test(text)) {
     return `${problem}; for one task, use \`blanket show ${text}\`.`;
   }
+  if (id === "logs") {
+    const step = /^[a-z][\w-]*$/i.test(text) && !/^[\da-f-]{4,}$/.test(text) ? text : "NAME";
+    return `${problem}; pass one task, and for one step of a workflow add \`--step ${step}\`.`;
+  }
   if (args.length > 0) return `${problem}; use \`blanket ${usage}\`.`;
   const example = examples.find((one) => one.startsWith(`blanket ${id} -`));
   const advice = example === undefined ? "no arguments" : `only flags, as in \`${example}\``;

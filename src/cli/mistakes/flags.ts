@@ -109,7 +109,8 @@ const otherNames: readonly (readonly [theirs: RegExp, ours: string])[] = [
 
 /** Flags of other tools that have no counterpart. Each pattern matches `COMMAND FLAG`. */
 const otherHabits: readonly (readonly [theirs: RegExp, advice: string])[] = [
-  [/^submit (?:-d|--detach)$/, "leave it out, because tasks run in the background."],
+  [/^retry (?:-d|--detach)$/, "leave it out, because tasks run in the background."],
+  [/^retry --here$/, "leave it out, because a retry keeps its directory and environment."],
   [/^(?:run|submit) --rm$/, "leave it out, and remove the ended task with `blanket rm ID`."],
   [/^(?:run|submit) (?:-v|--volume)$/, "upload files with -f PATH, or use --cwd DIR."],
   [/^(?:run|submit) --node(?:list)?$/, "choose a node with --tags node:NAME."],

@@ -22,6 +22,7 @@ export const settingOfKey: Readonly<
   slots: "slots",
   allow_exec: "allowExec",
   fair_share: "fairShare",
+  timeout_max: "timeoutMsMax",
   fencing: "fencing",
   tags: "tags",
   types: "typeDirectories",
@@ -34,6 +35,7 @@ export const settingOfKey: Readonly<
   gpus_per_owner: "gpusPerOwner",
   proxy: "proxy",
   no_proxy: "noProxy",
+  web_url: "webUrl",
   upload_bytes_max: "uploadBytesMax",
   log_bytes_max: "logBytesMax",
   retention: "retention",
@@ -54,6 +56,7 @@ export const settingOfKey: Readonly<
   cgroup_delegated: "cgroupDelegated",
   strict_environment: "strictEnvironment",
   sleeps: "sleeps",
+  wake_on_lan: "wakeOnLan",
   accept_cluster_types: "acceptClusterTypes",
   apply: "applyDirectory",
   read_only: "readOnly",
@@ -81,6 +84,7 @@ export function valueText(
   if (setting === "slots" && config.slotsMin !== undefined)
     return `auto:${config.slotsMin}-${config.slots}`;
   if (isBatchSystem(setting)) return batchText(config[setting]);
+  if (setting === "timeoutMsMax") return durationText(config.timeoutMsMax);
   if (setting === "visibleGpus") return gpusText(config.visibleGpus);
   if (setting === "container") return containerText(config.container);
   if (setting === "allocations") return Object.keys(config.allocations).join(", ");
@@ -92,6 +96,10 @@ export function valueText(
       .join(", ");
   }
   return [config[setting] ?? []].flat().join(", ");
+}
+
+function durationText(ms: number | undefined): string {
+  return ms === undefined ? "-" : formatDuration(ms);
 }
 
 function gpusText(gpus: ConfigView["visibleGpus"]): string {

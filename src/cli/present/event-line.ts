@@ -25,6 +25,7 @@ function subject(event: EventView): string {
     case "node:suspect":
     case "node:dead":
     case "node:left":
+    case "node:waking":
       return event.node;
     case "worker:added":
     case "worker:gone":

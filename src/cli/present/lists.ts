@@ -16,7 +16,7 @@ import { harmless } from "../../present/harmless.ts";
 import { isOutOfSync } from "../../present/health/nodes.ts";
 import { addedText } from "../../present/installation.ts";
 import { freeSlotsText } from "../../present/node-limits.ts";
-import { isAsleep } from "../../present/sleep.ts";
+import { isAsleep, sleepState } from "../../present/sleep.ts";
 import { taskName } from "../../present/task-name.ts";
 import { age } from "../../present/times.ts";
 import { typeDifference } from "../../present/type-difference.ts";
@@ -244,8 +244,9 @@ export function nodeState(node: NodeView): string {
   const { state, temporary, cordoned, leaving, syncing, fences } = node;
   const fenced = state === "alive" && fences?.some((fence) => fence.state === "fenced") && "fenced";
   return [
-    isAsleep(node) ? "asleep" : state,
+    isAsleep(node) ? sleepState(node) : state,
     state === "alive" && node.sleeps && "sleeps",
+    isAsleep(node) && node.wakeOnLan?.pausedUntil && node.wakeOnLan.state,
     temporary && "temporary",
     cordoned && "cordoned",
     leaving && "leaving",

@@ -1,16 +1,20 @@
-import { formatDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
+import { shownVariables } from "../../core/schedule/cron-wrapper.ts";
+import { shownLabels } from "../../core/schedule/imported.ts";
 import type { OpenCommandsView } from "../../core/stream/commands.ts";
+import { submittedFilePath } from "../../core/task-type/submitted-file.ts";
 import { statedReason } from "../../core/task/state.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
 import { commandLines } from "../../present/commands.ts";
 import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
-import { accountText, privateText } from "../../present/owners.ts";
+import { accountText, byText, privateText } from "../../present/owners.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
 import { checkpointPathsText, killGraceText } from "../../present/stop-options.ts";
+import { includedPath } from "../../present/submitted-file.ts";
+import { timeoutText } from "../../present/timeout.ts";
 import { age, ranFor } from "../../present/times.ts";
 import { usageText } from "../../present/usage.ts";
 import { colourOf, paint } from "./colour.ts";
@@ -58,6 +62,7 @@ function publicRows(task: TaskView, now: number): readonly Row[] {
     ...timeRows(task, now),
     ...(task.priority === 0 ? [] : [["priority", String(task.priority)] as const]),
     ...resourceRows(task),
+    ["timeout", timeoutText(task)],
     ["private", privateText(task)],
   ];
 }
@@ -89,7 +94,7 @@ function detailRows(
     ...cleanupRows(task),
     ...messageRows(task),
     ...uploadRows(task),
-    ...Object.entries(task.defaultEnv).map(([name, value]): Row => [
+    ...Object.entries(shownVariables(task.defaultEnv)).map(([name, value]): Row => [
       "variable",
       harmless(`${name}=${value}`),
     ]),
@@ -232,7 +237,7 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
   return [
     ["owner", owner],
     ...(account === undefined ? [] : [["account", account] as const]),
-    ["created", `${age(createdAt, now)} ago by ${submittedBy} (${createdAt})`],
+    ["created", `${age(createdAt, now)} ago${byText(submittedBy, task)} (${createdAt})`],
     ...(notBefore === null ? [] : [["not before", notBefore] as const]),
     ...(expires === null ? [] : [["expires", expires] as const]),
     ...(startedAt === null
@@ -252,10 +257,11 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
   ];
 }
 
-function timeoutText({ timeout, group }: TaskView): string {
+function scopedTimeoutText(task: TaskView): string {
+  const { timeout, group } = task;
   if (timeout === 0) return "none";
   const scope = group?.kind === "workflow" ? " (for its steps, not for the whole run)" : "";
-  return formatDuration(timeout * 1_000) + scope;
+  return timeoutText(task) + scope;
 }
 
 function stopRows(task: TaskView): readonly Row[] {
@@ -270,7 +276,7 @@ function optionRows(task: TaskView): readonly Row[] {
   const { tags, priority, key, onLost, retryOf } = task;
   // A 0.1.0 node sends none of these.
   const { name, labels, retries, cwd, stdin, retriedBy, notify }: Partial<TaskView> = task;
-  const pairs = Object.entries(labels ?? {}).map(([label, value]) => `${label}=${value}`);
+  const pairs = Object.entries(shownLabels(labels)).map(([label, value]) => `${label}=${value}`);
   return [
     ...(name ? [["name", harmless(name)] as const] : []),
     ...(pairs.length === 0 ? [] : [["labels", harmless(pairs.join(", "))] as const]),
@@ -280,7 +286,7 @@ function optionRows(task: TaskView): readonly Row[] {
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),
     ...(key === null ? [] : [["key", harmless(key)] as const]),
-    ["timeout", timeoutText(task)],
+    ["timeout", scopedTimeoutText(task)],
     ...stopRows(task),
     ...(retries ? [["retries", String(retries)] as const] : []),
     ["if lost", onLost],
@@ -312,8 +318,13 @@ function uploadRows(task: TaskView): readonly Row[] {
   const rows = [...Map.groupBy(task.files, ({ path }) => path)].map(([path, parts]): Row => {
     const bytes = parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     const [{ unpack = false, executable = false } = {}] = parts;
-    if (unpack) return ["file", `${path}/ (directory, ${bytes} bytes packed)`];
-    return ["file", `${path} (${bytes} bytes${executable ? ", executable" : ""})`];
+    if (path === submittedFilePath)
+      return ["file", `${task.type} (blanket show ${shortId(task.id)} --toml)`];
+    const included = includedPath(path);
+    const label = included === undefined ? "file" : "includes";
+    const name = included ?? path;
+    if (unpack) return [label, `${name}/ (directory, ${bytes} bytes packed)`];
+    return [label, `${name} (${bytes} bytes${executable ? ", executable" : ""})`];
   });
   const hint = failureHint(task);
   return hint === undefined ? rows : [...rows, ["hint", hint]];

@@ -7,6 +7,7 @@ import type { UploadFile } from "../../client/multipart.ts";
 import { readUploads, splitUpload } from "../../client/uploads/upload-word.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { isTable } from "../../core/input/is-table.ts";
+import { isFilePart } from "../../core/task-type/submitted-file.ts";
 import { pathBelow } from "../../core/task/spec.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { shellWord } from "../../present/shell-word.ts";
@@ -65,6 +66,7 @@ function earlierPlace({ path, destination }: UploadFile, { files }: TaskView): s
   const endings = whole.split("/").map((_part, at, parts) => parts.slice(at).join("/"));
   const isLocal = !isAbsolute(path) && !/^\.\.(?:\/|$)/.test(whole);
   return files
+    .filter((file) => !isFilePart(file))
     .flatMap((file) => {
       if (!file.unpack) return posix.basename(file.path) === destination ? file.path : [];
       if (file.path === ".") return isLocal ? whole : [];

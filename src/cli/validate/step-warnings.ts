@@ -2,6 +2,7 @@ import { didYouMean } from "../../core/did-you-mean.ts";
 import { placeholdersIn } from "../../core/group/step-controls.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
+import { hidesShebang } from "../../core/task-type/shebang.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import { readActions } from "../../core/task-type/template-actions.ts";
 import type { LoadedType } from "../../core/task-type/type-entry.ts";
@@ -26,10 +27,14 @@ export function typeWarnings(
   nearby: readonly KnownType[] = [],
 ): readonly string[] {
   const literal = literalPlaceholders(document, "").map((problem) => `${name} ${problem}`);
-  if (type?.steps === undefined) return literal;
+  if (type?.steps === undefined) {
+    const ignored = type && ignoredShebang(type);
+    return ignored ? [...literal, `${name} ${ignored}`] : literal;
+  }
   const inSteps = type.steps.flatMap((step) =>
     [
       missingType(step, types),
+      step.work.kind === "inline" && ignoredShebang(step.work.type),
       barePlaceholder(step),
       shellInCreates(step),
       globInList(step),
@@ -76,6 +81,12 @@ function literalPlaceholders(value: unknown, key: string): readonly string[] {
   return [
     `has {{.${name}}} in ${key}, ${why}; unless the text is for another program, write the value itself, or use $${name} in the command`,
   ];
+}
+
+function ignoredShebang(type: TaskType): string | undefined {
+  return hidesShebang(type, type.command.source)
+    ? "has a #! line, which is ignored because executor is set; remove one of them"
+    : undefined;
 }
 
 function missingType({ work }: Step, types?: readonly KnownType[]): string | undefined {

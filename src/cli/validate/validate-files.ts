@@ -1,5 +1,9 @@
 import { timetable } from "../../calendar/calendar.ts";
-import { readTypeSource, typeFilesAt } from "../../config/task-type/type-source.ts";
+import {
+  readTypeSource,
+  typeFilesAt,
+  type TypeSource,
+} from "../../config/task-type/type-source.ts";
 import { parseTaskType } from "../../contract/task-type/file.ts";
 import { taskTypeSchema } from "../../contract/task-type/schema.ts";
 import { placeProblem, type KeyPlaces } from "../../contract/text/locate-keys.ts";
@@ -21,13 +25,17 @@ export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "p
  * @throws COMMAND_INVALID if there is no such file
  */
 export function validateFiles(path: string): readonly TypeReport[] {
-  return typeFilesAt(path, (notice) => say(harmless(notice))).map((configFile) => {
-    const { name, type, document = null, problems, places } = readTypeSource(configFile, timetable);
-    const valid = problems.length === 0;
-    const keys = { schedule: type?.schedules, hook: type?.hooks, steps: document?.["steps"] };
-    const report = { name, configFile, valid, problems, ...keys, document, ...(type && { type }) };
-    return withLateProblems(report, places);
-  });
+  return typeFilesAt(path, (notice) => say(harmless(notice))).map((file) =>
+    validateSource(readTypeSource(file, timetable)),
+  );
+}
+
+export function validateSource(source: TypeSource): TypeReport {
+  const { name, path: configFile, type, document = null, problems, places } = source;
+  const valid = problems.length === 0;
+  const keys = { schedule: type?.schedules, hook: type?.hooks, steps: document?.["steps"] };
+  const report = { name, configFile, valid, problems, ...keys, document, ...(type && { type }) };
+  return withLateProblems(report, places);
 }
 
 /** Checks a node's type further. Its steps are left out if masked values make it invalid. */

@@ -32,6 +32,8 @@ export interface ClientOptions {
   readonly timeoutMs?: number;
   /** Called before the client waits and repeats a request that the node refused with 429. */
   readonly onRetry?: ((refusal: BlanketError) => void) | undefined;
+  /** Called with other refusals, except of uploads. True repeats the request. */
+  readonly recover?: ((refusal: BlanketError) => Promise<boolean>) | undefined;
   /**
    * Called with true when a stream into a task has been silent for 15 s and is kept open, and with
    * false when it goes on or a new one opens.
@@ -68,6 +70,7 @@ export function createTransport(options: ClientOptions): Http {
       task: environment["BLANKET_TASK_ID"],
       timeoutMs: options.timeoutMs ?? 30_000,
       onRetry: options.onRetry,
+      recover: options.recover,
     });
   };
   const [first, ...others] = splitAddresses(settings.url);

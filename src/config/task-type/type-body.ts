@@ -38,7 +38,7 @@ export function parseTypeBody(text: string): { readonly toml: string; readonly u
   );
 }
 
-export function tomlOf(keys: object): string {
+function tomlOf(keys: object): string {
   try {
     return stringify(keys);
   } catch (cause) {

@@ -129,7 +129,7 @@ function readAllocation(
 function readRequest(given: Readonly<Record<string, unknown>>, refuse: Refuse): Resources {
   const other = Object.keys(given).find((name) => !requestable.includes(name));
   if (other !== undefined) {
-    refuse("resources", `a job cannot request ${other}; use ${requestable.join(", ")}.`);
+    refuse(`resources.${other}`, `a job cannot request ${other}; use ${requestable.join(", ")}.`);
   }
   const request = readResources(given, "task", refuse);
   if (sharesGpu(request)) {
@@ -149,7 +149,7 @@ function readOptions(
     if (typeof value === "string" || typeof value === "number" || typeof value === "boolean") {
       return [key, String(value)] as const;
     }
-    return refuse("driver_options", `${key} must be a string, as for --driver-option.`);
+    return refuse(`driver_options.${key}`, `${key} must be a string, as for --driver-option.`);
   });
   return Object.fromEntries(entries);
 }

@@ -94,6 +94,14 @@ export const configFileSchema = Type.Object(
         "Give a free slot to the [owner with the fewest running tasks](sharing.md#fair-share). Set it alike on all nodes.",
       unset: "`true`",
     }),
+    timeout_max: Type.Optional(
+      Type.Unsafe<number | string>({
+        type: ["number", "string"],
+        description:
+          "The [longest timeout](sharing.md#limit-run-times) for people and tokens that are not admins, such as `3d`. Preemptible tasks are exempt. Set it on every node.",
+        unset: "no limit",
+      }),
+    ),
     fencing: truth({
       description: "Stop taking a task type that [fails only on this node](bad-nodes.md).",
       unset: "`true`",
@@ -159,6 +167,11 @@ export const configFileSchema = Type.Object(
       description:
         "The [domains, addresses and ranges](security.md#forward-proxies) to reach without the proxy.",
       unset: "`$no_proxy`",
+    }),
+    web_url: text({
+      description:
+        "The address at which other devices reach the web UI, such as `http://rabbit.local:8773`. Messages link to it.",
+      unset: "none",
     }),
     upload_bytes_max: whole(
       {
@@ -256,6 +269,10 @@ export const configFileSchema = Type.Object(
         "The machine [may be off at any time](clusters.md#machines-that-sleep). Only the tasks that it runs, and their files, depend on it.",
       unset: "`false`",
     }),
+    wake_on_lan: truth({
+      description: "Other nodes [wake the machine](wake.md) for waiting tasks. Implies `sleeps`.",
+      unset: "`false`",
+    }),
     accept_cluster_types: truth({
       description:
         "Run [cluster types](task-types.md#cluster-types). If false, the node runs only the types in its own files.",
@@ -317,6 +334,7 @@ export function parseConfigFile(path: string, given: unknown, places: KeyPlaces)
   const more = rest.length === 0 ? "" : ` (and ${rest.length} more: ${rest.join(" ")})`;
   throw new BlanketError("CONFIG_INVALID", placedProblem(path, first) + more, {
     file: path,
+    key: first.key,
     problems,
   });
 }

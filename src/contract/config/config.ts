@@ -38,6 +38,7 @@ export interface NodeConfig extends BatchConfigs {
   readonly fencing: boolean;
   readonly allowExec: boolean;
   readonly fairShare: boolean;
+  readonly timeoutMsMax: number | undefined;
   /** Tags beside those that are detected. */
   readonly tags: readonly string[];
   /** Absolute paths, the first one of a type's name wins. */
@@ -61,6 +62,8 @@ export interface NodeConfig extends BatchConfigs {
   /** The URL of a forward proxy, which may contain a password. Empty for none. */
   readonly proxy: string;
   readonly noProxy: readonly string[];
+  /** Without `/ui` and a final slash. Empty if it is not set. */
+  readonly webUrl: string;
   /** The largest file that is taken with a task. */
   readonly uploadBytesMax: number;
   /** What the two logs of an attempt may take together. */
@@ -94,6 +97,8 @@ export interface NodeConfig extends BatchConfigs {
   readonly strictEnvironment: boolean;
   /** The machine may be off at any time, so the node holds no votes. */
   readonly sleeps: boolean;
+  /** Other nodes may wake the machine. Implies `sleeps`. */
+  readonly wakeOnLan: boolean;
   /** If false, the node runs only the types in its own files. */
   readonly acceptClusterTypes: boolean;
   /** Absolute path of a directory whose type files the node applies to the cluster. */
@@ -176,6 +181,7 @@ export interface NodeFlags {
   readonly tlsCert?: string | undefined;
   readonly tlsKey?: string | undefined;
   readonly sleeps?: boolean | undefined;
+  readonly wakeOnLan?: boolean | undefined;
   readonly stopTasks?: boolean | undefined;
 }
 

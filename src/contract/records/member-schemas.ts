@@ -1,5 +1,6 @@
 import Type from "typebox";
 
+import type { Wake } from "../../core/membership/member.ts";
 import type { GpuCard } from "../../core/resources/gpus.ts";
 import {
   count,
@@ -36,6 +37,15 @@ const gpuCard = Type.Object({
   state: Type.Optional(Type.Unsafe<NonNullable<GpuCard["state"]>>(text)),
 });
 
+const wake = Type.Object({
+  number: count,
+  // A state of a later release counts as ready.
+  state: Type.Unsafe<Wake["state"]>(text),
+  failures: count,
+  until: Type.Number(),
+  declined: Type.Optional(texts),
+});
+
 const group = Type.Object({ tags: texts, slots: count, isExternal: Type.Optional(Type.Boolean()) });
 
 const member = Type.Object({
@@ -52,7 +62,11 @@ const member = Type.Object({
   cordoned: Type.Boolean(),
   draining: Type.Optional(Type.Boolean()),
   leaving: Type.Optional(Type.Boolean()),
+  hoursSentTo: Type.Optional(nodeId),
   sleeps: Type.Optional(Type.Boolean()),
+  wakeOnLan: Type.Optional(Type.Immutable(Type.Array(Type.Object({ mac: text, cidr: text })))),
+  wakes: Type.Optional(Type.Record(text, wake)),
+  inhibitorProblem: Type.Optional(text),
   temporary: Type.Optional(
     Type.Object({
       closesAt: Type.Optional(milliseconds),
@@ -73,6 +87,13 @@ const member = Type.Object({
   // Store unavailable: the node cannot persist anything right now.
   storeless: Type.Optional(Type.Boolean()),
   keeperProblem: Type.Optional(text),
+  unapplied: Type.Optional(
+    Type.Object({
+      count,
+      files: Type.Immutable(Type.Array(Type.Object({ path: text, error: text }))),
+    }),
+  ),
+  refusesFiles: Type.Optional(Type.Boolean()),
   confinesTasks: Type.Optional(Type.Boolean()),
   hasAccounts: Type.Optional(Type.Boolean()),
   fences: Type.Optional(
@@ -95,6 +116,7 @@ const member = Type.Object({
     }),
   ),
   gpusPerOwner: Type.Optional(Type.Number()),
+  timeoutMsMax: Type.Optional(Type.Integer({ minimum: 1 })),
   enforcement: Type.Optional(
     Type.Object({ memory: text, cpus: text, pids: text, reason: Type.Optional(text) }),
   ),
@@ -111,6 +133,8 @@ const member = Type.Object({
     ),
   ),
   channels: Type.Optional(namedTexts),
+  defaultChannels: Type.Optional(texts),
+  ownerChannels: Type.Optional(namedTexts),
   keyring: Type.Optional(Type.Object({ generation: count, digest: text })),
 });
 

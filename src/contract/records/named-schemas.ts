@@ -28,6 +28,7 @@ const range = { from: milliseconds, to: milliseconds };
 const secret = Type.Object({ value: Type.Object({ keyId: text, data: text }), ...changed });
 
 const scheduleDefinition = Type.Object({
+  title: Type.Optional(text),
   when: text,
   timezone: text,
   task: Type.Object({
@@ -46,6 +47,7 @@ const scheduleDefinition = Type.Object({
   endAt: Type.Optional(milliseconds),
   nodes: Type.Optional(Type.Union([count, Type.Literal("all")])),
   keepRuns: count,
+  keepRunsChosen: flag,
   source: Type.Optional(text),
 });
 
@@ -114,7 +116,12 @@ const schedule = Type.Object({
   ),
 });
 
-const type = Type.Object({ toml: text, includes: listOf(fileReference), ...changed });
+const type = Type.Object({
+  toml: text,
+  includes: listOf(fileReference),
+  source: Type.Optional(text),
+  ...changed,
+});
 
 const pool = Type.Object({
   limit: Type.Optional(count),

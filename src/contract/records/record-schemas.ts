@@ -3,6 +3,7 @@ import Type, { type Static } from "typebox";
 import type { TaskId, WorkerId } from "../../core/ids.ts";
 import type { StoreTables, TableName } from "../../core/stored-tables.ts";
 import type { Agrees } from "../schema/type-equality.ts";
+import { charge, sheet } from "./hours-schemas.ts";
 import { memberUpdate } from "./member-schemas.ts";
 import {
   count,
@@ -60,6 +61,7 @@ const journalEntry = Type.Union([
     ),
     driver: Type.Optional(text),
     image: Type.Optional(text),
+    charge: Type.Optional(charge),
     external: Type.Optional(Type.Object({ silenceMsMax: milliseconds })),
   }),
   // Aborted: the attempt never started and never will.
@@ -103,6 +105,7 @@ export const recordSchemas = {
   token: accessToken,
   summary: summaryBlock,
   changed: Type.Number(),
+  hours: sheet,
 };
 
 /**
@@ -126,4 +129,5 @@ export const recordVersions: {
   token: 1,
   summary: 1,
   changed: 1,
+  hours: 1,
 };

@@ -25,6 +25,7 @@ const validators = {
   token: Compile(recordSchemas.token),
   summary: Compile(recordSchemas.summary),
   changed: Compile(recordSchemas.changed),
+  hours: Compile(recordSchemas.hours),
 } as const satisfies Record<TableName, { Check(value: unknown): boolean }>;
 
 /**

@@ -40,6 +40,13 @@ export const fileReference = Type.Object({
   slice: Type.Optional(Type.Immutable(Type.Tuple([count, count]))),
   isEnvironment: Type.Optional(Type.Literal(true)),
   directory: Type.Optional(Type.Object({ path: text, node: nodeId, id: text })),
+  author: Type.Optional(
+    Type.Object({
+      owner: text,
+      isAdmin: Type.Optional(Type.Literal(true)),
+      maxPriority: Type.Optional(Type.Integer()),
+    }),
+  ),
 });
 
 export const userFields = Type.Object({

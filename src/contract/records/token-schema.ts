@@ -17,6 +17,7 @@ export const accessToken = Type.Object({
   createdAt: milliseconds,
   createdBy: text,
   expiresAt: Type.Optional(milliseconds),
+  fromLink: Type.Optional(Type.Literal(true)),
   revoked: Type.Boolean(),
 });
 

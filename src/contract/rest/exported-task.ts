@@ -5,6 +5,7 @@ import { exceedsBytes } from "../../core/input/text.ts";
 import { partBytesMax } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { describeBadPoolName, isPoolName } from "../../core/pool/rule.ts";
+import { isPoolOfFile } from "../../core/task-type/submitted-file.ts";
 import { withoutSummary } from "../../core/task/chain.ts";
 import {
   unfinishedFormat,
@@ -58,7 +59,7 @@ function planOf({ plan }: { readonly plan?: string }): Pick<ImportedTaskBody, "p
 
 /** The index keeps these in memory, and the type is also a file name. */
 function checkLengths({ name = "", type, key = "", concurrency }: TaskSpec): void {
-  if (concurrency && !isPoolName(concurrency.pool)) {
+  if (concurrency && !isPoolName(concurrency.pool) && !isPoolOfFile(concurrency.pool)) {
     throw invalid(describeBadPoolName(concurrency.pool));
   }
   const fields = [

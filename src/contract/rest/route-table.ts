@@ -18,11 +18,13 @@ import type * as reports from "../routes/reports.ts";
 import type * as calendar from "../routes/schedules/calendar.ts";
 import type * as schedules from "../routes/schedules/schedules.ts";
 import type * as secrets from "../routes/secrets.ts";
+import type * as signInLinks from "../routes/sign-in-links.ts";
 import type * as stats from "../routes/stats.ts";
 import type * as streams from "../routes/streams.ts";
 import type * as submit from "../routes/submit.ts";
 import type * as taskTypes from "../routes/task-types.ts";
 import type * as tasks from "../routes/tasks.ts";
+import type * as wake from "../routes/wake.ts";
 import type * as workers from "../routes/workers.ts";
 
 /** Every module that declares routes. */
@@ -47,11 +49,13 @@ type Modules =
   | typeof schedules
   | typeof calendar
   | typeof secrets
+  | typeof signInLinks
   | typeof stats
   | typeof streams
   | typeof submit
   | typeof taskTypes
   | typeof tasks
+  | typeof wake
   | typeof workers;
 
 type Exports<Module> = Module extends unknown ? Module[keyof Module] : never;

@@ -17,7 +17,7 @@ export interface Route {
   readonly summary: string;
   /** The required token scope. Defaults to `admin`, so that an omission never opens a route. */
   readonly scope?: Scope;
-  /** Needs no access token, because it reveals nothing about the cluster. */
+  /** Needs no access token, because it reveals nothing about the cluster or has its own secret. */
   readonly isOpen?: true;
   /**
    * Its handler checks the sender against a hook's secret. So any Host is accepted, `Authorization`
@@ -30,6 +30,8 @@ export interface Route {
   readonly isPage?: true;
   /** Callers on the node's machine need no token, whatever `local_access` is. */
   readonly isHealthCheck?: true;
+  /** With `accounts`, a listed local user who presents no token may call it, whatever its scope. */
+  readonly isForLogins?: true;
   /** A running task may call it on itself, using `BLANKET_TASK_TOKEN`. */
   readonly isForTasks?: true;
   /**

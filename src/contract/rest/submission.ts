@@ -5,6 +5,7 @@ import { isTable } from "../../core/input/is-table.ts";
 import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import { environmentError, readEnvironment } from "../../core/task-type/environment.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import { callerProblem } from "../../core/task/caller-process.ts";
 import type { Submission } from "../../core/task/submission.ts";
 import { canNeverStart } from "../../core/task/user-fields.ts";
@@ -127,6 +128,7 @@ function checkType(type: string): void {
       `type is longer than ${limits.typeNameBytesMax} bytes; check the task type's name.`,
     );
   }
+  if (isSubmittedType(type)) return;
   if (hasControlCharacter(type) || /[/\\]/.test(type)) {
     throw invalid(
       "type",

@@ -51,6 +51,7 @@ const AccessToken = Type.Object(
     ),
     ...ownerFields,
     own: Type.Optional(Type.Literal(true, { description: ownDescription })),
+    fromLink: Type.Optional(Type.Literal(true, { description: "It comes from a sign-in link." })),
     createdAt: Rfc3339,
     createdBy: Type.String({ examples: ["local"] }),
     expiresAt: Type.Union([Rfc3339, Type.Null()], {
@@ -183,6 +184,9 @@ const Caller = Type.Object(
     ),
     own: Type.Boolean({ description: ownDescription }),
     maxPriority: Type.Union([Type.Integer(), Type.Null()]),
+    timeoutMax: Type.Optional(
+      Type.Number({ description: "The `timeout_max` that binds the caller, in seconds." }),
+    ),
     task: Type.Optional(
       Type.String({
         description: "The id of the task that calls with the rights of its submitter.",
@@ -255,8 +259,12 @@ export const listIsolationRisks = {
       Type.Object({
         kind: Type.Enum([...riskKinds]),
         subject: Type.String({
-          description: "A node, a token or a place on the machine. Empty for `unrotated`.",
+          description:
+            "A node, a token, a schedule or a place on the machine. Empty for `unrotated`.",
         }),
+        account: Type.Optional(
+          Type.String({ description: "The account of an orphaned token or schedule." }),
+        ),
       }),
     ),
   },

@@ -5,7 +5,8 @@ import { evidences } from "../../core/membership/evidence.ts";
 import { nodeStates } from "../../core/membership/node-view.ts";
 import type { Route } from "../rest/route.ts";
 import { Disk } from "./operations.ts";
-import { Enforcement, NodeParams, Rfc3339 } from "./shared.ts";
+import { Enforcement, NodeParams, Rfc3339, Unapplied } from "./shared.ts";
+import { WakeOnLan } from "./wake.ts";
 
 const peerId = "12D3KooWLbfQnXkNYVQTJXzTpQzjqYJZbvVcNhLWbmJrhXoDPUBY";
 
@@ -102,6 +103,10 @@ export const Node = Type.Object(
           "Present if it has the setting `sleeps`: the states `dead` and `left` are then normal.",
       }),
     ),
+    wakeOnLan: Type.Optional(WakeOnLan),
+    inhibitorProblem: Type.Optional(
+      Type.String({ description: "Why it cannot keep its machine awake during a task." }),
+    ),
     temporary: Type.Optional(
       Type.Object(
         {
@@ -115,6 +120,7 @@ export const Node = Type.Object(
     allocations: Type.Optional(
       Type.Array(Allocation, { description: "The allocations in its config. Absent if none." }),
     ),
+    unapplied: Type.Optional(Unapplied),
     keeperProblem: Type.Optional(
       Type.String({ description: "Why the node cannot start commands. Absent if it can." }),
     ),

@@ -117,6 +117,22 @@ const Status = Type.Object(
       }),
     ),
     unconfined: Unconfined,
+    timeoutMax: Type.Optional(
+      Type.Object(
+        {
+          seconds: Type.Number({
+            description: "The lowest value of the live nodes, which applies.",
+          }),
+          differing: Type.Immutable(
+            Type.Array(Type.String(), { description: "Live nodes with a higher value, or none." }),
+          ),
+          older: Type.Immutable(
+            Type.Array(Type.String(), { description: "Nodes whose release ignores it." }),
+          ),
+        },
+        { description: "Set if a live node has the setting `timeout_max`." },
+      ),
+    ),
     isolation: Type.Optional(
       Type.Object(
         {

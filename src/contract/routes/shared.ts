@@ -153,3 +153,14 @@ export const personFields = {
     }),
   ),
 };
+
+export const Unapplied = Type.Object(
+  {
+    count: Type.Integer(),
+    files: Type.Array(Type.Object({ path: Type.String(), error: Type.String() })),
+  },
+  {
+    description:
+      "The watched files that the node could not apply: their number, and the first few.",
+  },
+);

@@ -14,7 +14,11 @@ const Scalar = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Nu
 /** The body of `POST /task/`, or its multipart `data` part. A null field counts as absent. */
 export const SubmitBody = Type.Object(
   {
-    type: Type.String({ description: "The name of a task type.", examples: ["bash_task"] }),
+    type: Type.String({
+      description:
+        "The name of a task type, or `./NAME.toml` to run the upload `.blanket/type.toml`.",
+      examples: ["bash_task"],
+    }),
     environment: Type.Optional(
       Type.Record(Type.String(), Scalar, {
         description:

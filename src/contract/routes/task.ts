@@ -77,6 +77,9 @@ const Notification = Type.Object({
   id: Type.String({ description: "The same on every node and in every retry." }),
   event: Type.String({ examples: ["failure"] }),
   channel: Type.String({ examples: ["ops"] }),
+  account: Type.Optional(
+    Type.String({ description: "Set if it goes to this person, and not to the fixed addresses." }),
+  ),
   state: Type.Enum([...deliveryStates, "withheld"], {
     description:
       "`failed` means that it was given up, and `withheld` that it was not worth sending.",
@@ -190,6 +193,12 @@ export const Task = Type.Object(
     hasSealedEnvironment: Type.Optional(
       Type.Literal(true, { description: "Set if it was submitted with a `sealedEnvironment`." }),
     ),
+    timeoutMax: Type.Optional(
+      Type.Number({
+        description:
+          "The limit of `timeout_max` on this task, in seconds, or an admin's extension of it. Absent if it has none.",
+      }),
+    ),
     gpus: Type.Optional(
       Type.Immutable(
         Type.Array(Type.String(), {
@@ -228,6 +237,9 @@ export const Task = Type.Object(
     ),
     schedule: maybeText("The schedule, if this task is one of its runs."),
     scheduledAt: maybeText("The time of the tick that this run is for, in RFC 3339."),
+    scheduleChanged: Type.Optional(
+      Type.Literal(true, { description: "Its schedule's task has changed. A retry ignores that." }),
+    ),
     ...groupProperties,
     notifications: Type.Array(Notification, {
       description: "The messages so far, and their delivery.",

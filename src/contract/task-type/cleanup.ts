@@ -7,19 +7,19 @@ import { readDuration, type Settings } from "./settings.ts";
 /** Reads the `[cleanup]` table of a type or a step, whose other keys are `settings`. */
 export function readCleanup(
   table: TaskTypeDocument["cleanup"],
-  { executor, secrets }: Settings,
+  settings: Settings,
   report: (problem: TypeProblem) => void,
 ): Pick<TaskType, "cleanup"> {
   if (table === undefined) return {};
   const note = (key: string, message: string): void => report({ key, message });
   const { cleanupTimeoutMs } = typeDefaults;
   const timeoutMs = readDuration("cleanup.timeout", table.timeout, cleanupTimeoutMs, note);
-  const reading = readCommand(table.command, executor, "cleanup.command");
+  const reading = readCommand(table.command, settings, "cleanup.command");
   if (reading.kind === "problems") {
     for (const problem of reading.problems) report(problem);
     return {};
   }
   const { command } = reading;
-  checkExposure(secrets, command, (_key, message) => note("cleanup.command", message));
+  checkExposure(settings.secrets, command, (_key, message) => note("cleanup.command", message));
   return { cleanup: { command, timeoutMs, fromCheckpoint: table.from_checkpoint ?? false } };
 }

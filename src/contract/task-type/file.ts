@@ -10,7 +10,7 @@ import { readCommand } from "./command.ts";
 import { checkPer } from "./concurrency.ts";
 import { checkDriverKeys } from "./drivers/keys.ts";
 import { readHooks } from "./hooks.ts";
-import { taskTypeWords } from "./messages.ts";
+import { taskTypeWords, withPairAdvice } from "./messages.ts";
 import { readSchedules } from "./schedules.ts";
 import { taskTypeSchema, type TaskTypeDocument } from "./schema.ts";
 import { checkExposure, checkSecrets } from "./secrets.ts";
@@ -44,9 +44,11 @@ export function relaxTaskType(document: Table): Table {
 export function parseTaskType(name: string, document: unknown): TaskTypeReading {
   const problems = isTable(document) ? [...workProblems(document)] : [];
   if (!validator.Check(document)) {
-    return refused([...schemaProblems(validator, document, words), ...problems]);
+    return refused(
+      withPairAdvice([...schemaProblems(validator, document, words), ...problems], document),
+    );
   }
-  if (problems.length > 0) return refused(problems);
+  if (problems.length > 0) return refused(withPairAdvice(problems, document));
   const note: Note = (key, message) => void problems.push({ key, message });
   const report = (problem: TypeProblem) => void problems.push(problem);
   const settings = readSettings(name, document, note);
@@ -142,7 +144,7 @@ function readPlainType(
   source: string,
   report: (problem: TypeProblem) => void,
 ): TaskType | undefined {
-  const reading = readCommand(source, settings.executor);
+  const reading = readCommand(source, settings);
   if (reading.kind === "command") return { ...settings, command: reading.command };
   for (const problem of reading.problems) report(problem);
   return undefined;

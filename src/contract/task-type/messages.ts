@@ -1,6 +1,8 @@
 import { durationAdvice } from "../../core/duration.ts";
+import { isTable } from "../../core/input/is-table.ts";
 import { limits } from "../../core/limits.ts";
 import { limitAdvice, rateAdvice } from "../../core/pool/rule.ts";
+import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import type { KeyWords } from "../schema/schema-problems.ts";
 
 const durations: readonly string[] = [
@@ -74,6 +76,24 @@ function misfit(path: string): string | undefined {
   }
   const problem = misfits.get(path);
   return problem && `${path} ${problem}`;
+}
+
+/** A flat `files_to_include` has a problem for each entry. Keeps one, with the corrected line. */
+export function withPairAdvice(
+  problems: readonly TypeProblem[],
+  document: unknown,
+): readonly TypeProblem[] {
+  return problems.flatMap((problem) => {
+    const [, key, index] = /^(.*files_to_include)\[(\d+)\]$/.exec(problem.key ?? "") ?? [];
+    const list = key
+      ?.split(".")
+      .reduce((at, name) => (isTable(at) ? at[name] : undefined), document);
+    if (!Array.isArray(list) || !list.every((entry) => typeof entry === "string")) return problem;
+    if (index !== "0") return [];
+    const pairs = list.map((pattern) => `[${JSON.stringify(pattern)}]`).join(", ");
+    const message = `${key} must be an array of pairs, whose destination is optional: write files_to_include = [${pairs}].`;
+    return { ...problem, message };
+  });
 }
 
 /** A value from the file, short enough for a message. */

@@ -193,7 +193,8 @@ export const taskTypeSchema = Type.Object(
     executor: Type.Optional(
       Type.String({
         minLength: 1,
-        description: "The program that runs the command, as `executor -c command`. Default: bash.",
+        description:
+          "The program that runs the command, as `executor -c command`. Default: the command's #! line, or else bash.",
       }),
     ),
     timeout: Type.Optional(

@@ -101,10 +101,11 @@ function readExecutor(document: TaskTypeDocument, note: Note): string {
 function readShell(
   { executor, strict_shell: isStrictShell }: TaskTypeDocument,
   note: Note,
-): Pick<Settings, "requiresBash" | "isStrictShell"> {
+): Pick<Settings, "namesBash" | "requiresBash" | "isStrictShell"> {
   if (isStrictShell === true && posixShellOf(executor ?? "bash") !== "bash")
     note("strict_shell", `strict_shell needs bash, not ${executor}: remove it, or the executor.`);
   return {
+    ...(executor === "bash" && { namesBash: true }),
     ...((executor === "bash" || isStrictShell === true) && { requiresBash: true }),
     ...(isStrictShell !== undefined && { isStrictShell }),
   };

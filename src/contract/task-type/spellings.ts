@@ -102,7 +102,7 @@ const settings: readonly Setting[] = [
   // The words of Airflow, Slurm and GitHub Actions.
   { names: ["needs", "after", "depends", "depends_on"] },
   { names: ["allow_failure", "continue_on_error"] },
-  { names: ["command", "run"] },
+  { names: ["command", "run", "cmd"] },
   { names: ["if", "trigger_rule"] },
   { names: ["only_if", "when"] },
   { names: ["when", "cron"] },

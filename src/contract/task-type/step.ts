@@ -247,6 +247,7 @@ function withDefaults(workflow: Settings, source: StepSource): Settings {
     ...givenSettings(table, own),
     ...ownPool(workflow.name, source),
     ...(table.executor !== undefined && { executor: own.executor }),
+    ...(own.namesBash && { namesBash: true }),
     ...(own.requiresBash && { requiresBash: true }),
     ...(own.isStrictShell !== undefined && { isStrictShell: own.isStrictShell }),
     ...(own.oomPolicy && { oomPolicy: own.oomPolicy }),
@@ -338,7 +339,10 @@ function readWork(
 
 function checkTypeStep(type: string, workflow: string, { name, table, note }: StepSource): void {
   if (!isTypeName(type)) {
-    note("type", `${quoted(type)} is not a valid task type name: ${typeNameAdvice}.`);
+    const advice = type.endsWith(".toml")
+      ? "a step cannot run a file, so apply that file and use its name"
+      : typeNameAdvice;
+    note("type", `${quoted(type)} is not a valid task type name: ${advice}.`);
     return;
   }
   if (type === workflow) {
@@ -366,7 +370,7 @@ function inline(type: TaskType, outputs: readonly string[], own?: Settings): Ste
 function commandOf(settings: Settings, source: StepSource, key: "command" | "wait_for"): Template {
   const text = source.table[key];
   if (text === undefined) return noCommand;
-  const reading = readCommand(text, settings.executor, key);
+  const reading = readCommand(text, settings, key);
   if (reading.kind === "problems") {
     for (const problem of reading.problems) source.report(problem);
     return noCommand;

@@ -3,12 +3,14 @@ import Type from "typebox";
 import { errorKinds, type ErrorCode } from "../../core/errors.ts";
 import { outcomes } from "../../core/hook/hook.ts";
 import type { ByteRange } from "../../core/task/results.ts";
+import { sheet, span } from "../records/hours-schemas.ts";
 import { keyring } from "../records/keyring-schema.ts";
 import {
   count,
   fileReference,
   milliseconds,
   namedTexts,
+  nodeId,
   taskId,
   text,
   texts,
@@ -48,6 +50,8 @@ const submission = Type.Object({
 const checkContext = Type.Object({
   deferred: Type.Optional(texts),
   step: Type.Optional(text),
+  isSealed: Type.Optional(Type.Boolean()),
+  runsAs: Type.Optional(text),
   within: Type.Optional(texts),
   retry: Type.Optional(retryPolicy),
 });
@@ -80,6 +84,10 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("learn-tokens"), tokens: listOf(accessToken) }),
   // Pull a page of access tokens.
   Type.Object({ kind: Type.Literal("tokens"), after: text }),
+  Type.Object({ kind: Type.Literal("compare-sheets"), prefixes: texts }),
+  Type.Object({ kind: Type.Literal("fetch-sheets"), ids: listOf(taskId) }),
+  Type.Object({ kind: Type.Literal("store-sheets"), sheets: listOf(sheet) }),
+  Type.Object({ kind: Type.Literal("hours"), after: Type.Optional(count) }),
   Type.Object({
     kind: Type.Literal("log"),
     id: taskId,
@@ -106,6 +114,7 @@ export const question = Type.Union([
       }),
     ),
   }),
+  Type.Object({ kind: Type.Literal("wake"), id: nodeId }),
   Type.Object({ kind: Type.Literal("retimable"), id: taskId }),
   Type.Object({ kind: Type.Literal("holding"), hashes: texts }),
   Type.Object({ kind: Type.Literal("account"), name: text }),
@@ -151,7 +160,7 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("leave") }),
   Type.Object({ kind: Type.Literal("evacuation") }),
   Type.Object({ kind: Type.Literal("take-over"), id: Type.Optional(taskId) }),
-  Type.Object({ kind: Type.Literal("test-channel"), name: text }),
+  Type.Object({ kind: Type.Literal("test-channel"), name: text, account: Type.Optional(text) }),
   Type.Object({ kind: Type.Literal("deliveries") }),
   Type.Object({
     kind: Type.Literal("cordon"),
@@ -314,6 +323,14 @@ export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("type"), entry: Type.Optional(typeEntry) }),
   Type.Object({ kind: Type.Literal("workers"), workers: listOf(worker), isCut }),
   Type.Object({ kind: Type.Literal("tokens"), tokens: listOf(accessToken) }),
+  Type.Object({ kind: Type.Literal("sheets"), sheets: listOf(sheet) }),
+  Type.Object({
+    kind: Type.Literal("hours"),
+    root: text,
+    version: count,
+    sheets: listOf(sheet),
+    running: listOf(span),
+  }),
   Type.Object({ kind: Type.Literal("keyring"), keyring }),
   Type.Object({
     kind: Type.Literal("evacuation"),

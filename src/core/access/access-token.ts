@@ -26,6 +26,8 @@ export interface AccessToken extends OwnerLimits {
   readonly createdBy: string;
   /** Absent if the token is valid until it is revoked. */
   readonly expiresAt?: number;
+  /** It comes from a sign-in link. */
+  readonly fromLink?: true;
   readonly revoked: boolean;
 }
 

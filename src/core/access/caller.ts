@@ -13,6 +13,8 @@ export type Bearer =
       readonly task?: TaskId;
       /** A listed Unix user, who has the rights of a token without presenting one. */
       readonly isLogin?: true;
+      /** The token comes from a sign-in link. */
+      readonly fromLink?: true;
     } & Actor)
   /** A running attempt, which may only make requests about its own task. */
   | { readonly kind: "task"; readonly id: TaskId };
@@ -80,6 +82,8 @@ export interface CallerView {
   readonly account?: string;
   readonly own: boolean;
   readonly maxPriority: number | null;
+  /** The `timeout_max` that binds them, in seconds. */
+  readonly timeoutMax?: number;
   /** `read` on a read-only node, whatever the token allows. */
   readonly scope: Scope;
   /** The task types that their token is restricted to, if any. */

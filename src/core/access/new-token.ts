@@ -14,4 +14,8 @@ export interface NewToken extends OwnerLimits {
   readonly name?: string;
   /** Lifetime in milliseconds. If absent, the token is valid until it is revoked. */
   readonly lifeMs?: number;
+  /** Unix milliseconds, in place of `lifeMs`. */
+  readonly expiresAt?: number;
+  /** It comes from a sign-in link. */
+  readonly fromLink?: true;
 }

@@ -48,7 +48,7 @@ export interface Actor extends OwnerLimits, Pick<Person, "account"> {
   readonly isLocal?: boolean;
   /** The task from which they say that they call. It grants nothing. */
   readonly task?: TaskId;
-  /** What their work stores. Set if they have limits or types. */
+  /** What their work stores. Set if they have limits or types, or `timeout_max` binds them. */
   readonly rights?: Rights;
 }
 

@@ -59,6 +59,7 @@ const publicFields = [
   "pool",
   "driver",
   "timeout",
+  "timeoutMax",
   "onLost",
   "retries",
   "attempt",
@@ -164,7 +165,7 @@ function privateAttempt(view: AttemptView): AttemptView {
   };
 }
 
-export function privateSchedule(schedule: ScheduleView): ScheduleView {
+export function privateSchedule({ title: _title, ...schedule }: ScheduleView): ScheduleView {
   const { type, tags, resources } = schedule.task;
   return {
     ...schedule,
@@ -172,6 +173,7 @@ export function privateSchedule(schedule: ScheduleView): ScheduleView {
     task: { type, tags, environment: {}, ...(resources && { resources }) },
     source: null,
     reason: null,
+    alerts: null,
     skipped: [],
     notifications: [],
   };

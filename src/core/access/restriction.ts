@@ -368,7 +368,7 @@ export function assertTagsKept(rules: InputRules, tags: readonly string[]): void
 export function assertAnyUploadAllowed(all: readonly InputRules[]): void {
   if (all.some(({ uploadPaths }) => uploadPaths.length > 0)) return;
   throw exceeded(
-    "this token cannot upload files, because none of its task types accepts uploads; set allow_uploads in the type's file.",
+    "this token can neither upload nor submit a file; it runs only its own task types, and none of them has allow_uploads.",
     {},
   );
 }

@@ -9,6 +9,7 @@ import { reservedNames, type Bearer } from "./caller.ts";
 import { isLimited, type OwnerLimits, ownerLimitsOf, type Rights } from "./owner.ts";
 import { withPerson, personLimits } from "./person.ts";
 import { covers, type Scope } from "./scope.ts";
+import { withTimeoutMaxOf } from "./timeout-max.ts";
 
 /** The part of `Rights` that a caller who enters a task is compared by. */
 export type CallerLimits = OwnerLimits & { readonly scope: Scope };
@@ -77,7 +78,7 @@ export function withRights(spec: TaskSpec, rights: Rights, isSupported: boolean)
  */
 export function withRightsOf(parent: TaskSpec, spec: TaskSpec): TaskSpec {
   const { rights, requires } = parent;
-  const child = withPerson(spec, parent);
+  const child = withTimeoutMaxOf(parent, withPerson(spec, parent));
   return rights && requires?.includes(rightsFeature) ? withRights(child, rights, true) : child;
 }
 

@@ -12,6 +12,8 @@ export interface TokenView extends OwnerLimits {
   readonly scope: Scope;
   /** The task types that it is restricted to. Absent if it is unrestricted. */
   readonly types?: readonly string[];
+  /** It comes from a sign-in link. */
+  readonly fromLink?: true;
   readonly createdAt: string;
   readonly createdBy: string;
   /** Null if the token is valid until it is revoked. */

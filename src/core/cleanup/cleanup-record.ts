@@ -1,4 +1,5 @@
 import { withRightsOf } from "../access/rights.ts";
+import { personImagesFeature, submittedFilesFeature } from "../features.ts";
 import { contextOf } from "../group/member-records.ts";
 import { type Hash, shortIdDigits, type TaskId, taskIdOf } from "../ids.ts";
 import { limits } from "../limits.ts";
@@ -6,6 +7,7 @@ import { checkpointFiles } from "../output/checkpoint.ts";
 import type { CleanupOrder } from "../register/value.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { memberVariables } from "../task-type/run-variables.ts";
+import { authorOf, isSubmittedType } from "../task-type/submitted-file.ts";
 import { firstRecord, type TaskRecord } from "../task/record.ts";
 import { featuresOfFiles, noRetry, type TaskSpec, withRequirements } from "../task/spec.ts";
 import { outcomeState } from "../task/state.ts";
@@ -75,7 +77,7 @@ function cleanupSpec(task: TaskRecord, order: CleanupOrder): TaskSpec {
     ...pickUserFields(spec, inheritedFields),
     name: nameOf(task, order.attempt),
     // Ahead of the tasks that were submitted with its own, because that one waits for it.
-    priority: Math.min(spec.priority + 1, priorityMax),
+    priority: Math.min(spec.priority + 1, authorOf(spec).maxPriority ?? priorityMax),
     // A rerun would start it twice.
     onLost: spec.onLost === "hold" ? "hold" : "skip",
     retry: noRetry,
@@ -84,6 +86,8 @@ function cleanupSpec(task: TaskRecord, order: CleanupOrder): TaskSpec {
     cleanupOf: { id: task.id, createdAt: task.createdAt, attempt: order.attempt, node: order.node },
   };
   const features = ["cleanup", ...featuresOfFiles(files), ...featuresOfFields(cleanup)];
+  if (isSubmittedType(type)) features.push(submittedFilesFeature);
+  if (spec.requires?.includes(personImagesFeature)) features.push(personImagesFeature);
   return withRightsOf(spec, withRequirements(cleanup, features));
 }
 

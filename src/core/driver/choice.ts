@@ -3,7 +3,7 @@
 import { crontabDriverName, keeperDriverName } from "./names.ts";
 import type { DriverOptions } from "./options.ts";
 
-const containerDriverName = "container";
+export const containerDriverName = "container";
 export const containerRuntimes = ["podman", "docker", "apptainer"] as const;
 export const containerOptionNames = [
   "image",

@@ -11,6 +11,7 @@ export const eventNames = [
   "node:suspect",
   "node:dead",
   "node:left",
+  "node:waking",
   "worker:added",
   "worker:gone",
 ] as const;
@@ -52,7 +53,7 @@ export interface ProgressEvent {
 
 /** `node:joined` is also emitted when a node returns or refutes a suspicion. */
 export interface NodeEvent {
-  readonly event: "node:joined" | "node:suspect" | "node:dead" | "node:left";
+  readonly event: "node:joined" | "node:suspect" | "node:dead" | "node:left" | "node:waking";
   readonly node: string;
 }
 

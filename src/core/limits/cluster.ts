@@ -28,6 +28,12 @@ export const clusterLimits = {
   memberTextMax: 320,
   /** Fenced task types that a node advertises. It avoids the others too. */
   memberFencesMax: 32,
+  /** Machines that one node offers to wake, so that its description fits in a frame. */
+  memberWakesMax: 100,
+  /** Kinds of tasks that a woken machine has left waiting. With more, its pause applies to all. */
+  wakeDeclinedMax: 16,
+  /** Unapplied files that a node announces. The rest are counted, to keep gossip small. */
+  memberUnappliedMax: 5,
   /** Failing task types that a node tracks. It forgets the least recent one. */
   breakersMax: 1_000,
   /** Descriptions of failed work that are kept for each type, to compare with work elsewhere. */
@@ -98,4 +104,12 @@ export const clusterLimits = {
   peerConnectionsMax: 1_024,
   /** Addresses dialled per peer. Any more are ignored. */
   peerAddressesMax: 8,
+  /** The days before today whose hours are kept: a year, and a month to report on it. */
+  hoursDaysKept: 400,
+  /** Between two saves of the run time of long attempts. A power cut loses what came after. */
+  hoursSaveIntervalMs: 10 * 60_000,
+  /** The owners in one sheet of hours. The end of each attempt writes a whole sheet. */
+  sheetOwnersMax: 64,
+  /** The wait for a peer's hours. A report names the peers that took longer. */
+  hoursAnswerMsMax: 2_000,
 } as const;

@@ -2,6 +2,8 @@
 export const workLimits = {
   /** A schedule's task in canonical bytes. Its record holds it twice, beside the queue. */
   scheduleTaskBytesMax: 12 * 1024,
+  /** A schedule's title, in code points. It is one line of a list. */
+  scheduleTitleCharactersMax: 200,
   /** Ticks that wait in one schedule, and so the ticks of one backfill. Each tick rewrites them. */
   queuedTicksMax: 1_000,
   /** Ticks that one change of a schedule turns into runs. */
@@ -12,6 +14,10 @@ export const workLimits = {
   backfilledRangesMax: 20,
   /** The largest `keepRuns`. Each tick looks at the index row of every kept run. */
   keepRunsMax: 10_000,
+  /** Failed runs that a schedule keeps by default: 16 hours of a job that fails every minute. */
+  failedRunsKept: 1_000,
+  /** Runs that outlive the default retention, so that a rare job has a history. */
+  lastRunsKept: 10,
   /** Channels in one `notify`. Each event stores one receipt for each in the record. */
   notifyChannelsMax: 8,
   /** Channels in one node's config. Their names are gossiped with the node's description. */

@@ -25,15 +25,20 @@ export const riskKinds = [
   "unrotated",
   "refused-node",
   "token",
+  "orphaned-token",
+  "orphaned-schedule",
   "writable",
   "secret-readable",
+  "password-readable",
 ] as const;
 
 /** A way around isolation. Only admins may learn of it. */
 export interface IsolationRisk {
   readonly kind: (typeof riskKinds)[number];
-  /** A node, a token or a place on the machine. Empty for `unrotated`. */
+  /** A node, a token, a schedule or a place on the machine. Empty for `unrotated`. */
   readonly subject: string;
+  /** The account of an orphaned token or schedule, which no live node lists. */
+  readonly account?: string;
 }
 
 export function isIsolating(epoch: number): boolean {

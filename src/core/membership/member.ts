@@ -27,6 +27,34 @@ export interface Temporary {
   readonly hasWorked?: boolean;
 }
 
+/** A network card that can wake its machine. */
+export interface WiredInterface {
+  /** Its hardware address, such as `3c:7c:3f:1e:42:a9`. */
+  readonly mac: string;
+  /** Its IPv4 address and prefix length, such as `192.168.1.20/24`. */
+  readonly cidr: string;
+}
+
+/** One node's last try to wake a machine. */
+export interface Wake {
+  /** Counts the tries of all nodes, so the greatest is the newest. */
+  readonly number: number;
+  readonly state: "ready" | "waking" | "no-answer" | "took-nothing";
+  /** Failed tries in a row. */
+  readonly failures: number;
+  /** The end of the try, or of the pause after its failure, in cluster time. */
+  readonly until: number;
+  /** If set, the pause applies only to tasks with these digests of their needs. */
+  readonly declined?: readonly string[];
+}
+
+/** The files in a node's `--apply` directory that it could not apply. */
+export interface Unapplied {
+  readonly count: number;
+  /** The first few, by path. */
+  readonly files: readonly { readonly path: string; readonly error: string }[];
+}
+
 /**
  * A node's description of itself, gossiped to all members. Of two descriptions of one node, the one
  * with the greater (boot, incarnation) wins. Only the node itself increments either.
@@ -56,8 +84,16 @@ export interface Member {
   readonly draining?: boolean;
   /** The node hands over its votes and files: it is being evacuated, or is temporary. */
   readonly leaving?: boolean;
+  /** Set at shutdown: the peer that has all of its hours. Absent if attempts still run. */
+  readonly hoursSentTo?: NodeId;
   /** It has the setting `sleeps`. */
   readonly sleeps?: boolean;
+  /** Present if it has the setting `wake_on_lan`. */
+  readonly wakeOnLan?: readonly WiredInterface[];
+  /** An entry for each machine on its subnets that has that setting, by node id. */
+  readonly wakes?: Readonly<Record<string, Wake>>;
+  /** Why it cannot keep its machine awake. Empty or absent if it can. */
+  readonly inhibitorProblem?: string;
   readonly temporary?: Temporary;
   /** The state of each `[allocations.NAME]` in its config. Absent if there are none. */
   readonly allocations?: readonly AllocationStatus[];
@@ -75,8 +111,12 @@ export interface Member {
   readonly storeless?: boolean;
   /** Why it cannot start commands. Empty or absent if it can. */
   readonly keeperProblem?: string;
+  /** Older nodes omit it. */
+  readonly unapplied?: Unapplied;
   /** Its tasks can call it only with a token. */
   readonly confinesTasks?: boolean;
+  /** Its settings rule out submitted files. */
+  readonly refusesFiles?: boolean;
   /** It has the setting `accounts`, and is not temporary. */
   readonly hasAccounts?: boolean;
   /** The task types that it avoids, because they keep failing on it. */
@@ -98,12 +138,17 @@ export interface Member {
   /** Absent for a node without GPUs, and for older nodes. */
   readonly gpus?: GpuCards;
   readonly gpusPerOwner?: number;
+  readonly timeoutMsMax?: number;
   /** Absent until its keeper has started, and for older nodes. */
   readonly enforcement?: AnnouncedEnforcement;
   /** Its drivers besides the keeper. Absent if it has none. */
   readonly drivers?: readonly DriverOffer[];
   /** The kind of each notification channel that it has, by name. Absent if it has none. */
   readonly channels?: Readonly<Record<string, string>>;
+  /** Those with `default = true`. Absent if it has none. */
+  readonly defaultChannels?: readonly string[];
+  /** Those with `{owner}`, as `ownerChannelsIn` gives them. Absent if it has none. */
+  readonly ownerChannels?: Readonly<Record<string, string>>;
   /** Its newest cluster secret's generation, and its keyring's digest. Absent before a rotation. */
   readonly keyring?: { readonly generation: number; readonly digest: string };
 }

@@ -5,6 +5,8 @@ import type { AnnouncedEnforcement } from "../resources/enforcement.ts";
 import type { ResourcesView } from "../resources/resources.ts";
 import type { Build, Installation } from "./build.ts";
 import type { Evidence } from "./evidence.ts";
+import type { Unapplied } from "./member.ts";
+import type { WakeView } from "./wake.ts";
 
 export const nodeStates = ["alive", "suspect", "dead", "left"] as const;
 
@@ -28,6 +30,10 @@ export interface NodeView {
   readonly leaving?: true;
   /** Present if it has the setting `sleeps`. */
   readonly sleeps?: true;
+  /** Present if it has the setting `wake_on_lan`. */
+  readonly wakeOnLan?: WakeView;
+  /** Why it cannot keep its machine awake during a task. Absent if it can, or need not. */
+  readonly inhibitorProblem?: string;
   /** Present for a temporary node. `endsAt` is the end of its wall time, in RFC 3339. */
   readonly temporary?: { readonly endsAt: string | null };
   /** Present if it has the setting `accounts`. */
@@ -36,6 +42,8 @@ export interface NodeView {
   readonly allocations?: readonly AllocationView[];
   /** Why it cannot start commands. Absent if it can. */
   readonly keeperProblem?: string;
+  /** Absent if there are none. A restricted token does not see it. */
+  readonly unapplied?: Unapplied;
   /** The task types that it avoids, because they keep failing on it. Absent if there are none. */
   readonly fences?: readonly FenceView[];
   /** Present if its slots follow the machine's load. */

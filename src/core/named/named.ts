@@ -1,7 +1,13 @@
-import { alwaysFeature, accountsFeature } from "../features.ts";
+import {
+  alwaysFeature,
+  accountsFeature,
+  submittedFilesFeature,
+  sealedRunsFeature,
+} from "../features.ts";
 import { taskIdOf, type Hash, type TaskId } from "../ids.ts";
 import { isAlways } from "../schedule/schedule.ts";
-import type { FileReference } from "../task/file-reference.ts";
+import { isSubmittedType } from "../task-type/submitted-file.ts";
+import { type FileReference, sealedEnvironmentOf } from "../task/file-reference.ts";
 import { noType } from "../task/kind.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { type NamedHeader, noRetry, type TaskSpec, withRequirements } from "../task/spec.ts";
@@ -70,6 +76,18 @@ function storedFields(values: Partial<NamedValues>) {
 }
 
 export function featuresOfNamed(named: NamedHeader): readonly string[] {
+  const { schedule, personal, always } = named as Partial<
+    Record<"schedule" | "personal" | "always", NamedValues["schedule"]>
+  >;
+  const { type = "", files = [] } = (schedule ?? personal ?? always)?.definition.task ?? {};
+  return [
+    ...featuresOfKind(named),
+    ...(isSubmittedType(type) ? [submittedFilesFeature] : []),
+    ...(sealedEnvironmentOf({ files }) ? [sealedRunsFeature] : []),
+  ];
+}
+
+function featuresOfKind(named: NamedHeader): readonly string[] {
   if ("personal" in named) return [named.kind, accountsFeature];
   return "always" in named ? [named.kind, alwaysFeature] : [named.kind];
 }

@@ -23,6 +23,8 @@ export type StoredType = {
   readonly toml: string;
   /** The matches of `files_to_include`, under their paths in a task's directory. */
   readonly includes: readonly FileReference[];
+  /** From `blanket apply --source`. */
+  readonly source?: string;
   /** Unix milliseconds. */
   readonly updatedAt: number;
   readonly updatedBy: string;

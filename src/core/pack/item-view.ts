@@ -69,8 +69,20 @@ function endingOf(pack: TaskView, own: ItemRun | undefined, state: TaskState): E
     const cause = causeOf(pack);
     return { ...exit, reason: pack.reason, cause: cause === "members-failed" ? "failed" : cause };
   }
-  const reason = state === "SKIPPED" ? null : (own?.reason ?? impliedReason(state, exit));
+  const reason = reasonOf(pack, own, state, exit);
   return { ...exit, reason, cause: reason === null ? null : causeOf({ ...own, state }) };
+}
+
+function reasonOf(
+  pack: TaskView,
+  own: ItemRun | undefined,
+  state: TaskState,
+  exit: Pick<Ending, "exitCode" | "signal">,
+): string | null {
+  if (state === "SKIPPED") return null;
+  if (state === "TIMEDOUT" && own === undefined && pack.timeoutMax !== undefined)
+    return "its pack reached timeout_max; retry, or use a smaller --pack";
+  return own?.reason ?? impliedReason(state, exit);
 }
 
 /** An item as if it were a task. Once it has ended, it has the start time of its pack. */

@@ -177,7 +177,8 @@ export function packOutcome(items: string, report: Report, exit: Outcome): Outco
   const cutShort = exit.kind === "stopped" ? cancelled : exit.kind === "lost" ? lost : failed;
   let codes = decodeCodes(items).replaceAll(/\./g, (_, offset: number) => {
     const { code = cancelled } = report.get(offset)?.run ?? { code: due };
-    return code === cancelled ? cutShort : code;
+    if (code !== cancelled) return code;
+    return exit.kind === "timedout" ? timedOut : cutShort;
   });
   if (cutShort !== failed || countCodes(codes, ...failureCodes) === 0)
     codes = codes.replaceAll(due, cutShort);
@@ -221,7 +222,9 @@ function whyFailed(codes: string, report: Report, exit: Outcome): string {
   const more = count > named.length ? ` and ${count - named.length} more` : "";
   const list =
     named.length > 0 ? named.join(", ") + more : `its runner left no report (${endText(exit)})`;
-  return `${count} of ${codes.length - countCodes(codes, kept)} items failed: ${list}`;
+  // The runner has no other timeout.
+  const limit = exit.kind === "timedout" ? "the pack reached its timeout_max, and " : "";
+  return `${limit}${count} of ${codes.length - countCodes(codes, kept)} items failed: ${list}`;
 }
 
 function endText({ code, reason, signal, exitCode = 0 }: Partial<ItemRun>): string {

@@ -3,7 +3,8 @@ import type { Keyring } from "../access/keyring.ts";
 import type { ErrorCode, ErrorDetails } from "../errors.ts";
 import type { GpuReport } from "../gpu/view.ts";
 import type { Delivery } from "../hook/hook.ts";
-import type { TaskId } from "../ids.ts";
+import type { Sheet, SheetId, Span } from "../hours/sheet.ts";
+import type { NodeId, TaskId } from "../ids.ts";
 import type { LogHole } from "../log/hole.ts";
 import type { LogTail } from "../log/tail.ts";
 import type { EvacuationProgress } from "../membership/removal.ts";
@@ -29,7 +30,18 @@ export interface LeasedRun {
 }
 
 /** An RPC over the control stream. Each request gets one response. */
-export type RpcRequest = TaskRequest | NodeRequest;
+export type RpcRequest = TaskRequest | NodeRequest | HoursRequest;
+
+/** These need the feature `hours`. */
+export type HoursRequest =
+  /** Like `compare`, for the trie of sheets. */
+  | { readonly kind: "compare-sheets"; readonly prefixes: readonly string[] }
+  /** Responds with `sheets`: those that exist, in this order, up to one frame. */
+  | { readonly kind: "fetch-sheets"; readonly ids: readonly SheetId[] }
+  /** Responds with `done` once they are on disk. */
+  | { readonly kind: "store-sheets"; readonly sheets: readonly Sheet[] }
+  /** Responds with `hours`. Its lists are empty without `after`, an earlier `version`. */
+  | { readonly kind: "hours"; readonly after?: number };
 
 /** Requests about replicated state. */
 export type TaskRequest =
@@ -88,6 +100,8 @@ export type NodeRequest =
     }
   /** Responds with `done` if the timeout of this running task can change. Needs `amend`. */
   | { readonly kind: "retimable"; readonly id: TaskId }
+  /** Asks the node to wake a machine on its subnet. */
+  | { readonly kind: "wake"; readonly id: NodeId }
   /** How much of these blobs the node has. Needs the feature `transfers`. */
   | { readonly kind: "holding"; readonly hashes: readonly string[] }
   /** Whether the node has this account, and lists it. Requires the feature `accounts`. */
@@ -167,7 +181,7 @@ export type NodeRequest =
    */
   | { readonly kind: "take-over"; readonly id?: TaskId }
   /** Sends a test message to a channel that the node announces. Responds with `channel-test`. */
-  | { readonly kind: "test-channel"; readonly name: string }
+  | { readonly kind: "test-channel"; readonly name: string; readonly account?: string }
   /** Responds with `deliveries`. Needs the feature `hooks`. */
   | { readonly kind: "deliveries" }
   /** Cordons or uncordons the node. Responds with `done`. Older nodes ignore `isDraining`. */
@@ -222,9 +236,21 @@ export type RpcResponse =
       readonly isCut?: true;
     }
   | { readonly kind: "tokens"; readonly tokens: readonly AccessToken[] }
+  | { readonly kind: "sheets"; readonly sheets: readonly Sheet[] }
+  | {
+      readonly kind: "hours";
+      /** The Merkle root of all sheets that the node has. */
+      readonly root: string;
+      /** The highest version among its own sheets. */
+      readonly version: number;
+      /** Its own sheets with a version above `after`. */
+      readonly sheets: readonly Sheet[];
+      /** The attempts that are in none of its sheets yet. */
+      readonly running: readonly Span[];
+    }
   | { readonly kind: "keyring"; readonly keyring: Keyring }
   | { readonly kind: "evacuation"; readonly progress: EvacuationProgress }
-  | ({ readonly kind: "channel-test" } & ChannelTest)
+  | ({ readonly kind: "channel-test" } & Omit<ChannelTest, "account">)
   | { readonly kind: "deliveries"; readonly deliveries: readonly Delivery[] }
   | { readonly kind: "done" }
   /** An error that the caller passes on to its user as if it had occurred locally. */

@@ -3,6 +3,7 @@ import { keeperDriverName } from "../driver/names.ts";
 import { type Requirements, userTags } from "../features.ts";
 import { type GpuOptions, pickGpuOptions } from "../resources/gpu-options.ts";
 import { amountOf, inOrder, type Resources } from "../resources/resources.ts";
+import { isSubmittedType } from "../task-type/submitted-file.ts";
 
 /** The requirements that a worker must meet to run a task. */
 export type Needs = Pick<Requirements, "requires"> &
@@ -31,9 +32,9 @@ export function needsOf(spec: Needs): Needs {
   };
 }
 
-/** Undefined if any worker will do. An external worker cannot run a task as its person. */
-export function wantedDriver({ driver, account }: Needs): string | undefined {
-  return driver ?? (account === undefined ? undefined : keeperDriverName);
+/** Undefined if any worker will do. An external worker runs no person's task, and no file. */
+export function wantedDriver({ type, driver, account }: Needs): string | undefined {
+  return driver ?? (account === undefined && !isSubmittedType(type) ? undefined : keeperDriverName);
 }
 
 /** Keeps the order of `needed`. */

@@ -1,5 +1,6 @@
 import { fitOf } from "../resources/room.ts";
 import { whyTooLargeHere } from "../resources/why-no-room.ts";
+import { isSubmittedType, fileRequirements } from "../task-type/submitted-file.ts";
 import { isOpenTo, missingTags, type Needs } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem } from "./why-no-driver.ts";
 import {
@@ -19,7 +20,7 @@ export function whyNotHere(
   typeFault: TypeFault,
   groups: readonly WorkerGroup[],
 ): string {
-  if (typeFault === "missing") return `has no task type ${needs.type}`;
+  if (typeFault === "missing") return describeMissingType(needs.type);
   if (typeFault === "invalid") return `its task type ${needs.type} failed to load`;
   if (typeFault !== undefined) return `lacks the secret ${typeFault.secrets.join(", ")}`;
   const working = groups.filter((group) => group.total > 0 && isOpenTo(group, needs));
@@ -45,4 +46,10 @@ function whyNoWorkers(needs: Needs, [group]: readonly WorkerGroup[]): string {
   if (group === undefined) return `lacks the driver ${driver}`;
   const { driverProblem } = group;
   return driverProblem ? describeDriverProblem(driver, driverProblem) : "accepts no tasks";
+}
+
+function describeMissingType(type: string): string {
+  return isSubmittedType(type)
+    ? `runs no submitted files, which need ${fileRequirements}`
+    : `has no task type ${type}`;
 }

@@ -1,10 +1,12 @@
 import { sameData } from "../compare.ts";
+import { installAdvice, isOwnContainer } from "../driver/accounts.ts";
 import type { WorkerKind } from "../driver/offer.ts";
 import { describeMissingSecrets } from "../named/secret.ts";
 import { amountOf, gpuCountOf } from "../resources/resources.ts";
 import { fitOf, holdFor, namesWith, type Room, totalOf } from "../resources/room.ts";
 import { whyUnavailable } from "../resources/why-no-gpu.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
+import { isSubmittedType, fileRequirements } from "../task-type/submitted-file.ts";
 import type { TaskCause } from "../task/causes.ts";
 import { isOpenTo, missingTags, needsGpus, type Needs, type SlotKind, suits } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem, describeJobsInUse } from "./why-no-driver.ts";
@@ -40,7 +42,7 @@ export function whyWaiting(
   typeFault: TypeFault,
   groups: readonly WorkerGroup[],
 ): string {
-  if (typeFault === "missing") return `no live node has the task type ${needs.type}`;
+  if (typeFault === "missing") return describeMissingType(needs.type);
   if (typeFault === "invalid") {
     return `the task type ${needs.type} failed to load (blanket validate ${needs.type})`;
   }
@@ -74,7 +76,8 @@ export function waitingCause(
 
 /** `groups` are only those of the nodes that have the driver. */
 function whyNoDriver(needs: Needs, driver: string, groups: readonly WorkerGroup[]): string {
-  if (groups.length === 0) return `no live node has the driver ${driver}`;
+  const advice = isOwnContainer(needs) ? `; ${installAdvice}` : "";
+  if (groups.length === 0) return `no live node has the driver ${driver}${advice}`;
   const broken = groups.filter(({ driverProblem }) => driverProblem !== undefined);
   const named =
     broken.find((group) => matches(needs, group)) ??
@@ -278,4 +281,10 @@ export function describeBusy(groups: readonly WorkerGroup[], where?: string): st
 
 function nodesOf(groups: readonly WorkerGroup[]): readonly string[] {
   return [...new Set(groups.map((group) => group.node))];
+}
+
+function describeMissingType(type: string): string {
+  return isSubmittedType(type)
+    ? `no live node runs submitted files, which need ${fileRequirements}`
+    : `no live node has the task type ${type}`;
 }

@@ -6,6 +6,7 @@ import { isGroup } from "../group/plan.ts";
 import type { Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
 import { runVariables } from "../task-type/run-variables.ts";
+import { typeKeyOf } from "../task-type/submitted-file.ts";
 import type { TaskType } from "../task-type/task-type.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
 import { type TaskSpec, withRequirements } from "../task/spec.ts";
@@ -36,7 +37,7 @@ function runsRule(workflow: string, limit: number | undefined): PoolRule | undef
 /** The pool from which the task itself needs a permit. A group's own table is for its members. */
 export function permitRule(spec: TaskSpec): PoolRule | undefined {
   if (!isGroup(spec)) return spec.concurrency;
-  return spec.array === undefined ? runsRule(spec.type, spec.workflow?.maxRuns) : undefined;
+  return spec.array === undefined ? runsRule(typeKeyOf(spec), spec.workflow?.maxRuns) : undefined;
 }
 
 /** The type's table, with the default that counts for a task that leaves `per` unset. */
@@ -96,7 +97,7 @@ export function cannotLeavePool(type: string, pool: string): BlanketError {
 
 /** @throws POOL_UNKNOWN if nothing gives the task's pool a limit or a rate */
 export function assertPoolKnown(
-  { concurrency: rule }: TaskSpec,
+  { concurrency: rule }: Pick<TaskSpec, "concurrency">,
   find: (name: string) => Pool | undefined,
 ): void {
   if (rule === undefined || (rule.limit ?? rule.rate ?? find(rule.pool)?.limit) !== undefined)

@@ -21,7 +21,7 @@ export interface StopOrder<Process> {
   readonly paused: readonly Process[];
   /** These usually end by themselves after the programs, and get a moment to do so. */
   readonly pipeline: readonly Process[];
-  /** The shells whose traps would be cut short by the end of the pipeline, which waits for them. */
+  /** The pipeline waits for these: shells with traps, and the processes in a container. */
   readonly traps: readonly Process[];
 }
 
@@ -32,18 +32,25 @@ const shells = /^-?(sh|ash|bash|dash|zsh|ksh|ksh93|mksh|csh|tcsh|fish|busybox|g?
  * to the program's whole process group, and the others could pass it to those two.
  */
 const launchers = /^(timeout|torchrun|pt_elastic|uvx?|pixi|conda|mamba|micromamba)$/;
+/** They take the container away once its first process exits, while others may still be saving. */
+const runtimes = /^(Apptainer runtime parent.*|appinit)$/;
+/** As children of a runtime, they serve the files of its image. */
+const imageServers = /^(squashfuse(_ll)?|fuse-overlayfs|fuse2fs|gocryptfs)$/;
 
 /**
  * A program is an outermost process that catches SIGTERM, and is neither a shell nor a launcher. It
  * keeps its descendants, its pipeline and its launchers. All other processes are signalled with it.
  *
  * On a terminal, the death of the shell would send SIGHUP to the program, so the shell is paused.
+ * Apptainer is always paused, and keeps its image until the processes inside have exited.
  */
 export function stopOrder<Process extends TaskProcess>(
   processes: readonly Process[],
   isOnTerminal: boolean,
 ): StopOrder<Process> {
   const { all, above, below, readers, writers } = relationsOf(processes);
+  const { holders, helpers, inside } = containersOf(all, below);
+  const mayBeProgram = (one: Process) => handlesTerm(one) && !helpers.has(one);
   const outermost = all.filter((one) => mayBeProgram(one) && !above(one).some(mayBeProgram));
   const downstream = new Map(outermost.map((one) => [one, reach([one], readers)]));
   const feeds = (from: Process, to: Process) => downstream.get(from)?.has(to) === true;
@@ -62,19 +69,36 @@ export function stopOrder<Process extends TaskProcess>(
     below,
   );
   const waiting = [...around].filter((one) => isNamed(one, launchers));
-  const paused = isOnTerminal ? [...around].filter((one) => !one.catchesTerm) : [];
-  const pipeline = [...draining, ...waiting, ...paused];
+  // A program that has started a container may want to stop it.
+  const held = holders.filter((one) => !family.has(one));
+  const exposed = isOnTerminal ? new Set([...around, ...held.flatMap(above)]) : [];
+  const paused = [...held, ...[...exposed].filter((one) => !one.catchesTerm)];
+  const serving = [...helpers].filter((one) => !family.has(one));
+  const pipeline = [...draining, ...waiting, ...paused, ...serving];
   const kept = new Set([...family, ...reach(feeding, below), ...pipeline]);
   for (const program of programs) kept.delete(program);
-  const traps = [...around]
-    .filter((one) => one.catchesTerm && !kept.has(one))
+  const traps = [...[...around].filter((one) => one.catchesTerm), ...inside]
+    .filter((one) => !kept.has(one))
     .filter((one) => [...above(one), ...readers(one)].some((other) => kept.has(other)))
     // It would never exit while it waits for a paused child.
     .filter((one) => !paused.flatMap(above).includes(one));
   return { programs, first: all.filter((one) => !kept.has(one)), paused, pipeline, traps };
 }
 
-function mayBeProgram(one: TaskProcess): boolean {
+function containersOf<Process extends TaskProcess>(
+  all: readonly Process[],
+  below: (one: Process) => readonly Process[],
+) {
+  const isServer = (one: Process) => isNamed(one, imageServers);
+  const isCommand = (one: Process) => !isServer(one) && !isNamed(one, runtimes);
+  const commandsIn = (one: Process) => [...reach([one], below)].filter(isCommand);
+  // An empty container has nothing to wait for.
+  const holders = all.filter((one) => isNamed(one, runtimes) && commandsIn(one).length > 0);
+  const helpers = new Set([...holders, ...holders.flatMap(below).filter(isServer)]);
+  return { holders, helpers, inside: holders.flatMap(commandsIn) };
+}
+
+function handlesTerm(one: TaskProcess): boolean {
   return one.catchesTerm && !isNamed(one, shells) && !isNamed(one, launchers);
 }
 

@@ -1,11 +1,16 @@
 import { tableOf } from "../driver/choice.ts";
 import { keeperDriverName } from "../driver/names.ts";
 import { BlanketError } from "../errors.ts";
+import { isSubmittedType } from "../task-type/submitted-file.ts";
 import { type FileReference, sealedEnvironmentOf } from "../task/file-reference.ts";
 import { changeUserFields, type UserFields } from "../task/user-fields.ts";
 import { fixedPorts, isPortResource, portResources } from "./ports.ts";
 
 interface Spec extends UserFields {
+  readonly type: string;
+  readonly workflow?: object;
+  readonly schedule?: unknown;
+  readonly member?: { readonly step?: string };
   readonly retry: { readonly attempts: number };
   readonly files: readonly FileReference[];
 }
@@ -27,10 +32,20 @@ export function withStreamOptions<T extends Spec>(given: T): T {
     },
   });
   const field = (["tty", "interactive", "ports"] as const).find((name) => spec[name]);
-  if (sealedEnvironmentOf(spec) !== undefined && !spec.interactive)
-    return { timeoutMs: 0, ...withLocalDriver(spec, "sealedEnvironment", "--here --detach") };
+  if (sealedEnvironmentOf(spec) !== undefined && !spec.interactive && !spec.workflow)
+    return { ...(!keepsTimeout(spec) && { timeoutMs: 0 }), ...withSealedDriver(spec) };
   if (field === undefined) return spec;
   return { ...withLocalDriver(spec, field), ...(spec.interactive && interactiveFields(spec)) };
+}
+
+/** `run --here` has no default timeout, but a file, a step and a schedule's run keep theirs. */
+function keepsTimeout({ type, schedule, member }: Spec): boolean {
+  return isSubmittedType(type) || schedule !== undefined || member?.step !== undefined;
+}
+
+/** @throws FIELD_INVALID if the driver cannot pass on a sealed environment */
+export function withSealedDriver<T extends Spec>(spec: T): T {
+  return withLocalDriver(spec, "sealedEnvironment", "--here --detach");
 }
 
 /** An external worker takes only tasks without a driver. */

@@ -20,7 +20,7 @@ export function readSignal(text: string): { readonly name: string; readonly numb
  * for it would die, so its children get it. A waiting shell always catches SIGINT, and the first
  * process of a container is Blanket's own. If some programs of a pipeline catch it, the others are
  * spared, except from SIGCONT. On a terminal, the foreground job is the program. It is a script so
- * that it also works inside a container.
+ * that it also works inside a container. Apptainer and the servers of its image are passed over.
  */
 export const signalScript = `signal=$1 programs= catchers=
 catches() {
@@ -32,6 +32,8 @@ search() {
   case $(readlink /proc/$1/exe) in
     */sh | */bash | */dash | */zsh | */ksh | */busybox)
       [ $1 = 1 ] || [ $signal = 2 ] || ! catches $1 || children= ;;
+    */apptainer/bin/starter) ;;
+    */squashfuse | */squashfuse_ll | */fuse-overlayfs) return ;;
     *) children= ;;
   esac
   if [ -z "$children" ]; then

@@ -90,6 +90,22 @@ export function maskValue(name: string, value: string): string {
   return isSecretName(name) ? masked : value.replace(addressPassword, `$1${masked}@`);
 }
 
+/** The start of `NAME=value` or `--name=value`. */
+const assignedName = /(?<![\w-])([\w-]+)=/g;
+/** A value that starts with an expansion only names the secret. */
+const literalValue = /^(?!"?[$`])(?:'[^']*'|"[^"]*"|[^\s;&|'"]+)/;
+
+/** Masks the secret-looking assignments, options and URLs of a shell command. */
+export function maskCommand(command: string): string {
+  const secrets = [...command.matchAll(assignedName)].filter(([, name = ""]) => isSecretName(name));
+  // From the end, so that the earlier places stay valid.
+  const shown = secrets.reduceRight((text, { index, 0: start }) => {
+    const end = index + start.length;
+    return text.slice(0, end) + text.slice(end).replace(literalValue, masked);
+  }, command);
+  return maskValue("", shown);
+}
+
 type Table = Readonly<Record<string, unknown>>;
 
 /**

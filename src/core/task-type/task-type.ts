@@ -33,6 +33,8 @@ export interface TypeSchedule {
   readonly definition: ScheduleDefinition;
   /** Applies only when the schedule is created. */
   readonly startsPaused?: boolean;
+  /** It may take over a schedule of its name that no type has. */
+  readonly adopts?: boolean;
 }
 
 /** The `[cleanup]` table. */
@@ -48,6 +50,8 @@ export interface TaskType extends TypeDriver, GpuOptions, Pick<UserFields, "cwd"
   readonly command: Template;
   /** `bash`, or any program that can be run as `X -c command`. */
   readonly executor: string;
+  /** The file says `executor = "bash"`, and does not just have that default. */
+  readonly namesBash?: true;
   /** The file names `bash`, so a container must not fall back to `sh`. */
   readonly requiresBash?: true;
   /** Its commands run with `set -euo pipefail`. */

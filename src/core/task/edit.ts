@@ -1,7 +1,17 @@
+import { featuresOfContainer } from "../driver/accounts.ts";
+import { formatDuration, parseDuration } from "../duration.ts";
 import { BlanketError } from "../errors.ts";
 import { missingFeatures } from "../features.ts";
 import { isGang } from "../gang/gang.ts";
+import { shortIdDigits, type TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
+import {
+  submittedFileOf,
+  isSubmittedType,
+  isFilePart,
+  submittedFilePath,
+  withoutFileParts,
+} from "../task-type/submitted-file.ts";
 import { type FileReference, undated, sealedEnvironmentOf } from "./file-reference.ts";
 import {
   featuresOfFiles,
@@ -31,6 +41,8 @@ export interface TaskEdit extends UserFieldChanges {
   readonly files?: readonly FileReference[];
   /** Paths of uploads to remove. */
   readonly removedFiles?: readonly string[];
+  /** Added by the node to an edit with a new submitted file: the spec without and with its keys. */
+  readonly refiled?: { readonly from: TaskSpec; readonly to: TaskSpec };
 }
 
 /**
@@ -52,7 +64,7 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
     ...changed,
     environment: changedEnvironment(spec.environment, edit.environment ?? {}),
     tags: edit.tags === undefined ? spec.tags : [...new Set(edit.tags)],
-    files: changedFiles(spec.files, edit),
+    files: editedFiles(spec, edit),
   };
   // Clearing an option also drops the requirement that came with it.
   const others = missingFeatures(spec, featuresOf(spec));
@@ -80,7 +92,8 @@ export function changedFields(edit: TaskEdit): readonly string[] {
 }
 
 /** Every node must build the same members from a group's spec, whenever it does so. */
-export function assertKeepsMembers(spec: TaskSpec, edit: TaskEdit): void {
+export function assertKeepsMembers(id: TaskId, spec: TaskSpec, edit: TaskEdit): void {
+  assertKeepsTimeout(id, spec, edit);
   const field = changedFields(edit).find((name) => !groupEditable.includes(name));
   if (field === undefined) return;
   const [noun, other] = isGang(spec) ? ["gang", ""] : ["group", ", or edit a waiting member"];
@@ -91,8 +104,24 @@ export function assertKeepsMembers(spec: TaskSpec, edit: TaskEdit): void {
   );
 }
 
+/** A cancellation would lose the members' work, so this refusal says how to extend them instead. */
+function assertKeepsTimeout(id: TaskId, spec: TaskSpec, { timeoutMs }: TaskEdit): void {
+  // The members of these cannot be edited either.
+  if (isGang(spec) || spec.array?.pack) return;
+  if (typeof timeoutMs !== "number") return;
+  const rounded = formatDuration(timeoutMs).replace(" ", "");
+  const timeout = parseDuration(rounded) === timeoutMs ? rounded : `${timeoutMs / 1_000}s`;
+  const list = `blanket ps -q --group ${id.slice(0, shortIdDigits)} -s active,queued,paused`;
+  const noun = spec.workflow && !spec.array ? "step" : "member";
+  throw new BlanketError(
+    "FIELD_INVALID",
+    `each ${noun} has its own timeout; to change the unfinished ones, run \`${list} | xargs -I{} blanket edit {} --timeout ${timeout}\`. Repeat that for later ${noun}s once they exist.`,
+    { field: "timeoutMs" },
+  );
+}
+
 function featuresOf(spec: TaskSpec): readonly string[] {
-  return [...featuresOfFields(spec), ...featuresOfFiles(spec.files)];
+  return [...featuresOfFields(spec), ...featuresOfFiles(spec.files), ...featuresOfContainer(spec)];
 }
 
 function changedEnvironment(
@@ -103,6 +132,27 @@ function changedEnvironment(
   return Object.fromEntries(
     entries.flatMap(([name, value]) => (value === null ? [] : [[name, value]])),
   );
+}
+
+/** Whether the edit brings a new version of the task's submitted file. */
+export function replacesFile({ type }: TaskSpec, { files = [] }: TaskEdit): boolean {
+  return submittedFileOf({ type, files }) !== undefined;
+}
+
+/** A submitted file and its included files have one author, so they change only together. */
+export function editedFiles(spec: TaskSpec, edit: TaskEdit): readonly FileReference[] {
+  if (!isSubmittedType(spec.type)) return changedFiles(spec.files, edit);
+  const { files = [], removedFiles = [] } = edit;
+  const isReplaced = replacesFile(spec, edit);
+  const paths = [...removedFiles.map((path) => ({ path })), ...(isReplaced ? [] : files)];
+  const name = paths.find(isFilePart)?.path;
+  if (name !== undefined) {
+    const message = `${name} is a part of ${spec.type}; upload ${submittedFilePath} again, with all of its included files.`;
+    throw new BlanketError("UPLOAD_INVALID", message, { name });
+  }
+  const all = changedFiles(isReplaced ? withoutFileParts(spec) : spec.files, edit);
+  // In the order of a submission, so that a retry sees no change in an equal file.
+  return [...all.filter(isFilePart), ...all.filter((file) => !isFilePart(file))];
 }
 
 function changedFiles(

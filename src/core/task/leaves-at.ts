@@ -14,11 +14,16 @@ export function finishedAt({ decided: { value }, createdAt }: TaskRecord): numbe
  * An idempotency key lives in its task, so a keyed task stays for at least the default retention.
  */
 export function leavesAt(record: TaskRecord): number {
-  const { retention = {}, key } = record.decided.spec;
-  const wanted = ownState(record) === "SUCCESS" ? retention.successMs : retention.errorMs;
+  const { key } = record.decided.spec;
   const least = key === undefined ? 0 : limits.retentionMs;
   // The node that ran it may have had a date in the past.
   const endedAt = Math.max(finishedAt(record), record.createdAt);
   const from = record.imported && endedElsewhere(record) ? record.imported.at : endedAt;
-  return from + Math.max(wanted ?? limits.retentionMs, least);
+  return from + Math.max(chosenRetentionMs(record) ?? limits.retentionMs, least);
+}
+
+/** The period that the task's type or node has set for its outcome, if any. */
+export function chosenRetentionMs(record: TaskRecord): number | undefined {
+  const { retention } = record.decided.spec;
+  return ownState(record) === "SUCCESS" ? retention?.successMs : retention?.errorMs;
 }

@@ -8,7 +8,8 @@ import { type Member, roomOfMember } from "../membership/member.ts";
 import type { SeenMember } from "../membership/view.ts";
 import { hasTags, type Needs, needsGpus, needsOf } from "../placement/eligible.ts";
 import { configuredDriver } from "../placement/why-no-driver.ts";
-import { fitOf } from "../resources/room.ts";
+import { fitOf, mayFitOnCards } from "../resources/room.ts";
+import { offersType } from "../task-type/submitted-file.ts";
 import { type LocalDirectory, sealedEnvironmentOf } from "./file-reference.ts";
 import { requiredDirectory } from "./sealed-environment.ts";
 import type { TaskSpec } from "./spec.ts";
@@ -41,14 +42,14 @@ function needsSeveralNodes(spec: TaskSpec): boolean {
 
 /** It may be off, cordoned or waiting for `nvidia-smi`. That is no reason to run other files. */
 function isEquipped(member: Member, needs: Needs): boolean {
-  const { groups, gpus, types, drivers = [] } = member;
-  if (types[needs.type] === undefined) return false;
+  const { groups, drivers = [] } = member;
+  if (!offersType(member, needs.type)) return false;
   const driver = configuredDriver(needs);
   if (driver !== undefined && !drivers.some(({ name }) => name === driver)) return false;
   if (!groups.some(({ slots, tags }) => slots > 0 && hasTags(needs.tags, new Set(tags))))
     return false;
-  if (needsGpus(needs) && gpus?.problem !== undefined) return true;
-  return fitOf(needs, roomOfMember(member, undefined)) !== "never";
+  const room = roomOfMember(member, undefined);
+  return fitOf(needs, room) !== "never" || (needsGpus(needs) && mayFitOnCards(needs, room));
 }
 
 /** A reboot or a new clone changes the directory's id, but not that of its node. */

@@ -3,9 +3,11 @@
 
 import { isInContainer } from "../driver/choice.ts";
 import { BlanketError } from "../errors.ts";
+import { sealedRunsFeature } from "../features.ts";
 import { changedFields, type TaskEdit } from "./edit.ts";
 import { type FileReference, sealedEnvironmentOf } from "./file-reference.ts";
 import { featuresOfFiles, requiring, type TaskSpec, withOptionsApplied } from "./spec.ts";
+import type { Submission } from "./submission.ts";
 import { featuresOfFields, fieldsWhere } from "./user-fields.ts";
 
 /** The content of the upload, as JSON. `key` is the name of a secret. */
@@ -30,12 +32,14 @@ export function sealingKeyName(clusterKeyId: string): string {
 
 /** @throws FIELD_INVALID */
 export function withSealedEnvironment(before: TaskSpec, upload: FileReference): TaskSpec {
-  if (before.workflow !== undefined) {
-    const message = `${before.type} is a workflow, which cannot have a sealed environment; give its steps secrets.`;
-    throw new BlanketError("FIELD_INVALID", message, { field: "sealedEnvironment" });
-  }
   const spec = withOptionsApplied({ ...before, files: [...before.files, upload] });
-  return requiring(spec, ...featuresOfFields(spec), ...featuresOfFiles([upload]));
+  const ofSteps = spec.workflow ? [sealedRunsFeature] : [];
+  return requiring(spec, ...ofSteps, ...featuresOfFields(spec), ...featuresOfFiles([upload]));
+}
+
+export function tooStrictToSeal(type: string): BlanketError {
+  const message = `${type} has a strict environment, so it cannot take yours; leave out --here, and pass the declared variables.`;
+  return new BlanketError("ENVIRONMENT_INVALID", message, { field: "sealedEnvironment" });
 }
 
 export const sealAgain = "submit it again with `blanket run --here --detach`";
@@ -100,4 +104,14 @@ export function assertOthersMayEdit(spec: TaskSpec, owner: string, edit: TaskEdi
   if (field === undefined || sealedEnvironmentOf(spec) === undefined) return;
   const message = `the task runs with the environment of ${owner}, so only ${owner} can change what it runs; submit a task of your own.`;
   throw new BlanketError("SCOPE_EXCEEDED", message, { field, owner });
+}
+
+/** For a change to the task of somebody else's schedule. @throws SCOPE_EXCEEDED */
+export function assertOthersMaySchedule(
+  task: Pick<Submission, "files" | "sealedEnvironment">,
+  owner: string,
+): void {
+  if ((task.sealedEnvironment ?? sealedEnvironmentOf(task)) === undefined) return;
+  const message = `only ${owner} can set the task of this schedule with a sealed environment; add a schedule of your own.`;
+  throw new BlanketError("SCOPE_EXCEEDED", message, { field: "task", owner });
 }

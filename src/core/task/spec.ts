@@ -110,8 +110,10 @@ export interface TaskSpec extends UserFields, Requirements, Person {
   readonly owner?: string;
   /** The task that says it submitted this one. Like `owner`, members do not store it. */
   readonly submittedFrom?: TaskId;
-  /** Set if a token with limits or types has submitted or changed the task. */
+  /** Set if a caller with limits, types or `timeout_max` has submitted or changed the task. */
   readonly rights?: Rights;
+  /** The `timeout_max` that applied at submission, or an admin's extension of it. */
+  readonly timeoutMsMax?: number;
   /** The names of the access tokens that have edited the task, or retried it under its own id. */
   readonly changedBy?: readonly string[];
   /** The other owners who have edited or retried it, or a task of which it is a copy. */
@@ -120,6 +122,8 @@ export interface TaskSpec extends UserFields, Requirements, Person {
   readonly schedule?: { readonly name: string; readonly at: number };
   /** A user started this run of a schedule, outside its ticks. */
   readonly isManualRun?: true;
+  /** For a run: identifies the schedule's task that it was made from. A retry keeps it. */
+  readonly templateHash?: string;
   /** A schedule's run expires at this time if it has never started. Older nodes start it late. */
   readonly startBy?: number;
   /** An anacron job starts only in these hours of the day. `to` is exclusive. */

@@ -50,8 +50,12 @@ export interface CheckContext {
   readonly deferred?: readonly string[];
   /** Checks it against this inline step of its type. */
   readonly step?: string;
+  /** It will get a sealed environment. */
+  readonly isSealed?: boolean;
   /** The workflows that it is a step of, outermost first. */
   readonly within?: readonly string[];
   /** The policy of the step that runs this workflow, for the steps that have none. */
   readonly retry?: RetryPolicy;
+  /** The account that will run its commands. Absent for the task user. */
+  readonly runsAs?: string;
 }

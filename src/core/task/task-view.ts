@@ -81,6 +81,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly signal: string | null;
   /** The cards of its last attempt, as in `CUDA_VISIBLE_DEVICES`. */
   readonly gpus?: readonly string[];
+  /** The longest timeout that it can have without an admin, in seconds. */
+  readonly timeoutMax?: number;
   /** `HOST:PORT` for each of its ports, while it runs. */
   readonly addresses: Readonly<Record<string, string>>;
   /** Of the last attempt, once it has ended. */
@@ -99,6 +101,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   /** For a run of a schedule: its name, and the time of the tick. */
   readonly schedule: string | null;
   readonly scheduledAt: string | null;
+  /** The schedule now has a different task from the one that this run was made from. */
+  readonly scheduleChanged?: true;
   /** The messages that the task has caused so far. */
   readonly notifications: readonly NotificationView[];
   readonly retryOf: string | null;

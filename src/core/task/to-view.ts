@@ -1,5 +1,6 @@
 import { actionsOf } from "../access/actions.ts";
 import { personOf } from "../access/person.ts";
+import { boundedTimeout, limitReached, timeoutMaxOn } from "../access/timeout-max.ts";
 import { jobStatusOf } from "../driver/job.ts";
 import { userTags } from "../features.ts";
 import { uploadsOf } from "../group/plan.ts";
@@ -16,6 +17,7 @@ import { sealedEnvironmentOf } from "./file-reference.ts";
 import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "./holder.ts";
 import { finalOutcome } from "./late-outcome.ts";
 import type { Started, TaskRecord } from "./record.ts";
+import { isSensor } from "./spec.ts";
 import { impliedReason, isFinal, outcomeState, type TaskState } from "./state.ts";
 import type { AttemptView, CopyView, TaskView } from "./task-view.ts";
 import { userFieldsView } from "./user-fields.ts";
@@ -31,6 +33,7 @@ export interface Progress {
 /** Inputs to a task's view that are not in its record. */
 export interface ViewFacts {
   readonly state: TaskState;
+  readonly scheduleChanged?: boolean;
   readonly owner: string;
   /** Why the task is waiting or held, or null. */
   readonly reason: Reason | null;
@@ -92,7 +95,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     ...personOf(spec),
     actions: actionsOf(record),
     ...(spec.editors && { editors: spec.editors }),
-    ...scheduleFields(record),
+    ...scheduleFields(record, context.scheduleChanged),
     ...groupFields(record, context, shown),
     ...packFields(record),
     result: outcome?.result ?? null,
@@ -112,7 +115,7 @@ function reasonFields(
 ): Pick<TaskView, "reason" | "cause"> {
   const { state, reason: current } = context;
   if (current) return { reason: shown.text(current.text), cause: current.cause };
-  const stated = outcome?.reason;
+  const stated = reasonOfOutcome(record, outcome, state);
   const reason = stated ? shown.text(stated) : impliedReason(state, endFields(outcome));
   if (reason === null) return { reason, cause: null };
   // The outcome may be that of the attempt before a cancel, or of one that was not run again.
@@ -123,6 +126,19 @@ function reasonFields(
   const start = record.decided.value.n === 0 && { startedAt: null };
   const ended = isOwn ? outcomeState(outcome.kind) : state;
   return { reason, cause: causeOf({ ...outcome, ...facts, ...start, state: ended }) };
+}
+
+function reasonOfOutcome(
+  { decided, started }: TaskRecord,
+  outcome: Outcome | undefined,
+  state: TaskState,
+) {
+  const { spec, value } = decided;
+  const attempt = started[value.n];
+  const hasTimedOut = state === "TIMEDOUT" && attempt !== undefined && !isSensor(spec.retry);
+  const limit = hasTimedOut && limitReached(spec, spec.timeoutMs ?? attempt.timeoutMs);
+  if (!limit) return outcome?.reason;
+  return outcome?.reason ? `${limit}; ${outcome.reason}` : limit;
 }
 
 function stopCause({ late, decided }: TaskRecord, state: TaskState): TaskView["cause"] {
@@ -153,8 +169,12 @@ function recoveryFields({ checkpoint, decided }: TaskRecord, { cleanups = [] }: 
   };
 }
 
-function scheduleFields({ decided: { spec } }: TaskRecord) {
-  return { schedule: spec.schedule?.name ?? null, scheduledAt: timeText(spec.schedule?.at) };
+function scheduleFields({ decided: { spec } }: TaskRecord, scheduleChanged = false) {
+  return {
+    schedule: spec.schedule?.name ?? null,
+    scheduledAt: timeText(spec.schedule?.at),
+    ...(scheduleChanged && { scheduleChanged }),
+  };
 }
 
 function groupWithStatus({ group, reason }: ViewFacts, shown: Masked): TaskView["group"] {
@@ -206,12 +226,17 @@ function shownVariables(
 /** The settings that the attempt ran with, or would run with if it has not started. */
 function runFields(record: TaskRecord, started: Started | undefined, context: ViewFacts) {
   const { spec } = record.decided;
-  const timeoutMs = spec.timeoutMs ?? started?.timeoutMs ?? context.type.timeoutMs;
+  const timeoutMs = boundedTimeout(
+    spec,
+    spec.timeoutMs ?? started?.timeoutMs ?? context.type.timeoutMs,
+  );
+  const limitMs = timeoutMaxOn(spec);
   return {
     pid: started?.pid ?? 0,
     workerId: started?.worker ?? "",
     typeDigest: started?.typeDigest ?? context.type.digest,
     ...userFieldsView(spec, { timeoutMs, retries: spec.retry.attempts - 1 }),
+    ...(limitMs !== undefined && { timeoutMax: limitMs / 1_000 }),
     ...driverFields(record, started, context),
     ...(started?.gpus && { gpus: started.gpus }),
     addresses: record.decided.value.phase === "CLAIMED" ? addressesOf(started, context) : {},

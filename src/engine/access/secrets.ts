@@ -1,6 +1,7 @@
 import { formsToMask, maskText } from "../../core/log/masker.ts";
 import type { Secret } from "../../core/named/values.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
+import { typeVersionOf, authorOf } from "../../core/task-type/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Cipher } from "../../ports/cipher.ts";
@@ -20,7 +21,7 @@ export interface Secrets {
   /** The values of those of the named secrets that are available. */
   environmentOf(names: readonly string[]): Environment;
   /** Replaces the values of a task type's secrets in text that one of its tasks reported. */
-  mask(task: Pick<TaskSpec, "type" | "typeVersion">, text: string): string;
+  mask(task: Pick<TaskSpec, "type" | "files" | "typeVersion">, text: string): string;
 }
 
 export function createSecrets({ cipher, types, named }: SecretsDeps): Secrets {
@@ -34,14 +35,19 @@ export function createSecrets({ cipher, types, named }: SecretsDeps): Secrets {
     return value;
   }
 
+  function namesFor(task: Parameters<Secrets["mask"]>[0]): readonly string[] {
+    const entry = types.lookup(task.type, typeVersionOf(task)) ?? types.lookup(task.type);
+    if (entry !== undefined) return entry.type?.secrets ?? [];
+    // Just after a restart, an admin's submitted file has not been read yet.
+    return authorOf(task).isAdmin ? named.all("secret").map(({ name }) => name) : [];
+  }
+
   return {
     valueOf,
-    mask: ({ type, typeVersion }, text) =>
+    mask: (task, text) =>
       maskText(
         text,
-        (types.lookup(type, typeVersion) ?? types.lookup(type))?.type?.secrets.flatMap((name) =>
-          formsToMask(valueOf(name) ?? ""),
-        ) ?? [],
+        namesFor(task).flatMap((name) => formsToMask(valueOf(name) ?? "")),
       ),
     environmentOf: (names) =>
       Object.fromEntries(

@@ -1,3 +1,4 @@
+import type { AccessToken } from "../../core/access/access-token.ts";
 import { isLimited, type Rights } from "../../core/access/owner.ts";
 import { driverWithin, narrowed, withRights } from "../../core/access/rights.ts";
 import { rightsFeature } from "../../core/features.ts";
@@ -5,6 +6,7 @@ import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
+import { timeoutMaxOf } from "../membership/timeout-max.ts";
 import type { Tokens } from "./tokens.ts";
 
 interface TaskRightsDeps {
@@ -46,7 +48,10 @@ export function rightsWarnings(
 /** The live nodes on which a task can get around its limits. Empty if no token has limits. */
 export function unconfinedNodes(deps: TaskRightsDeps & { readonly tokens: Tokens }): string[] {
   const { options, members, tokens } = deps;
-  if (tokens.where((token) => !token.revoked && isLimited(token)).length === 0) return [];
+  const hasTimeoutMax = timeoutMaxOf(deps) !== undefined;
+  const hasLimits = (token: AccessToken) =>
+    isLimited(token) || (hasTimeoutMax && token.scope === "submit" && !token.types);
+  if (tokens.where((token) => !token.revoked && hasLimits(token)).length === 0) return [];
   const others = members.others().flatMap((id) => members.find(id)?.member ?? []);
   const workers = others.filter(({ groups }) => groups.some(({ slots }) => slots > 0));
   return [...(options.slots > 0 ? [options] : []), ...workers]

@@ -2,7 +2,7 @@ import type { Offer } from "../../core/allocation/allocation.ts";
 import { fitsWallTime, tasksPerNode } from "../../core/allocation/plan.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { typeFault } from "../execution/attempt-plan.ts";
+import { ownTypeFault } from "../execution/attempt-plan.ts";
 import { timeoutOf, type WallTimeDeps } from "../execution/wall-time.ts";
 import { isRunnable } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
@@ -59,5 +59,5 @@ function needsWorker(deps: DemandDeps, record: TaskRecord, pools: Set<string>): 
     pools.add(pool);
     if (isRunnable(deps, needsOf(spec))) return false;
   }
-  return typeFault(deps.ports.types.lookup(spec.type)) === undefined;
+  return ownTypeFault(deps, spec.type) === undefined;
 }

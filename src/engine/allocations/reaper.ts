@@ -2,11 +2,12 @@ import type { Member } from "../../core/membership/member.ts";
 import { goneTemporaries } from "../../core/membership/temporary.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
+import { type HandoverDeps, noteRemoval } from "../hours/handover.ts";
 import type { ExpiryTime } from "../membership/cluster-time.ts";
 import type { Members } from "../membership/members.ts";
 import type { MembershipLoop } from "../membership/membership-loop.ts";
 
-export interface ReaperDeps {
+export interface ReaperDeps extends HandoverDeps {
   readonly ports: EnginePorts;
   readonly members: Members;
   readonly expiryTime: ExpiryTime;
@@ -49,7 +50,9 @@ export function createReaper(deps: ReaperDeps): Loop {
   };
 }
 
-export function removeTemporary({ membership, ports }: ReaperDeps, { id, name }: Member): void {
+export function removeTemporary(deps: ReaperDeps, { id, name }: Member): void {
+  const { membership, ports } = deps;
+  noteRemoval(deps, id);
   ports.log.info("removing a temporary node", { node: name });
   // The address book retries a failed write.
   membership.retire(id).catch((error: unknown) => {

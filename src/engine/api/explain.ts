@@ -5,9 +5,10 @@ import type { NodeId } from "../../core/ids.ts";
 import type { Member } from "../../core/membership/member.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { sleepsFact } from "../../core/membership/sleep.ts";
+import { describeWake } from "../../core/membership/wake.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
+import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { placeAmong, type QueuePlace } from "../../core/placement/fair-share.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
@@ -16,6 +17,7 @@ import { tagsToRun, type TypeFault, type WorkerGroup } from "../../core/placemen
 import { permitRule } from "../../core/pool/membership.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { idleRoom } from "../../core/resources/room.ts";
+import { offersType } from "../../core/task-type/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
@@ -23,7 +25,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { FairShare } from "../dispatch/fair-share.ts";
 import type { Picker } from "../dispatch/picker.ts";
-import { typeFault } from "../execution/attempt-plan.ts";
+import { typeFault, ownTypeFault } from "../execution/attempt-plan.ts";
 import { whyOutlastsNode } from "../execution/wall-time.ts";
 import {
   clusterTypeFault,
@@ -37,6 +39,7 @@ import { whyAvoided } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { Members } from "../membership/members.ts";
+import { couldRunOnceAwake, mayWake, wakeableFor } from "../membership/wakeable.ts";
 import type { PoolQueues } from "../pools/pool-queues.ts";
 import { withKeptRoom } from "../query/kept-reason.ts";
 import { type SubmittersDeps, whySubmitterStuck } from "../query/submitters.ts";
@@ -146,6 +149,7 @@ async function whyNoFiles(
 
 function tagsFor(deps: ExplainDeps, { decided }: TaskRecord): readonly string[] | null {
   const needs = needsOf(decided.spec);
+  if (wakeableFor(deps, needs).length > 0) return null;
   return tagsToRun(needs, clusterTypeFault(deps, needs.type), workerGroups(deps, needs)) ?? null;
 }
 
@@ -204,12 +208,15 @@ function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string
   const peer = deps.members.find(node.id as NodeId);
   const isLocal = node.id === deps.options.nodeId;
   const own = deps.ports.types.lookup(needs.type);
-  const fault = isLocal ? typeFault(own) : peerFault(peer?.member, needs.type, own);
+  const fault = isLocal ? ownTypeFault(deps, needs.type) : peerFault(peer?.member, needs.type, own);
   const driver = driverNeeds(own, needs);
   const remoteGroups = peer === undefined ? [] : memberGroups(peer, driver);
   const groups = isLocal ? deps.workers.summaryFor(driver) : remoteGroups;
   if (!isReachable(node.state)) {
-    return whyNotHere(needs, fault, groups.map(asIdle)) || "can run it once it is reachable again";
+    return (
+      whyAsleep(deps, node, needs) ??
+      (whyNotHere(needs, fault, groups.map(asIdle)) || "can run it once it is reachable again")
+    );
   }
   if (node.cordoned) return "is cordoned";
   const reason = whyNotHere(needs, fault, withKeptRoom(deps, record, needs, groups));
@@ -218,9 +225,19 @@ function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string
   return `cannot start tasks: ${node.keeperProblem}`;
 }
 
+/** Undefined unless the machine has Wake-on-LAN, and could run the task. */
+function whyAsleep({ members }: ExplainDeps, node: NodeView, needs: Needs): string | undefined {
+  const peer = members.find(node.id as NodeId);
+  if (peer === undefined || node.wakeOnLan === undefined) return undefined;
+  if (node.cordoned) return "is cordoned, so it is not woken";
+  if (!couldRunOnceAwake(peer, needs)) return undefined;
+  if (!mayWake(needs)) return "is not woken for a preemptible task or an @always run";
+  return describeWake(node.wakeOnLan, members.time());
+}
+
 /** Gossip does not say why a peer cannot run a type, but the same file fails in the same way. */
 function peerFault(peer: Member | undefined, type: string, own: TypeEntry | undefined): TypeFault {
-  if (peer?.types[type] !== undefined) return undefined;
+  if (offersType(peer, type)) return undefined;
   const digest = peer?.invalidTypes?.[type];
   if (digest === undefined) return "missing";
   return (digest === own?.digest ? typeFault(own) : undefined) ?? "invalid";

@@ -1,6 +1,7 @@
 import { inputRulesOf, type InputRules } from "../../core/access/restriction.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { typeInvalid } from "../submission/submission-spec.ts";
@@ -51,6 +52,10 @@ export async function assertDeclared(
   deps: InputRulesDeps,
   { type, environment = {} }: { readonly type: string; readonly environment?: object },
 ): Promise<void> {
+  if (isSubmittedType(type)) {
+    const message = `${deps.options.name} sets strict_environment, so it takes no submitted file, which could declare any variable; store ${type} with \`blanket apply\`.`;
+    throw new BlanketError("ENVIRONMENT_INVALID", message, { type });
+  }
   const names = Object.entries(environment).flatMap(([name, value]) =>
     value === null ? [] : [name],
   );

@@ -11,6 +11,7 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 import type { EvacuationProgress } from "../../core/membership/removal.ts";
 import { sleepsFact } from "../../core/membership/sleep.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
+import { wakeView } from "../../core/membership/wake.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { toRoomView } from "../../core/resources/room.ts";
@@ -34,6 +35,7 @@ import type { MembershipLoop } from "../membership/membership-loop.ts";
 import type { IsolationRecord } from "../named/isolation-record.ts";
 import type { SecretKeys } from "../named/secret-keys.ts";
 import type { LocalStatus } from "../peer-api/local-status.ts";
+import type { Waker } from "../power/waker.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import type { Broadcast } from "../replication/broadcast.ts";
@@ -56,6 +58,7 @@ interface NodeApiDeps extends ProgressDeps, RecoverDeps, DrainRunsDeps, Isolatio
   readonly broadcast: Broadcast;
   readonly keyringSync: KeyringSync;
   readonly localStatus: LocalStatus;
+  readonly waker: Waker;
   readonly isolationRecord: IsolationRecord;
 }
 
@@ -103,6 +106,7 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
     liftIsolation: deps.isolationRecord.lift,
     cordon,
     drain: async (nameOrId) => drain(deps, findNode(deps, nameOrId), show),
+    wake: deps.waker.wake,
     async evacuate(names) {
       assertReady(deps);
       const ids = [...new Set(names.map((name) => findNode(deps, name)))];
@@ -219,8 +223,18 @@ function borrowingFields(facts: BorrowingFacts): Pick<NodeView, keyof BorrowingF
   };
 }
 
+function unappliedField(unapplied: Member["unapplied"]): Pick<NodeView, "unapplied"> {
+  return unapplied?.count ? { unapplied } : {};
+}
+
 function keeperField(keeperProblem: string | undefined): Pick<NodeView, "keeperProblem"> {
   return keeperProblem ? { keeperProblem } : {};
+}
+
+function powerFields(members: Members, id: NodeId): Partial<NodeView> {
+  const { wakeOnLan: isSet, inhibitorProblem } = members.find(id)?.member ?? {};
+  const wakeOnLan = isSet && wakeView(members.all(), id, members.time());
+  return { ...(wakeOnLan && { wakeOnLan }), ...(inhibitorProblem && { inhibitorProblem }) };
 }
 
 type HealthFacts = Pick<Member, "fences" | "autoSlots">;
@@ -246,7 +260,7 @@ function rotationField(
   return missedRotation(ports, seen) ? { missedRotation: true } : {};
 }
 
-function localView({ ports, options, session, workers }: NodeApiDeps): NodeView {
+function localView({ ports, options, session, workers, members }: NodeApiDeps): NodeView {
   const { load, disk } = ports.host();
   const valid = ports.types.all().filter(({ type }) => type !== undefined);
   return {
@@ -259,9 +273,11 @@ function localView({ ports, options, session, workers }: NodeApiDeps): NodeView 
     ...(session.isDraining && { draining: true }),
     ...leavingField(session.isLeaving, session.isCordoned),
     ...sleepsFact(options),
+    ...powerFields(members, options.nodeId),
     ...borrowingFields(session),
     ...accountsFact(options),
     ...keeperField(workers.keeperProblem()),
+    ...unappliedField(options.unapplied?.()),
     ...healthFields(session),
     lag: 0,
     equalAt: null,
@@ -351,9 +367,11 @@ function peerView(deps: NodeApiDeps, seen: SeenMember): NodeView {
     ...(member.draining && { draining: true }),
     ...leavingField(member.leaving, member.cordoned),
     ...sleepsFact(member),
+    ...powerFields(members, member.id),
     ...borrowingFields(member),
     ...accountsFact(member),
     ...keeperField(member.keeperProblem),
+    ...unappliedField(member.unapplied),
     ...healthFields(member),
     ...rotationField(ports, seen),
     lag: differsSince === undefined ? 0 : Math.round((now - differsSince) / 1_000),

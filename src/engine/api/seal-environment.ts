@@ -1,14 +1,17 @@
 import { runsAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { sealedFeature } from "../../core/features.ts";
+import { sealedFeature, sealedRunsFeature } from "../../core/features.ts";
 import { hexOf } from "../../core/ids.ts";
+import type { ScheduleSettings } from "../../core/schedule/change.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { directoryIdVariable } from "../../core/task/local-directory.ts";
 import {
   type Envelope,
   envelopeLabel,
   sealingKeyName,
+  tooStrictToSeal,
 } from "../../core/task/sealed-environment.ts";
 import type { QueuedSubmission } from "../../core/task/submission.ts";
 import type { Secrets } from "../access/secrets.ts";
@@ -54,6 +57,21 @@ export async function submitSealed(
   return { ...accepted, warnings };
 }
 
+/** Replaces the caller's variables in a schedule's task with their sealed upload. */
+export async function sealSchedule(
+  deps: SealDeps,
+  settings: ScheduleSettings,
+): Promise<ScheduleSettings> {
+  const { definition, person = {} } = settings;
+  const { sealedEnvironment: environment, ...task } = definition.task;
+  if (environment === undefined) return settings;
+  assertClusterSupports(deps, { requires: [sealedRunsFeature] });
+  const upload = await sealEnvironment(deps, task.type, environment);
+  const { own } = await deps.surveyDirectory({ ...task, person }, environment[directoryIdVariable]);
+  const files = [...task.files, { ...upload, ...(own && { directory: own }) }];
+  return { ...settings, definition: { ...definition, task: { ...task, files } } };
+}
+
 /** Submits a task whose client will send its environment when it attaches. */
 export async function submitHere(
   deps: SealDeps,
@@ -73,10 +91,9 @@ async function sealEnvironment(
 ): Promise<FileReference> {
   const { ports, options } = deps;
   assertClusterSupports(deps, { requires: [sealedFeature] });
-  if (options.strictEnvironment === true || (await fetchInputRules(deps, type)).isStrict) {
-    const message = `${type} has a strict environment, so it cannot take yours; leave out --here, and pass the declared variables.`;
-    throw new BlanketError("ENVIRONMENT_INVALID", message, { field: "sealedEnvironment" });
-  }
+  // The check of the spec refuses a strict type too, unless an older node makes it.
+  const isStrict = !isSubmittedType(type) && (await fetchInputRules(deps, type)).isStrict;
+  if (options.strictEnvironment === true || isStrict) throw tooStrictToSeal(type);
   const name = sealingKeyName(ports.cipher.keyId());
   const key = deps.secrets.valueOf(name) ?? (await createKey(deps, name));
   const encrypted = ports.cipher.withKey(key).encrypt(envelopeLabel, JSON.stringify(environment));

@@ -11,6 +11,7 @@ import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
 import { membersLacking } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
+import { timeoutMaxStatus } from "../membership/timeout-max.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { LargeRecords } from "../replica/large-records.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -52,6 +53,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
   const { diskUsedBytes: _used, ...host } = ports.host();
   const unconfined = unconfinedNodes(deps);
   const isolation = isolationStatus(deps);
+  const timeoutMax = timeoutMaxStatus(deps);
   const unusedUploads = deps.uploadPruner.unused();
   return {
     ...host,
@@ -78,6 +80,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
     peers: members.others().map(members.nameOf),
     ...(unconfined.length > 0 && { unconfined }),
     ...(isolation && { isolation }),
+    ...(timeoutMax && { timeoutMax }),
     ...(restore !== "resumed" && { restore }),
     ...(plugins.length > 0 && { plugins }),
   };

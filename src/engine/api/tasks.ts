@@ -49,6 +49,7 @@ import {
 import type { Lookup } from "../replication/lookup.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { Submitter } from "../submission/submit.ts";
+import { retriedUnderTimeoutMax } from "../submission/timeout-max.ts";
 import { assertRevisionOf } from "../tasks/change-task.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { Editor } from "../tasks/edit.ts";
@@ -261,7 +262,8 @@ async function retry(
   assertNotInteractive(deps, found, revised);
   assertSpecSize(revised);
   if (isStrict(deps, spec.type)) await assertDeclared(deps, revised);
-  const checked = await withPathsChecked(deps, found, revised, from);
+  const limited = retriedUnderTimeoutMax(deps, revised, edit, options.rights);
+  const checked = await withPathsChecked(deps, found, limited, from);
   const { spec: copy, steps } = await withKeptWork(deps, found, checked, from);
   if (options.isDryRun) return { ...presenter.show(found), steps };
   async function resubmit(original: TaskRecord) {

@@ -4,6 +4,7 @@ import type { MachineLoad } from "../../core/health/slot-controller.ts";
 import type { Hash, NodeId } from "../../core/ids.ts";
 import type { Build, Installation } from "../../core/membership/build.ts";
 import type { IsolationRisk } from "../../core/membership/isolation.ts";
+import type { Unapplied } from "../../core/membership/member.ts";
 import type { TemporarySettings } from "../../core/membership/temporary.ts";
 import type { ChannelConfig } from "../../core/notify/channel.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
@@ -23,6 +24,7 @@ import type { KeyringStore } from "../../ports/keyring.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
 import type { Network } from "../../ports/network.ts";
+import type { Power } from "../../ports/power.ts";
 import type { Random } from "../../ports/random.ts";
 import type { Runner, RunRequest } from "../../ports/runner.ts";
 import type { ShellDirectories } from "../../ports/shell-directories.ts";
@@ -46,6 +48,7 @@ export interface EnginePorts {
   readonly sockets?: Sockets;
   /** Absent on a node that has no cards to watch. */
   readonly gpus?: Gpus | undefined;
+  readonly power?: Power | undefined;
   /** The drivers besides the keeper and external workers. */
   readonly drivers?: readonly Driver[];
   /** Stores the join token where the jobs of allocations read it. */
@@ -99,6 +102,8 @@ export interface EngineOptions {
   readonly fairShare?: boolean;
   /** The most GPUs that one owner may hold in the cluster. */
   readonly gpusPerOwner?: number | undefined;
+  /** The longest timeout for callers who are not admins. */
+  readonly timeoutMsMax?: number | undefined;
   /** The features that this node supports (see core/features.ts). */
   readonly features: readonly string[];
   /** Peer addresses to dial in addition to those in the address book. */
@@ -121,10 +126,14 @@ export interface EngineOptions {
   readonly strictEnvironment?: boolean;
   /** The machine may be off at any time, so the node holds no votes. */
   readonly sleeps?: boolean | undefined;
+  /** Other nodes may wake the machine. */
+  readonly wakeOnLan?: boolean | undefined;
   /** If false, the node runs only the types in its own files. */
   readonly acceptClusterTypes?: boolean;
   /** Applies to ended tasks whose type does not set its own retention. */
   readonly retention: NodeRetention;
+  /** The address below which a browser finds `/ui/`. Empty if it is unknown. */
+  readonly webUrl?: string;
   /** This node's notification channels, by name. */
   readonly channels?: Readonly<Record<string, ChannelConfig>>;
   /** Set for a temporary node. */
@@ -138,6 +147,7 @@ export interface EngineOptions {
   readonly build?: Build;
   /** Undefined unless `blanket add` manages the node. It may change while the node runs. */
   readonly installation?: () => Installation | undefined;
+  readonly unapplied?: () => Unapplied;
   /** Returns the token with which another machine can join this cluster. */
   readonly joinToken: (own: readonly string[], others: readonly NodeAddresses[]) => string;
   /** Effective configuration for `/config/`, secrets already masked. */

@@ -2,6 +2,7 @@ import type { AllocationStatus } from "../../core/allocation/allocation.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { KnownCards } from "../../core/gpu/identify.ts";
 import type { AutoSlots, Fence } from "../../core/health/status.ts";
+import type { NodeId } from "../../core/ids.ts";
 import type { Temporary, Member } from "../../core/membership/member.ts";
 import type { Store } from "../../ports/store.ts";
 import type { ServedAt, EngineOptions } from "./ports.ts";
@@ -49,6 +50,8 @@ export interface Session {
   absentDirectories?: readonly string[];
   accountFacts?: Pick<Member, "absentAccounts" | "absentHomes" | "awaitsIsolation">;
   autoSlots?: AutoSlots;
+  powerFacts?: Pick<Member, "wakeOnLan" | "wakes" | "inhibitorProblem">;
+  hoursSentTo?: NodeId;
   temporary?: Temporary;
   /** Why this temporary node is stopping its tasks, such as `it was asked to stop`. */
   interruption?: string;

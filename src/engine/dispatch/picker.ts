@@ -23,7 +23,7 @@ import { secretsOf } from "../../core/task-type/run-variables.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { startsFrom } from "../base/session.ts";
 import type { AbsentAccounts } from "../execution/absent-accounts.ts";
-import { typeFault } from "../execution/attempt-plan.ts";
+import { ownTypeFault } from "../execution/attempt-plan.ts";
 import { needsKeeper, type SlotGroup, type Worker } from "../execution/workers.ts";
 import type { LiveTask } from "../replica/replica.ts";
 import type { ClaimAhead } from "./claim-ahead.ts";
@@ -319,7 +319,7 @@ function matches(state: State, group: SlotGroup, needs: Needs): boolean {
 }
 
 function hasType(state: State, { type }: Needs): boolean {
-  if (typeFault(state.deps.ports.types.lookup(type)) === undefined) return true;
+  if (ownTypeFault(state.deps, type) === undefined) return true;
   reviewLater(state);
   return false;
 }

@@ -9,6 +9,7 @@ import type { KeySpace } from "../consensus/key-space.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { Runs } from "../execution/runs.ts";
+import type { HoursSync } from "../hours/sync.ts";
 import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -25,13 +26,14 @@ export interface ProgressDeps {
   readonly keySpace: KeySpace;
   readonly runs: Runs;
   readonly antiEntropy: AntiEntropy;
+  readonly hoursSync: HoursSync;
   readonly copies: Copies;
 }
 
 /**
  * Reports the progress of this node's evacuation. Before it reports that the node is safe to
  * remove, it syncs with every node that stays and counts again. The others then have all of its
- * records, and it has learned of any vote that it had missed.
+ * records and hours, and it has learned of any vote that it had missed.
  * @throws TRANSITION_ILLEGAL if this node is not leaving
  */
 export async function evacuationProgress(deps: ProgressDeps): Promise<EvacuationProgress> {
@@ -47,6 +49,8 @@ export async function evacuationProgress(deps: ProgressDeps): Promise<Evacuation
   const before = count(deps);
   if (!before.isSafe) return before;
   const synced = await Promise.all(stayers(members).map(deps.antiEntropy.syncWith));
+  const heirs = deps.hoursSync.peers().filter((peer) => stayers(members).includes(peer));
+  synced.push(...(await Promise.all(heirs.map(deps.hoursSync.send))));
   const after = count(deps);
   return { ...after, isSafe: after.isSafe && synced.every(Boolean) };
 }

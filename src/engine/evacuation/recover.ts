@@ -19,6 +19,7 @@ import {
   type TaskTakeover,
   unfinishedTasks,
 } from "../groups/task-takeover.ts";
+import { noteRemoval } from "../hours/handover.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { ownerAndVoters } from "../membership/find-former-node.ts";
 import { hasQuorum, movableRecords } from "./held-votes.ts";
@@ -42,6 +43,7 @@ export async function recover(
   const plan = await planRecovery(deps, [...named, ...unknown]);
   if (isDryRun) return plan;
   const deadline = ports.clock.monotonic() + limits.removalWaitMsMax;
+  for (const id of named) noteRemoval(deps, id);
   for (const id of named) await deps.membership.retire(id);
   // A joining node may wait to sync with one of the named nodes, until that is removed.
   if (unknown.length > 0 && deps.session.isSyncing) throw notInSync();

@@ -14,13 +14,14 @@ import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
 import type { Copies } from "../copies/copies.ts";
+import { type HandoverDeps, noteRemoval } from "../hours/handover.ts";
 import type { Members } from "../membership/members.ts";
 import type { MembershipLoop } from "../membership/membership-loop.ts";
 import type { Replica } from "../replica/replica.ts";
 import { hasQuorum, movableRecords, openRecords } from "./held-votes.ts";
 import { type ScheduleLossDeps, scheduleLosses } from "./schedule-losses.ts";
 
-export interface RemovalDeps extends ScheduleLossDeps {
+export interface RemovalDeps extends ScheduleLossDeps, HandoverDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -85,6 +86,7 @@ export async function removeNode(deps: RemovalDeps, id: NodeId): Promise<Removal
   const { clock } = deps.ports;
   const deadline = clock.monotonic() + limits.removalWaitMsMax;
   const preview = await previewRemoval(deps, [id]);
+  noteRemoval(deps, id);
   await deps.membership.retire(id);
   for (;;) {
     const remaining =

@@ -8,6 +8,7 @@ import { traitsOf } from "../../core/task/kind.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Members } from "../membership/members.ts";
+import { wakeableMachines } from "../membership/wakeable.ts";
 import type { RecordChange } from "../replica/replica.ts";
 
 /** Recent cluster events, recorded even without listeners so that a reader can resume later. */
@@ -34,6 +35,8 @@ export function createFeed({ self, clock, isSyncing, members }: FeedDeps): Feed 
   const ring = createEventRing(limits.eventsMax);
   const listeners = new Set<() => void>();
   const known = new Map<NodeId, MemberFacts>();
+  /** The end of the last reported try to wake each machine. */
+  const wakeEnds = new Map<NodeId, number>();
 
   function add(events: readonly ClusterEvent[]): void {
     if (events.length === 0) return;
@@ -55,6 +58,10 @@ export function createFeed({ self, clock, isSyncing, members }: FeedDeps): Feed 
       // Skip this node's own arrival: its clients already know that it is running.
       if (before !== undefined || member.id !== self) add(memberEvents(before, after));
     }
+    const waking = wakeableMachines(members).filter(({ isWaking }) => isWaking);
+    const fresh = waking.filter(({ seen, wake }) => wakeEnds.get(seen.member.id) !== wake.until);
+    for (const { seen, wake } of fresh) wakeEnds.set(seen.member.id, wake.until);
+    add(fresh.map(({ seen }) => ({ event: "node:waking", node: seen.member.name })));
   });
 
   return {

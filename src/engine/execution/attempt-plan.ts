@@ -8,6 +8,7 @@ import { namedId } from "../../core/named/named.ts";
 import type { TypeFault } from "../../core/placement/why.ts";
 import { sleep } from "../../core/sleep.ts";
 import { choosePorts } from "../../core/stream/ports.ts";
+import { isSubmittedType, refusesFiles, runTypeName } from "../../core/task-type/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
@@ -20,9 +21,11 @@ import type { Drivers } from "../drivers/drivers.ts";
 import { everyNode } from "../files/fetch-blobs.ts";
 import { fetchSlice } from "../files/fetch-slice.ts";
 import { fetchFiles } from "../files/file-lists.ts";
+import { entryOfTask } from "../files/submitted-files.ts";
+import { chargeFor } from "../hours/meter.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
-import { fetchTypeVersion, type FetchTypeDeps } from "./fetch-type.ts";
+import { fetchTypeVersion, type FetchTypeDeps, standInForLostFile } from "./fetch-type.ts";
 import { existsFor, whyNotAs } from "./person.ts";
 import { planRun, type RunPlan, type ReadyPlan } from "./run-plan.ts";
 import { placesOfAttempt } from "./shell-places.ts";
@@ -80,6 +83,7 @@ export function planAttempt(
   });
   const journal = {
     ...startingEntry(deps, worker, entry, plan),
+    charge: chargeFor(deps.replica, deps.options.nodeId, working),
     ...(reserved && { reserved }),
     ...(driver !== keeperDriverName && {
       driver,
@@ -101,8 +105,9 @@ function reservationFor({ workers: { ledger }, ports }: AttemptPlanDeps, task: T
 
 /** Begins to fetch the version if it is not here. The picker tries the task again soon. */
 function entryFor(deps: AttemptPlanDeps, task: TaskRecord): TypeEntry | undefined {
-  const { type, typeVersion } = task.decided.spec;
-  const entry = deps.ports.types.lookup(type, typeVersion);
+  const { spec } = task.decided;
+  const { type } = spec;
+  const entry = entryOfTask(deps.ports, spec) ?? standInForLostFile(deps, task);
   if (entry !== undefined) return entry;
   fetchTypeVersion(deps, task).catch((error: unknown) =>
     deps.ports.log.warn("could not fetch a version of a task type", { type, error }),
@@ -139,7 +144,7 @@ export function makeDirectory(
 /** Gives an attempt and its directory to its person. Add it before the hooks that need either. */
 export function createPersonHook(deps: AttemptPlanDeps): StartHook {
   async function prepare({ task, plan }: StartingAttempt, name: string): Promise<Prepared> {
-    const reason = whyNotAs(name, plan.request);
+    const reason = whyNotAs(name, task.working.decided.spec, plan.request);
     if (reason !== undefined) return { kind: "failed", reason };
     const account = await deps.ports.accounts?.find(name);
     if (account === undefined) return { kind: "incomplete" };
@@ -191,7 +196,10 @@ async function isCreated(
   path: string,
 ): Promise<boolean> {
   if (!(await existsFor(ports, person, path))) return false;
-  const writers = replica.rows.writersOf(path);
+  const all = replica.rows.writersOf(path);
+  // A colleague can name a path that they cannot write, so one's own attempts come first.
+  const own = all.filter(({ account }) => account === person.account);
+  const writers = own.length > 0 ? own : all;
   if (writers.some(({ finishedAt }) => finishedAt === 0)) return false;
   const last = writers.toSorted((a, b) => a.finishedAt - b.finishedAt).at(-1);
   return last === undefined || last.bucket === "SUCCESS";
@@ -259,6 +267,17 @@ export function typeFault(entry: TypeEntry | undefined): TypeFault {
   if (entry === undefined) return "missing";
   if (entry.type === undefined) return "invalid";
   return entry.missingSecrets && { secrets: entry.missingSecrets };
+}
+
+/** Like `typeFault`, by name. A node takes either every submitted file, or none. */
+export function ownTypeFault(
+  { ports, options }: Pick<AttemptPlanDeps, "ports" | "options">,
+  type: string,
+): TypeFault {
+  if (!isSubmittedType(type)) return typeFault(ports.types.lookup(type));
+  return refusesFiles(options) || typeFault(ports.types.lookup(runTypeName))
+    ? "missing"
+    : undefined;
 }
 
 function startingEntry(

@@ -1,7 +1,11 @@
+import { BlanketError, errorKinds } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { isSubmittedType, runTypeName } from "../../core/task-type/submitted-file.ts";
+import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { readWholeBlob } from "../files/blob-text.ts";
 import { everyNode, fetchBlobs, type FetchBlobsDeps } from "../files/fetch-blobs.ts";
+import { readSubmittedFile } from "../files/submitted-files.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 
 export interface FetchTypeDeps extends FetchBlobsDeps {
@@ -15,6 +19,7 @@ const definitionBytesMax = 6 * limits.specBytesMax;
 export async function fetchTypeVersion(deps: FetchTypeDeps, task: TaskRecord): Promise<void> {
   const { ports, typeVersions } = deps;
   const { type, typeVersion = "" } = task.decided.spec;
+  if (isSubmittedType(type)) return fetchFile(deps, task);
   const [source, sha256 = ""] = typeVersion.split(":");
   if (source !== "cluster") return;
   const blob = { sha256, sizeBytes: definitionBytesMax };
@@ -26,4 +31,27 @@ export async function fetchTypeVersion(deps: FetchTypeDeps, task: TaskRecord): P
       new TextDecoder().decode(await readWholeBlob(ports, sha256)),
     );
   } else if (unreachable.length === 0) typeVersions.add(type, typeVersion, undefined);
+}
+
+/** By record and not by version, because another task may upload the same file again. */
+const withLostFile = new WeakSet<TaskRecord>();
+
+async function fetchFile(deps: FetchTypeDeps, task: TaskRecord): Promise<void> {
+  try {
+    await readSubmittedFile(deps, task.decided.spec);
+  } catch (error) {
+    if (!(error instanceof BlanketError)) throw error;
+    if (errorKinds[error.code] !== "unavailable") withLostFile.add(task);
+  }
+}
+
+/** A type without a command, so that the task fails if no node has its submitted file. */
+export function standInForLostFile(
+  { ports }: FetchTypeDeps,
+  task: TaskRecord,
+): TypeEntry | undefined {
+  const entry = withLostFile.has(task) ? ports.types.lookup(runTypeName) : undefined;
+  if (entry?.type === undefined) return undefined;
+  const { cleanup: _cleanup, ...type } = entry.type;
+  return { ...entry, digest: "", type: { ...type, steps: [] } };
 }

@@ -1,3 +1,5 @@
+import { asCallersChoice, keyRefusal, pluginRefusal } from "../../core/access/file-rights.ts";
+import { boundedTimeout } from "../../core/access/timeout-max.ts";
 import { isAllocationJob } from "../../core/allocation/allocation.ts";
 import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
@@ -22,6 +24,18 @@ import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { posixShellOf } from "../../core/task-type/executor.ts";
 import { checkRunVariables, runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
+import {
+  obeysShebang,
+  scriptOf,
+  withInterpreter,
+  withStrictShell,
+} from "../../core/task-type/shebang.ts";
+import {
+  isSubmittedType,
+  authorOf,
+  withoutFileParts,
+  includesOf,
+} from "../../core/task-type/submitted-file.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import { renderTemplate } from "../../core/task-type/template.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
@@ -90,7 +104,7 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
   if (type === undefined || type.steps !== undefined) {
     return { kind: "impossible", reason: whyNoCommand(spec) };
   }
-  const refusal = whyDriverRefuses(deps.options, run, type);
+  const refusal = whyFileRefused(run, type) ?? whyDriverRefuses(deps.options, run, type);
   if (refusal !== undefined) return { kind: "impossible", reason: refusal };
   return planAllowedRun(deps, served, run, type);
 }
@@ -134,13 +148,19 @@ function planAllowedRun(
       environment: { ...weakVariables(options, spec), ...own },
       ...(type.secrets.length === 0 ? {} : { masked: type.secrets }),
       directory,
-      timeoutMs: spec.timeoutMs ?? type.timeoutMs,
+      timeoutMs: boundedTimeout(spec, spec.timeoutMs ?? type.timeoutMs),
       killGraceMs: spec.killGraceMs ?? type.killGraceMs,
       ...(run.traits.isLocal && runLimits(spec.resources, oomPolicyOf(spec))),
       ...(tableOf(spec.driver) && { input: driverInput(type, run, inherited()) }),
       ...ioOf(spec),
     },
   };
+}
+
+function whyFileRefused({ record, entry }: PlannedRun, type: TaskType): string | undefined {
+  const { spec } = record.decided;
+  if (!isSubmittedType(spec.type)) return undefined;
+  return (keyRefusal(entry, authorOf(spec)) ?? pluginRefusal(type, spec))?.message;
 }
 
 /** An imported task, or one from before the node had `accounts`, was not checked at submission. */
@@ -150,7 +170,8 @@ function whyDriverRefuses(
   type: TaskType,
 ): string | undefined {
   const { spec } = record.decided;
-  const refusal = personRefusal(spec) ?? (hasAccounts ? rootRefusal(type, spec) : undefined);
+  const [trusted, chosen] = asCallersChoice(type, spec);
+  const refusal = personRefusal(chosen) ?? (hasAccounts ? rootRefusal(trusted, chosen) : undefined);
   if (refusal !== undefined) return refusal.message;
   if (spec.account === undefined || traits.isLocal) return undefined;
   return `an external worker cannot run a task as ${spec.account}.`;
@@ -231,10 +252,11 @@ function ioOf({ tty, interactive }: TaskSpec): Pick<DriverRequest, "io"> {
   };
 }
 
-/** On the command's first line, so that the shell's messages keep their line numbers. */
 function commandOf(type: TaskType, variables: Environment): string {
   const isStrict = type.isStrictShell === true && posixShellOf(type.executor) === "bash";
-  return (isStrict ? "set -euo pipefail; " : "") + renderTemplate(type.command, variables);
+  const command = renderTemplate(type.command, variables);
+  if (!obeysShebang(type)) return withStrictShell(command, isStrict);
+  return withInterpreter(command, scriptOf(command, variables), isStrict);
 }
 
 function blanketVariables(
@@ -294,6 +316,7 @@ function failedDirectory({ ports, options }: RunPlanDeps, { record, traits }: Pl
 }
 
 function whyNoCommand({ type, step, cleanupOf, typeVersion }: TaskSpec): string {
+  if (isSubmittedType(type)) return `no node has its command from ${type}; submit the file again.`;
   if (typeVersion !== undefined)
     return `this node does not have the version of ${type} that the run started with; retry the run.`;
   if (cleanupOf !== undefined) return `its task type ${type} no longer has a cleanup command.`;
@@ -309,14 +332,16 @@ function planDirectory(
 ): DirectoryPlan {
   const { spec } = record.decided;
   const isHostPath = traits.usesDirectory && !isInContainer(spec);
-  const uploads = startingFiles(record).filter(({ isEnvironment }) => !isEnvironment);
+  const files = withoutFileParts({ type: spec.type, files: startingFiles(record) });
+  const includes = isSubmittedType(spec.type) ? includesOf(spec) : entry.includes;
+  const uploads = files.filter(({ isEnvironment }) => !isEnvironment);
   // A start hook checks a required directory, and leaves the task to other nodes without it.
   // With accounts, root must not look: the command itself reports that it cannot enter.
   const checksCwd = isHostPath && !hasAccounts && requiredDirectory(spec) === undefined;
   return {
     id: record.id,
     attempt,
-    files: spec.usesOnly ? uploads : withIncludes(uploads, entry.includes),
+    files: spec.usesOnly ? uploads : withIncludes(uploads, includes),
     restored: checkpointFiles(record.checkpoint).map(({ sha256 }) => sha256),
     ...(spec.cwd !== undefined && checksCwd && { cwd: spec.cwd }),
     isForKeeper: traits.usesDirectory,

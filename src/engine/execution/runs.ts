@@ -1,3 +1,4 @@
+import { boundedTimeout } from "../../core/access/timeout-max.ts";
 import { isPack } from "../../core/group/plan.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { attemptKey, type JournalStarting, type RunEnd } from "../../core/journal.ts";
@@ -219,7 +220,7 @@ function createBoard(
   return createProgressBoard(ports, () => launched().map(({ id }) => id), {
     changed: (id, progress) => feed.progressed(id, progress, specOf(id)?.member?.group),
     send: progressed,
-    mask: (id, note) => secrets.mask(specOf(id) ?? { type: "" }, note),
+    mask: (id, note) => secrets.mask(specOf(id) ?? { type: "", files: [] }, note),
     packs: () =>
       launched().flatMap((run) => {
         const record = replica.live(run.id)?.published;
@@ -345,8 +346,8 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
 }
 
 function retime({ deps, runs }: State, { id, decided: { value, spec } }: TaskRecord): void {
-  const { timeoutMs } = spec;
-  if (value.rev === 0 || timeoutMs === undefined || isPack(spec)) return;
+  if (value.rev === 0 || spec.timeoutMs === undefined || isPack(spec)) return;
+  const timeoutMs = boundedTimeout(spec, spec.timeoutMs);
   const run = runs.get(attemptKey(id, value.n));
   if (run?.stopNotes === undefined || !run.traits.isLocal || run.timeoutMs === timeoutMs) return;
   run.timeoutMs = timeoutMs;

@@ -19,7 +19,7 @@ export function placesOfAttempt(
   reserved: Reservation | undefined,
 ): ShellPlaces | undefined {
   const hasServers = spec.interactive === true || reservesAny(reserved);
-  // A container has a /tmp and a home directory of its own.
+  // These directories are not mounted in a container.
   if ((!hasServers && !spec.tty) || isInContainer(spec)) return undefined;
   return {
     sockets: hasServers ? socketsOf(ports, id, attempt) : undefined,

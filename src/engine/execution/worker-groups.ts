@@ -1,16 +1,19 @@
 import { supports } from "../../core/features.ts";
+import { describeWake, wakeView } from "../../core/membership/wake.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
 import { type Needs, suits, wantedDriver } from "../../core/placement/eligible.ts";
 import { type DriverNeeds, memberGroups } from "../../core/placement/node-groups.ts";
 import { isUnrunnable, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
 import { countThatFit } from "../../core/resources/room.ts";
 import { secretsOf } from "../../core/task-type/run-variables.ts";
+import { offersType } from "../../core/task-type/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { couldRunIfAlive } from "../membership/could-run.ts";
 import type { Members } from "../membership/members.ts";
-import { typeFault } from "./attempt-plan.ts";
+import { mayWake, wakeableFor } from "../membership/wakeable.ts";
+import { ownTypeFault } from "./attempt-plan.ts";
 import type { Workers } from "./workers.ts";
 
 export interface WorkerGroupsDeps {
@@ -34,7 +37,7 @@ export function workerGroups(
   const entry = ports.types.lookup(type);
   const driver = driverNeeds(entry, needs);
   const { isCordoned } = session;
-  const lacksOwn = typeFault(entry) !== undefined;
+  const lacksOwn = ownTypeFault({ ports, options }, type) !== undefined;
   const ownProblem = whyNotForPerson(members.find(options.nodeId)?.member, needs);
   const own =
     session.isSyncing || !supports(needs, options.features)
@@ -49,7 +52,7 @@ export function workerGroups(
     const seen = members.find(id);
     if (seen === undefined || seen.member.syncing || !supports(needs, seen.member.features))
       return [];
-    const lacksType = seen.member.types[type] === undefined;
+    const lacksType = !offersType(seen.member, type);
     const isOtherCordoned = seen.member.cordoned;
     return memberGroups(seen, driver).map((group) => ({
       ...group,
@@ -80,12 +83,11 @@ export function slotsFor(deps: WorkerGroupsDeps, needs: Needs): number {
 }
 
 /** Why no live node can run tasks of this type; undefined if one can. */
-export function clusterTypeFault({ ports, members }: WorkerGroupsDeps, type: string): TypeFault {
-  const fault = typeFault(ports.types.lookup(type));
+export function clusterTypeFault(deps: WorkerGroupsDeps, type: string): TypeFault {
+  const { members } = deps;
+  const fault = ownTypeFault(deps, type);
   if (fault === undefined || members.isAlone()) return fault;
-  const isElsewhere = members
-    .others()
-    .some((id) => members.find(id)?.member.types[type] !== undefined);
+  const isElsewhere = members.others().some((id) => offersType(members.find(id)?.member, type));
   return isElsewhere ? undefined : fault;
 }
 
@@ -94,12 +96,19 @@ export function isRunnable(deps: WorkerGroupsDeps, needs: Needs): boolean {
   return !isUnrunnable(needs, clusterTypeFault(deps, needs.type), workerGroups(deps, needs));
 }
 
-/** Adds to the reason why no live node can run a task that a sleeping machine could. */
-export function withSleepers({ members }: WorkerGroupsDeps, needs: Needs, why: string): string {
-  const names = members
-    .asleep()
-    .filter((seen) => couldRunIfAlive(seen, needs))
-    .map(({ member }) => member.name);
-  if (names.length === 0) return why;
-  return `${why}; it can run when ${names.toSorted().slice(0, 3).join(" or ")} wakes up`;
+/** Adds to the reason why a task waits what a sleeping machine could do for it. */
+export function withSleepers(deps: WorkerGroupsDeps, needs: Needs, why: string): string {
+  const { members } = deps;
+  const wakeable = wakeableFor(deps, needs);
+  const waking = wakeable.filter(({ isWaking }) => isWaking).map(({ seen }) => seen.member.name);
+  if (waking.length > 0) return `${why}; waking ${waking.slice(0, 3).join(" and ")}`;
+  const able = members.asleep().filter((seen) => couldRunIfAlive(seen, needs));
+  if (able.length === 0 || members.eligible(needs).length > 0) return why;
+  if (wakeable[0]) return `${why}; ${wakeable[0].seen.member.name} will be woken for it`;
+  for (const { member } of mayWake(needs) ? able : []) {
+    const view = wakeView(members.all(), member.id, members.time());
+    if (view) return `${why}; ${member.name} ${describeWake(view, members.time())}`;
+  }
+  const names = able.map(({ member }) => member.name).toSorted();
+  return `${why}; it can run when ${names.slice(0, 3).join(" or ")} wakes up`;
 }

@@ -4,7 +4,7 @@ import { logName } from "../../core/log/live.ts";
 import { hasHoldings, holderOf, holdersOf, newestAttemptOf } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import { nodeAway } from "../membership/call-node.ts";
+import { nodeAway, wakeDetail } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { remoteFiles, type ResultFiles } from "./remote-files.ts";
@@ -138,7 +138,7 @@ export function holdersAway(
   return new BlanketError(
     "NODE_AWAY",
     `only ${names.join(" and ")} have this data, and they are unreachable; try again when one of them is back.`,
-    { node: names[0], nodes: names },
+    { node: names[0], nodes: names, ...wakeDetail(deps.members, nodes) },
   );
 }
 

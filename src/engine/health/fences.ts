@@ -14,6 +14,7 @@ import { isFailure, isSuccess, marksOf, type Verdict } from "../../core/health/v
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -147,6 +148,8 @@ function observe(state: State, record: TaskRecord, verdict: Verdict): void {
   const { deps, entries } = state;
   const { spec } = record.decided;
   if (deps.options.fencing === false) return;
+  // Unrelated files share a name, and nobody's mistakes may keep another's tasks off a node.
+  if (isSubmittedType(spec.type)) return;
   if (verdict.outcome.kind === "success" && !entries.has(spec.type)) return;
   // A job that ran on another machine, or was rejected by one, says nothing about this node.
   if (isRemoteDriver(deps, spec.driver)) return;

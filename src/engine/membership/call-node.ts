@@ -3,6 +3,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { RpcResponse, NodeRequest } from "../../core/peer/rpc.ts";
 import type { Members } from "./members.ts";
+import { findWakeable } from "./wakeable.ts";
 
 interface CallNodeDeps {
   readonly members: Members;
@@ -40,12 +41,18 @@ export function nodeAway({ members }: CallNodeDeps, node: NodeId, isWrite: boole
     return new BlanketError("NODE_AWAY", message, { node: name });
   }
   const awayMs = members.awayMs(node);
+  const absent = members.sleeps(node) ? "asleep" : "unreachable";
   const why =
-    awayMs === undefined
-      ? "is not responding"
-      : `has been unreachable for ${formatDuration(awayMs)}`;
+    awayMs === undefined ? "is not responding" : `has been ${absent} for ${formatDuration(awayMs)}`;
   const problem = isWrite ? `${name} ${why}` : `only ${name} has this data, and it ${why}`;
-  return new BlanketError("NODE_AWAY", `${problem}; try again when it is back.`, { node: name });
+  const details = { node: name, ...wakeDetail(members, [node]) };
+  return new BlanketError("NODE_AWAY", `${problem}; try again when it is back.`, details);
+}
+
+/** Tells a client which of these nodes it could have woken. */
+export function wakeDetail(members: Members, nodes: readonly NodeId[]): { wakeable?: string } {
+  const id = nodes.find((node) => !members.isAlive(node) && findWakeable(members, node));
+  return id === undefined ? {} : { wakeable: members.nameOf(id) };
 }
 
 function isChange({ kind }: NodeRequest): boolean {
@@ -59,6 +66,7 @@ function isChange({ kind }: NodeRequest): boolean {
     "checkpoint",
     "retimable",
     "test-channel",
+    "wake",
   ].includes(kind);
 }
 

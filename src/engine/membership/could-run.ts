@@ -7,6 +7,7 @@ import { type Needs, suits, wantedDriver } from "../../core/placement/eligible.t
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { fitOf } from "../../core/resources/room.ts";
+import { offersType } from "../../core/task-type/submitted-file.ts";
 
 export function couldRun(seen: SeenMember, needs: Needs, also?: "syncing"): boolean {
   return isAlive(seen) && couldRunIfAlive(seen, needs, also);
@@ -16,7 +17,7 @@ export function couldRunIfAlive(seen: SeenMember, needs: Needs, also?: "syncing"
   const { member } = seen;
   const { type } = needs;
   if (member.cordoned || (member.syncing && !also)) return false;
-  if (member.types[type] === undefined || !supports(needs, member.features)) return false;
+  if (!offersType(member, type) || !supports(needs, member.features)) return false;
   if (whyNotForPerson(member, needs) !== undefined) return false;
   return groupsFor(seen, needs).some(({ room }) => fitOf(needs, room) !== "never");
 }

@@ -32,6 +32,7 @@ interface ClusterDeps {
   readonly broadcast: Broadcast;
   readonly failover: Failover;
   readonly voteMover: Loop;
+  readonly hoursSync: Loop;
   readonly localMember: LocalMember;
   readonly handleRequest: RequestHandler;
   readonly handleBulkRequest: BulkHandler;
@@ -55,6 +56,7 @@ export function createCluster(deps: ClusterDeps): Cluster {
   loops.add(deps.failover);
   loops.add(deps.voteMover);
   loops.add(deps.antiEntropy);
+  loops.add(deps.hoursSync);
   let isLooping = false;
 
   /** A node that has never met another one runs no timers for the cluster. */

@@ -4,9 +4,11 @@ import { accountsFact } from "../../core/membership/isolation.ts";
 import type { Vitals } from "../../core/membership/member.ts";
 import { sleepsFact } from "../../core/membership/sleep.ts";
 import type { MemberFacts } from "../../core/membership/state.ts";
-import { channelKinds } from "../../core/notify/channel.ts";
+import { ownerChannelsIn } from "../../core/notify/addresses.ts";
+import { channelKinds, defaultChannelsIn } from "../../core/notify/channel.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import { toOccupancy } from "../../core/resources/room.ts";
+import { refusesFiles } from "../../core/task-type/submitted-file.ts";
 import { isTypeName } from "../../core/task-type/type-name.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { firstThatFit } from "../base/frame-size.ts";
@@ -39,6 +41,14 @@ export interface LocalMember {
 export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number): LocalMember {
   const { options, ports, session, workers } = deps;
   const channels = channelKinds(options.channels ?? {});
+  const defaultChannels = defaultChannelsIn(options.channels ?? {});
+  const ownerChannels = ownerChannelsIn(options.channels ?? {});
+  const fixedFacts = {
+    ...(refusesFiles(options) && { refusesFiles: true }),
+    ...(Object.keys(channels).length > 0 && { channels }),
+    ...(defaultChannels.length > 0 && { defaultChannels }),
+    ...(Object.keys(ownerChannels).length > 0 && { ownerChannels }),
+  };
   return {
     facts() {
       const { isCordoned, isSyncing, served, storeProblem } = session;
@@ -59,8 +69,9 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         invalidTypes: Object.fromEntries(invalid.map(({ name, digest }) => [name, digest])),
         cordoned: isCordoned,
         draining: session.isDraining,
-        leaving: session.isLeaving,
+        ...leavingFacts(session),
         ...sleepsFact(options),
+        ...session.powerFacts,
         ...(session.temporary && { temporary: session.temporary }),
         ...(session.allocations && { allocations: session.allocations }),
         // Tasks cannot start until the REST API is listening.
@@ -72,6 +83,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         ...(session.absentDirectories && { absentDirectories: session.absentDirectories }),
         ...session.accountFacts,
         ...(session.autoSlots && { autoSlots: session.autoSlots }),
+        ...(options.unapplied && { unapplied: options.unapplied() }),
         features: options.features,
         ...buildFields(options.build, options.installation?.()),
         ...(options.confinesTasks && { confinesTasks: true }),
@@ -79,7 +91,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         ...capacityFacts(deps),
         ...(enforcement && { enforcement }),
         ...(workers.offers().length > 0 && { drivers: workers.offers() }),
-        ...(Object.keys(channels).length > 0 && { channels }),
+        ...fixedFacts,
         ...keyringFacts(ports.hash, ports.keyring.read()),
       };
     },
@@ -112,6 +124,10 @@ function vitalsOf(deps: LocalMemberDeps, lastEvent: number): Vitals {
   };
 }
 
+function leavingFacts({ isLeaving, hoursSentTo }: Session): Partial<MemberFacts> {
+  return { leaving: isLeaving, ...(hoursSentTo && { hoursSentTo }) };
+}
+
 function slotFacts(workers: Workers): Pick<MemberFacts, "groups" | "gpuSlots"> {
   const summary = workers.summary();
   const all = summary.map(({ tags, total, isExternal }) => ({
@@ -126,10 +142,11 @@ function slotFacts(workers: Workers): Pick<MemberFacts, "groups" | "gpuSlots"> {
 
 function capacityFacts({ options, workers }: LocalMemberDeps): Partial<MemberFacts> {
   const { capacity, gpus } = workers.ledger.room();
-  const { gpusPerOwner } = options;
+  const { gpusPerOwner, timeoutMsMax } = options;
   return {
     ...(options.capacity && { capacity }),
     ...(gpus && { gpus }),
     ...(gpusPerOwner !== undefined && { gpusPerOwner }),
+    ...(timeoutMsMax !== undefined && { timeoutMsMax }),
   };
 }

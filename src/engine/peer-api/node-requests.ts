@@ -17,6 +17,8 @@ import type { TaskTakeover } from "../groups/task-takeover.ts";
 import type { DeliveryLog } from "../hooks/delivery-log.ts";
 import type { Members } from "../membership/members.ts";
 import { type SendDeps, sendTest } from "../notifications/send.ts";
+import type { Waker } from "../power/waker.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import { type GpusDeps, reportGpus } from "../stats/gpus.ts";
@@ -38,9 +40,11 @@ interface NodeRequestsDeps extends GpusDeps, ProgressDeps, SendDeps, RetimeDeps 
   readonly copies: Copies;
   readonly keyringSync: KeyringSync;
   readonly localStatus: LocalStatus;
+  readonly waker: Waker;
   readonly usageMeter: UsageMeter;
   readonly openCommands: OpenCommands;
   readonly taskTakeover: TaskTakeover;
+  readonly named: NamedIndex;
   readonly typeVersions: TypeVersions;
   readonly deliveryLog: DeliveryLog;
 }
@@ -106,22 +110,29 @@ async function dispatch(
     case "retimable":
       assertRetimable(deps, request.id);
       return { kind: "done" };
-    case "leave":
-      await deps.localStatus.leave();
-      return { kind: "done" };
     case "evacuation":
       return { kind: "evacuation", progress: await evacuationProgress(deps) };
     case "take-over":
       await deps.taskTakeover.here(request.id);
       return { kind: "done" };
     case "test-channel":
-      return { kind: "channel-test", ...(await sendTest(deps, request.name)) };
+      return { kind: "channel-test", ...(await sendTest(deps, request.name, request.account)) };
     case "cordon":
-      await (request.isDraining
-        ? deps.localStatus.drain()
-        : deps.localStatus.cordon(request.isCordoned));
+    case "leave":
+      await changeStatus(deps, request);
+      return { kind: "done" };
+    case "wake":
+      deps.waker.wakeFromHere(request.id);
       return { kind: "done" };
   }
+}
+
+function changeStatus(
+  { localStatus }: NodeRequestsDeps,
+  request: Extract<NodeRequest, { kind: "cordon" | "leave" }>,
+): Promise<void> {
+  if (request.kind === "leave") return localStatus.leave();
+  return request.isDraining ? localStatus.drain() : localStatus.cordon(request.isCordoned);
 }
 
 function typeResponse({ ports }: NodeRequestsDeps, name: string): RpcResponse {

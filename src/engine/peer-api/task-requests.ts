@@ -13,6 +13,7 @@ import { canSettle, errorMessage, type Session } from "../base/session.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
 import type { Leases } from "../consensus/leases.ts";
 import type { Votes } from "../consensus/votes.ts";
+import { handleHoursRequest, type HoursDeps, isHoursRequest } from "../hours/sync.ts";
 import type { Members } from "../membership/members.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
@@ -26,7 +27,7 @@ import type { ExpiredKeys } from "../retention/expired-keys.ts";
 import { handleSeal } from "../submission/seal-keys.ts";
 import type { NodeRequestHandler } from "./node-requests.ts";
 
-interface TaskRequestsDeps {
+interface TaskRequestsDeps extends HoursDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -63,6 +64,7 @@ async function respond(
 ): Promise<RpcResponse> {
   if (!canSettle(deps.session)) return { kind: "busy" };
   try {
+    if (isHoursRequest(request)) return await handleHoursRequest(deps, request);
     return isNodeRequest(request)
       ? await deps.handleNodeRequest(from, request)
       : await handleTaskRequest(deps, from, request);
@@ -84,6 +86,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   account: true,
   directory: true,
   retimable: true,
+  wake: true,
   check: true,
   type: true,
   usage: true,

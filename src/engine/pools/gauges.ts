@@ -1,5 +1,6 @@
 import { validTypes } from "../../core/pool/membership.ts";
 import type { PoolView } from "../../core/pool/view.ts";
+import { isPoolOfFile } from "../../core/task-type/submitted-file.ts";
 import type { NamedGaugeName } from "../../ports/metrics.ts";
 import { poolNames, type PoolViewDeps, showPool } from "./views.ts";
 
@@ -9,6 +10,8 @@ export function declarePoolGauges(deps: PoolViewDeps): void {
     deps.ports.metrics.namedGauge(gauge, () => {
       const types = validTypes(deps.ports.types.all());
       const values = poolNames(deps, types).flatMap((name) => {
+        // Callers choose these names, so there is no bound on them.
+        if (isPoolOfFile(name)) return [];
         const value = read(showPool(deps, name, types));
         return value === null ? [] : [[name, value] as const];
       });

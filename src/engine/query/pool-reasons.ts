@@ -1,6 +1,7 @@
 import { namedId } from "../../core/named/named.ts";
 import { laneOf, permitRule } from "../../core/pool/membership.ts";
-import { emptyPool, shortageOf, useOf } from "../../core/pool/pool.ts";
+import { emptyPool, type Shortage, shortageOf, useOf } from "../../core/pool/pool.ts";
+import type { PoolRule } from "../../core/pool/rule.ts";
 import { describeShortage } from "../../core/pool/view.ts";
 import type { Reason } from "../../core/task/causes.ts";
 import { votersOf } from "../../core/task/record.ts";
@@ -29,9 +30,18 @@ export function whyNoPermit(deps: PoolReasonDeps, spec: TaskSpec): Reason | null
   const held = whyPoolHeld(deps, rule.pool);
   if (held !== undefined)
     return { ...held, text: `the pool ${rule.pool} cannot grant permits: ${held.text}` };
-  const pool = deps.named.get("pool", rule.pool) ?? emptyPool;
-  const shortage = shortageOf(pool, useOf(pool), rule, laneOf(deps.ports.hash, spec));
+  const shortage = shortageFor(deps, rule, spec);
   return { cause: "pool", text: describeShortage(rule, shortage, deps.members.time()) };
+}
+
+/** Undefined if the pool could grant the task a permit now. */
+export function shortageFor(
+  { ports, named }: { readonly ports: Pick<EnginePorts, "hash">; readonly named: NamedIndex },
+  rule: PoolRule,
+  spec: TaskSpec,
+): Shortage | undefined {
+  const pool = named.get("pool", rule.pool) ?? emptyPool;
+  return shortageOf(pool, useOf(pool), rule, laneOf(ports.hash, spec));
 }
 
 /** Why the pool's record cannot be changed, or created; undefined if it can. */

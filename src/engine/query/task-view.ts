@@ -17,6 +17,11 @@ import { waitingCause, whyWaiting } from "../../core/placement/why.ts";
 import { describePausedType } from "../../core/pool/view.ts";
 import { whyRetrying } from "../../core/retry.ts";
 import { runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
+import {
+  typeVersionOf,
+  type TaskFiles,
+  submittedFileOf,
+} from "../../core/task-type/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { Reason, TaskCause } from "../../core/task/causes.ts";
 import { holderOf } from "../../core/task/holder.ts";
@@ -36,6 +41,7 @@ import {
   workerGroups,
 } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
+import { entryOfTask } from "../files/submitted-files.ts";
 import { withHealth } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
@@ -52,11 +58,12 @@ import { type NoticesDeps, showNotifications } from "./notifications.ts";
 import { whyNoPermit } from "./pool-reasons.ts";
 import { withPortHolders } from "./port-holders.ts";
 import type { ExplainPreemption } from "./preemptions.ts";
+import { hasScheduleChanged, type ScheduleChangesDeps } from "./schedule-changes.ts";
 import type { Stalls } from "./stalls.ts";
 import type { StartGate } from "./start-gate.ts";
 import { type SubmittersCache, whyHeldBySubmitters } from "./submitters.ts";
 
-interface PresenterDeps extends NoticesDeps, GangReasonDeps {
+interface PresenterDeps extends NoticesDeps, GangReasonDeps, ScheduleChangesDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -115,13 +122,14 @@ export function createTaskPresenter(services: Omit<PresenterDeps, "submitters">)
 function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): TaskView {
   const { spec } = record.decided;
   const state = deps.startGate.stateOf(record);
-  const pinned = spec.typeVersion && deps.ports.types.lookup(spec.type, spec.typeVersion);
+  const pinned = typeVersionOf(spec) && entryOfTask(deps.ports, spec);
   const entry = pinned || lookup(spec.type);
   const type = entry?.type && typeToRun(entry.type, spec);
   const { defaults, given } = runVariables(type, spec, deps.options.strictEnvironment);
   const group = groupOf(deps, record, state);
   return toTaskView(record, {
     state,
+    scheduleChanged: hasScheduleChanged(deps, spec),
     group,
     isUnstarted: group !== undefined && isUnstarted(deps, record, group),
     reason: reasonWithCleanup(deps, record, state, group),
@@ -133,7 +141,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     resultDirectory: group ? "" : directoryOf(deps, record),
     type: {
       environment: defaults,
-      digest: entry?.digest ?? digestElsewhere(deps, spec.type),
+      digest: entry?.digest ?? digestElsewhere(deps, spec),
       timeoutMs: type?.timeoutMs ?? 0,
       image: type && imageFor(type, spec),
     },
@@ -168,9 +176,9 @@ function isUnstarted(deps: PresenterDeps, { id, decided }: TaskRecord, group: Gr
 }
 
 /** The digest of a type that this node lacks, taken from a live node that has it. */
-function digestElsewhere({ members }: PresenterDeps, type: string): string {
-  const digests = members.others().map((node) => members.find(node)?.member.types[type]);
-  return digests.find((digest) => digest !== undefined) ?? "";
+function digestElsewhere({ members }: PresenterDeps, task: TaskFiles): string {
+  const digests = members.others().map((node) => members.find(node)?.member.types[task.type]);
+  return digests.find((digest) => digest !== undefined) ?? submittedFileOf(task)?.sha256 ?? "";
 }
 
 /**
@@ -361,8 +369,8 @@ function whyUnclaimed(deps: PresenterDeps, record: TaskRecord): Reason | null {
       cause,
       text: `${why} (counting only nodes that support ${describeFeatures(features)})`,
     };
-  if (cause === "no-node") return { cause, text: withSleepers(deps, needs, why) };
-  return { cause, text: cause === "resources-busy" ? withPortHolders(deps, spec, all, why) : why };
+  const text = cause === "resources-busy" ? withPortHolders(deps, spec, all, why) : why;
+  return { cause, text: withSleepers(deps, needs, text) };
 }
 
 /**

@@ -21,6 +21,9 @@ import type { Feed } from "../events/feed.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
+import type { HoursMeter } from "../hours/meter.ts";
+import { readSavedSpans } from "../hours/saved-spans.ts";
+import type { Sheets } from "../hours/sheets.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { LargeRecords } from "../replica/large-records.ts";
@@ -53,6 +56,8 @@ interface RecoverDeps {
   readonly leases: Leases;
   readonly feed: Feed;
   readonly tokens: Tokens;
+  readonly sheets: Sheets;
+  readonly hoursMeter: HoursMeter;
   readonly workers: Workers;
   readonly drivers: Drivers;
   readonly unrecorded: UnrecordedAttempts;
@@ -88,6 +93,7 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
   }
   await readTasks(deps);
   const starts = await readJournal(deps);
+  await readHours(deps, starts);
   const journal = new Map(starts.map(([id, attempt, entry]) => [attemptKey(id, attempt), entry]));
   noteUnrecorded(deps, starts);
   // Accept outcomes from here on, because the keeper may report one as soon as it is queried.
@@ -124,6 +130,16 @@ async function readJournal(deps: RecoverDeps): Promise<readonly Started[]> {
     starts.push([id, Number(attempt), value ?? assumedEntry(deps, id)]);
   }
   return starts;
+}
+
+async function readHours(
+  { ports, sheets, hoursMeter }: RecoverDeps,
+  starts: readonly Started[],
+): Promise<void> {
+  await sheets.load(ports.store);
+  const saved = await readSavedSpans(ports.store);
+  for (const [id, attempt, entry] of starts)
+    if (entry.kind === "starting") await hoursMeter.load(id, attempt, entry, saved);
 }
 
 /** Whether the task's record no longer assigns the attempt to this node. */

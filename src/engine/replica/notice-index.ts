@@ -8,10 +8,12 @@ import {
   noFacts,
   noticesOf,
 } from "../../core/notify/notices.ts";
-import { type Receipt, receiptsIn, recoveredBy } from "../../core/notify/receipt.ts";
+import { receiptsIn, recoveredBy } from "../../core/notify/receipt.ts";
+import { publicError } from "../../core/notify/recipients.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import type { Watch } from "../../core/schedule/trouble.ts";
 import { firstPassing } from "../../core/sorted-list.ts";
+import { typeKeyOf } from "../../core/task-type/submitted-file.ts";
 import { endedElsewhere } from "../../core/task/imported.ts";
 import { finishedAt } from "../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -36,8 +38,8 @@ export interface NoticeIndex {
   failureBefore(id: TaskId): TaskId | undefined;
   /** The task before this one in its series, if it failed. */
   previousFailure(id: TaskId): TaskId | undefined;
-  /** Why the channel's latest message did not reach everybody, if it did not. */
-  lastError(channel: string): string | undefined;
+  /** Why the recipient's latest message did not reach everybody, if it did not. */
+  lastError(recipient: string): string | undefined;
   /** Whether deleting the task now could lose a message. */
   isNeeded(id: TaskId): boolean;
   /** What this node has seen of a schedule's trouble. Records do not have it. */
@@ -46,7 +48,7 @@ export interface NoticeIndex {
   reset(): void;
 }
 
-/** A success or a failure in a series: the runs of one schedule, or else of one type and name. */
+/** A success or a failure in a series: one account's runs of a schedule, or of a type and name. */
 interface Ending {
   readonly id: TaskId;
   readonly at: number;
@@ -65,8 +67,8 @@ interface State {
   /** Oldest first. */
   readonly series: Map<string, Ending[]>;
   readonly watches: Map<TaskId, Watch>;
-  /** The newest receipt of a finished delivery, by channel. */
-  readonly deliveries: Map<string, Receipt>;
+  /** The newest finished delivery, by recipient. */
+  readonly deliveries: Map<string, { readonly at: number; readonly error: string | undefined }>;
   readonly now: () => number;
   readonly listeners: ((id: TaskId) => void)[];
 }
@@ -97,7 +99,7 @@ export function createNoticeIndex(named: NamedIndex, now: () => number): NoticeI
       const before = ending && standingFailure(state, ending);
       return before?.recoveredBy ? undefined : before?.id;
     },
-    lastError: (channel) => deliveries.get(channel)?.error,
+    lastError: (recipient) => deliveries.get(recipient)?.error,
     isNeeded(id) {
       const ending = endings.get(id);
       return (
@@ -138,9 +140,10 @@ function put(state: State, record: TaskRecord): void {
 }
 
 function noteDeliveries({ deliveries }: State, record: TaskRecord): void {
-  for (const [channel, receipt] of receiptsIn(record)) {
+  for (const [recipient, receipt] of receiptsIn(record)) {
     const isSent = !isOwed({ receipt }) && receipt.withheld === undefined;
-    if (isSent && receipt.at > (deliveries.get(channel)?.at ?? 0)) deliveries.set(channel, receipt);
+    if (isSent && receipt.at > (deliveries.get(recipient)?.at ?? 0))
+      deliveries.set(recipient, { at: receipt.at, error: publicError(record, recipient, receipt) });
   }
 }
 
@@ -150,12 +153,13 @@ function unsettle({ unsettled, listeners }: State, id: TaskId): void {
 }
 
 function endingOf(record: TaskRecord): Ending | undefined {
-  const { type, name, schedule, tags, notify, workflow, member } = record.decided.spec;
+  const { name, schedule, tags, notify, workflow, member, account } = record.decided.spec;
   const [at, state] = [finishedAt(record), ownState(record)];
   if (at === 0 || state === "STOPPED" || endedElsewhere(record) || isMissedRun(record))
     return undefined;
   // A nested run reports only its approvals.
   if (workflow && member) return undefined;
+  const type = typeKeyOf(record.decided.spec);
   // A success on one node says nothing about the runs that are pinned to another.
   const series = schedule ? [schedule.name, pinnedNode(tags)] : { type, name };
   // A deep copy, because a decoded string is a slice that keeps its whole record in memory.
@@ -164,7 +168,7 @@ function endingOf(record: TaskRecord): Ending | undefined {
       id: record.id,
       at,
       tick: schedule?.at ?? 0,
-      series: JSON.stringify(series),
+      series: JSON.stringify([account, series]),
       isFailure: isFailure(state),
       wantsRecovery: notify?.on.includes("recovery") === true,
       schedule: schedule?.name,

@@ -122,10 +122,10 @@ function ambiguous(
 ): BlanketError {
   const { text } = reference;
   const isName = areAllNamed(rows, reference, ids);
-  const newest = [...ids]
-    .flatMap((id) => rows.get(id) ?? [])
-    .toSorted((a, b) => comparePositions(b, a))
-    .slice(0, limits.candidatesMax);
+  const all = [...ids].flatMap((id) => rows.get(id) ?? []);
+  const newest = all.toSorted((a, b) => comparePositions(b, a)).slice(0, limits.candidatesMax);
+  const unfinished = all.filter(({ finishedAt }) => finishedAt === 0);
+  const hasOneOwner = new Set(all.map(rows.ownerOf)).size === 1;
   const owners = newest.map(rows.ownerOf);
   const listed = newest.map(({ id, bucket, finishedAt }, index) => {
     const whose = new Set(owners).size > 1 ? ` of ${owners[index]}` : "";
@@ -135,7 +135,12 @@ function ambiguous(
   return new BlanketError(
     "ID_AMBIGUOUS",
     `${JSON.stringify(text)} matches ${ids.size} ${areOnlyOwn ? "of your " : ""}tasks (newest first: ${listed.join(", ")}${more}); use an id.`,
-    { id: text, candidates: newest.map(({ id }) => id), ...(isName && { newest: newest[0]?.id }) },
+    {
+      id: text,
+      candidates: newest.map(({ id }) => id),
+      ...(isName && { newest: newest[0]?.id }),
+      ...(isName && hasOneOwner && unfinished.length === 1 && { unfinished: unfinished[0]?.id }),
+    },
   );
 }
 

@@ -1,5 +1,6 @@
 import type { Hash } from "../../core/ids.ts";
 import type { StoredType } from "../../core/named/values.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { Types } from "../../ports/types.ts";
 import { clusterEntry } from "./cluster-types.ts";
@@ -17,6 +18,10 @@ export interface Pin {
 /** Lets the steps of a run use the version of their type from which the run was planned. */
 export interface TypeVersions {
   readonly types: Types;
+  /** Makes a submitted file available under its `fileKey`. */
+  addFile(key: string, entry: TypeEntry): void;
+  /** Sets the source of the keys that are never evicted. */
+  keepFilesOf(inUse: () => readonly string[]): void;
   pinOf(name: string): Pin | undefined;
   /** Makes a version of a cluster type available. Without its definition, its tasks fail. */
   add(name: string, version: string, definition: string | undefined): void;
@@ -24,9 +29,14 @@ export interface TypeVersions {
 
 const versionsMax = 256;
 
+export function fileKey(name: string, version = ""): string {
+  return `${name}/${version}`;
+}
+
 export function createTypeVersions(hash: Hash, current: Types, named: NamedIndex): TypeVersions {
   /** By name and version, oldest first. An own file is here only if this node has had it. */
   const known = new Map<string, TypeEntry>();
+  const { files, ...fileCache } = createFileCache();
   const pins = new WeakMap<TypeEntry, Pin>();
 
   function remember(version: string, entry: TypeEntry): void {
@@ -55,6 +65,7 @@ export function createTypeVersions(hash: Hash, current: Types, named: NamedIndex
   }
 
   function lookup(name: string, wanted?: string): TypeEntry | undefined {
+    if (isSubmittedType(name)) return files.get(fileKey(name, wanted));
     const { entry, version } = pinOf(name) ?? {};
     if (entry === undefined || wanted === undefined || wanted === version) return entry;
     const isCluster = entry.source === "cluster";
@@ -66,12 +77,31 @@ export function createTypeVersions(hash: Hash, current: Types, named: NamedIndex
   return {
     types: { ...current, lookup, all: () => current.all().map((entry) => pinFor(entry).entry) },
     pinOf,
+    ...fileCache,
     add(name, version, definition) {
       const entry = current.lookup(name);
       if (definition !== undefined) {
         const stored = { ...(JSON.parse(definition) as StoredType), updatedAt: 0 };
         remember(version, clusterEntry(current, name, stored));
       } else if (entry?.type) remember(version, { ...entry, type: { ...entry.type, steps: [] } });
+    },
+  };
+}
+
+function createFileCache() {
+  const files = new Map<string, TypeEntry>();
+  let keysInUse: (() => readonly string[]) | undefined;
+  let sweepAt = 2 * versionsMax;
+  return {
+    files,
+    keepFilesOf: (inUse: () => readonly string[]) => void (keysInUse = inUse),
+    addFile(key: string, entry: TypeEntry): void {
+      files.set(key, entry);
+      if (files.size < sweepAt) return;
+      const used = new Set(keysInUse?.());
+      for (const old of [...files.keys()].slice(0, -versionsMax))
+        if (!used.has(old)) files.delete(old);
+      sweepAt = files.size + versionsMax;
     },
   };
 }

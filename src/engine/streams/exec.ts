@@ -27,6 +27,7 @@ import {
 import { accountOf, whyNotAs } from "../execution/person.ts";
 import { planRun, type ReadyPlan } from "../execution/run-plan.ts";
 import type { Run } from "../execution/runs.ts";
+import { entryOfTask } from "../files/submitted-files.ts";
 import { knownTerm } from "./known-term.ts";
 import { refused } from "./refusals.ts";
 import type { Shells } from "./shells.ts";
@@ -132,7 +133,7 @@ async function asPerson(
 ): Promise<DriverRequest> {
   const account = await accountOf(ports, record.decided.spec);
   if (account === undefined) return request;
-  const why = whyNotAs(account.name, request);
+  const why = whyNotAs(account.name, record.decided.spec, request);
   if (why !== undefined) throw refused(`cannot enter ${record.id}: ${why}`);
   return { ...request, account };
 }
@@ -152,7 +153,7 @@ function planExec(
 ): ReadyPlan {
   const { ports, options, session } = deps;
   const { spec, value } = record.decided;
-  const entry = ports.types.lookup(spec.type, spec.typeVersion);
+  const entry = entryOfTask(ports, spec);
   const reserved = run ? run.journal.reserved : noGpus;
   const attempt = { record, attempt: value.n, traits: driver.traits, reserved, places };
   const plan =

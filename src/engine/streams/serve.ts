@@ -13,6 +13,7 @@ import type { Driver } from "../../ports/driver.ts";
 import { assertReady } from "../base/session.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import type { Run } from "../execution/runs.ts";
+import { entryOfTask, type SubmittedFileDeps, tryReadingFile } from "../files/submitted-files.ts";
 import type { Replica } from "../replica/replica.ts";
 import { type ArrivalsDeps, awaitClients } from "./arrivals.ts";
 import { type ExecDeps, execStream, signalStream, type Target } from "./exec.ts";
@@ -20,7 +21,7 @@ import { forwardLink } from "./forward.ts";
 import type { OpenCommands } from "./open-commands.ts";
 import { assertAllowed, refused } from "./refusals.ts";
 
-interface StreamServerDeps extends ExecDeps, ArrivalsDeps {
+interface StreamServerDeps extends ExecDeps, ArrivalsDeps, SubmittedFileDeps {
   readonly replica: Replica;
   readonly drivers: Drivers;
   readonly openCommands: OpenCommands;
@@ -98,9 +99,10 @@ async function findTarget(
   for (let pauseMs = pollMs.first; ; pauseMs = Math.min(2 * pauseMs, pollMs.max)) {
     assertReady(state);
     const record = await recordFor(state, request, signal.aborted && !hasStartedIt);
-    const { value } = record.decided;
+    const { spec, value } = record.decided;
+    await tryReadingFile(state, spec);
     const run = runs.ofTask(id).find(({ attempt }) => attempt === value.n);
-    const driver = drivers.of(run?.journal ?? record.decided.spec);
+    const driver = drivers.of(run?.journal ?? spec);
     assertLocal(driver, verb);
     assertPermitted(state, request, record);
     if (verb === "attach" && arrive(state, record, run, open)) hasStartedIt = true;
@@ -133,7 +135,7 @@ function assertLocal({ name, traits }: Driver, verb: string): void {
 /** A shell could print the task's secrets, and set the variables that its type forbids. */
 function assertPermitted({ ports, options }: State, request: StreamRequest, record: TaskRecord) {
   const { spec } = record.decided;
-  const own = ports.types.lookup(spec.type, spec.typeVersion)?.type;
+  const own = entryOfTask(ports, spec)?.type;
   const type = own && typeToRun(own, spec);
   const isStrict = options.strictEnvironment === true || own?.isStrict === true;
   // The task user can read the secrets of other steps too.

@@ -1,7 +1,13 @@
+import type { Person } from "../../core/access/owner.ts";
+import { checkedAs } from "../../core/access/person.ts";
 import { pickTaskDriver } from "../../core/driver/choice.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { asGang } from "../../core/gang/gang.ts";
 import { isPlanFile } from "../../core/group/plan.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
+import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
+import { withSealedEnvironment } from "../../core/task/sealed-environment.ts";
 import { type TaskSpec, withOptionsApplied } from "../../core/task/spec.ts";
 import type { CheckContext, PlainSubmission } from "../../core/task/submission.ts";
 import {
@@ -16,14 +22,15 @@ import { callNode, nodeAway } from "../membership/call-node.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { assertDriverRunsGangs, assertDriverSpelled } from "../membership/known-drivers.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
+import { type CheckFileDeps, specOfFile } from "./check-file.ts";
 import { assertGpuOptionsFit } from "./check-gpus.ts";
 import { checkingOnce } from "./check-once.ts";
-import { nodeWithType, type PinPlanDeps } from "./pin-plan.ts";
+import { nodeWithType } from "./pin-plan.ts";
 import type { CheckStep } from "./plan-step.ts";
 import { planWorkflow } from "./plan-workflow.ts";
 import { specOf } from "./submission-spec.ts";
 
-export type CheckedSpecDeps = PinPlanDeps;
+export type CheckedSpecDeps = CheckFileDeps;
 
 /** Like `specOfType`, and also checks the GPU options against the cluster. */
 export async function checkedSpec(...request: Parameters<typeof specOfType>): Promise<TaskSpec> {
@@ -45,8 +52,17 @@ export async function specOfType(
   context?: CheckContext,
   checkStep?: CheckStep,
 ): Promise<TaskSpec> {
+  // The file's own steps come here again, and then find it.
+  if (isSubmittedType(submission.type) && deps.ports.types.lookup(submission.type) === undefined) {
+    return specOfFile(deps, submission, context ?? {}, (withFile, plain) =>
+      localSpec(withFile, plain, submittedBy, context),
+    );
+  }
   const validator = nodeWithType(deps, submission.type);
-  if (validator === undefined) return localSpec(deps, submission, submittedBy, context, checkStep);
+  if (validator === undefined) {
+    assertNotOnlyOnSleeper(deps, submission.type);
+    return localSpec(deps, submission, submittedBy, context, checkStep);
+  }
   // An older node would report a share as an unknown resource, and ignore the GPU options.
   assertClusterSupports(deps, {
     requires: featuresOfGpus(changeUserFields(submission, switchedOff(submission))),
@@ -63,6 +79,16 @@ export async function specOfType(
     ...mergeResources(spec.resources, submission.resources),
     ...pickTaskDriver(spec),
   });
+}
+
+/** Only a node that has the type can check a task. @throws TYPE_UNKNOWN */
+function assertNotOnlyOnSleeper({ ports, members }: CheckedSpecDeps, type: string): void {
+  if (ports.types.lookup(type) !== undefined) return;
+  const name = members.asleep().find(({ member }) => Object.hasOwn(member.types, type))
+    ?.member.name;
+  if (name === undefined) return;
+  const message = `only ${name} has the task type ${type}, and it is asleep; run \`blanket apply\` on the type's file, so that tasks can wait for that machine.`;
+  throw new BlanketError("TYPE_UNKNOWN", message, { type, directories: ports.types.directories });
 }
 
 /** Like `specOfType`, with this node's version of the type. A workflow's plan is stored here. */
@@ -99,4 +125,25 @@ function stepChecker(deps: CheckedSpecDeps, submittedBy: string): CheckStep {
     checkedSpec(deps, step, submittedBy, context, check),
   );
   return check;
+}
+
+/** Like `checkedSpec`, for a schedule's task, whose files may have a sealed environment. */
+export async function scheduledSpec(
+  deps: CheckedSpecDeps,
+  task: PlainSubmission,
+  submittedBy: string,
+  person: Person,
+): Promise<TaskSpec> {
+  const context = checkedAs(person);
+  const sealed = sealedEnvironmentOf(task);
+  if (sealed === undefined) return checkedSpec(deps, task, submittedBy, context);
+  const files = task.files.filter((file) => file !== sealed);
+  const spec = await checkedSpec(deps, { ...task, files }, submittedBy, {
+    ...context,
+    isSealed: true,
+  });
+  // A run without a timeout could hold up all later ticks.
+  return changeUserFields(withSealedEnvironment(spec, sealed), {
+    timeoutMs: spec.timeoutMs ?? null,
+  });
 }

@@ -4,6 +4,7 @@ import { limits } from "../../core/limits.ts";
 import { checkpointFiles } from "../../core/output/checkpoint.ts";
 import { largeBlobs } from "../../core/output/large-files.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Secrets } from "../access/secrets.ts";
@@ -22,11 +23,17 @@ import type { Votes } from "../consensus/votes.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import type { AbsentDirectories } from "../execution/absent-directories.ts";
-import { makeDirectory, planAttempt, type AttemptPlan } from "../execution/attempt-plan.ts";
+import {
+  makeDirectory,
+  planAttempt,
+  type AttemptPlan,
+  typeFault,
+} from "../execution/attempt-plan.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Workers } from "../execution/workers.ts";
 import { likelyHolders } from "../files/holders.ts";
 import { storeBlobsOn } from "../files/replicate-blobs.ts";
+import { entryOfTask } from "../files/submitted-files.ts";
 import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
 import type { StartGate } from "../query/start-gate.ts";
@@ -159,7 +166,7 @@ function begin(
   // A retry goes through the claim order, which prefers a node on which it has not failed.
   const failedOn = deps.health.failedNodes.ofOriginal(newTask.retryOf);
   const canStart = isDue && (failedOn === undefined || members.isAlone());
-  const mayRunHere = canStart && !deps.absentDirectories.includes(spec);
+  const mayRunHere = canStart && hasAllFor(deps, spec);
   const free = mayRunHere ? picker.freeWorkerFor(needsOf(spec), spec) : undefined;
   const isShared = canStart && free === undefined && !members.isAlone();
   const runner = isShared
@@ -183,6 +190,12 @@ function begin(
   assert(claim !== undefined, `the task type of ${id} disappeared within one event loop turn`);
   workers.occupy(worker, id, claim.journal.reserved);
   return { task, created, claim };
+}
+
+/** The picker knows neither the task's directory nor its submitted file. */
+function hasAllFor({ ports, absentDirectories }: State["deps"], spec: TaskSpec): boolean {
+  if (absentDirectories.includes(spec)) return false;
+  return !isSubmittedType(spec.type) || typeFault(entryOfTask(ports, spec)) === undefined;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { submitterNames, type Person } from "../../core/access/owner.ts";
-import { runsAs, withPerson } from "../../core/access/person.ts";
+import { checkedAs, runsAs, withPerson } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { packsFeature } from "../../core/features.ts";
 import type { ArrayRequest, ArraySpec } from "../../core/group/array.ts";
@@ -26,6 +26,7 @@ import { assertPackable } from "../../core/pack/refusals.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
+import { isSubmittedType, stemOf } from "../../core/task-type/submitted-file.ts";
 import { formatFileList, type FileReference } from "../../core/task/file-reference.ts";
 import { specSizeBytes, type TaskSpec, withRequirements } from "../../core/task/spec.ts";
 import type { PlainSubmission, Submission } from "../../core/task/submission.ts";
@@ -36,6 +37,7 @@ import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { readWhole, storeText } from "../files/blob-text.ts";
 import { findUploads } from "../files/find-uploads.ts";
+import { entryOfTask } from "../files/submitted-files.ts";
 import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -75,18 +77,19 @@ export async function linkedSpec(
   deps: LinkedSpecDeps,
   submission: Submission,
   submittedBy: string,
-  owner: string | undefined,
-  person: Person,
+  { owner, person, isSealed }: { owner: string | undefined; person: Person; isSealed: boolean },
 ): Promise<TaskSpec> {
   const { after: wanted = [], array, key, environment } = submission;
+  const context = { ...checkedAs(person), ...(isSealed && { isSealed }) };
   if (wanted.length === 0 && array === undefined) {
-    return checkedGroup(submission, await checkedSpec(deps, submission, submittedBy));
+    return checkedGroup(submission, await checkedSpec(deps, submission, submittedBy, context));
   }
   const after = await findDependencies(deps, wanted, submitterNames(owner, submittedBy));
   const source = array && (await readSource(deps, array, submission.files));
   const deferred = [...after.map(({ name }) => variablePrefix(name)), ...deferredIn(source)];
   const checked = await checkedSpec(deps, firstMember(submission, source), submittedBy, {
     deferred,
+    ...context,
   });
   checkItems(deps, submission, source?.items);
   const spec: TaskSpec = {
@@ -181,7 +184,7 @@ async function findDependencies(
       boot,
       seq,
       on,
-      name: name ?? member?.step ?? type,
+      name: name ?? member?.step ?? (isSubmittedType(type) ? stemOf(type) : type),
       ...awaitedRound(record),
     });
   }
@@ -256,7 +259,7 @@ async function listUploads(
 
 /** The first item was checked in full. The others can differ from it only in their values. */
 function checkItems({ ports }: LinkedSpecDeps, submission: Submission, items?: Items): void {
-  const type = ports.types.lookup(submission.type)?.type;
+  const type = entryOfTask(ports, submission)?.type;
   if (!items || !type || type.variables.every(({ kind }) => kind === "string")) return;
   for (let position = 1; position < Math.min(items.count, itemsCheckedMax); position += 1) {
     const environment = { ...submission.environment, ...items.at(position).variables };

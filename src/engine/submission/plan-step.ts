@@ -58,10 +58,12 @@ export async function planStep(
   check: CheckStep,
 ): Promise<Pick<PlanStep, "spec" | "declared">> {
   const { work, creates, name, uses } = inRun.step;
-  const { deferred = [], within = [] } = run.context;
+  const { deferred = [], within = [], runsAs } = run.context;
   const context = {
     deferred: [...deferred, ...deferredIn(inRun)],
     within: [...within, run.type.name],
+    ...(run.context.isSealed && { isSealed: true }),
+    ...(runsAs !== undefined && { runsAs }),
   };
   const own = creates === undefined ? {} : { creates };
   if (work.kind === "type") {

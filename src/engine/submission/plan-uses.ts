@@ -9,6 +9,7 @@ import type { FileReference } from "../../core/task/file-reference.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { BlobDeps } from "../files/require-blob.ts";
 import { readIndex } from "../files/run-files.ts";
+import { entryOfTask } from "../files/submitted-files.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { Run } from "./plan-step.ts";
 
@@ -53,7 +54,7 @@ export function inStep(error: unknown, type: TaskType, { name, uses }: Step): un
 }
 
 export function usesWarnings(deps: BlobDeps, spec: TaskSpec): readonly string[] {
-  const { type, source } = (spec.workflow && deps.ports.types.lookup(spec.type)) ?? {};
+  const { type, source } = (spec.workflow && entryOfTask(deps.ports, spec)) ?? {};
   if (type?.steps === undefined) return [];
   if (ignoresUses(deps, type))
     return ["this run ignores uses, because a node is too old for it; upgrade that node"];

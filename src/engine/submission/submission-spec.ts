@@ -1,20 +1,25 @@
+import { pluginRefusal, asCallersChoice } from "../../core/access/file-rights.ts";
+import type { Person } from "../../core/access/owner.ts";
 import { canonicalText } from "../../core/canonical.ts";
-import { rootRefusal } from "../../core/driver/accounts.ts";
+import { driverFor, featuresOfContainer, rootRefusal } from "../../core/driver/accounts.ts";
 import { assertDriverFits } from "../../core/driver/check-choice.ts";
 import { chooseDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { optionKeysFeature, pipelinesFeature } from "../../core/features.ts";
+import { optionKeysFeature, pipelinesFeature, submittedFilesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { ruleOf, withPool } from "../../core/pool/membership.ts";
-import { pickGpuOptions } from "../../core/resources/gpu-options.ts";
+import { pickGpuOptions, withImpliedGpu } from "../../core/resources/gpu-options.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
+import { withSealedDriver } from "../../core/stream/options.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import { hasOptionKeys, placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { noSuchType } from "../../core/task-type/type-name.ts";
 import { undated } from "../../core/task/file-reference.ts";
 import type { RetentionRule } from "../../core/task/retention.ts";
+import { tooStrictToSeal } from "../../core/task/sealed-environment.ts";
 import {
   featuresOfFiles,
   withRequirements,
@@ -49,15 +54,19 @@ export function specOf(
 ): TaskSpec {
   const type = checkedType(ports, submission, context);
   const retention = retentionOf(options.retention, type.retention);
+  const person = context.runsAs === undefined ? {} : { account: context.runsAs };
+  const plain = withDriverOf(person, specFrom(ports, submission, type, submittedBy));
   const applied = withOptionsApplied({
-    ...specFrom(ports, submission, type, submittedBy),
+    ...(context.isSealed ? readyToSeal(type, plain) : plain),
     ...retention,
   });
-  if (type.steps === undefined) assertDriverAllowed(options, type, applied);
+  const personal = { ...applied, ...person };
+  if (type.steps === undefined) assertDriverAllowed(options, type, personal);
   if (applied.preemptible) assertMayStartAgain(type);
   const features = [
     ...requiredBy(submission),
     ...featuresOfFields(applied),
+    ...featuresOfContainer(personal),
     ...(hasOptionKeys(type) ? [optionKeysFeature] : []),
     ...(applied.cleanup ? ["cleanup"] : []),
     ...(type.hasPipelineKeys || applied.optionalOutputs || applied.retry.memoryPercent
@@ -69,10 +78,34 @@ export function specOf(
   return spec;
 }
 
+/** What a task without options copies from its type. Nothing is checked. */
+export function defaultSpec(
+  { ports, options }: SubmissionSpecDeps,
+  type: TaskType,
+  person: Person,
+): TaskSpec {
+  const spec = specFrom(ports, { type: type.name, environment: {}, tags: [], files: [] }, type, "");
+  return {
+    ...withImpliedGpu(withDriverOf(person, spec)),
+    ...retentionOf(options.retention, type.retention),
+  };
+}
+
+function withDriverOf(person: Person, spec: TaskSpec): TaskSpec {
+  const driver = driverFor(person, spec.driver);
+  return driver === undefined ? spec : { ...spec, driver };
+}
+
 function assertDriverAllowed({ hasAccounts }: EngineOptions, type: TaskType, spec: TaskSpec): void {
   assertDriverFits(type, spec);
-  const refusal = hasAccounts && rootRefusal(type, spec);
+  const refusal =
+    pluginRefusal(type, spec) ?? (hasAccounts && rootRefusal(...asCallersChoice(type, spec)));
   if (refusal) throw refusal;
+}
+
+function readyToSeal(type: TaskType, spec: TaskSpec): TaskSpec {
+  if (type.isStrict) throw tooStrictToSeal(type.name);
+  return type.steps ? spec : withSealedDriver(spec);
 }
 
 function assertMayStartAgain({ name, steps, forbidsRetries, preemptible }: TaskType): void {
@@ -84,6 +117,7 @@ function assertMayStartAgain({ name, steps, forbidsRetries, preemptible }: TaskT
 export function requiredBy(submission: Submission): readonly string[] {
   return [
     ...(submission.requires ?? []),
+    ...(isSubmittedType(submission.type) ? [submittedFilesFeature] : []),
     ...featuresOfFields(submission),
     ...featuresOfFiles(submission.files),
     ...(submission.gang === undefined ? [] : ["gangs"]),

@@ -1,8 +1,9 @@
+import { joinedPoolWarnings } from "../../core/access/file-rights.ts";
 import { withPerson } from "../../core/access/person.ts";
 import { orderIn } from "../../core/cleanup/order.ts";
+import { driverFor } from "../../core/driver/accounts.ts";
 import { chooseDriver, tableOf } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { gangVariablesFeature } from "../../core/features.ts";
 import { isGang } from "../../core/gang/gang.ts";
 import { describeTooFew } from "../../core/gang/lineup.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
@@ -17,6 +18,7 @@ import { voterWarnings } from "../../core/placement/voter-warning.ts";
 import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
 import { assertPoolKnown, perWarnings } from "../../core/pool/membership.ts";
 import { describePausedType } from "../../core/pool/view.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { withSealedEnvironment } from "../../core/task/sealed-environment.ts";
 import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
@@ -31,7 +33,8 @@ import type { Workers } from "../execution/workers.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { fetchUploads } from "../files/open-upload.ts";
 import { storeOnVoters } from "../files/seed-voters.ts";
-import { channelNodes } from "../membership/channel-nodes.ts";
+import { entryOfTask } from "../files/submitted-files.ts";
+import { channelNodes, recipientWarnings } from "../membership/channel-nodes.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
@@ -41,9 +44,11 @@ import { assertDriversRunPerson } from "./check-person.ts";
 import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
+import { olderNodeWarnings } from "./older-nodes.ts";
 import { usesWarnings } from "./plan-uses.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
+import { assertOwnTimeout, timeoutWarnings, underTimeoutMax } from "./timeout-max.ts";
 
 interface SubmitterDeps extends LinkedSpecDeps {
   readonly ports: EnginePorts;
@@ -137,19 +142,22 @@ async function checkAll(
   assertQueueNotFull(deps);
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
-  const checked = await linkedSpec(deps, submission, submittedBy, owner, person);
+  const isSealed = sealed !== undefined;
+  const checked = await linkedSpec(deps, submission, submittedBy, { owner, person, isSealed });
   const plain = { ...checked, ...(owner && { owner }), ...(submittedFrom && { submittedFrom }) };
   const linked = sealed ? withSealedEnvironment(plain, sealed) : plain;
   const asked =
     publishTo === undefined
       ? linked
       : withRequirements({ ...linked, publishTo }, [...(linked.requires ?? []), "notify"]);
-  const spec = withPerson(underRights(deps, asked, rights), person);
+  const spec = underTimeoutMax(deps, withPerson(underRights(deps, asked, rights), person));
+  assertOwnTimeout(deps, spec);
   assertClusterSupports(deps, spec);
   if (spec.account !== undefined) await assertDriversRunPerson(deps.ports, spec);
   assertPoolKnown(spec, (name) => deps.named.get("pool", name));
   assertGangFitsPool(spec, (name) => deps.named.get("pool", name));
-  return { submission, spec, warnings: rightsWarnings(deps, asked, rights) };
+  const ofTimeout = spec.timeoutMsMax === undefined ? [] : await timeoutWarnings(deps, spec);
+  return { submission, spec, warnings: [...rightsWarnings(deps, asked, rights), ...ofTimeout] };
 }
 
 function keyedId({ ports }: SubmitterDeps, { key, account }: TaskSpec): TaskId | undefined {
@@ -254,30 +262,17 @@ function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
   return [
     ...startWarnings(deps, spec),
     ...perWarnings(spec),
+    ...(isSubmittedType(spec.type) ? joinedPoolWarnings(entryOfTask(deps.ports, spec)?.type) : []),
     ...oomPolicyWarnings(spec),
     ...usesWarnings(deps, spec),
-    ...gangVariableWarnings(deps, spec),
+    ...olderNodeWarnings(deps, spec),
     ...(spec.workflow && !spec.workflow.given ? [olderRules] : []),
     ...(deps.named.get("pause", spec.type) ? [describePausedType(spec.type)] : []),
+    ...recipientWarnings(deps, spec.notify?.to ?? [], spec.account),
     ...unknown.map(
-      (name) => `${describeNoChannel(name)}, so its messages will wait; see \`blanket notify ls\``,
+      (name) =>
+        `${describeNoChannel(name)}, so its messages will wait; restart its node if the channel is new, or see \`blanket notify ls\``,
     ),
-  ];
-}
-
-/** Not a required feature, because most gangs run well on older nodes. */
-function gangVariableWarnings(
-  { ports, members }: SubmitterDeps,
-  spec: TaskSpec,
-): readonly string[] {
-  const steps = spec.workflow && ports.types.lookup(spec.type)?.type?.steps;
-  if (!isGang(spec) && !steps?.some(({ gang }) => gang !== undefined)) return [];
-  const older = members
-    .eligible(needsOf(spec))
-    .filter((id) => members.find(id)?.member.features?.includes(gangVariablesFeature) === false);
-  if (older.length === 0) return [];
-  return [
-    `ranks on ${older.map(members.nameOf).join(", ")} get no BLANKET_INTERFACE or BLANKET_RANK0_PORT_NAME; if the command needs them, upgrade Blanket there`,
   ];
 }
 
@@ -309,11 +304,11 @@ function startWarnings(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
 /** A workflow needs the drivers of its steps, as far as this node knows them. */
 function needsByDriver({ ports }: SubmitterDeps, spec: TaskSpec): readonly Needs[] {
   if (spec.workflow === undefined || !spec.requires?.includes("drivers")) return [needsOf(spec)];
-  const steps = ports.types.lookup(spec.type)?.type?.steps ?? [];
+  const steps = entryOfTask(ports, spec)?.type?.steps ?? [];
   const byDriver = new Map<string | undefined, Needs>();
   for (const { name: step, work } of steps) {
     if (work.kind !== "inline") continue;
-    const driver = chooseDriver(work.type, spec);
+    const driver = driverFor(spec, chooseDriver(work.type, spec));
     if (!byDriver.has(driver))
       byDriver.set(driver, needsOf({ ...spec, step, ...(driver && { driver }) }));
   }

@@ -1,13 +1,24 @@
+import { checkedAs } from "../../core/access/person.ts";
+import { sameData } from "../../core/compare.ts";
 import { isInContainer, pickTaskDriver } from "../../core/driver/choice.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import { isGroup, variablePrefix } from "../../core/group/plan.ts";
-import type { TaskEdit } from "../../core/task/edit.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
-import { changeUserFields } from "../../core/task/user-fields.ts";
+import { withPool, ruleOf } from "../../core/pool/membership.ts";
+import { featuresOfKeys } from "../../core/task-type/key-features.ts";
+import { isFilePart, authorOf } from "../../core/task-type/submitted-file.ts";
+import { type TaskEdit, replacesFile, editedFiles } from "../../core/task/edit.ts";
+import { changesKind, withNewDefaults } from "../../core/task/refile.ts";
+import { type TaskSpec, requiring } from "../../core/task/spec.ts";
+import type { PlainSubmission } from "../../core/task/submission.ts";
+import { changeUserFields, pickUserFields } from "../../core/task/user-fields.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
+import { validFile, allowedFile } from "../submission/check-file.ts";
 import { assertGpuOptionsFit } from "../submission/check-gpus.ts";
 import { assertDriversRunPerson } from "../submission/check-person.ts";
 import { type CheckedSpecDeps, specOfType } from "../submission/checked-spec.ts";
 import { itemVariables } from "../submission/plan-step.ts";
+import { defaultSpec } from "../submission/submission-spec.ts";
 
 export type CheckEditDeps = CheckedSpecDeps;
 
@@ -27,6 +38,7 @@ export async function checkEdited(
   spec: TaskSpec,
   edit: TaskEdit,
 ): Promise<void> {
+  if (edit.refiled) return checkRefiled(deps, spec);
   if (changesDriver(edit)) await assertDriversRunPerson(deps.ports, spec);
   if (edit.environment !== undefined || changesDriver(edit)) await resubmitted(deps, spec);
   const resources = Object.entries((changesDriver(edit) ? spec : edit).resources ?? {});
@@ -37,8 +49,64 @@ export async function checkEdited(
   if (edit.preemptible) await resubmitted(deps, spec, [""], { preemptible: true });
 }
 
+async function checkRefiled(deps: CheckEditDeps, spec: TaskSpec): Promise<void> {
+  await assertDriversRunPerson(deps.ports, spec);
+  await resubmitted(deps, spec, isGroup(spec) ? [""] : [], {
+    ...pickUserFields(spec),
+    ...(spec.array?.isGang && { gang: spec.array.total }),
+  });
+  assertGpuOptionsFit(deps, spec);
+  assertGangFitsPool(spec, (name) => deps.named.get("pool", name));
+}
+
+/** Adds what the edit implies: the keys of a new submitted file, and a driver. */
+export async function completedEdit(
+  deps: CheckEditDeps,
+  before: TaskSpec,
+  edit: TaskEdit,
+): Promise<TaskEdit> {
+  if (before.workflow || !replacesFile(before, edit)) return withDriverChosen(deps, before, edit);
+  const to = await withNewFile(deps, before, edit);
+  return { ...(await withDriverChosen(deps, to, edit)), refiled: { from: before, to } };
+}
+
+/** The spec that a completed edit applies to. @throws TASK_CHANGED */
+export function baseOf(before: TaskSpec, edit: TaskEdit): TaskSpec {
+  if (!replacesFile(before, edit)) return before;
+  if (edit.refiled && sameData(edit.refiled.from, before)) return edit.refiled.to;
+  throw new BlanketError(
+    "TASK_CHANGED",
+    "the task changed while its new file was checked; try again.",
+  );
+}
+
+async function withNewFile(
+  deps: CheckEditDeps,
+  before: TaskSpec,
+  edit: TaskEdit,
+): Promise<TaskSpec> {
+  if ((before.member ?? before.step ?? before.cleanupOf) !== undefined) {
+    const message = `a member or a cleanup cannot get a new ${before.type}; retry its group or task with the new file.`;
+    throw new BlanketError("FIELD_INVALID", message, { field: "uploads" });
+  }
+  const spec = {
+    ...before,
+    files: editedFiles(before, { files: (edit.files ?? []).filter(isFilePart) }),
+  };
+  const old = await validFile(deps, before);
+  const { type } = await allowedFile(deps, spec);
+  if (type.steps !== undefined) throw changesKind(spec.type);
+  const priority = Math.min(type.priority, authorOf(spec).maxPriority ?? Infinity);
+  const next = withNewDefaults(
+    spec,
+    defaultSpec(deps, old.type, spec),
+    defaultSpec(deps, { ...type, priority }, spec),
+  );
+  return requiring(withPool(next, ruleOf(type), deps.ports.types.all), ...featuresOfKeys(type));
+}
+
 /** Adds the driver that a submission with the edited options would get. */
-export async function withDriverChosen(
+async function withDriverChosen(
   deps: CheckEditDeps,
   before: TaskSpec,
   edit: TaskEdit,
@@ -60,7 +128,7 @@ function resubmitted(
   deps: CheckEditDeps,
   spec: TaskSpec,
   unchecked: readonly string[] = [],
-  options: Pick<TaskSpec, "preemptible"> = {},
+  options: Partial<PlainSubmission> = {},
 ): Promise<TaskSpec> {
   const { type, environment, tags, files, submittedBy, step, member, after = [] } = spec;
   const deferred = [
@@ -72,6 +140,7 @@ function resubmitted(
   const submission = { type, environment, tags, files, ...pickTaskDriver(spec), ...options };
   return specOfType(deps, submission, submittedBy, {
     deferred,
+    ...checkedAs(spec),
     ...(step !== undefined && { step }),
   });
 }

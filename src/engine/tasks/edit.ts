@@ -37,9 +37,10 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
+import { editedUnderTimeoutMax } from "../submission/timeout-max.ts";
 import { type AmendDeps, amendedSpec, askOwner, assertMayExtend, isAmendment } from "./amend.ts";
 import { assertRevisionOf, decide, illegal, liveTask, type Action } from "./change-task.ts";
-import { checkEdited, type CheckEditDeps, withDriverChosen } from "./check-edit.ts";
+import { checkEdited, type CheckEditDeps, completedEdit, baseOf } from "./check-edit.ts";
 
 interface EditorDeps extends CheckEditDeps, AmendDeps {
   readonly ports: EnginePorts;
@@ -114,7 +115,7 @@ export function createEditor(deps: EditorDeps): Editor {
     async edit(id, given, revisions, by, changer) {
       const before = deps.replica.live(id)?.working.decided;
       const edit =
-        before?.value.phase === "OPEN" ? await withDriverChosen(deps, before.spec, given) : given;
+        before?.value.phase === "OPEN" ? await completedEdit(deps, before.spec, given) : given;
       return apply(id, editChange(deps, edit, revisions, { ...changer, by }));
     },
     setPaused: async (id, paused, revisions) => apply(id, pauseChange(paused, revisions)),
@@ -137,7 +138,7 @@ export function createEditor(deps: EditorDeps): Editor {
         groupChange(deps, "edited", undefined, (record) => answered(record, step, answer)),
       ),
     async edited(before, given) {
-      const edit = await withDriverChosen(deps, before, given);
+      const edit = await completedEdit(deps, before, given);
       const spec = editedSpec(deps, before, edit);
       if (spec.array?.pack) assertPackable(arrayPlan(spec, spec.array));
       await checkEdited(deps, spec, edit);
@@ -290,9 +291,10 @@ function editChange(
     tooLate,
     draft(record) {
       const { value } = record.decided;
+      const bounded = (spec: TaskSpec) => editedUnderTimeoutMax(deps, record, spec, edit, rights);
       if (value.phase === "CLAIMED" && isAmendment(edit)) {
         assertRevisionOf(record, revisions);
-        const amended = amendedSpec(deps, record, edit);
+        const amended = bounded(amendedSpec(deps, record, edit));
         if (!isAdmin({ scope })) assertMayExtend(deps, record, value.owner, amended);
         return { value, content: contentOf(amended), paused: false };
       }
@@ -301,8 +303,9 @@ function editChange(
       assertCleanedUp(deps, record);
       const before = record.decided.spec;
       assertNodeSupports(deps, before);
-      if (isGroup(before)) assertKeepsMembers(before, edit);
-      return { value, content: contentOf(editedSpec(deps, before, edit)), paused: value.paused };
+      if (isGroup(before)) assertKeepsMembers(record.id, before, edit);
+      const content = contentOf(bounded(editedSpec(deps, before, edit)));
+      return { value, content, paused: value.paused };
     },
     hasFiles: (edit.files ?? []).length > 0,
     prepare: (draft, record) => prepare(deps, record, draft, edit),
@@ -310,8 +313,9 @@ function editChange(
 }
 
 function editedSpec(deps: EditorDeps, before: TaskSpec, edit: TaskEdit): TaskSpec {
-  const edited = editSpec(before, edit);
-  const spec = edit.pool === undefined ? edited : withEditedPool(deps, before, edited);
+  const base = baseOf(before, edit);
+  const edited = editSpec(base, edit);
+  const spec = edit.pool === undefined ? edited : withEditedPool(deps, base, edited);
   assertClusterSupports(deps, { requires: missingFeatures(spec, before.requires) });
   return spec;
 }

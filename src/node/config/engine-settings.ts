@@ -8,6 +8,7 @@ export function engineSettings(config: NodeConfig) {
     fencing: config.fencing,
     allowExec: config.allowExec,
     fairShare: config.fairShare,
+    timeoutMsMax: config.timeoutMsMax,
     hasGpuSlots: config.sources["slots"] === "default",
     gpuBusyMemoryBytes: config.gpuBusyMemoryBytes,
     hideGpus: config.hideGpus || config.accounts.length > 0,
@@ -18,7 +19,9 @@ export function engineSettings(config: NodeConfig) {
     uploadBytesMax: config.uploadBytesMax,
     logBytesMax: config.logBytesMax,
     strictEnvironment: config.strictEnvironment,
+    webUrl: config.webUrl,
     sleeps: config.sleeps,
+    wakeOnLan: config.wakeOnLan,
     acceptClusterTypes: config.acceptClusterTypes,
     retention: config.retention,
   };

@@ -14,12 +14,14 @@ import {
   readNames,
   readPath,
   readProxy,
+  readWebUrl,
   readRate,
   readSize,
   readSlots,
   readStoreModule,
   readSwitch,
   readTags,
+  readTimeoutMax,
   readAccounts,
 } from "../../config/read-setting.ts";
 import type { NodeConfig, NodeFlags, NodeOptions } from "../../contract/config/config.ts";
@@ -61,6 +63,7 @@ export function resolveConfig(
   const config: NodeConfig = {
     ...settings,
     ...(impliesOwner && { localAccess: "owner" }),
+    sleeps: sleepsOf(settings),
     configFile: file?.path,
     notes: [...notes, ...(file?.notes ?? [])],
   };
@@ -68,6 +71,16 @@ export function resolveConfig(
   throw new BlanketError(
     "CONFIG_INVALID",
     "TLS needs both a certificate and a key; pass both --tls-cert and --tls-key, or neither.",
+  );
+}
+
+/** A machine that is woken is one that sleeps. */
+function sleepsOf(settings: Pick<NodeConfig, "sleeps" | "wakeOnLan" | "sources">): boolean {
+  const { sleeps, wakeOnLan, sources } = settings;
+  if (sleeps || !wakeOnLan || sources["sleeps"] === "default") return sleeps || wakeOnLan;
+  throw new BlanketError(
+    "CONFIG_INVALID",
+    "wake_on_lan is for a machine that sleeps, but sleeps is false; remove one of the two.",
   );
 }
 
@@ -107,6 +120,7 @@ function flagLayer(flags: NodeFlags, here: string, note: Note): Layer {
     tlsCertificate: given(flags.tlsCert, (path) => readPath(path, "--tls-cert", here)),
     tlsKey: given(flags.tlsKey, (path) => readPath(path, "--tls-key", here)),
     sleeps: flags.sleeps,
+    wakeOnLan: flags.wakeOnLan,
     stopTasks: flags.stopTasks,
   });
 }
@@ -137,6 +151,7 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     slots: read("BLANKET_SLOTS", readSlots),
     allowExec: read("BLANKET_ALLOW_EXEC", readSwitch),
     fairShare: read("BLANKET_FAIR_SHARE", readSwitch),
+    timeoutMsMax: read("BLANKET_TIMEOUT_MAX", readTimeoutMax),
     fencing: read("BLANKET_FENCING", readSwitch),
     tags: read("BLANKET_TAGS", readTags),
     typeDirectories: read("BLANKET_TYPES", (text, named) =>
@@ -154,6 +169,7 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     gpusPerOwner: read("BLANKET_GPUS_PER_OWNER", readGpuCount),
     proxy: read("BLANKET_PROXY", readProxy),
     noProxy: read("BLANKET_NO_PROXY", readNames),
+    webUrl: read("BLANKET_WEB_URL", readWebUrl),
     uploadBytesMax: read("BLANKET_UPLOAD_BYTES_MAX", readSize),
     logBytesMax: read("BLANKET_LOG_BYTES_MAX", readLogBytes),
     insecure: read("BLANKET_INSECURE", readSwitch),
@@ -165,6 +181,7 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     cgroupDelegated: read("BLANKET_CGROUP_DELEGATED", readSwitch),
     strictEnvironment: read("BLANKET_STRICT_ENVIRONMENT", readSwitch),
     sleeps: read("BLANKET_SLEEPS", readSwitch),
+    wakeOnLan: read("BLANKET_WAKE_ON_LAN", readSwitch),
     acceptClusterTypes: read("BLANKET_ACCEPT_CLUSTER_TYPES", readSwitch),
     applyDirectory: read("BLANKET_APPLY", (path, named) => readPath(path, named, here)),
     readOnly: read("BLANKET_READ_ONLY", readSwitch),

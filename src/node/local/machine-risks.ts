@@ -12,6 +12,7 @@ import type { NodeConfig, NodeOptions } from "../../contract/config/config.ts";
 import { parseJoinToken } from "../../contract/config/join-token.ts";
 import { orUndefined } from "../../core/errors.ts";
 import { hexOf } from "../../core/ids.ts";
+import { isTable } from "../../core/input/is-table.ts";
 import type { IsolationRisk } from "../../core/membership/isolation.ts";
 import { sha256 } from "../sha256.ts";
 
@@ -43,7 +44,11 @@ export function findMachineRisks(
   const readable = [...[...settings, ...secretFiles(config, options)].filter(isReadable), ...units];
   const leaks = readable.filter((path) => holdsSecret(textOf(path), secrets));
   if (holdsSecret(process.argv.join(" "), secrets)) leaks.push("the node's command line");
-  return [...risksOf("writable", writable), ...risksOf("secret-readable", leaks)];
+  return [
+    ...risksOf("writable", writable),
+    ...risksOf("secret-readable", leaks),
+    ...risksOf("password-readable", [configFile].flat().filter(isReadable).filter(holdsPassword)),
+  ];
 }
 
 function risksOf(kind: IsolationRisk["kind"], subjects: readonly (string | undefined)[]) {
@@ -85,6 +90,16 @@ function holdsSecret(text: string, secrets: readonly string[]): boolean {
   );
   const found = [text.toLowerCase(), ...tokens.map(({ secret }) => hexOf(secret))].join(" ");
   return secrets.some((secret) => found.includes(secret));
+}
+
+/** Every URL of a channel counts, because it is often all that a sender needs. */
+function holdsPassword(configFile: string): boolean {
+  const file =
+    textOf(configFile) === "" ? undefined : orUndefined(() => readConfigFile(configFile));
+  const { channels, proxy } = file?.values ?? {};
+  if (typeof proxy === "string" && proxy.includes("@")) return true;
+  const tables = isTable(channels) ? Object.values(channels) : [];
+  return tables.some((table) => isTable(table) && ("password" in table || "url" in table));
 }
 
 /** The files that `secret_file` and `join` name, as a flag, a variable or a key. */

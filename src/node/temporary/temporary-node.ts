@@ -41,6 +41,7 @@ export function asTemporary(config: NodeConfig): NodeConfig {
     applyDirectory: undefined,
     storeModule: "level",
     sleeps: false,
+    wakeOnLan: false,
     stopTasks: false,
   };
 }

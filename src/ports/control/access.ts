@@ -1,5 +1,6 @@
 import type { Bearer } from "../../core/access/caller.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
+import type { IssuedLink, NewLink } from "../../core/access/sign-in-link.ts";
 import type { CreatedToken, RevokedToken, TokenView } from "../../core/access/token-view.ts";
 
 /** Authenticates requests. */
@@ -19,8 +20,17 @@ export interface BearerControl {
   wasIssued(token: string): boolean;
 }
 
+/** The sign-in links that this node has issued. */
+export interface LinkControl {
+  /** @throws QUEUE_FULL, FEATURE_UNSUPPORTED, NOT_ISOLATED */
+  createLink(request: NewLink): Promise<IssuedLink>;
+  hasLink(id: string): boolean;
+  /** Uses the link up, even if it then fails. @throws LINK_INVALID, and as `createLink` does */
+  redeemLink(code: string): Promise<CreatedToken>;
+}
+
 /** Manages access tokens. */
-export interface AccessControl extends BearerControl {
+export interface AccessControl extends BearerControl, LinkControl {
   /** Valid and expired tokens, oldest first. */
   accessTokens(): readonly TokenView[];
   /**

@@ -23,6 +23,11 @@ export interface NodeControl {
    */
   drain(nameOrId: string): Promise<NodeView>;
   /**
+   * Starts to wake the machine, unless it is on or being woken. Returns the node's id.
+   * @throws NODE_UNKNOWN, TRANSITION_ILLEGAL, NODE_AWAY
+   */
+  wake(nameOrId: string): Promise<string>;
+  /**
    * Marks the nodes as leaving. They then move their votes and files in the background.
    * @throws NODE_UNKNOWN, NODE_AWAY, TRANSITION_ILLEGAL, FEATURE_UNSUPPORTED
    */
@@ -50,7 +55,7 @@ export interface NodeControl {
    * @throws FEATURE_UNSUPPORTED, NODE_AWAY, NODE_SYNCING
    */
   rotateSecret(): Promise<Rotation>;
-  listIsolationRisks(): readonly IsolationRisk[];
+  listIsolationRisks(): Promise<readonly IsolationRisk[]>;
   /** Admits nodes without accounts. Returns false if nothing changed. @throws TASK_UNDECIDED */
   liftIsolation(): Promise<boolean>;
 }

@@ -1,4 +1,5 @@
 import type { UnresolvedName } from "../../core/access/local-access.ts";
+import type { TimeoutMaxStatus } from "../../core/access/timeout-max.ts";
 import type { UnusedUploads } from "../../core/health/disk.ts";
 import type { LogoutRisk } from "../../core/health/logout.ts";
 import type { IsolationStatus } from "../../core/membership/isolation.ts";
@@ -49,6 +50,8 @@ export interface NodeStatus extends Omit<HostStatus, "diskUsedBytes"> {
   readonly peers: readonly string[];
   /** The nodes on which a task can get around the limits of its token, if any token has limits. */
   readonly unconfined?: readonly string[];
+  /** Absent if no live node has `timeout_max`. */
+  readonly timeoutMax?: TimeoutMaxStatus;
   /** Absent if no member has accounts. */
   readonly isolation?: IsolationStatus;
   /** Set while a restore of the cluster is incomplete, or has not been resumed. */

@@ -6,13 +6,12 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { ChannelView } from "../../core/notify/view.ts";
 import type { PoolTaskView, PoolView } from "../../core/pool/view.ts";
-import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
-import { hasFailed } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { waitsForApproval } from "../approvals.ts";
 import { counted } from "../count.ts";
+import { failedTicks } from "../schedule.ts";
 import { typeDifference } from "../type-difference.ts";
 import { findingOn } from "./finding.ts";
 
@@ -95,26 +94,12 @@ function scheduleFinding(
     return finding("bad", "schedules", advised, `blanket why ${name}`);
   }
   const count = failedTicks(schedule);
-  // An @always schedule has recovered once no restart is pending, although no run has succeeded.
-  if (count === 0 || (isAlways(schedule) && schedule.next.length === 0)) return undefined;
+  if (count === 0) return undefined;
   const failed = `its last ${count === 1 ? "run" : `${count} runs`} failed`;
   const command = `blanket schedule show ${name}`;
   return state === "ACTIVE"
     ? finding("warning", "schedules", `the schedule ${name} is failing: ${failed}`, command)
     : finding("note", "schedules", `the schedule ${name} is ${state}, and ${failed}`, command);
-}
-
-/**
- * Counts the latest ticks that failed in a row. A tick with runs on several nodes fails if one of
- * them does. A cancelled or skipped run says nothing about whether the schedule works.
- */
-function failedTicks({ recentRuns }: ScheduleView): number {
-  const decisive = recentRuns
-    .filter(({ state, isRetried }) => !isRetried && (state === "SUCCESS" || hasFailed(state)))
-    .toSorted((a, b) => Date.parse(b.scheduledAt) - Date.parse(a.scheduledAt));
-  const ticks = [...Map.groupBy(decisive, ({ scheduledAt }) => scheduledAt).values()];
-  const success = ticks.findIndex((runs) => runs.every(({ state }) => state === "SUCCESS"));
-  return success === -1 ? ticks.length : success;
 }
 
 /** The command that frees the permit of a holder on a lost node; undefined for other holders. */
@@ -165,6 +150,25 @@ export function approvalFindings(runs: readonly TaskView[]): readonly Finding[] 
   const more = others.length === 0 ? "waits" : `and ${counted(others.length, "other run")} wait`;
   const text = `the run ${id} of ${oldest.type} ${more} for approval`;
   return [onCluster("note", "tasks", text, `blanket why ${id}`)];
+}
+
+/** Reports an `{owner}` that reaches nobody, or that only some of the channel's nodes have. */
+export function ownerMailFindings(
+  { name, nodes, ownerNodes }: ChannelView,
+  hasAccounts: boolean,
+): readonly Finding[] {
+  if (ownerNodes === undefined) return [];
+  const warn = (text: string) => [findingOn("channel", name)("warning", "notify", text)];
+  if (!hasAccounts) {
+    return warn(
+      `{owner} in the channel ${name} reaches nobody, because the cluster has no accounts; set accounts, or use a fixed address`,
+    );
+  }
+  const lacking = nodes.filter((node) => !ownerNodes.includes(node));
+  if (lacking.length === 0) return [];
+  return warn(
+    `the channel ${name} lacks {owner} on ${lacking.join(", ")}, so people can miss mail; give all of its nodes the same release and addresses`,
+  );
 }
 
 /** Reports a channel that cannot deliver, since it cannot report that itself. */

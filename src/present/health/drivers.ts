@@ -1,3 +1,4 @@
+import { installAdvice, personRuntime } from "../../core/driver/accounts.ts";
 import { isBatchDriver, tableOf } from "../../core/driver/choice.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import { shortIdDigits } from "../../core/ids.ts";
@@ -36,4 +37,11 @@ export function driverFindings(node: NodeView, unstarted: readonly TaskView[]): 
   return problems.length > 0
     ? problems
     : [finding("ok", "drivers", `${name}: ${driversText(node)}`)];
+}
+
+/** For a cluster with accounts. Only a note, because many use no containers. */
+export function personImageFindings(live: readonly NodeView[]): readonly Finding[] {
+  if (live.some(({ drivers }) => drivers?.some(({ name }) => name === personRuntime))) return [];
+  const text = `no live node can run a person's --image; ${installAdvice}`;
+  return [findingOn("cluster")("note", "drivers", text)];
 }

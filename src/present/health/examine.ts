@@ -20,20 +20,22 @@ import {
   approvalFindings,
   channelFindings,
   hookFindings,
+  ownerMailFindings,
   poolFindings,
   restoreFindings,
   scheduleFindings,
   typeFindings,
   voteFindings,
 } from "./cluster.ts";
-import { driverFindings, mayHoldTasks } from "./drivers.ts";
+import { driverFindings, mayHoldTasks, personImageFindings } from "./drivers.ts";
 import { findingOn } from "./finding.ts";
 import { gpuFindings } from "./gpus.ts";
 import { isolationFindings } from "./isolation.ts";
-import { nodeFindings, peerFinding } from "./nodes.ts";
+import { nodeFindings, peerFinding, stoppedFindings } from "./nodes.ts";
 import { type OwnFacts, ownFindings } from "./own-node.ts";
 import { recordFindings } from "./records.ts";
 import { onlyVoterFindings, quorumFindings, sleepFindings } from "./sleep.ts";
+import { wakeFindings } from "./wake.ts";
 
 /** One node's view of itself and its cluster. It may be unable to give the optional parts. */
 export interface Facts extends OwnFacts {
@@ -77,15 +79,21 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...buildFindings(nodes.filter((node) => !isAsleep(node))),
     ...gpuFindings(facts.gpus),
     ...live.map((node) => peerFinding(node, now)),
+    ...nodes.flatMap((node) => stoppedFindings(node, now)),
+    ...nodes.filter(({ state }) => state === "left").flatMap((node) => wakeFindings(node, now)),
     ...typeFindings(facts.types, status.node, own?.tags ?? []),
     ...(facts.hooks ?? []).flatMap((hook) => hookFindings(hook, now)),
     ...recordFindings(status.records),
     ...restoreFindings(status.restore),
     ...[own ?? [], live].flat().flatMap((node) => driverFindings(node, facts.unstarted ?? [])),
+    ...(status.isolation?.state === "isolated"
+      ? personImageFindings([own ?? [], live].flat())
+      : []),
     ...approvalFindings(facts.runs ?? []),
     ...pools.flatMap((pool) => poolFindings(pool, isStranded)),
     ...scheduleFindings(schedules),
     ...channels.flatMap(channelFindings),
+    ...channels.flatMap((channel) => ownerMailFindings(channel, status.isolation !== undefined)),
     ...(quorums ? voteFindings(quorums, nodes) : []),
     ...sleepFindings(facts.nodes, now),
     ...onlyVoterFindings(nodes, schedules),

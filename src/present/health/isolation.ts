@@ -59,7 +59,12 @@ function stateFindings({ state, openNodes }: IsolationStatus): readonly Finding[
   return [finding("bad", "access", `people are not isolated, and cannot run tasks: ${why}`)];
 }
 
-function riskFinding(node: string, { kind, subject }: IsolationRisk): Finding {
+function orphanFinding(noun: "token" | "schedule", name: string, account = ""): Finding {
+  const text = `the ${noun} ${name} belongs to ${account}, who has no listed account on any live node; remove it if they have left`;
+  return finding("warning", "access", text, `blanket ${noun} rm ${name}`);
+}
+
+function riskFinding(node: string, { kind, subject, account }: IsolationRisk): Finding {
   const onNode = findingOn("node", node);
   switch (kind) {
     case "unrotated":
@@ -82,11 +87,21 @@ function riskFinding(node: string, { kind, subject }: IsolationRisk): Finding {
         "access",
         `the token ${subject} runs any command as task_user, and so can read the secrets of tasks; replace it with one that has --account or --types`,
       );
+    case "orphaned-token":
+      return orphanFinding("token", subject, account);
+    case "orphaned-schedule":
+      return orphanFinding("schedule", subject, account);
     case "writable":
       return onNode(
         "bad",
         "access",
         `a user who can write to ${subject} can take over ${node}; let only root write to it`,
+      );
+    case "password-readable":
+      return onNode(
+        "warning",
+        "access",
+        `users of ${node} can read a password or a channel's URL in ${subject}; let only root read that file, and replace what was secret`,
       );
     case "secret-readable":
       return onNode(

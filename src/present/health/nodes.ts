@@ -9,6 +9,7 @@ import { counted } from "../count.ts";
 import { isAsleep } from "../sleep.ts";
 import { age } from "../times.ts";
 import { findingOn } from "./finding.ts";
+import { wakeFindings } from "./wake.ts";
 
 /** A node with a larger offset is not chosen as a voter for new tasks. */
 export const clockOffsetMsMax = 2_000;
@@ -26,7 +27,8 @@ export function isOutOfSync({ lag }: NodeView): boolean {
 export function nodeFindings(node: NodeView, observer: string, now: number): readonly Finding[] {
   const absence = absenceOf(node, observer, now);
   if (absence !== undefined) return [absence];
-  if (node.state === "left" || isAsleep(node)) return [];
+  if (isAsleep(node)) return wakeFindings(node, now);
+  if (node.state === "left") return [];
   const { name, keeperProblem, disk, lag } = node;
   const finding = findingOn("node", name);
   const offsetMs = node.clockOffsetMs ?? 0;
@@ -39,7 +41,19 @@ export function nodeFindings(node: NodeView, observer: string, now: number): rea
     Math.abs(offsetMs) > clockOffsetMsMax && finding("bad", "clocks", skewed),
     isOutOfSync(node) && finding("bad", "records", lagging),
     ...capacityFindings(node),
+    ...unappliedFindings(node),
+    ...wakeFindings(node, now),
   ].filter((found) => found !== false);
+}
+
+function unappliedFindings({ name, unapplied }: NodeView): readonly Finding[] {
+  const { count = 0, files = [] } = unapplied ?? {};
+  const texts = files.map(({ path, error }) => `${name} has not applied ${path}: ${error}`);
+  if (count > files.length)
+    texts.push(
+      `${name} has not applied ${counted(count - files.length, "more file")}; see its log`,
+    );
+  return texts.map((text) => findingOn("node", name)("bad", "types", text));
 }
 
 function absenceOf(node: NodeView, observer: string, now: number): Finding | undefined {
@@ -58,6 +72,14 @@ function absenceOf(node: NodeView, observer: string, now: number): Finding | und
   if (state !== "dead") return undefined;
   const text = `${name} has been unreachable for ${age(node.lastSeenAt, now)}; if it is stopped or has a new address, run blanket add ${name}; if it is often off, add it with --sleeps; if it is permanently gone, remove it`;
   return finding("bad", "records", text, `blanket rm node ${name}`);
+}
+
+/** A machine that sleeps has its own line, and a temporary or evacuated one is meant to end. */
+export function stoppedFindings(node: NodeView, now: number): readonly Finding[] {
+  const { name, state, temporary, leaving, lastSeenAt } = node;
+  if (state !== "left" || isAsleep(node) || temporary || leaving) return [];
+  const text = `${name}: shut down, last seen ${age(lastSeenAt, now)} ago; it runs no tasks until you start it again`;
+  return [findingOn("node", name)("note", "peers", text)];
 }
 
 export function keeperFinding(name: string, problem: string): Finding {

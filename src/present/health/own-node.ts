@@ -1,4 +1,6 @@
 import type { UnresolvedName } from "../../core/access/local-access.ts";
+import type { TimeoutMaxStatus } from "../../core/access/timeout-max.ts";
+import { formatDuration } from "../../core/duration.ts";
 import { networkDataText, type UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import type { LogoutRisk } from "../../core/health/logout.ts";
@@ -32,6 +34,7 @@ export interface OwnFacts {
     readonly unusedUploads?: UnusedUploads;
     readonly records?: RecordWarnings;
     readonly unconfined?: readonly string[];
+    readonly timeoutMax?: TimeoutMaxStatus;
     readonly isolation?: IsolationStatus;
     readonly restore?: "loading" | "paused";
     readonly tasks: { readonly HELD?: number };
@@ -73,6 +76,7 @@ export function ownFindings(facts: OwnFacts): readonly Finding[] {
     namesRule,
     logoutRule,
     confinementRule,
+    timeoutMaxRule,
     heldRule,
   ];
   return [
@@ -192,6 +196,24 @@ function logoutRule({ status, config }: OwnFacts, finding: Build): readonly Find
   const text = logoutRisk && texts[logoutRisk];
   const isUnattended = config["cgroupDelegated"] === true || isolation !== undefined;
   return text ? [finding(isUnattended ? "warning" : "note", "node", text)] : [];
+}
+
+function timeoutMaxRule({ status: { timeoutMax } }: OwnFacts): readonly Finding[] {
+  if (timeoutMax === undefined) return [];
+  const { seconds, differing, older } = timeoutMax;
+  const finding = findingOn("cluster");
+  const limit = formatDuration(seconds * 1_000);
+  const problems: string[] = [];
+  if (older.length > 0)
+    problems.push(
+      `tasks can exceed timeout_max, because the release on ${older.join(", ")} ignores it; upgrade every node`,
+    );
+  if (differing.length > 0)
+    problems.push(
+      `timeout_max is higher or unset on ${differing.join(", ")}, so ${limit} applies only while a node with that value is up; set it alike on every node`,
+    );
+  if (problems.length > 0) return problems.map((text) => finding("warning", "access", text));
+  return [finding("ok", "access", `timeout_max is ${limit} for everyone but admins`)];
 }
 
 function confinementRule({ status: { unconfined } }: OwnFacts): readonly Finding[] {

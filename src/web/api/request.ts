@@ -12,6 +12,7 @@ import { apiUrl } from "./urls.ts";
 export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
+  readonly withoutToken?: true;
 }
 
 /**
@@ -25,7 +26,7 @@ export async function open(
 ): Promise<Response> {
   const { signal = null } = options;
   const isJson = body !== undefined && !(body instanceof FormData);
-  const sent = token.peek();
+  const sent = options.withoutToken ? undefined : token.peek();
   const headers = {
     ...(sent !== undefined && { authorization: `Bearer ${sent}` }),
     ...(isJson && { "content-type": "application/json" }),

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { type Answer, endpoint, type Params, type RouteKey } from "../../client/api/endpoint.ts";
 import type { EventView } from "../../core/events/event.ts";
@@ -48,7 +48,8 @@ export function useLoader<T>(
   const latest = useRef({ load, options });
   latest.current = { load, options };
   const loop = useRef<Loop | undefined>(undefined);
-  useEffect(() => {
+  // A plain effect would send the request only after the next frame is painted.
+  useLayoutEffect(() => {
     if (key === undefined) return undefined;
     const started = startLoop(latest.current.options.everyMs ?? 5_000, async (signal) => {
       try {

@@ -9,11 +9,14 @@ import { useQuery } from "../api/use-query.ts";
 import { Overlays } from "../ui/overlays.tsx";
 import { Loaded } from "../ui/states.tsx";
 import { caller } from "./caller.ts";
+import { linkCode, LinkSignIn } from "./link-sign-in.tsx";
 import { Routes } from "./routes.tsx";
 import { Shell } from "./shell.tsx";
 import { SignIn } from "./sign-in.tsx";
 
 export function App() {
+  const code = linkCode.value;
+  if (code !== undefined) return <LinkSignIn key={code} code={code} />;
   return (
     <LocationProvider scope={uiRoot}>
       {needsToken.value ? <SignIn /> : <Session key={token.value} />}

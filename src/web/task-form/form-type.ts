@@ -19,8 +19,11 @@ export interface Variable {
 /** What the form needs to know about a task type. */
 export interface FormType {
   readonly name: string;
+  readonly command?: string | undefined;
   readonly variables: readonly Variable[];
   readonly tags: readonly string[];
+  /** Undefined if the type has no `[notify]`. */
+  readonly channels?: readonly string[] | undefined;
   /** The options that a task has if it does not set them. */
   readonly defaults: Texts;
 }
@@ -46,8 +49,10 @@ export function formType(view: TaskTypeView): FormType {
   );
   return {
     name: view.name,
+    command: textOf(file["command"]),
     variables: variables.filter(({ name }) => name !== ""),
     tags: listOf(view.tags).flatMap((tag) => textOf(tag) ?? []),
+    channels: channelsOf(file["notify"]),
     defaults: {
       priority: textOf(file["priority"]) ?? "0",
       timeout: durationText(parseDuration(textOf(view.timeout) ?? "1h") ?? 0),
@@ -71,6 +76,10 @@ export function formType(view: TaskTypeView): FormType {
 /** The variable of `bash_task` that gets the command box. */
 export function isCommand(type: string, variable: string): boolean {
   return type === "bash_task" && variable === commandVariable;
+}
+
+function channelsOf(notify: unknown): readonly string[] | undefined {
+  return notify ? listOf(tableOf(notify)["to"]).map(String) : undefined;
 }
 
 function tableOf(value: unknown): Table {

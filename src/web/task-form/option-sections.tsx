@@ -1,5 +1,7 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
+import { formatDuration } from "../../core/duration.ts";
+import { caller } from "../app/caller.ts";
 import { Icon } from "../ui/icon.tsx";
 import { Field, Problem, verbatim } from "./field.tsx";
 import { type OptionName, options, type Problems, sections, type Texts } from "./options.ts";
@@ -69,9 +71,15 @@ function Section(props: OptionsProps & { readonly title: string }) {
   );
 }
 
-function OptionField(props: OptionsProps & { readonly name: OptionName }) {
+function hintOf(name: OptionName): string | undefined {
+  const limit = name === "timeout" ? caller.value?.timeoutMax : undefined;
+  if (limit === undefined) return options[name].hint;
+  return `At most ${formatDuration(limit * 1_000)}, unless it is preemptible.`;
+}
+
+export function OptionField(props: OptionsProps & { readonly name: OptionName }) {
   const { name, texts, defaults, problems, onChange, isEdit } = props;
-  const { label, kind, hint, choices, isAlwaysSet, placeholder = defaults[name] } = options[name];
+  const { label, kind, choices, isAlwaysSet, placeholder = defaults[name] } = options[name];
   const value = texts[name] ?? "";
   const set = (text: string) => onChange({ ...texts, [name]: text }, name);
   const input = {
@@ -95,7 +103,7 @@ function OptionField(props: OptionsProps & { readonly name: OptionName }) {
     );
   }
   return (
-    <Field label={label} hint={hint} problem={problems?.[name]}>
+    <Field label={label} hint={hintOf(name)} problem={problems?.[name]}>
       {(control) => {
         if (choices) {
           return (

@@ -325,6 +325,11 @@ export const scheduleOptions = optionNames.filter(
   (name) => !options[name].notIn?.includes("schedule"),
 );
 
+/** The schedule form has the others in a card of their own. */
+export const foldedScheduleOptions = scheduleOptions.filter(
+  (name) => name !== "timeout" && options[name].inside !== "notify",
+);
+
 /** The options as they are typed. Times are local, as `datetime-local` has them. */
 export type Texts = Readonly<Partial<Record<OptionName, string>>>;
 

@@ -4,6 +4,7 @@ import { formatDuration, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { builtInResources, type ResourcesView } from "../../core/resources/resources.ts";
+import { shownLabels } from "../../core/schedule/imported.ts";
 import { resourceInputs, sizeInput } from "../../present/resource-input.ts";
 import { toInputTime } from "../ui/input-time.ts";
 import {
@@ -107,7 +108,12 @@ export function nested(
 export function textsOf(source: object, names = optionNames): Texts {
   const amounts = resourceInputs((source as { resources?: ResourcesView }).resources ?? {});
   const named = Object.fromEntries(amounts.filter(([name]) => !builtInResources.includes(name)));
-  const fields: Fields = { ...source, resources: { ...Object.fromEntries(amounts), named } };
+  const labels = shownLabels((source as { labels?: Record<string, string> }).labels);
+  const fields: Fields = {
+    ...source,
+    labels,
+    resources: { ...Object.fromEntries(amounts), named },
+  };
   const texts = names.map((name) => {
     const { inside } = options[name];
     const value = (inside ? (fields[inside] as Fields | null | undefined) : fields)?.[name] ?? null;

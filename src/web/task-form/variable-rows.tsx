@@ -16,6 +16,8 @@ interface RowsProps {
   readonly declared?: readonly Variable[];
   /** The variables whose masked values must be entered again. */
   readonly hidden?: ReadonlySet<string>;
+  /** No stored value stands behind a masked one. */
+  readonly isCopy?: boolean;
   readonly problems?: Problems;
   readonly onKeyDown?: (event: KeyboardEvent) => void;
 }
@@ -72,10 +74,11 @@ function Row({ row, index, isNew, rows, onChange, onKeyDown, ...about }: RowProp
   const declared = about.declared?.find((each) => each.name === name);
   const isHidden = about.hidden?.has(name);
   const problem = about.problems?.[`$${name}`];
-  const isKept = isMasked(row.value) && about.hidden === undefined;
-  const hint = isKept
-    ? "Hidden. The stored value stays unless you replace it."
-    : declared?.description;
+  const hasMask = isMasked(row.value) && about.hidden === undefined;
+  const maskHint = about.isCopy
+    ? "Hidden, and not copied. Enter the value again."
+    : "Hidden. The stored value stays unless you replace it.";
+  const hint = hasMask ? maskHint : declared?.description;
   const label = name || "the variable";
   return (
     <div ref={box} class="task-form-variable">

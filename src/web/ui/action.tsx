@@ -14,12 +14,14 @@ interface ActionProps {
   readonly scope: Scope;
   readonly confirm?: Question;
   readonly look?: "primary" | "quiet";
+  /** The label becomes the tooltip. */
+  readonly isIconOnly?: boolean;
   /** Returns the message for a success, if it needs one. An error is shown to the user. */
   run(): Promise<string | undefined>;
 }
 
 /** A button that changes something in the cluster. */
-export function Action({ label, icon, scope, confirm, look, run }: ActionProps) {
+export function Action({ label, icon, scope, confirm, look, isIconOnly, run }: ActionProps) {
   const [isBusy, setBusy] = useState(false);
   if (!can(scope)) return null;
 
@@ -41,11 +43,12 @@ export function Action({ label, icon, scope, confirm, look, run }: ActionProps) 
     <button
       type="button"
       class={`button ${look ?? ""}`}
+      {...(isIconOnly && { title: label, "aria-label": label })}
       aria-busy={isBusy}
       onClick={() => void onClick()}
     >
       {shown && <Icon name={shown} />}
-      {label}
+      {!isIconOnly && label}
     </button>
   );
 }

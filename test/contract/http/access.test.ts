@@ -105,14 +105,21 @@ describe.each(closedRoutes.map((route) => [`${route.method} ${route.path}`, rout
 );
 
 describe("the description of REST", () => {
-  it("is for anybody, since a browser sends no token, and alone in that", async () => {
+  it("is for anybody, since a browser sends no token, as are only sign-in links", async () => {
     // A hook asks for its own secret instead; see webhooks.test.ts.
     expect(routes.filter(({ isHook }) => isHook).map(({ path }) => path)).toEqual(["/hook/:name"]);
     const open = routes.filter(({ isOpen, isHook }) => isOpen === true && !isHook);
-    expect(open.map(({ path }) => path).toSorted()).toEqual(["/docs", "/openapi.json"]);
+    expect(open.map(({ path }) => path).toSorted()).toEqual([
+      "/docs",
+      "/openapi.json",
+      "/token/link/:id",
+      "/token/redeem",
+    ]);
     for (const route of open) {
+      // This one needs the code of a link; see sign-in-links.test.ts.
+      const expected = route.path === "/token/redeem" ? [400, "FIELD_INVALID"] : [200, ""];
       for (const headers of [outside(), outside("read"), outside("task")]) {
-        expect(await outcome(route, headers)).toEqual([200, ""]);
+        expect(await outcome(route, headers)).toEqual(expected);
       }
       const page = { ...outside(), origin: "http://evil.example" };
       expect(await outcome(route, page)).toEqual([403, "ORIGIN_FOREIGN"]);

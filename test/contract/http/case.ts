@@ -14,7 +14,7 @@ export type Case = readonly [
 
 /** Of each operation: asked well, asked wrongly, and at the edge of what it takes. */
 export interface OperationCases {
-  /** A refusal only if the operation needs a second live node. */
+  /** A refusal only if the operation needs a second live node or a one-time code. */
   readonly right: Case;
   readonly wrong: Case;
   readonly boundary: Case;

@@ -47,7 +47,7 @@ describe("GET /events", () => {
   it("takes an id back, and names of events or what they begin with", async () => {
     await firstOf("/events?types=node,task:ended", "otter", id);
     expect(rest.control.eventWishes.at(-1)).toEqual({
-      names: ["node:joined", "node:suspect", "node:dead", "node:left", "task:ended"],
+      names: ["node:joined", "node:suspect", "node:dead", "node:left", "node:waking", "task:ended"],
       behind: position,
     });
   });

@@ -40,6 +40,7 @@ const refusedHere: Readonly<Record<string, number>> = {
   "POST /cluster/recovery": 409,
   "GET /node/{id}/evacuation": 409,
   "DELETE /token/{id}": 404,
+  "POST /token/redeem": 410,
   "DELETE /secret/{name}": 404,
   "DELETE /task_type/{name}": 404,
   "POST /hook/{name}": 404,
@@ -159,6 +160,9 @@ async function askInSomeState(
     await ask("PUT", "/schedule/backup", { body });
   }
   if (asked.headers?.["If-None-Match"] !== undefined) await ask("DELETE", path);
+  // A new source raises the revision, which the example of If-Match names.
+  if (path.startsWith("/task_type/greet?source="))
+    return ask(method, path.replace("greet", "other"), asked);
   if (path.startsWith("/restore/")) {
     const [header] = beginRestore.body.properties.header.examples;
     await ask("POST", "/restore", { body: JSON.stringify({ header, requires: [] }) });

@@ -86,6 +86,11 @@ export const namedCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/schedule/backups", "SCHEDULE_UNKNOWN"],
     boundary: ["/schedule/backup?all=true", "QUERY_INVALID"],
   },
+  "GET /schedule/{name}/file": {
+    right: ["/schedule/backup/file", 200],
+    wrong: ["/schedule/backups/file", "SCHEDULE_UNKNOWN"],
+    boundary: ["/schedule/backup/file?all=true", "QUERY_INVALID"],
+  },
   "GET /calendar/preview": {
     right: ["/calendar/preview?when=30+2+*+*+*&timezone=Europe/Berlin", 200],
     wrong: ["/calendar/preview?when=61+*+*+*+*", "FIELD_INVALID"],

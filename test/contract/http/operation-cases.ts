@@ -1,8 +1,10 @@
 import { endedTask, taskIdAt } from "../../support/stored.ts";
 import { backupCases } from "./backup-cases.ts";
 import { justAsked, type OperationCases } from "./case.ts";
+import { linkCases } from "./link-cases.ts";
 import { logCases } from "./log-cases.ts";
 import { namedCases } from "./named-cases.ts";
+import { nodeCases } from "./node-cases.ts";
 import { streamCases } from "./stream-cases.ts";
 
 const type = "bash_task";
@@ -273,26 +275,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/node/?state=dead", "QUERY_INVALID"],
     boundary: ["/node", 200],
   },
-  "GET /node/{id}": {
-    right: ["/node/rabbit", 200],
-    wrong: ["/node/otter", "NODE_UNKNOWN"],
-    boundary: ["/node/node-1", 200],
-  },
-  "PUT /node/{id}/cordon": {
-    right: ["/node/rabbit/cordon", 200],
-    wrong: ["/node/otter/cordon", "NODE_UNKNOWN"],
-    boundary: ["/node/rabbit/cordon", 200],
-  },
-  "PUT /node/{id}/drain": {
-    right: ["/node/rabbit/drain", 200],
-    wrong: ["/node/otter/drain", "NODE_UNKNOWN"],
-    boundary: ["/node/rabbit/drain", 200],
-  },
-  "PUT /node/{id}/uncordon": {
-    right: ["/node/rabbit/uncordon", 200],
-    wrong: ["/node/otter/uncordon", "NODE_UNKNOWN"],
-    boundary: ["/node/rabbit/uncordon", 200],
-  },
+  ...nodeCases,
   "POST /cluster/recovery": {
     right: ["/cluster/recovery", 200],
     wrong: ["/cluster/recovery?nodes=otter", "NODE_UNKNOWN"],
@@ -303,22 +286,10 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/cluster/evacuation?nodes=otter", "NODE_UNKNOWN"],
     boundary: ["/cluster/evacuation?nodes=", "QUERY_INVALID"],
   },
-  "GET /node/{id}/evacuation": {
-    right: ["/node/rabbit/evacuation", "TRANSITION_ILLEGAL"],
-    wrong: ["/node/otter/evacuation", "NODE_UNKNOWN"],
-    boundary: ["/node/%00/evacuation", "NODE_UNKNOWN"],
-  },
   "GET /cluster/removal": {
     right: ["/cluster/removal?nodes=rabbit", 200],
     wrong: ["/cluster/removal?nodes=rabbit,otter", "NODE_UNKNOWN"],
     boundary: ["/cluster/removal", 200],
-  },
-  "DELETE /node/{id}": {
-    right: ["/node/badger", 200],
-    wrong: ["/node/otter", "NODE_UNKNOWN"],
-    // A node that is there has to be stopped first.
-    boundary: ["/node/rabbit", "TRANSITION_ILLEGAL"],
-    other: ["/node/%00", "NODE_UNKNOWN"],
   },
   "GET /cluster/accounts/risks": {
     right: ["/cluster/accounts/risks", 200],
@@ -345,6 +316,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/events?types=tasks", "QUERY_INVALID"],
     boundary: ["/events?types=", 200],
   },
+  ...linkCases,
   ...justAsked("/token/"),
   "POST /token/": {
     right: ["/token/", 201, { scope: "read", name: "ci", expires: "30d" }],
@@ -379,6 +351,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
   ...justAsked("/stats/current"),
   ...justAsked("/gpus"),
   ...justAsked("/owner/"),
+  ...justAsked("/owner/hours"),
   "GET /usage": {
     right: ["/usage?ids=0e4f61d2-0000-8000-8000-000000000000", 200],
     wrong: ["/usage?ids=0e4f", "QUERY_INVALID"],

@@ -119,3 +119,15 @@ test("more tasks than fit in a page are all listed and all cancelled", async () 
   await piped("blanket ps -q -t echo_task | xargs blanket cancel -q");
   expect(await get("/task/?types=echo_task&states=WAITING&count=1")).toBe(0);
 });
+
+test("a name means its only unfinished task, except to `rm`", async () => {
+  await cancel(await submit({ name: "again" }));
+  const id = await submit({ name: "again" });
+  for (const words of [["show"], ["edit", "--priority", "1"]])
+    expect(JSON.parse((await cli.blanket(...words, "again", "--json")).out)).toMatchObject({ id });
+  expect(await cli.blanket("rm", "again")).toMatchObject({ code: 2 });
+  expect(await cli.blanket("cancel", "again", "-q")).toMatchObject({
+    out: `${id}\n`,
+    err: expect.stringContaining(short(id)),
+  });
+});

@@ -11,7 +11,7 @@ export const listCases = {
   },
   "ls owners": {
     right: ["blanket ls owners", 0],
-    wrong: ["blanket ls owners --mine", 2],
+    wrong: ["blanket ls owners --name x", 2],
     boundary: ["blanket ls owners -l 1 --json", 0],
   },
   "ls allocations": {

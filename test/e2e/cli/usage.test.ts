@@ -48,6 +48,10 @@ describe("whoever is asked for nothing", () => {
     [["rm", "0e4f", ""], "ID is empty; "],
     [["show"], "`blanket show` requires ID, as in `blanket show 0e4f`."],
     [["ps", "x"], 'unexpected argument "x"'],
+    [
+      ["logs", "0e4f", "report"],
+      'unexpected argument "report"; pass one task, and for one step of a workflow add `--step report`.',
+    ],
     [["ps", "-l"], "--limit expects a value, as in `-l N`."],
     [["ls", "what"], "`blanket ls` cannot list what"],
     [["rm"], "`blanket rm` requires ID"],

@@ -8,9 +8,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
+import { execa } from "execa";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
-import { createCli, type Cli } from "../../support/cli.ts";
+import { createCli, launcher, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
 
@@ -133,4 +134,19 @@ test("retry names the tasks that stay skipped, and its command runs them", async
   expect(code).toBe(0);
   expect(err).toContain(`(publish, announce); to run them: blanket ${advice}\n`);
   expect((await cli.blanket(...advice.split(" "), "-y", "--wait")).code).toBe(0);
+});
+
+test("the refusal to extend a group has a command that extends its unfinished members", async () => {
+  const args = ["run", "-q", "--array", "0,600", "--", "sleep", "{}"];
+  const id = (await cli.output(...args)).trim();
+  const members = async (states: string) =>
+    (await node.request("GET", `/task/?parent=${id}&states=${states}`)).json();
+  for (const state of ["SUCCESS", "RUNNING"])
+    await eventually(`a member is ${state}`, async () => (await members(state))[0]);
+  const { err } = await cli.blanket("edit", id, "--timeout", "10d1s");
+  expect(err).not.toContain("cancel");
+  const env = { BLANKET_URL: node.url, PATH: `${dirname(launcher)}:${process.env["PATH"]}` };
+  await execa("sh", ["-c", err.split("`")[1]], { env });
+  expect(await members("RUNNING")).toMatchObject([{ timeout: 864_001 }]);
+  await cli.blanket("cancel", id);
 });

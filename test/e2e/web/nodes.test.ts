@@ -84,4 +84,19 @@ test("a dead node's task is recovered", { tags: ["smoke"] }, async ({ open }) =>
   await desk.kill("SIGKILL");
   await page.getByText("Asleep", { exact: true }).waitFor();
   expect(await page.getByRole("button", { name: "Recover" }).count()).toBe(0);
+
+  // A real wake would send packets to this machine's network, so the page gets other answers.
+  const wakeOnLan = { interfaces: [{ mac: "", cidr: "" }], state: "ready", pausedUntil: null };
+  await page.route("**/node/*/wake", (route) => {
+    wakeOnLan.state = "waking";
+    return route.fulfill({ status: 202, json: {} });
+  });
+  await page.route("**/node/", async (route) => {
+    const real = await (await route.fetch()).json();
+    const json = real.map((node) => (node.sleeps ? Object.assign(node, { wakeOnLan }) : node));
+    return route.fulfill({ json });
+  });
+  await page.getByRole("button", { name: "Wake" }).click();
+  await page.getByText("Waking", { exact: true }).waitFor();
+  await page.unrouteAll({ behavior: "ignoreErrors" });
 });

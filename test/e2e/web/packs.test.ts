@@ -64,6 +64,8 @@ test(
     );
     await page.reload();
     const results = page.getByRole("region", { name: "Results" });
+    // The pages of one load can be from different moments, so the last result may show first.
+    await results.getByText("<b>x</b>").nth(3).waitFor();
     await results.getByText("1e-3").waitFor();
     const headings = await results.getByRole("button").allTextContents();
     expect(headings).toEqual(["Member", "State", "lr", "loss", "result_lr"]);

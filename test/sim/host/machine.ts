@@ -2,17 +2,11 @@ import { createNodeCipher } from "../../../src/adapters/cipher-node/cipher-node.
 import { knownSecrets } from "../../../src/core/access/keyring.ts";
 import { supportedFeatures } from "../../../src/core/features.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
-import type { ChannelConfig } from "../../../src/core/notify/channel.ts";
 import type { Capacity } from "../../../src/core/resources/room.ts";
-import type { NodeRetention } from "../../../src/core/task/retention.ts";
-import type { EngineOptions, EnginePorts } from "../../../src/engine/base/ports.ts";
 import { createEngine, type EndReason, type Engine } from "../../../src/engine/engine.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
-import type { Accounts } from "../../../src/ports/accounts.ts";
 import type { Clock } from "../../../src/ports/clock.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
-import type { Courier } from "../../../src/ports/courier.ts";
-import type { Driver } from "../../../src/ports/driver.ts";
 import type { Runner } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import { createFakeAccounts } from "../../doubles/accounts.ts";
@@ -29,6 +23,7 @@ import type { Witness } from "./commands.ts";
 import { commonOptions, traceLog } from "./daemon-setup.ts";
 import { createHostClock, type HostClock } from "./host-clock.ts";
 import { hostPorts, hostStatus } from "./host-status.ts";
+import type { MachineOptions } from "./machine-options.ts";
 import { createSimCalendar } from "./sim-calendar.ts";
 import { createSimDisk, type SimDisk } from "./sim-disk.ts";
 import { onDisk } from "./sim-files.ts";
@@ -38,7 +33,7 @@ import { createSimPacks, type ItemRun } from "./sim-packs.ts";
 import { createSimProcess, type SimProcess } from "./sim-process.ts";
 import { connectRunner } from "./sim-runner.ts";
 import { openSimStore, type SimStore } from "./sim-store.ts";
-import { largeBytes, type Transfers } from "./sim-transfers.ts";
+import { largeBytes } from "./sim-transfers.ts";
 
 /** A machine with its disk, its keeper, and a daemon when one runs. */
 export interface Machine {
@@ -55,6 +50,8 @@ export interface Machine {
   hasAccounts: boolean;
   /** Applies from the next start of its daemon. */
   sleeps: boolean;
+  /** Applies from the next start of its daemon, if it sleeps. */
+  wakeOnLan: boolean;
   readonly disk: () => SimDisk;
   /** Changes the free space that the machine reports. Writes still succeed. */
   setFreeBytes(freeBytes: number): void;
@@ -125,38 +122,6 @@ export interface MachineWatch extends Witness {
   synced(operations: readonly StoreOperation[]): void;
   /** An exception that ends a real process. */
   crashed(error: unknown): void;
-}
-
-export interface MachineOptions extends Pick<EngineOptions, "hasGpuSlots" | "gpusPerOwner"> {
-  readonly name: string;
-  readonly types: readonly SimType[];
-  readonly tags: readonly string[];
-  readonly slots: number;
-  readonly gpus?: EnginePorts["gpus"];
-  readonly gpuBusyMemoryBytes?: number;
-  readonly fairShare?: boolean;
-  /** The identity that the next daemon has replaced after damage. */
-  readonly formerId?: (() => NodeId | undefined) | undefined;
-  readonly confinesTasks?: boolean;
-  readonly hasAccounts?: boolean;
-  readonly sleeps?: boolean;
-  readonly accounts?: Accounts;
-  readonly capacity?: Capacity | undefined;
-  readonly retention?: NodeRetention;
-  readonly channels?: Readonly<Record<string, ChannelConfig>>;
-  readonly courier?: Courier;
-  readonly publish?: (channel: string, outcomes: readonly object[]) => Promise<void>;
-  /** Opens the configured drivers, at each start of the daemon. */
-  readonly drivers?: ((clock: Clock, runner: Runner) => readonly Driver[]) | undefined;
-  readonly transfers?: Transfers | undefined;
-  readonly chainEpochsMax?: number | undefined;
-  readonly borrowing?: Pick<EngineOptions, "temporary" | "allocations" | "name">;
-  /** How wrong its wall clock is, and how fast its steady one. */
-  readonly aheadMs: number;
-  readonly clockRate: number;
-  /** Where this one is told to look for other nodes; nowhere, if it founds the cluster. */
-  readonly seeds: (self: NodeId) => readonly string[];
-  readonly asStored: (operation: StoreOperation) => StoreOperation;
 }
 
 /** What a machine has, unless it is given something else. */
@@ -238,26 +203,30 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       hash: sha256,
       ...hostPorts(() => host),
       gpus: options.gpus,
+      power: options.power,
       keyring,
       network: network.attach(process, nodeId(), name),
     };
     const { tags, slots, seeds, retention = {}, channels = {}, capacity = simCapacity } = options;
-    const resultsDirectory = `/${name}/results`;
-    const own = { nodeId: nodeId(), name, tags, slots, seeds: seeds(nodeId()), resultsDirectory };
+    const own = { nodeId: nodeId(), name, tags, slots, seeds: seeds(nodeId()), features };
     const engine = createEngine(ports, {
       ...commonOptions,
       ...own,
-      features,
+      resultsDirectory: `/${name}/results`,
       retention,
       channels,
       capacity,
       gpuBusyMemoryBytes: options.gpuBusyMemoryBytes,
       hasGpuSlots: options.hasGpuSlots,
       fairShare: options.fairShare,
+      timeoutMsMax: options.timeoutMsMax,
       gpusPerOwner: options.gpusPerOwner,
       confinesTasks: options.confinesTasks,
       hasAccounts: machine.hasAccounts,
+      acceptClusterTypes: options.acceptClusterTypes,
+      strictEnvironment: options.strictEnvironment,
       sleeps: machine.sleeps,
+      wakeOnLan: machine.sleeps && machine.wakeOnLan,
       ...(options.transfers && { largeBytes }),
       chainEpochsMax: options.chainEpochsMax,
       ...options.borrowing,
@@ -298,6 +267,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     hasOtherZoneData: false,
     hasAccounts: options.hasAccounts ?? false,
     sleeps: options.sleeps ?? false,
+    wakeOnLan: options.wakeOnLan ?? false,
     hasBeen: (node) => node.startsWith(`${name}.`),
     clock,
     types: options.types,

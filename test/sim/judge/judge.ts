@@ -22,6 +22,7 @@ import { editFault, saysUnchanged } from "./edit-rule.ts";
 import { Finding } from "./finding.ts";
 import { createGroupJudge, type GroupJudge } from "./group-judge.ts";
 import { createHookRule } from "./hook-rule.ts";
+import { createHoursRule } from "./hours-rule.ts";
 import { isolationFault } from "./isolation-rule.ts";
 import { createPoolJudge } from "./pool-rules.ts";
 import { createPreemptionRule } from "./preemption-rules.ts";
@@ -95,6 +96,7 @@ export function createJudge(cluster: Cluster): Judge {
   const chains = createChainJudge(cluster);
   const witnesses = createWitnesses(cluster);
   const shareFault = createShareRule(cluster);
+  const hours = createHoursRule(cluster);
   const groups = createGroupJudge(tasks, votes);
   const shutdowns = createShutdowns(tasks);
   const pools = createPoolJudge(cluster, tasks, votes);
@@ -166,12 +168,15 @@ export function createJudge(cluster: Cluster): Judge {
           shareFault(machine, id)
         );
       });
+      hours.started(machine, request);
       const mark = request.environment["EDIT"];
       const node = claimantOf(machine, id);
       facts.runs.push({ machine, node, attempt, isAfterQuorum, mark, end: undefined });
       holdEdits(machine, facts);
     },
-    ended(machine, { id, attempt }, end) {
+    ended(machine, request, end) {
+      const { id, attempt } = request;
+      hours.ended(machine, request, end);
       const run = tasks
         .of(id)
         .runs.findLast((seen) => seen.machine === machine && seen.attempt === attempt);
@@ -209,6 +214,7 @@ export function createJudge(cluster: Cluster): Judge {
       );
       hold(`${machine.name} writes`, () => preemptionFault(machine, records));
       hold(`${machine.name} writes`, () => isolationFault(machine, records));
+      hold(`${machine.name} writes`, () => hours.synced(machine, operations));
     },
     stopsTasks: shutdowns.begin,
     voterLost(node) {

@@ -6,6 +6,7 @@ import { cleanupBugs } from "./cleanup-bugs.ts";
 import { gangBugs } from "./gang-bugs.ts";
 import { groupBugs } from "./group-bugs.ts";
 import { homeBugs } from "./home-bugs.ts";
+import { hoursBugs } from "./hours-bugs.ts";
 import { isolationBugs } from "./isolation-bugs.ts";
 import { leaseBugs } from "./lease-bugs.ts";
 import { loadBugs } from "./load-bugs.ts";
@@ -42,6 +43,7 @@ export const bugs: Bugs = {
   ...cleanupBugs,
   ...gangBugs,
   ...shareBugs,
+  ...hoursBugs,
   ...preemptionBugs,
   ...checkpointBugs,
   ...placementBugs,

@@ -6,6 +6,7 @@
 #   HOMES     becomes /home
 #   SSHD      the unpacked package openssh-server
 #   CHECKOUT  becomes /mnt/blanket, unless it is empty
+#   FUSE      gives users /dev/fuse, unless it is empty
 #
 # /usr and /etc are overlays of the real machine's, which is never written to.
 set -eu
@@ -38,6 +39,7 @@ mount_kernel() {
   cat /proc/sys/kernel/random/uuid >run/boot_id
   mount --bind run/boot_id proc/sys/kernel/random/boot_id
   cp -a /dev/{null,zero,full,random,urandom,tty,fd,stdin,stdout,stderr} dev/
+  [ -z "$FUSE" ] || { cp -a /dev/fuse dev/ && chmod 666 dev/fuse; }
   mkdir dev/{pts,shm}
   ln -s pts/ptmx dev/ptmx
   mount -t devpts -o newinstance,ptmxmode=666,gid=5,mode=620 devpts dev/pts

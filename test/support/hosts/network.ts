@@ -22,6 +22,8 @@ export type Each<Names extends readonly string[], T> = { readonly [Index in keyo
 
 export interface HostNetwork<Names extends readonly string[]> {
   readonly hosts: Each<Names, Host>;
+  /** It has the interface `bridge`. */
+  readonly router: Machine;
   /** The network has these troubles from now on, and no others. */
   have(...troubles: readonly Trouble[]): Promise<void>;
   /** Ends all machines, with all that runs there. */
@@ -52,6 +54,7 @@ export async function startHostNetwork<const Names extends readonly string[]>(
 
   return {
     hosts: hosts as Each<Names, Host>,
+    router,
     dispose,
     async have(...troubles) {
       await endDelay();

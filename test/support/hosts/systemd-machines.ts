@@ -65,6 +65,8 @@ export interface Machines<Names extends readonly string[]> {
 export interface MachineOptions {
   /** All machines have the same /home. */
   readonly sharedHome?: boolean;
+  /** Users can open /dev/fuse, as on a machine with udev. */
+  readonly hasFuse?: boolean;
 }
 
 interface Site extends MachineOptions {
@@ -241,6 +243,7 @@ function powerOn(site: Site, host: Host, group: string): ChildProcess {
     SITE: site.directory,
     HOMES: paths.homes,
     SSHD: site.sshd,
+    FUSE: site.hasFuse ? "yes" : "",
     CHECKOUT: host.name === machineWithCheckout ? checkout : "",
   };
   const unshare = ["unshare", "--pid", "--mount", "--ipc", "--cgroup", "--fork", "--kill-child"];

@@ -4,8 +4,9 @@ export interface RouteRule {
   /**
    * - `all`: everybody, but only the owner and admins get anything private
    * - `owner`: the person of the task or schedule in the path, and admins
+   * - `login`: listed local users and admins, but no task and no other token
    */
-  readonly who: "all" | "owner" | "admin";
+  readonly who: "all" | "owner" | "login" | "admin";
   /** The owner's answer has private text, so that its absence in the others proves something. */
   readonly reveals?: true;
   /** The task in the path. Default: one that has ended, or for a change one that waits. */
@@ -41,7 +42,11 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "POST /blob/copy": { ...all, body: { blobs: [] } },
   "POST /blob/missing": { ...all, body: { blobs: [] } },
   "PUT /blob/:sha256": all,
+  "PUT /node/:id/wake": all,
   "POST /hook/:name": all,
+  "POST /token/link": { who: "login" },
+  "GET /token/link/:id": all,
+  "POST /token/redeem": { ...all, body: { code: "guessed" } },
   "GET /calendar/preview": { ...all, query: "name=nightly&when=@daily" },
   "GET /usage": { ...all, on: "running", query: "ids=:id" },
   "GET /calendar/upcoming": all,
@@ -60,6 +65,7 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "GET /openapi.json": all,
   "GET /ops/status/": all,
   "GET /owner/": all,
+  "GET /owner/hours": all,
   "GET /secret/": all,
   "GET /stats": all,
   "GET /stats/current": all,
@@ -149,6 +155,7 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "PUT /task_type/:name": admin,
   "GET /export/definitions/:sha256": admin,
   "GET /export/definitions": admin,
+  "GET /schedule/:name/file": admin,
   "DELETE /task_type/:name": admin,
   "POST /worker/": admin,
   "PUT /worker/:id/pause": admin,

@@ -40,10 +40,10 @@ export function withUsers(directory: string): readonly string[] {
   return ["unshare", "--mount", "sh", "-ec", script, directory, launcher];
 }
 
-export async function startSharedNode(types: Readonly<Record<string, string>>) {
+export async function startSharedNode(types: Readonly<Record<string, string>>, tables = "") {
   const directory = systemDirectory("shared");
   const config = join(directory, "node.conf");
-  fs.writeFileSync(config, `${accountSettings}\nname = "rabbit"\nslots = 12`);
+  fs.writeFileSync(config, `${accountSettings}\nname = "rabbit"\nslots = 12\n${tables}`);
   const node = await startTestNode({
     program: withUsers(directory),
     dataDirectory: join(directory, "data"),

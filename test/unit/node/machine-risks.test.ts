@@ -32,6 +32,10 @@ test.for<[string, (at: (name: string) => string) => void, ...string[]]>([
   ["no mistake", () => {}],
   ["a sticky parent", (at) => chmodSync(at("lib"), 0o1777)],
   ["a revoked token", (at) => writeFileSync(at("config"), joinKey("cd".repeat(32)))],
+  ["a mail channel", (at) => writeFileSync(at("config"), '[channels.a]\nhost = "a"')],
+  ...['[channels.a]\npassword = "a"', 'channels.a.url = "a"', 'proxy = "http://a:b@c"'].map(
+    (text) => [text, (at) => writeFileSync(at("config"), text), "password-readable config"],
+  ),
   ["a link to itself", (at) => symlinkSync("loop", at("types/loop"))],
   ["a user's parent", (at) => chownSync(at("lib"), 1_000, 0), "writable lib"],
   ["a user's PATH", (at) => chownSync(at("bin"), 1_000, 0), "writable bin"],

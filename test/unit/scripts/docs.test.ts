@@ -65,6 +65,7 @@ describe("docs/config.md", () => {
     gpus_per_owner: "2",
     proxy: "proxy:3128",
     no_proxy: ".lab",
+    web_url: "http://rabbit.local:8773",
     upload_bytes_max: "1",
     log_bytes_max: "10000000",
     insecure: "1",
@@ -73,6 +74,7 @@ describe("docs/config.md", () => {
     task_user: "nobody",
     strict_environment: "1",
     sleeps: "1",
+    wake_on_lan: "1",
     accept_cluster_types: "0",
     apply: "jobs",
     read_only: "1",
@@ -82,6 +84,7 @@ describe("docs/config.md", () => {
     stop_tasks: "1",
     allow_exec: "0",
     fair_share: "0",
+    timeout_max: "3d",
     enforcement: "off",
     cgroup_delegated: "1",
   };

@@ -9,6 +9,7 @@ import {
 } from "../../../contract/routes/access.ts";
 import { restrictionOf, type CallerView } from "../../../core/access/caller.ts";
 import { personOf } from "../../../core/access/person.ts";
+import { refuseRenewal } from "../../../core/access/sign-in-link.ts";
 import type { AccessControl } from "../../../ports/control/access.ts";
 import type { StatusControl } from "../../../ports/control/status.ts";
 import { submitterOf, type CallerOptions } from "../callers.ts";
@@ -17,6 +18,7 @@ import { serve, type RouteDeps } from "../serve.ts";
 export function serveAccess(app: FastifyInstance, { control }: RouteDeps<AccessControl>): void {
   serve(app, listAccessTokens, () => control.accessTokens());
   serve(app, createAccessToken, async (request, reply) => {
+    refuseRenewal(request.caller);
     const wish = parseNewToken(request.body);
     const token = await control.createAccessToken(wish, submitterOf(request));
     return reply.header("cache-control", "no-store").code(201).send(token);
@@ -37,6 +39,7 @@ export function serveCaller(
   serve(app, showCaller, (request) => {
     const { caller, actor } = request;
     const granted = caller?.kind === "token" ? caller.scope : "admin";
+    const { node, timeoutMax } = control.status();
     return {
       name: submitterOf(request),
       scope: readOnly ? "read" : granted,
@@ -45,8 +48,9 @@ export function serveCaller(
       ...personOf(actor),
       own: actor.own ?? false,
       maxPriority: actor.maxPriority ?? null,
+      ...(timeoutMax && granted !== "admin" && { timeoutMax: timeoutMax.seconds }),
       ...(caller?.kind === "token" && caller.task && { task: caller.task }),
-      node: control.status().node,
+      node,
     } satisfies CallerView;
   });
 }

@@ -18,6 +18,7 @@ import {
   showEvacuation,
   uncordonNode,
 } from "../../../contract/routes/nodes.ts";
+import { wakeNode } from "../../../contract/routes/wake.ts";
 import type { NodeControl } from "../../../ports/control/nodes.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
@@ -28,6 +29,9 @@ export function serveNodes(app: FastifyInstance, { control }: RouteDeps<NodeCont
   serve(app, cordonNode, ({ params }) => control.cordon(params.id, true));
   serve(app, uncordonNode, ({ params }) => control.cordon(params.id, false));
   serve(app, drainNode, ({ params }) => control.drain(params.id));
+  serve(app, wakeNode, async ({ params }, reply) =>
+    reply.code(202).send({ id: await control.wake(params.id) }),
+  );
   serve(app, rotateSecret, (_request, reply) => {
     void reply.header("cache-control", "no-store");
     return control.rotateSecret();

@@ -4,7 +4,7 @@ import { credentialText } from "../../../core/access/credential.ts";
 import type { NewToken } from "../../../core/access/new-token.ts";
 import { isLimited, ownerLimitsOf } from "../../../core/access/owner.ts";
 import { personOf } from "../../../core/access/person.ts";
-import type { TokenView } from "../../../core/access/token-view.ts";
+import type { CreatedToken, TokenView } from "../../../core/access/token-view.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { ownersFeature } from "../../../core/features.ts";
 import { hexOf } from "../../../core/ids.ts";
@@ -22,6 +22,7 @@ import type { Runs } from "../../execution/runs.ts";
 import { assertClusterSupports } from "../../membership/feature-gate.ts";
 import type { Members } from "../../membership/members.ts";
 import { createBearerApi, hashOf } from "./bearers.ts";
+import { createLinkApi } from "./sign-in-links.ts";
 import { tokenWork, type TokenWorkDeps } from "./token-work.ts";
 
 interface AccessApiDeps extends TokenWorkDeps {
@@ -37,32 +38,18 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
   const { tokens } = deps;
   return {
     ...createBearerApi(deps),
+    ...createLinkApi({
+      ports: deps.ports,
+      tokens,
+      assertCanCreate: (token) => assertCanCreate(deps, token),
+      createToken: (token, createdBy) => createToken(deps, token, createdBy),
+    }),
     accessTokens() {
       assertLoaded(deps);
       const active = tokens.all().filter(({ revoked }) => !revoked);
       return active.toSorted((a, b) => a.createdAt - b.createdAt).map(toView);
     },
-    async createAccessToken(requested, createdBy) {
-      assertReady(deps);
-      if (requested.types !== undefined) {
-        assertClusterSupports(deps, { requires: ["restricted-tokens"] }, "a restricted token");
-      }
-      if ((requested.user ?? requested.own ?? requested.maxPriority) !== undefined) {
-        assertClusterSupports(deps, { requires: [ownersFeature] }, "this token");
-      }
-      if (requested.account !== undefined) await assertListed(deps, requested.account);
-      const { token, secret } = newToken(deps, requested, createdBy);
-      await tokens.merge([token]);
-      const untold = await broadcastToken(deps, token);
-      const text = credentialText({ kind: "access", id: token.id, secret });
-      const unconfined = isLimited(token) ? unconfinedNodes(deps) : [];
-      return {
-        ...toView(token),
-        token: text,
-        untold,
-        ...(unconfined.length > 0 && { unconfined }),
-      };
-    },
+    createAccessToken: (token, createdBy) => createToken(deps, token, createdBy),
     async removeAccessToken(nameOrId, stoppedBy) {
       assertReady(deps);
       const token = { ...findToken(deps, nameOrId, stoppedBy !== undefined), revoked: true };
@@ -71,6 +58,36 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
       return { ...toView(token), untold, ...(await tokenWork(deps, token.name, stoppedBy)) };
     },
   };
+}
+
+async function createToken(
+  deps: AccessApiDeps,
+  requested: NewToken,
+  createdBy: string,
+): Promise<CreatedToken> {
+  await assertCanCreate(deps, requested);
+  const { token, secret } = newToken(deps, requested, createdBy);
+  await deps.tokens.merge([token]);
+  const untold = await broadcastToken(deps, token);
+  const text = credentialText({ kind: "access", id: token.id, secret });
+  const unconfined = isLimited(token) ? unconfinedNodes(deps) : [];
+  return {
+    ...toView(token),
+    token: text,
+    untold,
+    ...(unconfined.length > 0 && { unconfined }),
+  };
+}
+
+async function assertCanCreate(deps: AccessApiDeps, requested: NewToken): Promise<void> {
+  assertReady(deps);
+  if (requested.types !== undefined) {
+    assertClusterSupports(deps, { requires: ["restricted-tokens"] }, "a restricted token");
+  }
+  if ((requested.user ?? requested.own ?? requested.maxPriority) !== undefined) {
+    assertClusterSupports(deps, { requires: [ownersFeature] }, "this token");
+  }
+  if (requested.account !== undefined) await assertListed(deps, requested.account);
 }
 
 async function assertListed(deps: AccessApiDeps, account: string): Promise<void> {
@@ -91,7 +108,7 @@ function newToken(
   const createdAt = ports.clock.now();
   const token = {
     id,
-    name: name ?? `token-${id.slice(0, 8)}`,
+    name: name ?? `${rights.fromLink ? "web" : "token"}-${id.slice(0, 8)}`,
     ...rights,
     hash: hashOf(deps, secret, rights),
     createdAt,
@@ -163,6 +180,7 @@ function toView(token: AccessToken): TokenView {
     ...(user && { user }),
     ...personOf(token),
     ...ownerLimitsOf(token),
+    ...(token.fromLink && { fromLink: true }),
     createdAt: rfc3339(createdAt),
     createdBy,
     expiresAt: expiresAt === undefined ? null : rfc3339(expiresAt),

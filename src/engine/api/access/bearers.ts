@@ -6,6 +6,7 @@ import { type Credential, isSameSecret, readCredential } from "../../../core/acc
 import type { NewToken } from "../../../core/access/new-token.ts";
 import { isLimited, ownerLimitsOf, type Rights } from "../../../core/access/owner.ts";
 import { personOf } from "../../../core/access/person.ts";
+import { isAdmin } from "../../../core/access/privacy.ts";
 import { rightsOfToken, storedLimits } from "../../../core/access/rights.ts";
 import { canonicalText } from "../../../core/canonical.ts";
 import { BlanketError } from "../../../core/errors.ts";
@@ -19,9 +20,10 @@ import {
 } from "../../access/task-credential.ts";
 import { assertLoaded } from "../../base/session.ts";
 import type { Runs } from "../../execution/runs.ts";
+import { type TimeoutMaxDeps, timeoutMaxOf } from "../../membership/timeout-max.ts";
 import type { Replica } from "../../replica/replica.ts";
 
-interface BearerDeps extends TaskCredentialDeps {
+interface BearerDeps extends TaskCredentialDeps, TimeoutMaxDeps {
   readonly runs: Runs;
   readonly replica: Replica;
 }
@@ -67,7 +69,7 @@ function holderOf(deps: BearerDeps, { id, secret }: Credential): Bearer | undefi
     );
   }
   if (!hasSecret(deps, token, secret) || !isValid(token, ports.clock.now())) return undefined;
-  const { name, scope, types, user: owner = name } = token;
+  const { name, scope, types, fromLink, user: owner = name } = token;
   const holder = {
     kind: "token",
     name,
@@ -75,9 +77,16 @@ function holderOf(deps: BearerDeps, { id, secret }: Credential): Bearer | undefi
     owner,
     ...personOf(token),
     ...(types && { types }),
+    ...(fromLink && { fromLink }),
   } as const;
-  if (!isLimited(token) && types === undefined) return holder;
+  if (!passesOnRights(deps, token)) return holder;
   return { ...holder, ...ownerLimitsOf(token), rights: rightsOfToken(token) };
+}
+
+/** Whether the token's work must store its rights, because some limit follows from them. */
+function passesOnRights(deps: BearerDeps, token: AccessToken): boolean {
+  if (isLimited(token) || token.types !== undefined) return true;
+  return !isAdmin(token) && timeoutMaxOf(deps) !== undefined;
 }
 
 function attemptOf(

@@ -9,6 +9,8 @@ import { type IsolationDeps, isIsolated, openNodes } from "../../access/isolatio
 import type { PeerGate } from "../../access/peer-gate.ts";
 import type { Tokens } from "../../access/tokens.ts";
 import type { EngineOptions, EnginePorts } from "../../base/ports.ts";
+import { hasAccount, nodesWithAccount } from "../../execution/absent-accounts.ts";
+import type { Members } from "../../membership/members.ts";
 import { currentIsolation } from "../../named/isolation-record.ts";
 import type { NamedIndex } from "../../replica/named-index.ts";
 
@@ -16,6 +18,7 @@ export interface IsolationRiskDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly named: NamedIndex;
+  readonly members: Members;
   readonly tokens: Tokens;
   readonly peerGate: PeerGate;
 }
@@ -32,13 +35,8 @@ export function isolationStatus(
   return { state: isIsolated(deps) ? "isolated" : otherwise, openNodes: openNodes(deps) };
 }
 
-export function isolationRisks({
-  ports,
-  options,
-  named,
-  tokens,
-  peerGate,
-}: IsolationRiskDeps): readonly IsolationRisk[] {
+export async function isolationRisks(deps: IsolationRiskDeps): Promise<readonly IsolationRisk[]> {
+  const { ports, options, named, tokens, peerGate } = deps;
   const keyring = ports.keyring.read();
   const { exposedGeneration = -1 } = named.get("accounts", "") ?? {};
   const risks: IsolationRisk[] = [...(options.machineRisks?.(validSecrets(keyring)) ?? [])];
@@ -51,5 +49,26 @@ export function isolationRisks({
     const runsAnyCommand = scope === "submit" && types === undefined;
     if (runsAnyCommand && account === undefined) risks.push({ kind: "token", subject: name });
   }
-  return risks;
+  return [...risks, ...(await orphans(deps))];
+}
+
+/** The tokens and schedules of people who have left. A new user of that name would inherit them. */
+async function orphans(deps: IsolationRiskDeps): Promise<readonly IsolationRisk[]> {
+  const { ports, options, named, members, tokens } = deps;
+  if (options.hasAccounts !== true) return [];
+  const owned: Required<IsolationRisk>[] = [];
+  for (const { name, account } of tokens.where((each) => isValid(each, ports.clock.now())))
+    if (account !== undefined) owned.push({ kind: "orphaned-token", subject: name, account });
+  for (const { name, value } of named.all("schedule")) {
+    const { account } = value;
+    if (account !== undefined) owned.push({ kind: "orphaned-schedule", subject: name, account });
+  }
+  const peers = members.others().filter((id) => members.find(id)?.member.hasAccounts);
+  const found = await Promise.all(
+    [...Map.groupBy(owned, ({ account }) => account)].map(async ([account, risks]) => {
+      if (await hasAccount(ports, account)) return [];
+      return (await nodesWithAccount(deps, peers, account)).length > 0 ? [] : risks;
+    }),
+  );
+  return found.flat();
 }

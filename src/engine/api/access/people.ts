@@ -15,6 +15,11 @@ import type { DependencyRequest } from "../../../core/group/dependency.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
 import { scheduleOwner } from "../../../core/schedule/schedule.ts";
 import { scheduleSourceOf } from "../../../core/task-type/applied.ts";
+import {
+  isSubmittedType,
+  type TaskFiles,
+  authorOf,
+} from "../../../core/task-type/submitted-file.ts";
 import type { TaskRecord } from "../../../core/task/record.ts";
 import type { QueuedSubmission } from "../../../core/task/submission.ts";
 import type { PeopleControl, PersonControl } from "../../../ports/control/people.ts";
@@ -22,6 +27,8 @@ import type { UploadControl } from "../../../ports/control/submit.ts";
 import { assertIsolated, type IsolationDeps } from "../../access/isolation.ts";
 import { hasAccount } from "../../execution/absent-accounts.ts";
 import type { NamedIndex } from "../../replica/named-index.ts";
+import { validFile, reachedTypes } from "../../submission/check-file.ts";
+import type { PinPlanDeps } from "../../submission/pin-plan.ts";
 import { arrayUploads } from "../array-input.ts";
 import { fetchAllRules } from "../input-rules.ts";
 import { assertUploaded, blobsOfTasks, createOwnUploads } from "./own-uploads.ts";
@@ -33,7 +40,7 @@ import {
   type RestrictedInputDeps,
 } from "./restricted-input.ts";
 
-interface PeopleApiDeps extends PrivateReadsDeps, RestrictedInputDeps, IsolationDeps {
+interface PeopleApiDeps extends PrivateReadsDeps, RestrictedInputDeps, IsolationDeps, PinPlanDeps {
   readonly named: NamedIndex;
 }
 
@@ -86,12 +93,20 @@ function refused(message: string): BlanketError {
   return new BlanketError("SCOPE_EXCEEDED", message);
 }
 
-/** Undefined unless the type, or one of its steps, has secrets. */
+/** Undefined unless the type, or one of its steps, has secrets. A file has no such rules. */
 async function secretRules(deps: PeopleApiDeps, name: string): Promise<InputRules | undefined> {
+  if (isSubmittedType(name)) return undefined;
   const type = deps.ports.types.lookup(name)?.type;
   if (type?.secrets.length === 0 && type.steps === undefined) return undefined;
   const rules = await fetchAllRules(deps, name);
   return usesSecrets(rules) ? rules : undefined;
+}
+
+/** Only an admin's file counts. Any other is refused for its secrets when it is checked. */
+async function isFileWithSecrets(deps: PeopleApiDeps, task: TaskFiles): Promise<boolean> {
+  if (!authorOf(task).isAdmin) return false;
+  const { type } = await validFile(deps, task);
+  return (await reachedTypes(deps, type)).some(({ secrets }) => secrets.length > 0);
 }
 
 /** No node looks up the account of a task that runs as `task_user`, and a token outlives it. */
@@ -123,6 +138,8 @@ async function withPersonOf(
   const { account } = actor;
   if (account === undefined) return submission;
   assertIsolated(deps);
+  if (await isFileWithSecrets(deps, given))
+    return { ...submission, person: { account, asTaskUser: true } };
   const rules = await secretRules(deps, given.type);
   if (rules === undefined) return { ...submission, person: { account } };
   const person = { account, asTaskUser: true } as const;
@@ -228,12 +245,18 @@ function assertMaySet(
   { definition }: ScheduleSettings,
 ): void {
   const before = named.get("schedule", name);
-  if (before && !mayAccess(actor, before.account))
-    throw refused(`${scheduleOwner(before)} already has a schedule ${name}; choose another name.`);
+  const removeRuns = `\`blanket rm all --schedule ${name}\``;
+  if (before && !mayAccess(actor, before.account)) {
+    throw refused(
+      before.account === undefined
+        ? `${scheduleOwner(before)} made a schedule ${name} without an account, so you cannot change it; choose another name, or ask an admin to run \`blanket schedule rm ${name}\` and ${removeRuns}.`
+        : `${scheduleOwner(before)} already has a schedule ${name}; choose another name.`,
+    );
+  }
   // A schedule cancels and deletes the runs that have its name.
   if (!before && replica.rows.bySchedule(name).some(({ account }) => !mayAccess(actor, account)))
     throw refused(
-      `somebody else had a schedule ${name}, and its runs still exist; choose another name.`,
+      `an earlier schedule ${name} has left runs that do not belong to your account; choose another name, or ask an admin to run ${removeRuns}.`,
     );
   // `apply` would put the type's own task into a schedule that runs as this person.
   if (
@@ -255,7 +278,8 @@ async function schedulePerson(
   const { account } = before ?? actor;
   if (account === undefined) return {};
   assertIsolated(deps);
-  if ((await secretRules(deps, task.type)) === undefined) return { account };
+  const rules = await secretRules(deps, task.type);
+  if (rules === undefined && !(await isFileWithSecrets(deps, task))) return { account };
   if (isAdmin(actor)) return { account, asTaskUser: true };
   throw refused(
     `${task.type} uses secrets, so only an admin can schedule it; ask one, or schedule \`blanket submit -t ${task.type}\`.`,

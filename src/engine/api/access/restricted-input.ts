@@ -13,6 +13,7 @@ import { sameData } from "../../../core/compare.ts";
 import { keeperDriverName } from "../../../core/driver/names.ts";
 import { uploadsOf } from "../../../core/group/plan.ts";
 import type { RetryOptions } from "../../../core/group/view.ts";
+import type { NotifyRule } from "../../../core/notify/rule.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
 import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { TaskSpec } from "../../../core/task/spec.ts";
@@ -20,6 +21,7 @@ import type { QueuedSubmission, Submission } from "../../../core/task/submission
 import { changeUserFields, type UserFieldName } from "../../../core/task/user-fields.ts";
 import { requireBlob } from "../../groups/availability.ts";
 import type { PlansDeps } from "../../groups/plans.ts";
+import { defaultRule } from "../../schedules/alerts.ts";
 import { arrayUploads, arrayVariables, storedArrayInput } from "../array-input.ts";
 import type { InputRulesDeps } from "../input-rules.ts";
 
@@ -73,18 +75,26 @@ async function assertEditAllowed(deps: RestrictedInputDeps, rules: InputRules, e
 /** A spec also has the options that came from its type. */
 async function assertSpecAllowed(deps: RestrictedInputDeps, rules: InputRules, spec: TaskSpec) {
   const files = uploadsOf(spec);
-  const { driver, resources, ...options } = withoutFixed(rules, spec);
+  const { driver, resources, notify, ...options } = withoutFixed(rules, spec);
   // A terminal and ports need the keeper.
   const implied = rules.driver ?? ((spec.tty ?? spec.ports) ? keeperDriverName : undefined);
   const chosen = spec.workflow?.given ? spec.workflow.given.resources : resources;
   assertInputAllowed(rules, {
     ...options,
     ...(driver !== undefined && driver !== driverWithin(spec.rights, implied) && { driver }),
+    ...(notify && !isDefaultRule(deps, rules, notify) && { notify }),
     ...(chosen && { resources: chosen }),
     files,
   });
   assertInputAllowed(rules, await storedArrayInput(deps, spec));
   await assertTreesAllowed(deps, files);
+}
+
+/** A scheduled run gets this rule from the nodes, which may have more default channels by now. */
+function isDefaultRule(deps: RestrictedInputDeps, rules: InputRules, rule: NotifyRule): boolean {
+  const usual = defaultRule(deps);
+  if (usual === undefined || rules.notify !== undefined) return false;
+  return sameData(rule, { ...usual, to: usual.to.filter((name) => rule.to.includes(name)) });
 }
 
 /** Leaves out the `fixed` options that have the type's value, because no caller chose those. */

@@ -108,8 +108,8 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
       return api.type(name);
     },
     async nodes() {
-      // An ssh destination names an account.
-      return (await api.nodes()).map(({ installation: _hidden, ...node }) => ({
+      // An ssh destination names an account, and a watched file names another type.
+      return (await api.nodes()).map(({ installation: _hidden, unapplied: _files, ...node }) => ({
         ...node,
         types: Object.fromEntries(
           Object.entries(node.types).filter(([name]) => types.includes(name)),

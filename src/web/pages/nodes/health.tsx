@@ -5,7 +5,7 @@ import type { WorkerView } from "../../../core/worker.ts";
 import { findingText, needsAttention } from "../../../present/health/finding.ts";
 import { isOutOfSync, nodeFindings } from "../../../present/health/nodes.ts";
 import { allSlots, autoSlotsText } from "../../../present/node-limits.ts";
-import { isAsleep } from "../../../present/sleep.ts";
+import { isAsleep, sleepState } from "../../../present/sleep.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { caller } from "../../app/caller.ts";
 import { Badge, Meter } from "../../ui/badge.tsx";
@@ -43,7 +43,10 @@ export function HealthBadge({ node }: { readonly node: NodeView }) {
 
 function badgeOf(node: NodeView) {
   const severities = problemsOf(node, 0).map(({ severity }) => severity);
-  if (isAsleep(node)) return ["neutral", "moon", "Asleep"] as const;
+  if (isAsleep(node)) {
+    if (sleepState(node) === "waking") return ["active", "spinner", "Waking"] as const;
+    return ["neutral", "moon", "Asleep"] as const;
+  }
   if (node.state === "left") return ["neutral", "stop", "Shut down"] as const;
   if (node.state === "dead") return ["danger", "alert", "Unreachable"] as const;
   if (node.state === "suspect") return ["warning", "alert", "Not responding"] as const;

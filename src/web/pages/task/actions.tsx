@@ -2,6 +2,7 @@ import type { ComponentProps } from "preact";
 import { useLocation } from "preact-iso";
 import { useState } from "preact/hooks";
 
+import { isSubmittedType } from "../../../core/task-type/submitted-file.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { itemLines } from "../../../present/item-notes.ts";
@@ -9,7 +10,7 @@ import { lostWorkText } from "../../../present/starts-over.ts";
 import { changeLines } from "../../../present/step-changes.ts";
 import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
-import { can, canChange } from "../../app/caller.ts";
+import { can, canChange, isRestricted } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import type { Question } from "../../ui/overlays.tsx";
@@ -31,6 +32,7 @@ export function TaskActions(props: {
   const buttons = buttonsOf(task, route);
   return (
     <>
+      {names.includes("retry") && <RunCurrent task={task} />}
       {names.map((name) =>
         name === "edit" ? (
           <button key={name} type="button" class="button" onClick={() => setEditing(true)}>
@@ -50,6 +52,17 @@ export function TaskActions(props: {
       {isEditing && <EditDialog task={task} onClose={() => setEditing(false)} />}
     </>
   );
+}
+
+function RunCurrent({ task: { schedule: name, scheduleChanged } }: { readonly task: TaskView }) {
+  const { route } = useLocation();
+  if (name === null || !scheduleChanged || isRestricted()) return null;
+  const run = async (): Promise<string> => {
+    const [first, ...others] = await api("POST /schedule/:name/run", { name });
+    route(first && others.length === 0 ? link("tasks", first.id) : link("schedules", name));
+    return `Submitted the current version of ${name}.`;
+  };
+  return <Action label="Run current version" icon="play" look="primary" scope="submit" run={run} />;
 }
 
 type Buttons = Record<
@@ -89,7 +102,11 @@ function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
     pause: { label: "Pause", icon: "pause", run: () => put("pause").then(() => "Paused.") },
     resume: { label: "Resume", icon: "play", run: () => put("resume").then(() => "Resumed.") },
     cancel: { label: "Cancel", icon: "stop", confirm: asks.cancel, run: cancel() },
-    retry: { label: "Retry", icon: "retry", run: retry({ id }) },
+    retry: {
+      label: retryLabel(task),
+      icon: "retry",
+      run: retry({ id }),
+    },
     retryFresh: {
       label: `Retry without ${task.group ? "checkpoints" : "the checkpoint"}`,
       icon: "retry",
@@ -111,6 +128,11 @@ function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
     forceCancel: { label: "Give up", icon: "alert", confirm: asks.giveUp, run: cancel(true) },
     forceRemove: { label: "Force remove", icon: "trash", confirm: asks.drop, run: remove(true) },
   };
+}
+
+function retryLabel({ scheduleChanged, type }: TaskView): string {
+  if (scheduleChanged) return "Retry old version";
+  return isSubmittedType(type) ? "Retry as submitted" : "Retry";
 }
 
 function danger(title: string, verb: string, text: string): Question {

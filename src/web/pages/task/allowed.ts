@@ -1,3 +1,4 @@
+import { isSubmittedType } from "../../../core/task-type/submitted-file.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 
@@ -17,7 +18,10 @@ export type ActionName =
 
 /** The actions that the node accepts for a task. `parent` is its group, if that is known. */
 export function allowedActions(task: TaskView, parent?: TaskView): readonly ActionName[] {
-  const names = actionsOfState(task);
+  // The form submits only stored types.
+  const names = actionsOfState(task).filter(
+    (name) => name !== "runAgain" || !isSubmittedType(task.type),
+  );
   if (task.interactive) return names.filter((name) => !needTerminal.has(name));
   if (task.parent === null) return names;
   const canRetryGroup = parent !== undefined && actionsOfState(parent).includes("retry");

@@ -1,23 +1,27 @@
 import { endpoint } from "../../../client/api/endpoint.ts";
 import { bytesText } from "../../../core/bytes.ts";
-import { formatDuration } from "../../../core/duration.ts";
 import { fromResourcesView, resourcesText } from "../../../core/resources/resources.ts";
+import { shownVariables } from "../../../core/schedule/cron-wrapper.ts";
+import { shownLabels } from "../../../core/schedule/imported.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { accountText } from "../../../present/owners.ts";
 import { gpuChoiceText } from "../../../present/resource-input.ts";
 import { checkpointPathsText, killGraceText } from "../../../present/stop-options.ts";
+import { shownPath } from "../../../present/submitted-file.ts";
+import { timeoutText } from "../../../present/timeout.ts";
 import { link, withQuery } from "../../api/urls.ts";
-import { isRestricted } from "../../app/caller.ts";
 import { Badge } from "../../ui/badge.tsx";
 import { byCaller } from "../../ui/by-caller.ts";
 import { CopyButton } from "../../ui/copy.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Card, Facts } from "../../ui/page.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
+import { TypeLink } from "../../ui/type-link.tsx";
 import { useItem } from "./attempt.tsx";
 import { download, DownloadButton } from "./download.tsx";
 import { Enter } from "./enter.tsx";
-import { NodeLink, PoolLink, TaskLink } from "./links.tsx";
+import { NodeLink, PoolLink, ScheduleLink, TaskLink } from "./links.tsx";
+import { SubmittedFile } from "./submitted-file.tsx";
 import { TimelineCard } from "./timeline-card.tsx";
 
 interface Props {
@@ -32,9 +36,10 @@ export function Details({ task }: Props) {
       <div class="task-details">
         <div class="stack">
           {task.result && <Values title="Result" values={task.result} />}
-          <Values title="Variables" values={task.defaultEnv} />
+          <Values title="Variables" values={shownVariables(task.defaultEnv)} />
           {task.after.length > 0 && <Dependencies task={task} />}
           {task.cleanups.length > 0 && <Cleanups task={task} />}
+          <SubmittedFile task={task} />
           {task.files.length > 0 && <Uploads task={task} />}
           {(task.notifications.length > 0 || task.notify) && <Notifications task={task} />}
         </div>
@@ -126,21 +131,22 @@ function Uploads({ task }: Props) {
       <ul class="task-rows">
         {[...Map.groupBy(task.files, ({ path }) => path)].map(([path, parts]) => {
           const isFile = parts.every(({ unpack, isList }) => !unpack && !isList);
+          const shown = shownPath(task.type, path);
           const encoded = path.split("/").map(encodeURIComponent).join("/");
           const target = endpoint("GET /task/:id/files/*", { id: task.id, "*": encoded });
           return (
             <li key={path}>
               <span class="task-link">
                 <Icon name={isFile ? "file" : "folder"} />
-                <code class="truncate">{path}</code>
+                <code class="truncate">{shown}</code>
               </span>
               <span class="muted number">
                 {bytesText(parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))}
               </span>
               {isFile && (
                 <DownloadButton
-                  name={`Download ${path}`}
-                  run={() => download(target, path.split("/").at(-1) ?? path)}
+                  name={`Download ${shown}`}
+                  run={() => download(target, shown.split("/").at(-1) ?? shown)}
                 />
               )}
             </li>
@@ -167,11 +173,12 @@ function Notifications({ task: { notify, notifications } }: Props) {
         </p>
       )}
       <ul class="task-rows">
-        {notifications.map(({ id, event, channel, state, at, error }) => (
+        {notifications.map(({ id, event, channel, account, state, at, error }) => (
           <li key={`${id} ${channel}`}>
             <Badge tone={deliveryTones[state]}>{state}</Badge>
             <span class="grow">
               {event} to {channel}
+              {account && ` for ${account}`}
               {error !== null && <span class="muted">: {error}</span>}
             </span>
             <span class="muted">{timeOf(at)}</span>
@@ -204,7 +211,7 @@ function About({ task }: Props) {
       <Facts
         rows={[
           ["Id", codeOf(task.id)],
-          ["Type", <a href={link("types", task.type)}>{task.type}</a>],
+          ["Type", <TypeLink type={task.type} />],
           ["Owner", <a href={withQuery(link("tasks"), { owner: task.owner })}>{task.owner}</a>],
           ["Account", accountText(task)],
           ["Labels", labelsOf(task)],
@@ -213,11 +220,7 @@ function About({ task }: Props) {
           ["Step", task.step],
           ["Index", task.index],
           ["Item", !task.pack && codeOf(task.item)],
-          [
-            "Schedule",
-            schedule &&
-              (isRestricted() ? schedule : <a href={link("schedules", schedule)}>{schedule}</a>),
-          ],
+          ["Schedule", schedule && <ScheduleLink name={schedule} />],
           ["Cleanup of", taskOf(task.cleanupOf?.id ?? null)],
           ["Retry of", taskOf(task.retryOf)],
           ["Retried by", taskOf(task.retriedBy)],
@@ -273,7 +276,7 @@ function gangRows({ group }: TaskView) {
 }
 
 function labelsOf({ labels }: TaskView) {
-  const pairs = Object.entries(labels).map((pair) => pair.join("="));
+  const pairs = Object.entries(shownLabels(labels)).map((pair) => pair.join("="));
   return (
     pairs.length > 0 && (
       <span class="task-tags">
@@ -301,7 +304,7 @@ function Options({ task }: Props) {
           ["Resources", resourcesText(fromResourcesView(task.resources))],
           ["Pool", task.pool && <PoolLink name={task.pool} />],
           ["Priority", task.priority],
-          ["Timeout", task.timeout === 0 ? "none" : formatDuration(task.timeout * 1_000)],
+          ["Timeout", timeoutText(task)],
           ["Kill grace", killGraceText(task)],
           ["Checkpoint paths", codeOf(checkpointPathsText(task))],
           ["Retries", task.retries],

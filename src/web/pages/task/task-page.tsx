@@ -18,6 +18,7 @@ import { CopyButton } from "../../ui/copy.tsx";
 import { Card, Facts, Page, Tabs } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { Elapsed, RelativeTime } from "../../ui/time.tsx";
+import { TypeLink } from "../../ui/type-link.tsx";
 import { groupTabs, GroupView } from "../group/group-view.tsx";
 import { PackItems } from "../group/member-list.tsx";
 import { Approvals } from "../group/run-controls.tsx";
@@ -25,7 +26,7 @@ import { TaskActions } from "./actions.tsx";
 import { useItem } from "./attempt.tsx";
 import { Details } from "./details.tsx";
 import { FilesTab } from "./files/files-tab.tsx";
-import { NodeLink } from "./links.tsx";
+import { NodeLink, TitledScheduleLink } from "./links.tsx";
 import { LogTab } from "./log/log-tab.tsx";
 import { Usage } from "./usage.tsx";
 import { WhyCard } from "./why.tsx";
@@ -167,12 +168,22 @@ function RetryLink({ task: { retriedBy, state } }: { readonly task: TaskView }) 
   return <a href={withQuery(link("tasks", retriedBy), { item })}>See its retry</a>;
 }
 
+function Origin({ task: { type, schedule, scheduleChanged } }: { readonly task: TaskView }) {
+  if (schedule === null) return <TypeLink type={type} />;
+  return (
+    <span>
+      schedule <TitledScheduleLink name={schedule} />
+      {scheduleChanged && " (changed since)"}
+    </span>
+  );
+}
+
 function Summary({ task }: { readonly task: TaskView }) {
-  const { id, type, node } = task;
+  const { id, node } = task;
   return (
     <div class="task-subtitle">
       <Identity id={id} />
-      <a href={link("types", type)}>{type}</a>
+      <Origin task={task} />
       {task.group?.gang && <span>gang of {counted(task.group.total, "node")}</span>}
       {task.step !== null && <span>step {task.step}</span>}
       {task.item !== null && !task.pack && <span>item {task.item}</span>}

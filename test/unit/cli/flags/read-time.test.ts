@@ -36,6 +36,7 @@ describe("a time flag", () => {
     ["9am tomorrow", "future", "2027-01-05T08:00Z"],
     ["yesterday", "past", "2027-01-02T23:00Z"],
     ["monday 9:00", "future", "2027-01-11T08:00Z"],
+    ["2026-12", "past", "2026-11-30T23:00Z"],
     ["fri", "past", "2026-12-31T23:00Z"],
     ["2h", "future", "2027-01-04T14:00Z"],
     ["2h", "past", "2027-01-04T10:00Z"],
@@ -63,6 +64,10 @@ describe("a time flag", () => {
     ["", "use a time such as"],
   ])("rejects %j", (text, cause) => {
     expect(() => read(text)).toThrow(cause);
+  });
+
+  it.each(["last month", "2026-13"])("suggests no future time for the past time %j", (text) => {
+    expect(() => read(text, "past")).toThrow(/^(?!.*tomorrow)/);
   });
 
   it("starts a day at the clock change if that skips midnight", () => {

@@ -390,3 +390,8 @@ test("show explains attempt numbers that were used up without a start", () => {
   const run = shownTask({ state: "SUCCESS", attempt: 2, attempts: [], group });
   expect(renderTask(run, { now, colour: false })).not.toContain("no recorded start");
 });
+
+test("show has the timeout of a colleague's private task", () => {
+  const task = shownTask({ private: true, timeout: 7_200 });
+  expect(renderTask(task, { now, colour: false })).toMatch(/^timeout +2h$/m);
+});

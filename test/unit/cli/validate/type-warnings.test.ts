@@ -184,3 +184,13 @@ test("a schedule's option must exist for a built-in driver", async () => {
     { valid: false, problems: [{ message: expect.stringContaining("did you mean network?") }] },
   ]);
 });
+
+test.each([
+  ['executor = "/bin/sh"\ncommand = "#!/bin/bash -e\\nfalse"', 1],
+  ['executor = "bash"\nsteps.s.command = "#!/usr/bin/env python3\\nexit(1)"', 1],
+  ['executor = "python3"\ncommand = "#!/usr/bin/env python3\\nexit(1)"', 0],
+  ['executor = "bash"\ncommand = "#!/bin/bash\\nfalse"', 0],
+  ['command = "#!/bin/bash -e\\nfalse"', 0],
+])("%j gets %i warnings that executor hides its #! line", (toml, count) => {
+  expect(warnings(toml)).toEqual(Array(count).fill(expect.stringMatching(/#! line.*executor/)));
+});

@@ -77,6 +77,7 @@ test.each([
   ['as = "BLANKET_A"\neach = ["a"]', "as", "reserved"],
   ['as = "A"\neach = ["a"]\nsecrets = ["A"]', "as", "is a secret"],
   ['allow_failure = "maybe"', "allow_failure", "true or false"],
+  ['cmd = "true"', "cmd", "did you mean command"],
   ["continue_on_error = true", "continue_on_error", "did you mean allow_failure"],
   ['if = "$A == yes"', "if", "only_if"],
   ['only_if = "A == yes"', "only_if", "must be a table"],

@@ -90,6 +90,17 @@ it("keeps a launcher until the trap below it has run", () => {
   expect(told).toEqual({ bash: 0, train: 0, timeout: 8_500 });
 });
 
+it.each(["train", "bash"])("keeps Apptainer's image until %s has saved", (name) => {
+  const runtime = "Apptainer runtime parent: a.sif";
+  const { told } = play({
+    [runtime]: { catches: true },
+    squashfuse_ll: { below: runtime, catches: true },
+    sh: { below: runtime },
+    [name]: { ...train, below: "sh" },
+  });
+  expect(told).toEqual({ sh: 0, [name]: 0, [runtime]: 3_500, squashfuse_ll: 3_600 });
+});
+
 it("keeps the shell of a terminal", () => {
   const { told } = play({ sh: {}, train: { ...train, below: "sh" } }, { isOnTerminal: true });
   expect(told).toEqual({ train: 0, sh: 3_500 });

@@ -96,9 +96,9 @@ const drivers = (clock) => ["container", "plug"].map((name) => createQueueDriver
 const boxed = 'command = "true"\n[container]\nimage = "debian"';
 const refused = (field: string) => ({ code: "FIELD_INVALID", details: { field } });
 
-test("a person's task, step, schedule or edit cannot have a container", async () => {
+test("a person's task, step, schedule or edit cannot have Docker", async () => {
   const lab = await startGroupCluster(["rabbit"], { hasAccounts: true, drivers });
-  await lab.apply("boxed", boxed);
+  await lab.apply("boxed", `${boxed}\nruntime = "docker"`);
   await lab.apply("inner", '[steps.a]\ntype = "boxed"');
   const { id } = await lab.submit({ type: "boxed", driver: "local", tags: ["none"], ...ada });
   const definition = { ...scheduleDefaults, when: "@daily", task: { ...task, type: "boxed" } };
@@ -109,6 +109,31 @@ test("a person's task, step, schedule or edit cannot have a container", async ()
     () => lab.at((control) => control.edit(id, { driver: "container" })),
   ];
   for (const act of acts) await expect(act()).rejects.toMatchObject(refused("driver"));
+});
+
+test("a person's container needs Apptainer, on a node that runs it as them", async () => {
+  const lab = await startGroupCluster(["rabbit"], { hasAccounts: true, drivers });
+  await lab.apply("boxed", boxed);
+  const edited = await lab.submit({ tags: ["none"], ...ada });
+  await lab.at((control) => control.edit(edited.id, { image: "mine", tags: [] }));
+  const own = await lab.submit({ image: "mine", cwd: "/home/ada", ...ada });
+  for (const job of [edited, own, await lab.submit({ type: "boxed", ...ada })]) {
+    expect(await lab.find(job)).toMatchObject({
+      driver: "apptainer",
+      cause: "no-node",
+      reason: expect.stringContaining("install Apptainer"),
+      requires: expect.arrayContaining(["person-images"]),
+    });
+  }
+});
+
+test("the task user gets no image of a caller's choice from Apptainer either", async () => {
+  const lab = await startGroupCluster(["rabbit"], { hasAccounts: true, drivers });
+  await lab.apply("boxed", `${boxed}\nruntime = "apptainer"`);
+  const withSecrets = { type: "boxed", person: { account: "ada", asTaskUser: true } } as const;
+  await expect(lab.submit(withSecrets)).rejects.toMatchObject(refused("driver"));
+  for (const fields of [withSecrets, { type: "boxed" }])
+    await expect(lab.submit({ ...fields, image: "mine" })).rejects.toMatchObject(refused("image"));
 });
 
 test("only a type configures a driver that runs as root", async () => {

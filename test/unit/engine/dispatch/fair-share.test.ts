@@ -148,9 +148,10 @@ it("shares the claims ahead for very short tasks", { tags: "smoke" }, async () =
   await job("a", { ...one, ...range(5_000) });
   while (starts.mock.calls.length < 100) await pass(20);
   await job("b", { ...two, ...range(5_000) });
-  while (starts.mock.calls.length < 400) await pass(20);
-  const last = starts.mock.calls.slice(-200).map(([request]) => request);
-  expect(last.filter(({ maxRunning }) => maxRunning).length).toBeGreaterThan(100);
+  // The second array needs about 200 starts to catch up. After that, half are claimed ahead.
+  while (starts.mock.calls.length < 900) await pass(20);
+  const last = starts.mock.calls.slice(-500).map(([request]) => request);
+  expect(last.filter(({ maxRunning }) => maxRunning).length / last.length).toBeGreaterThan(0.45);
   const second = last.filter(({ environment }) => environment.LABEL === "b");
   expect(Math.abs(second.length / last.length - 0.5)).toBeLessThan(0.1);
 });

@@ -1,7 +1,8 @@
-/** Goal: a task avoids nodes with another copy of its directory, or without its person's home. */
 import { describe, expect, it } from "vitest";
 
 import { supportedFeatures } from "../../../../src/core/features.ts";
+/** Goal: a task avoids nodes with another copy of its directory, or without its person's home. */
+import { directoryNeed } from "../../../../src/core/task/local-directory.ts";
 import { createFakeAccounts } from "../../../doubles/accounts.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
@@ -79,6 +80,28 @@ describe("a local directory", () => {
     await cluster.pass(20_000);
     await cluster.at((control) => control.cordon("rabbit", false));
     expect(await cluster.ended(task)).toMatchObject({ node: "rabbit" });
+  });
+
+  it.for([
+    ["holds while another program keeps the card busy", { state: "busy" }, 1, true],
+    ["holds while the card is broken", { state: "broken", problem: "lost" }, 1, true],
+    [
+      "does not hold if a repaired card would be too few",
+      { state: "broken", problem: "lost" },
+      2,
+      false,
+    ],
+  ])("%s", ([, { state, problem }, gpus, isBound]) => {
+    const directory = { node: "rabbit", path: "/proj", id: copies.rabbit };
+    const files = [{ isEnvironment: true, directory }];
+    const spec = { type: "plain", tags: [], cwd: "/proj", files, resources: { gpus } };
+    const member = {
+      types: { plain: "digest" },
+      groups: [{ slots: 1, tags: [] }],
+      gpus: { cards: [{ id: "0", state }], problem },
+    };
+    const need = directoryNeed(spec, () => ({ status: "alive", member }));
+    expect(need).toEqual({ path: "/proj", bound: isBound ? directory : undefined });
   });
 
   it("holds while its node is off", async () => {

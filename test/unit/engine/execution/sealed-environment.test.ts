@@ -1,7 +1,8 @@
-/** Goal: a detached task gets its caller's environment, which only its own attempts can read. */
 import { describe, expect, it } from "vitest";
 
 import { parseSubmission } from "../../../../src/contract/rest/submission.ts";
+/** Goal: a detached task gets its caller's environment, which only its own attempts can read. */
+import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import type { TaskSpec } from "../../../../src/core/task/spec.ts";
 import type { EngineOptions } from "../../../../src/engine/base/ports.ts";
 import { callerVariables } from "../../../../src/engine/execution/caller-environment.ts";
@@ -71,7 +72,9 @@ describe("the command", () => {
       Array(10).fill(password),
     );
     const lines = await backUp(cluster);
-    expect(lines.filter((line) => JSON.parse(line).kind === "blob")).toHaveLength(2);
+    const [{ hours }, ...items] = lines.map((line) => JSON.parse(line));
+    const uploads = items.filter(({ kind, sha256 }) => kind === "blob" && sha256 !== hours.sha256);
+    expect(uploads).toHaveLength(2);
     expect(await cluster.keys()).toHaveLength(1);
     const exported = await cluster.at((control) => Array.fromAsync(control.export({})));
     expect(JSON.stringify([exported, lines])).not.toContain(password);
@@ -190,7 +193,7 @@ describe("another person", () => {
 describe("a submission is refused", () => {
   it.each([
     ["a strict type", 'command = "x"\nstrict_environment = true', "ENVIRONMENT_INVALID"],
-    ["a workflow", '[steps.a]\ncommand = "x"', "FIELD_INVALID"],
+    ["a step with a batch driver", '[steps.a]\ncommand = "x"\ndriver = "slurm"', "FIELD_INVALID"],
   ])("for %s", async (_name, toml, code) => {
     const cluster = await start(["rabbit"]);
     await expect(cluster.workflow(toml, sealed)).rejects.toMatchObject({ code });
@@ -206,5 +209,55 @@ describe("a submission is refused", () => {
     const parse = () => parseSubmission({ type: "plain", ...sealed, ...fields });
     const message = expect.not.stringContaining(password);
     expect(parse).toThrow(expect.objectContaining({ code: "FIELD_INVALID", message }));
+  });
+});
+
+describe("a workflow", () => {
+  it("gives every step the directory and the variables, and a retry keeps steps", async () => {
+    const cluster = await start(trio, new Set(["otter"]));
+    await cluster.apply("inner", 'steps.nested.command = "nested"');
+    cluster.script["last"] = { exits: [1] };
+    const toml = `timeout = "5m"
+      steps.first = { command = "first" }
+      steps.picky = { command = "picky", uses = [] }
+      steps.sub = { type = "inner" }
+      steps.last = { command = "last", needs = ["first", "picky", "sub"] }`;
+    const run = await cluster.ended(await cluster.workflow(toml, sealed));
+    await cluster.ended(await cluster.retry(run));
+    expect(cluster.labels().toSorted()).toEqual(["first", "last", "last", "nested", "picky"]);
+    for (const each of cluster.runs)
+      expect(each).toMatchObject({ node: "otter", environment: { PASSWORD: password } });
+    const expected = { cwd: sealed.cwd, timeout: 300, driver: "local", files: [] };
+    expect(await cluster.find(cluster.runs.at(-1))).toMatchObject(expected);
+
+    await cluster.apply("inner", 'command = "x"\nstrict_environment = true');
+    const refusal = { code: "ENVIRONMENT_INVALID" };
+    await expect(cluster.retry(run)).rejects.toMatchObject(refusal);
+    await expect(cluster.workflow(toml, sealed)).rejects.toMatchObject(refusal);
+  });
+});
+
+describe("a schedule", () => {
+  it("gives its runs the variables, and only its owner can change their task", async () => {
+    const cluster = await start(["rabbit"]);
+    const task = { type: "plain", environment: { LABEL: "tick" }, tags: [], files: [], ...sealed };
+    const settings = { definition: { ...scheduleDefaults, when: "@every 10s", task } };
+    const saved = await cluster.as("ada", (api) => api.setSchedule("tick", settings, "ada"));
+    expect(saved.schedule.task).toMatchObject({ hasSealedEnvironment: true });
+    expect(saved.schedule.task).not.toHaveProperty("uploads");
+    const run = await cluster.started("tick");
+    expect(run.environment["PASSWORD"]).toBe(password);
+    expect((await cluster.find(run)).timeout).toBeGreaterThan(0);
+    expect(JSON.stringify([saved, await backUp(cluster)])).not.toContain(password);
+
+    const edit = (change) => cluster.as("ben", (api) => api.editSchedule("tick", change, "ben"));
+    await edit((definition) => ({ definition, paused: true }));
+    const refusal = { code: "SCOPE_EXCEEDED" };
+    await expect(
+      edit((old) => ({ definition: { ...old, task: { ...old.task, cwd: "/home/ben" } } })),
+    ).rejects.toMatchObject(refusal);
+    await expect(
+      cluster.as("ben", (api) => api.setSchedule("tick", settings, "ben")),
+    ).rejects.toMatchObject(refusal);
   });
 });

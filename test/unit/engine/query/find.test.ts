@@ -123,3 +123,17 @@ it("finds a name, a key and a retry through another node, right after the submis
   const retry = await cluster.ask("rabbit", (control) => control.retry(id, "local"));
   await cluster.until("otter knows the retry", async () => (await find(id)).retriedBy === retry.id);
 });
+
+it("names the only unfinished one among an owner's tasks of a name", async () => {
+  const { control, waiting, idOf } = await startWorld();
+  const unfinished = (name) => idOf(name).catch(({ details }) => details.unfinished);
+  const first = await waiting({ name: "x" });
+  const second = await waiting({ name: "x" });
+  expect(await unfinished("x")).toBeUndefined();
+  await control.cancel(second);
+  expect(await unfinished("x")).toBe(first);
+  await control.cancel(await waiting({ key: "x" }));
+  expect([await unfinished("x"), await unfinished("name:x")]).toEqual([undefined, first]);
+  await control.cancel(await waiting({ name: "x", owner: "ben" }));
+  expect(await unfinished("name:x")).toBeUndefined();
+});

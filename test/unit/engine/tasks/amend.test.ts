@@ -18,8 +18,9 @@ async function startTask(type: SimType, fields: Parameters<typeof orderOf>[2] = 
   onTestFinished(() => expect(scene.fault()).toBeUndefined());
   const order = orderOf(type, "order", { runMs: 20_000, tags: [owner.name], ...fields });
   const { task } = await ask(owner, (control) => control.submit(order, "user"));
-  await pass(1_000);
   const id = task.id as TaskId;
+  await pass(10_000, () => owner.disk().get("task", id)?.started[1] !== undefined);
+  await pass(1_000);
   return {
     ...scene,
     owner,

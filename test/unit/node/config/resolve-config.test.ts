@@ -56,6 +56,11 @@ function refusal(flags: NodeFlags, environment: NodeOptions["environment"] = {})
   throw new Error("it was taken");
 }
 
+test("wake_on_lan implies sleeps, and refuses its opposite", () => {
+  expect(resolved({ config: file("wake_on_lan = true") })).toMatchObject({ sleeps: true });
+  expect(refusal({ config: file("sleeps = false"), wakeOnLan: true }).code).toBe("CONFIG_INVALID");
+});
+
 describe("defaults", () => {
   test("a node without any word gets a whole configuration", () => {
     const { typeDirectories, sources, ...rest } = resolved({});
@@ -88,10 +93,12 @@ describe("defaults", () => {
       passEnvironment: [],
       proxy: "",
       noProxy: [],
+      webUrl: "",
       uploadBytesMax: 1_099_511_627_776,
       insecure: false,
       strictEnvironment: false,
       sleeps: false,
+      wakeOnLan: false,
       acceptClusterTypes: true,
       readOnly: false,
       requestsPerSecondMax: 1_000,
@@ -329,5 +336,16 @@ describe("mistakes", () => {
     expect(refusal({ config: "nowhere.toml" }).message).toContain(
       "the configuration file /srv/work/nowhere.toml does not exist",
     );
+  });
+});
+
+describe("timeout_max", () => {
+  test.each(['"3d"', '"3-00:00:00"', "259200"])("reads %s", (value) => {
+    const config = resolved({ config: file(`timeout_max = ${value}`) });
+    expect(engineSettings(config).timeoutMsMax).toBe(259_200_000);
+  });
+
+  test.each(["0", "-1", '""', '"1 month"', '"72:00"', "true"])("refuses %s", (value) => {
+    expect(refusal({ config: file(`timeout_max = ${value}`) }).message).toContain("timeout_max");
   });
 });
