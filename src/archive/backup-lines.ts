@@ -45,6 +45,8 @@ interface Tally {
   readonly leftOut: LeftOut[];
   readonly broken: number[];
   attachments: number;
+  /** The hash of the blob with the owners' hours, which is not counted as a stored file. */
+  hours?: string | undefined;
 }
 
 /** Yields the text of a backup, in chunks. */
@@ -74,7 +76,8 @@ async function* linesOf(items: AsyncIterable<BackupItem>): AsyncGenerator<string
         tally.leftOut.push(missing(`the task ${item.record.id}: its record is too large`));
         continue;
       }
-      if (item.kind !== "header") countEntry(tally, item);
+      if (item.kind === "header") tally.hours = item.hours?.sha256;
+      else countEntry(tally, item);
       yield line;
     }
   }
@@ -85,6 +88,10 @@ async function* linesOf(items: AsyncIterable<BackupItem>): AsyncGenerator<string
 
 function count({ counts }: Tally, kind: string): void {
   counts[kind] = (counts[kind] ?? 0) + 1;
+}
+
+function countAttachment(tally: Tally, head: Attachment): void {
+  if (head.kind !== "blob" || head.sha256 !== tally.hours) count(tally, head.kind);
 }
 
 function countEntry(tally: Tally, entry: BackupEntry): void {
@@ -144,7 +151,7 @@ async function* attachmentLines(
     );
     return;
   }
-  count(tally, head.kind);
+  countAttachment(tally, head);
   const { named = [], lost = 0 } = watch.result() ?? {};
   for (const { path, reason } of named)
     tally.leftOut.push(omitted(`${path} in ${what}: ${reason}`));

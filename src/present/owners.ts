@@ -27,7 +27,7 @@ export function describePlace({ place, ahead }: QueuePlace): string {
 
 /** For nodes that do not confine their tasks. */
 export function unconfinedText(nodes: readonly string[]): string {
-  return `on ${nodes.join(", ")}, --own and --max-priority only prevent accidents, because a task can get around them; to enforce them, set task_user and local_access = "owner" there`;
+  return `on ${nodes.join(", ")}, timeout_max, --own and --max-priority only prevent accidents, because a task can get around them; to enforce them, set task_user and local_access = "owner" there`;
 }
 
 /** Says why a private task or schedule shows so little. */
@@ -42,4 +42,12 @@ export function skippedPrivateText(count: number, noun: "task" | "schedule"): st
 /** The Unix user that a person's task runs as. */
 export function accountText({ account, asTaskUser }: Person): string | undefined {
   return asTaskUser ? `${account}; runs as the task user, because its type has secrets` : account;
+}
+
+/**
+ * Such as ` by ci`. Empty for `local` on a person's work: it would read like another person, but
+ * only means that the caller used no token.
+ */
+export function byText(caller: string, { account }: Person): string {
+  return caller === "local" && account ? "" : ` by ${caller}`;
 }

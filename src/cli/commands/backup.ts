@@ -15,7 +15,7 @@ import { print } from "../terminal/terminal.ts";
 export class Backup extends Command {
   static override summary = "Save the whole cluster to a file.";
   static override description = [
-    "Saves cluster types, schedules, pools, access tokens and all tasks, with their uploads and declared outputs, while the cluster runs. Ends with a list of what was left out, and exits with code 1 if data is missing. See docs/backup.md.",
+    "Saves cluster types, schedules, pools, access tokens, the owners' hours and all tasks, with their uploads and declared outputs, while the cluster runs. Ends with a list of what was left out, and exits with code 1 if data is missing. See docs/backup.md.",
     "Secrets are saved only encrypted, with a passphrase from BLANKET_BACKUP_PASSPHRASE or a prompt. The rest of the file is not encrypted, and includes the variables of tasks. Needs the admin scope.",
   ].join("\n\n");
   static override examples = [

@@ -1,4 +1,5 @@
 import type { OwnerView } from "../../core/access/owner.ts";
+import type { Hours, HoursView, OwnerHours } from "../../core/hours/view.ts";
 import { hasSeveralOwners } from "../../present/owners.ts";
 import { renderTable, type Screen } from "../present/table.ts";
 import { fit } from "../present/width.ts";
@@ -16,12 +17,32 @@ export function ownerColumn(
 }
 
 export function renderOwners(owners: readonly OwnerView[], screen: Screen): string {
-  const rows = owners.map(({ name, running, waiting, cpuHours, gpuHours }) => [
+  const rows = owners.map(({ name, running, waiting, ...hours }) => [
     name,
     String(running),
     String(waiting),
-    cpuHours.toFixed(2),
-    gpuHours.toFixed(2),
+    ...hoursCells(hours),
   ]);
   return renderTable(["OWNER", "RUNNING", "WAITING", "CPU-HOURS", "GPU-HOURS"], rows, screen);
+}
+
+export function renderHours(owners: readonly OwnerHours[], screen: Screen): string {
+  const rows = owners.map((owner) => [owner.name, ...hoursCells(owner)]);
+  return renderTable(["OWNER", "CPU-HOURS", "GPU-HOURS"], rows, screen);
+}
+
+export function renderDailyHours(owners: readonly OwnerHours[], screen: Screen): string {
+  const rows = owners.flatMap(({ name, days }) =>
+    days.map((each) => [name, each.day, ...hoursCells(each)]),
+  );
+  return renderTable(["OWNER", "DAY", "CPU-HOURS", "GPU-HOURS"], rows, screen);
+}
+
+function hoursCells({ cpuHours, gpuHours }: Hours): readonly string[] {
+  return [cpuHours.toFixed(2), gpuHours.toFixed(2)];
+}
+
+export function periodNote({ firstDay, lastDay }: HoursView): string {
+  const end = lastDay === null ? "until now" : `through ${lastDay}`;
+  return `Hours from ${firstDay ?? "the first kept day"} ${end}, in UTC.`;
 }

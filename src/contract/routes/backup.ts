@@ -20,6 +20,12 @@ const header = Type.Object(
     version: Type.String(),
     at: Type.Integer({ minimum: 0, maximum: 8e15 }),
     nodes: Type.Array(Type.String()),
+    hours: Type.Optional(
+      Type.Object({
+        format: Type.Integer(),
+        sha256: Type.Optional(Type.String({ pattern: "^[0-9a-f]{64}$" })),
+      }),
+    ),
     lock: Type.Optional(
       Type.Object({
         salt: Type.String(),
@@ -106,6 +112,9 @@ export const restoreEntries = {
       isResumed: Type.Boolean({
         description: "The cluster was resumed before, so nothing waits for a resume.",
       }),
+      readsHours: Type.Optional(
+        Type.Boolean({ description: "Set in the last batch, which restores the owners' hours." }),
+      ),
       leftOut: Type.Array(
         Type.Object({
           what: Type.String(),

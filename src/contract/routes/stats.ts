@@ -71,7 +71,7 @@ export const showStats = {
       type: Type.Optional(
         Type.String({
           minLength: 1,
-          description: "Only the tasks of this type.",
+          description: "Only the tasks of this type. `./` stands for all submitted files.",
           examples: ["bash_task"],
         }),
       ),
@@ -96,6 +96,11 @@ const Queue = Type.Object(
   { title: "Queue" },
 );
 
+const hours = {
+  cpuHours: Type.Number({ description: "Run time times requested CPUs, by default 1." }),
+  gpuHours: Type.Number({ description: "Run time times requested GPUs." }),
+};
+
 export const listOwners = {
   method: "GET",
   path: "/owner/",
@@ -110,11 +115,72 @@ export const listOwners = {
           waiting: Type.Integer({
             description: "Other unfinished tasks, and the remaining items of arrays.",
           }),
-          cpuHours: Type.Number({ description: "Run time times requested CPUs, by default 1." }),
-          gpuHours: Type.Number({ description: "Run time times requested GPUs." }),
+          ...hours,
         },
         { title: "Owner" },
       ),
+    ),
+  },
+} as const satisfies Route;
+
+const Day = Type.String({ description: "A date in UTC.", examples: ["2026-11-24"] });
+
+export const showHours = {
+  method: "GET",
+  path: "/owner/hours",
+  scope: "read",
+  summary: "Get each owner's CPU and GPU hours by day, including those of deleted tasks.",
+  query: Type.Object(
+    {
+      since: Type.Optional(
+        Type.String({
+          description: "A date or a time. Its whole day in UTC counts. Default: all kept days.",
+          examples: ["2026-11-01"],
+        }),
+      ),
+      until: Type.Optional(
+        Type.String({
+          description: "Only the days that begin before this date or time.",
+          examples: ["2026-12-01"],
+        }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
+  answers: {
+    200: Type.Object(
+      {
+        firstDay: Type.Union([Day, Type.Null()], { description: "Null without `since`." }),
+        lastDay: Type.Union([Day, Type.Null()], { description: "Null without `until`." }),
+        owners: Type.Array(
+          Type.Object(
+            {
+              name: Type.String({ examples: ["ada"] }),
+              ...hours,
+              days: Type.Array(Type.Object({ day: Day, ...hours }, { title: "DayHours" }), {
+                description: "Oldest first, without the days on which nothing of theirs ran.",
+              }),
+            },
+            { title: "OwnerHours" },
+          ),
+        ),
+        gaps: Type.Array(
+          Type.Object(
+            {
+              cause: Type.String({
+                description: "older, lost, removed, unreachable, damaged or expired.",
+                examples: ["unreachable"],
+              }),
+              nodes: Type.Array(Type.String({ examples: ["otter"] })),
+              lastDay: Day,
+              message: Type.String(),
+            },
+            { title: "HoursGap" },
+          ),
+          { description: "Why the figures may be too low.", examples: [[]] },
+        ),
+      },
+      { title: "Hours" },
     ),
   },
 } as const satisfies Route;

@@ -6,6 +6,7 @@ import type { TaskRecord } from "../task/record.ts";
 import type { NamedHeader } from "../task/spec.ts";
 
 export const backupFormat = 1;
+export const hoursFormat = 1;
 
 /** The first line of a backup. */
 export interface BackupHeader {
@@ -18,6 +19,8 @@ export interface BackupHeader {
   readonly nodes: readonly string[];
   /** Set if it has secrets. `check` decrypts only with the right passphrase. */
   readonly lock?: { readonly salt: string; readonly check: Encrypted };
+  /** The blob with the owners' hours, if there are any. Absent if the version counted none. */
+  readonly hours?: { readonly format: number; readonly sha256?: string };
 }
 
 /** The label of `lock.check`. No secret can have this name. */
@@ -83,6 +86,8 @@ export interface RestoreCounts {
   readonly rerun: number;
   /** The cluster was resumed before, so nothing is paused, and only secrets were added. */
   readonly isResumed: boolean;
+  /** Set in the last batch, unless the node is too old to restore the owners' hours. */
+  readonly readsHours?: boolean;
   readonly leftOut: readonly LeftOut[];
 }
 

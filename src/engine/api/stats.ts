@@ -1,12 +1,15 @@
+import { periodOf, toHoursView } from "../../core/hours/view.ts";
 import type { StatsControl } from "../../ports/control/stats.ts";
 import type { EnginePorts } from "../base/ports.ts";
+import { gatherHours } from "../hours/gather.ts";
+import type { HoursDeps } from "../hours/sync.ts";
 import type { CurrentStats } from "../stats/current.ts";
 import { gatherGpus, type GpusDeps } from "../stats/gpus.ts";
 import type { StatsHistory } from "../stats/history.ts";
 import { sumOwners } from "../stats/owners.ts";
 import { gatherUsage, type UsageDeps } from "../stats/usage.ts";
 
-interface StatsApiDeps extends GpusDeps, UsageDeps {
+interface StatsApiDeps extends GpusDeps, UsageDeps, HoursDeps {
   readonly ports: EnginePorts;
   readonly statsHistory: StatsHistory;
   readonly currentStats: CurrentStats;
@@ -19,6 +22,10 @@ export function createStatsApi(deps: StatsApiDeps): StatsControl {
     currentStats,
     gpus: () => gatherGpus(deps),
     owners: () => sumOwners(deps.replica.rows, deps.ports.clock.now()),
+    async hours(query) {
+      const period = periodOf(query);
+      return toHoursView(await gatherHours(deps), period);
+    },
     usage: (ids) => gatherUsage(deps, ids),
   };
 }

@@ -23,11 +23,14 @@ import { everyNode } from "../files/fetch-blobs.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { createResultFiles } from "../files/result-files.ts";
 import { lagging } from "../groups/availability.ts";
+import type { HoursDeps } from "../hours/sync.ts";
 import { ownerNames } from "../query/export-tasks.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
+import { saveHours } from "./hours.ts";
 import { type Snapshot, type SnapshotDeps, takeSnapshot } from "./snapshot.ts";
 
 type BackupDeps = SnapshotDeps &
+  HoursDeps &
   Parameters<typeof createResultFiles>[0] & {
     readonly session: Session;
     readonly tokens: Tokens;
@@ -75,6 +78,7 @@ export function createBackup(deps: BackupDeps): BackupControl["backup"] {
 
 async function* items(run: Run): AsyncGenerator<BackupItem> {
   const { deps, request } = run;
+  const { hours, blob } = await saveHours(deps);
   const snapshot = await takeSnapshot(deps);
   const { cipher, ...lock } = await lockFor(run);
   yield {
@@ -84,6 +88,7 @@ async function* items(run: Run): AsyncGenerator<BackupItem> {
     at: snapshot.at,
     nodes: [...new Set([deps.options.nodeId, ...everyNode(deps)])],
     ...lock,
+    hours,
   };
   for (const token of deps.tokens.all()) yield { kind: "token", token };
   for (const ids of chunksOf([...snapshot.ended], chunkTasks)) {
@@ -105,6 +110,8 @@ async function* items(run: Run): AsyncGenerator<BackupItem> {
   }
   // Last, because a pool takes back the permits of runs that it does not find.
   for (const record of snapshot.named.filter(hasNamedValue)) yield* namedItems(run, record, cipher);
+  // At the end, because a node deletes a blob that stays unused for long.
+  if (blob !== undefined) yield blob;
   for (const each of snapshot.leftOut) yield { kind: "left-out", ...each };
   for (const [node, { size }] of run.gone) {
     const why = `${node} was removed from the cluster, and no other node has a copy`;

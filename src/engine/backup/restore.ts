@@ -41,9 +41,10 @@ import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import { storeOnQuorum, type StoreOnQuorumDeps } from "../replication/store-on-quorum.ts";
 import type { ScheduleClock } from "../schedules/schedule-clock.ts";
+import { restoreHours, type RestoreHoursDeps } from "./hours.ts";
 import { syncWithAll } from "./snapshot.ts";
 
-export interface RestoreDeps extends StoreOnQuorumDeps {
+export interface RestoreDeps extends StoreOnQuorumDeps, RestoreHoursDeps {
   readonly ports: EnginePorts;
   readonly session: Session;
   readonly replica: Replica;
@@ -153,6 +154,7 @@ export async function restoreBatch(deps: RestoreDeps, batch: RestoreBatch): Prom
     ).flat(),
   );
   if (batch.isLast === true) {
+    results.push(...(await restoreHours(deps, header)));
     await syncWithAll(deps);
     await setPhase(deps, header.at, "paused");
   }
@@ -164,6 +166,7 @@ export async function restoreBatch(deps: RestoreDeps, batch: RestoreBatch): Prom
     interrupted,
     rerun: count("rerun"),
     isResumed: isResumed(deps),
+    ...(batch.isLast === true && { readsHours: true }),
     leftOut: results.flatMap((each) =>
       typeof each === "string" ? [] : { what: each.what, isMissing: each.isMissing },
     ),

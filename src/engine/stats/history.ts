@@ -3,6 +3,7 @@ import { limits } from "../../core/limits.ts";
 import { countChange, countTimes, type TaskTimes } from "../../core/stats/count-record.ts";
 import { createTimeline, readTimelines, tidy, type Timeline } from "../../core/stats/timeline.ts";
 import type { StatsQuery, StatsView } from "../../core/stats/view.ts";
+import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
@@ -21,12 +22,16 @@ export interface StatsHistory {
   reset(): void;
 }
 
+/** Submitted files share one timeline, so that they cannot use up those of stored types. */
+const allFiles = "./";
+
 export function createStatsHistory(clock: Pick<Clock, "now">): StatsHistory {
   const byType = new Map<string, Timeline>();
   /** Shared by the types beyond the limit. */
   let others: Timeline | undefined;
 
-  function timelineOf(type: string): Timeline {
+  function timelineOf(name: string): Timeline {
+    const type = isSubmittedType(name) ? allFiles : name;
     const known = byType.get(type);
     if (known !== undefined) return known;
     if (byType.size >= limits.statsTypesMax) return (others ??= createTimeline());
@@ -37,6 +42,10 @@ export function createStatsHistory(clock: Pick<Clock, "now">): StatsHistory {
 
   function select(type: string | undefined): readonly Timeline[] {
     if (type === undefined) return [...byType.values(), ...(others ? [others] : [])];
+    if (isSubmittedType(type)) {
+      const message = `submitted files are counted together; use the type ${allFiles} instead.`;
+      throw new BlanketError("QUERY_INVALID", message, { field: "type" });
+    }
     const timeline = byType.get(type);
     if (timeline !== undefined) return [timeline];
     if (others === undefined) return [];

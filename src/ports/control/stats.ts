@@ -1,5 +1,6 @@
 import type { OwnerView } from "../../core/access/owner.ts";
 import type { GpusView } from "../../core/gpu/view.ts";
+import type { HoursQuery, HoursView } from "../../core/hours/view.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { CurrentStatsView, StatsQuery, StatsView } from "../../core/stats/view.ts";
@@ -13,6 +14,8 @@ export interface StatsControl {
   gpus(): Promise<GpusView>;
   /** Sorted by name. */
   owners(): readonly OwnerView[];
+  /** Asks all live nodes. @throws QUERY_INVALID, STORE_UNAVAILABLE */
+  hours(query: HoursQuery): Promise<HoursView>;
   /** Asks the nodes that run these tasks. Other ids are ignored. */
   usage(ids: readonly TaskId[]): Promise<UsageView>;
 }

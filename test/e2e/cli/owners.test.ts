@@ -47,8 +47,11 @@ it("keeps `last` to the caller's tasks, and says whose tasks `all` takes", async
   expect((await two.blanket("ps", "--mine", "-q")).out).toBe(`${theirs}\n`);
   expect(await cli.output("ls", "tasks", "--owner", "one", "-q")).toBe(`${mine}\n`);
   expect(await cli.output("ls", "owners")).toMatch(/^two +0 +1 /m);
+  expect(await cli.output("ls", "owners", "--owner", "three")).toBe("no owners\n");
   expect((await one.blanket("cancel", "all", "-y")).err).toContain("belongs to others (1 of two)");
   expect(await cli.output("show", theirs)).toMatch(/owner +two\n[^]*cancelled .* by one /);
+  await Promise.all([one.submit(), two.submit()]);
+  expect((await one.blanket("ls", "owners", "--mine", "-q")).out).toBe("one\n");
 });
 
 it("gives a name that several people use to the caller's own task", async () => {

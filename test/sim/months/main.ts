@@ -28,6 +28,7 @@ Object.assign(limits, {
   chainEpochsMax: flags.leak ? Infinity : 3,
   deliveriesKeptMax: 4,
   eventsMax: 100,
+  hoursDaysKept: 1,
   membersMax: 4,
   opsRemembered: 4,
   ownerTurnsMax: 4,

@@ -41,6 +41,8 @@ export async function startShifts({ shiftDays, leavesTombstones }: Plan) {
     },
     async measure(): Promise<Sizes> {
       if (rabbit.daemons() !== 1) throw new Error("the measured node has restarted");
+      // An outdated member view would hold a second list of contacts in only some samples.
+      await site.ask("rabbit", (control) => control.nodes());
       return new Map([...(await countStored(rabbit)), ...countEntries([...site.roots])]);
     },
     days: () => shift * shiftDays,

@@ -80,6 +80,22 @@ test("each problem links to the place to fix it", () => {
   expect(found.at(-1)?.query).toEqual({ states: "ERROR" });
 });
 
+test.each([
+  ["ERROR", { title: expect.stringContaining("is failing") }],
+  ["SUCCESS", { detail: "It has succeeded since.", query: { schedule: "backup" } }],
+])("500 failures of a job that is now at %s take one row, and hide no other", (last, row) => {
+  const job = {
+    ...schedule("ACTIVE", last, "ERROR"),
+    lastFailure: { finishedAt: "2027-01-02T03:00:00.000Z" },
+    lastSuccessAt: last === "SUCCESS" ? "2027-01-02T07:00:00.000Z" : null,
+  };
+  const failures = { count: 501, newest: task, schedules: [{ schedule: job, count: 500 }] };
+  const found = problems({ schedules: [job], failures });
+  expect(found).toHaveLength(2);
+  expect(found).toContainEqual(expect.objectContaining(row));
+  expect(found).toContainEqual(expect.objectContaining({ path: ["tasks", "t1"] }));
+});
+
 test("a filling disk, a failing channel and a stuck pool are problems, the worst first", () => {
   const found = problems({
     status: { ...status, disk: { freeBytes: 5e9, totalBytes: 100e9 } },

@@ -8,6 +8,7 @@ import {
   showUsageHistory,
   listGpus,
   listOwners,
+  showHours,
 } from "../../../contract/routes/stats.ts";
 import type { LogControl } from "../../../ports/control/logs.ts";
 import type { StatsControl } from "../../../ports/control/stats.ts";
@@ -22,6 +23,7 @@ export function serveStats(
   serve(app, showCurrentStats, () => control.currentStats());
   serve(app, listGpus, () => control.gpus());
   serve(app, listOwners, () => control.owners());
+  serve(app, showHours, ({ query }) => control.hours(query));
   serve(app, showUsageHistory, ({ params }) => control.usageHistory(params.id));
   serve(app, showUsage, (request) =>
     controlFor(request, control).usage(parseUsageIds(request.query.ids)),

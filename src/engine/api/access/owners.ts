@@ -1,4 +1,5 @@
 import { actionsOf, type UserAction, withAction } from "../../../core/access/actions.ts";
+import { withAuthor } from "../../../core/access/file-rights.ts";
 import { assertKillGrace } from "../../../core/access/options.ts";
 import {
   type Actor,
@@ -9,21 +10,26 @@ import {
   namesOf,
   viewpointOf,
 } from "../../../core/access/owner.ts";
+import { isAdmin } from "../../../core/access/privacy.ts";
 import { sameData } from "../../../core/compare.ts";
 import { isTaskId, type TaskId } from "../../../core/ids.ts";
 import { isTable } from "../../../core/input/is-table.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
 import { scheduleOwner } from "../../../core/schedule/schedule.ts";
+import { isSubmittedType } from "../../../core/task-type/submitted-file.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
 import type { TaskRecord } from "../../../core/task/record.ts";
-import { assertOthersMayEdit } from "../../../core/task/sealed-environment.ts";
+import {
+  assertOthersMayEdit,
+  assertOthersMaySchedule,
+} from "../../../core/task/sealed-environment.ts";
 import type { Submission } from "../../../core/task/submission.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { ActorControl, OwnerControl } from "../../../ports/control/owners.ts";
 import type { SavedSchedule } from "../../../ports/control/schedules.ts";
 import type { TypeControl } from "../../../ports/control/task-types.ts";
-import type { EnginePorts } from "../../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../../base/ports.ts";
 import type { NamedIndex } from "../../replica/named-index.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { parseTaskReference } from "../../replica/resolve-id.ts";
@@ -31,6 +37,7 @@ import type { Lookup } from "../../replication/lookup.ts";
 
 interface OwnerApiDeps {
   readonly ports: Pick<EnginePorts, "clock" | "hash" | "log" | "types">;
+  readonly options: Pick<EngineOptions, "hasAccounts">;
   readonly replica: Replica;
   readonly named: NamedIndex;
   readonly lookup: Lookup;
@@ -49,7 +56,10 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
       async submit(given, by) {
         const result = await api.submit(await ownedBy(deps, actor, given), by);
         const foreign = ifForeign(actor, "the task with this key", result.task.owner);
-        return { ...result, warnings: [...result.warnings, ...foreign] };
+        return {
+          ...result,
+          warnings: [...result.warnings, ...foreign, ...ifNoPerson(deps, actor)],
+        };
       },
       previewSubmission: async (given, by) =>
         api.previewSubmission(await ownedBy(deps, actor, given), by),
@@ -71,7 +81,12 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
 
 async function ownedBy(deps: OwnerApiDeps, actor: Actor, given: Submission) {
   const { owner, rights, task } = actor;
-  return { ...(await capped(deps, actor, given)), owner, rights, submittedFrom: task };
+  return {
+    ...(await capped(deps, actor, withAuthor(actor, given))),
+    owner,
+    rights,
+    submittedFrom: task,
+  };
 }
 
 function withMine(actor: Actor, { mine, ...filter }: TaskFilter): TaskFilter {
@@ -90,6 +105,8 @@ async function capped<Task extends Pick<Submission, "type" | "priority" | "killG
   const { maxPriority } = actor;
   if (task.priority !== undefined) assertPriority(actor, task.priority);
   if (task.priority !== undefined || maxPriority === undefined) return task;
+  // A file is checked against the limit of its author whenever it is planned.
+  if (isSubmittedType(task.type)) return task;
   const [own = 0, ...steps] = await prioritiesOf(deps, task.type);
   const isAbove = Math.max(own, ...steps) > maxPriority;
   // The priority of a run replaces those of its steps.
@@ -114,6 +131,15 @@ async function prioritiesOf({ ports, typeApi }: OwnerApiDeps, type: string): Pro
 
 function ifForeign(actor: Actor, what: string, owner: string): readonly string[] {
   return namesOf(actor).includes(owner) ? [] : [`${what} belongs to ${owner}`];
+}
+
+/** A token that was stored before the cluster had accounts hides its holder's own login. */
+function ifNoPerson({ options }: OwnerApiDeps, actor: Actor): readonly string[] {
+  if (options.hasAccounts !== true || isAdmin(actor)) return [];
+  if ((actor.account ?? actor.types ?? actor.task) !== undefined) return [];
+  return [
+    "your token has no account, so this runs as task_user and not as you. To use your own account, unset BLANKET_TOKEN and run `blanket context use local` on a node's machine, or `blanket login ssh://HOST` elsewhere",
+  ];
 }
 
 type TaskChanges = Pick<
@@ -156,7 +182,7 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
       if (edit.priority !== undefined) assertPriority(actor, edit.priority ?? 0);
       assertKillGrace(actor, edit);
       const record = await editable(reference, edit);
-      return recorded("edited", api.edit)(record.id, edit, revisions, by, {
+      return recorded("edited", api.edit)(record.id, authored(actor, record, edit), revisions, by, {
         ...changerOf(deps, actor, record),
         scope: actor.scope,
       });
@@ -168,12 +194,18 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
       assertKillGrace(actor, { ...decided.spec, ...options.edit });
       const task = await api.retry(id, by, isForced, revisions, {
         ...options,
+        ...(options.edit && { edit: authored(actor, record, options.edit) }),
         ...changerOf(deps, actor, record),
       });
       const noted = !options.isDryRun && (await note(deps, actor, id, "retried"));
       return { ...task, ...(task.id === id && noted) };
     },
   };
+}
+
+function authored(actor: Actor, { decided: { spec } }: TaskRecord, edit: TaskEdit): TaskEdit {
+  if (edit.files === undefined) return edit;
+  return { ...edit, files: withAuthor(actor, { type: spec.type, files: edit.files }, spec).files };
 }
 
 function changerOf({ replica }: OwnerApiDeps, { owner, rights }: Actor, task: TaskRecord): Changer {
@@ -217,11 +249,14 @@ function changingSchedules(deps: OwnerApiDeps, actor: Actor, api: ActorControl):
     return name;
   }
   async function allowed(name: string, settings: ScheduleSettings): Promise<ScheduleSettings> {
-    const { definition } = settings;
+    const given = withAuthor(actor, settings.definition.task, taskOf(name));
+    const definition = { ...settings.definition, task: given };
     // A token can pause a schedule whose priority it could not have set.
-    if (sameData(definition.task, taskOf(name))) return { ...settings, rights: renewed(name) };
+    if (sameData(definition.task, taskOf(name)))
+      return { ...settings, definition, rights: renewed(name) };
     const before = deps.named.get("schedule", name);
     const owner = before ? scheduleOwner(before) : actor.owner;
+    if (owner !== actor.owner) assertOthersMaySchedule(definition.task, owner);
     assertMaySetPreemptible(actor, owner, taskOf(name)?.preemptible, definition.task.preemptible);
     const task = await capped(deps, actor, definition.task);
     return {
@@ -229,6 +264,7 @@ function changingSchedules(deps: OwnerApiDeps, actor: Actor, api: ActorControl):
       definition: { ...definition, task },
       owner: actor.owner,
       rights: actor.rights,
+      scope: actor.scope,
     };
   }
   /** An owner who resumes a schedule with a new token moves it to that token. */
@@ -238,7 +274,7 @@ function changingSchedules(deps: OwnerApiDeps, actor: Actor, api: ActorControl):
   }
   function withOwnerNamed(saved: SavedSchedule): SavedSchedule {
     const foreign = ifForeign(actor, "this schedule, like its runs,", saved.schedule.owner);
-    return { ...saved, warnings: [...saved.warnings, ...foreign] };
+    return { ...saved, warnings: [...saved.warnings, ...foreign, ...ifNoPerson(deps, actor)] };
   }
   return {
     setSchedule: async (name, settings, ...rest) =>

@@ -1,6 +1,6 @@
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import { allSlots } from "../../../present/node-limits.ts";
-import { isAsleep } from "../../../present/sleep.ts";
+import { isAsleep, sleepState } from "../../../present/sleep.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
 import { Meter, type Tone } from "../../ui/badge.tsx";
@@ -77,7 +77,7 @@ export function NodeSlots({ nodes }: { readonly nodes: readonly NodeView[] }) {
 function conditionOf(node: NodeView): readonly [Tone, string] {
   const { state, cordoned } = node;
   const slots = allSlots(node);
-  if (isAsleep(node)) return ["neutral", "asleep"];
+  if (isAsleep(node)) return ["neutral", sleepState(node)];
   if (state === "left") return ["neutral", "stopped"];
   if (state === "dead") return ["danger", "unreachable"];
   if (state === "suspect") return ["warning", "suspect"];

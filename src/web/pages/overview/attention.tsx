@@ -79,7 +79,7 @@ function Calm({ health: { error } }: { readonly health: LiveHealth }) {
         <span class="muted">
           {error
             ? messageOf(error)
-            : "Every health check passes, and no task is stuck or has failed in the last hour."}
+            : "Every health check passes, and no task is stuck or has failed in the last day."}
         </span>
       </span>
     </div>

@@ -12,7 +12,8 @@ interface Bucket {
 
 /** The data of a chart. With the range `all`, its buckets are moments at any distance. */
 export interface Timeline<B extends Bucket = Bucket> {
-  readonly range: StatsRange | "all";
+  /** `days` are in UTC. */
+  readonly range: StatsRange | "all" | "days";
   readonly bucketSeconds: number;
   readonly buckets: readonly B[];
 }
@@ -93,6 +94,7 @@ const formats = {
   tasks: count,
   seconds: duration,
   cores: coresText,
+  hours: (value: number) => count(Number(value.toFixed(2))),
   bytes: bytesText,
   percent: (value: number) => `${Math.round(value)}%`,
 };
@@ -130,8 +132,14 @@ const dayAndTime = new Intl.DateTimeFormat(undefined, { weekday: "short", ...tim
 const day = new Intl.DateTimeFormat(undefined, { weekday: "short", day: "numeric" });
 const withSeconds = new Intl.DateTimeFormat(undefined, { ...time, second: "2-digit" });
 const date = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
+const utcDate = new Intl.DateTimeFormat(undefined, {
+  month: "short",
+  day: "numeric",
+  timeZone: "UTC",
+});
 
 export function formatTick({ range }: Timeline, seconds: number, stepSeconds: number): string {
+  if (range === "days") return utcDate.format(seconds * 1_000);
   if (range === "all") return tickFormat(stepSeconds).format(seconds * 1_000);
   return (range === "week" ? day : clockTime).format(seconds * 1_000);
 }
@@ -143,6 +151,7 @@ function tickFormat(stepSeconds: number): Intl.DateTimeFormat {
 }
 
 export function formatPeriod({ range, bucketSeconds }: Timeline, { at }: Bucket): string {
+  if (range === "days") return at;
   const from = Date.parse(at);
   if (range === "all") return `${date.format(from)}, ${withSeconds.format(from)}`;
   const start = (range === "hour" ? clockTime : dayAndTime).format(from);

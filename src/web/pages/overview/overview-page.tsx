@@ -13,12 +13,13 @@ import { isUp, NodeSlots, RunningNow, runningStates } from "./activity.tsx";
 import { Attention } from "./attention.tsx";
 import { queueLength, throughput, waitingTime } from "./chart-data.ts";
 import { Chart } from "./chart.tsx";
+import { HoursByDay } from "./hours.tsx";
 import { count, duration, ended, successRate } from "./numbers.ts";
 import { Owners } from "./owners.tsx";
 import { failedStates, problemsOf } from "./problems.ts";
-import { type LiveHealth, useHealth } from "./use-health.ts";
 
 import "./overview.css";
+import { type LiveHealth, useHealth } from "./use-health.ts";
 
 const rangeLabels: Readonly<Record<StatsRange, string>> = {
   hour: "Hour",
@@ -48,6 +49,7 @@ export function OverviewPage() {
         {problemsOf(health).length > 0 && <Attention health={health} />}
         <Welcome />
         <NodeSlots nodes={health.nodes} />
+        <HoursByDay isOptional />
       </Page>
     );
   }
@@ -59,8 +61,7 @@ export function OverviewPage() {
           <>
             <Headlines stats={data} health={health} />
             <p class="overview-note muted">
-              These numbers count retries and each member of an array or workflow. Their lists add a
-              row for each group, and lack members that are not launched yet.
+              These numbers count retries and each member of an array or workflow.
             </p>
             <Chart spec={throughput} stats={data} />
             <div class="columns">
@@ -75,6 +76,7 @@ export function OverviewPage() {
         <NodeSlots nodes={health.nodes} />
       </div>
       <Owners />
+      <HoursByDay />
     </Page>
   );
 }

@@ -7,7 +7,11 @@ export function Owners() {
   const owners = useOwners();
   if (owners.length < 2) return null;
   return (
-    <Card title="Owners" isFlush actions={<small class="muted">Updated every minute</small>}>
+    <Card
+      title="Owners"
+      isFlush
+      actions={<small class="muted">Tasks that are kept, updated every minute</small>}
+    >
       <table class="table">
         <thead>
           <tr>

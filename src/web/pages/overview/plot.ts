@@ -36,8 +36,11 @@ export function createPlot(
   const margin = Math.max(stats.bucketSeconds, 1) / 2;
   const options: UPlot.Options = {
     ...size(),
-    padding: [8, stats.range === "all" ? 24 : 4, 0, 0],
+    padding: [8, isRoomy(stats) ? 24 : 4, 0, 0],
     legend: { show: false },
+    ...(stats.range === "days" && {
+      tzDate: (seconds) => UPlot.tzDate(new Date(seconds * 1_000), "Etc/UTC"),
+    }),
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
     scales: {
       x: { range: (_plot, min, max) => [min - margin, max + margin] },
@@ -65,6 +68,11 @@ export function createPlot(
   };
 }
 
+/** These ranges have longer labels on both axes. */
+function isRoomy({ range }: Timeline): boolean {
+  return range === "all" || range === "days";
+}
+
 type Paint = (token: string, opacity?: number) => string;
 
 /** A canvas cannot resolve `light-dark()`, so an element does. */
@@ -85,12 +93,20 @@ function hoverOf(plot: UPlot): Hover | undefined {
 const [minute, hour, day] = [60, 3_600, 86_400];
 const powers = [1, 10, 100, 1_000, 10_000, 100_000, 1_000_000];
 const wholeSteps = powers.flatMap((power) => [power, 2 * power, 5 * power]);
-const axisTopMin = { tasks: 4, seconds: 0.01, cores: 1, bytes: 1_000_000, percent: 100 };
+const axisTopMin = {
+  tasks: 4,
+  seconds: 0.01,
+  cores: 1,
+  bytes: 1_000_000,
+  percent: 100,
+  hours: 0.04,
+};
 const steps = {
   tasks: wholeSteps,
   cores: [0.5, ...wholeSteps],
   bytes: [500_000, ...wholeSteps.map((step) => step * 1_000_000)],
   percent: [25, 50],
+  hours: [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, ...wholeSteps],
   seconds: [
     ...[0.001, 0.01, 0.1, 1].flatMap((power) => [power, 2 * power, 5 * power]),
     ...[1, minute].flatMap((unit) => [10, 20, 30, 60, 120, 300].map((each) => each * unit)),
@@ -101,6 +117,7 @@ const timeSteps = {
   hour: [5, 10, 15, 30].map((each) => each * minute),
   day: [2, 3, 6, 12].map((each) => each * hour),
   week: [day, 2 * day, 3 * day],
+  days: [2, 4, 7, 15, 30, 60, 90, 180].map((each) => each * day),
   all: [
     ...[1, minute].flatMap((unit) => [1, 2, 5, 10, 15, 30].map((each) => each * unit)),
     ...[1, 2, 3, 6, 12].map((each) => each * hour),
@@ -123,7 +140,7 @@ function axesOf({ unit }: ChartSpec, stats: Timeline, paint: Paint, font: string
     },
     {
       ...common,
-      size: stats.range === "all" ? 60 : 46,
+      size: isRoomy(stats) ? 60 : 46,
       gap: 8,
       space: 32,
       incrs: steps[unit],

@@ -1,4 +1,5 @@
 import type { Finding } from "../../../core/health/finding.ts";
+import type { ScheduleView } from "../../../core/schedule/view.ts";
 import type { CurrentStatsView } from "../../../core/stats/view.ts";
 import { statedReason } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
@@ -22,11 +23,19 @@ export interface Problem {
 }
 
 export interface Failures {
-  /** Of the last hour, without those that were retried. */
+  /** Of the last day, without those that were retried. */
   readonly count: number;
   /** The query that lists them. */
   readonly filter: Readonly<Record<string, string>>;
+  /** A recent one of those that `schedules` does not count, if it is known. */
   readonly newest: TaskView | undefined;
+  /** The parts of `count` that get their own rows, so that a frequent job hides no other. */
+  readonly schedules?: readonly ScheduleFailures[];
+}
+
+export interface ScheduleFailures {
+  readonly schedule: ScheduleView;
+  readonly count: number;
 }
 
 export interface Health {
@@ -51,6 +60,7 @@ export function problemsOf(health: Health): readonly Problem[] {
     ...findings.filter(({ severity }) => severity === "bad").map(toProblem),
     ...findings.filter(({ severity }) => severity === "warning").map(toProblem),
     ...failureProblems(health.failures),
+    ...scheduleProblems(health),
   ];
 }
 
@@ -101,19 +111,45 @@ function toProblem(finding: Finding, index: number): Problem {
 }
 
 function failureProblems(failures: Failures | undefined): readonly Problem[] {
-  if (failures?.newest === undefined || failures.count === 0) return [];
-  const { count, filter, newest } = failures;
+  if (failures === undefined) return [];
+  const { filter, newest, schedules = [] } = failures;
+  const count = schedules.reduce((rest, each) => rest - each.count, failures.count);
+  if (count <= 0) return [];
   const target =
-    count === 1
+    count === 1 && newest
       ? { action: "Open task", path: ["tasks", newest.id] }
       : { action: "Review", path: ["tasks"], query: filter };
-  const subject =
-    count === 1
-      ? counted(1, newest.group ? "group" : "task")
-      : `${counted(count, "task")} or groups`;
-  const title = `${subject} failed in the last hour and ${count === 1 ? "was" : "were"} not retried`;
-  const detail = (count === 1 ? "" : "Latest: ") + describe(newest);
+  const subject = counted(count, schedules.length > 0 ? "other failure" : "failure");
+  const title = `${subject} of the last day ${count === 1 ? "was" : "were"} not retried`;
+  const detail = newest ? (count === 1 ? "" : "Including ") + describe(newest) : "";
   return [{ key: "failures", tone: "danger", icon: "close", title, detail, ...target }];
+}
+
+/** A schedule that is still failing already has a row, from its finding. */
+function scheduleProblems({ failures, findings }: Health): readonly Problem[] {
+  const reported = new Set(
+    findings
+      .filter(({ severity }) => severity === "bad" || severity === "warning")
+      .flatMap(({ subject }) => (subject.kind === "schedule" ? subject.name : [])),
+  );
+  return (failures?.schedules ?? [])
+    .filter(({ schedule }) => !reported.has(schedule.name))
+    .map(({ schedule, count }) => ({
+      key: `failures ${schedule.name}`,
+      tone: "warning",
+      icon: "clock",
+      title: `${schedule.title ?? schedule.name} has ${counted(count, "failed run")} from the last day`,
+      detail: sinceFailure(schedule),
+      action: "Review",
+      path: ["tasks"],
+      query: { ...failures?.filter, schedule: schedule.name },
+    }));
+}
+
+function sinceFailure({ lastSuccessAt, lastFailure, recentRuns }: ScheduleView): string {
+  if ((lastSuccessAt ?? "") > (lastFailure?.finishedAt ?? "")) return "It has succeeded since.";
+  const isRunning = recentRuns.some(({ state }) => state === "RUNNING");
+  return isRunning ? "It is running now." : "It has not succeeded since.";
 }
 
 function describe(task: TaskView): string {

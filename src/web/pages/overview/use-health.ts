@@ -1,5 +1,6 @@
 import type { Answer } from "../../../client/api/endpoint.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
+import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { hasFailed } from "../../../core/task/state.ts";
 import { api } from "../../api/request.ts";
 import { onNodes, onTasks, type Query, useLoader, useQuery } from "../../api/use-query.ts";
@@ -31,6 +32,7 @@ export function useHealth(): LiveHealth {
   const report = useQuery("GET /health/report", {}, { on: onNodes, everyMs: 10_000 });
   const failures = useLoader("failures", loadFailures, {
     on: (event) => "state" in event && hasFailed(event.state),
+    everyMs: 10_000,
   });
   const checks: readonly Query<unknown>[] = [nodes, status, current, report, failures];
   return {
@@ -45,13 +47,41 @@ export function useHealth(): LiveHealth {
   };
 }
 
+const dayMs = 86_400_000;
+/** Each costs a request. The failures of further schedules are counted with the other tasks. */
+const schedulesCountedMax = 5;
+
 async function loadFailures(signal: AbortSignal): Promise<Failures> {
-  // The same hour as that of the charts.
-  const finishedAfter = String((Math.floor(Date.now() / 60_000) - 59) * 60);
-  const filter = { states: failedStates, finishedAfter, retried: "false" };
+  const since = Math.floor(Date.now() / 60_000) * 60_000 - dayMs;
+  const filter = { states: failedStates, finishedAfter: String(since / 1_000), retried: "false" };
   const params = { ...filter, retried: false };
-  const count = await api("GET /task/?count=true", params, undefined, { signal });
-  const page = { ...params, limit: 1, reverseSort: true };
-  const [newest] = count === 0 ? [] : await api("GET /task/", page, undefined, { signal });
-  return { count, filter, newest };
+  const countOf = (more = {}) =>
+    api("GET /task/?count=true", { ...params, ...more }, undefined, { signal });
+  const count = await countOf();
+  if (count === 0) return { count, filter, newest: undefined };
+  const failed = (await api("GET /schedule/", {}, undefined, { signal }))
+    .filter((schedule) => failedAt(schedule) >= since)
+    .toSorted((a, b) => failedAt(b) - failedAt(a))
+    .slice(0, schedulesCountedMax);
+  const counts = await Promise.all(
+    failed.map(async (schedule) => ({
+      schedule,
+      count: await countOf({ schedule: schedule.name }),
+    })),
+  );
+  const schedules = counts.filter((each) => each.count > 0);
+  // The ticks of one schedule could fill any page.
+  const page = {
+    ...params,
+    limit: 20,
+    reverseSort: true,
+    ...(schedules.length > 0 && { automatic: false }),
+  };
+  const tasks = await api("GET /task/", page, undefined, { signal });
+  const newest = tasks.find((task) => !failed.some(({ name }) => name === task.schedule));
+  return { count, filter, newest, schedules };
+}
+
+function failedAt({ lastFailure }: ScheduleView): number {
+  return lastFailure?.finishedAt ? Date.parse(lastFailure.finishedAt) : 0;
 }

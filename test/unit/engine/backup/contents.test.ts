@@ -53,6 +53,18 @@ test("a paused type keeps its file and its pause", async () => {
   expect(await target.ended(task)).toMatchObject({ state: "SUCCESS" });
 });
 
+test("a schedule keeps its title, and a type the source that applied it", async () => {
+  const source = await startGroupCluster(["rabbit"]);
+  await schedule(source, "tick", true, { title: "Back up the photos" });
+  const type = { name: "report", toml: 'command = "report"', source: "home-jobs" };
+  await source.at((control) => control.applyType(type, "test"));
+  const target = await restored(source);
+  expect(await target.at(async (control) => control.definitions())).toMatchObject({
+    schedules: [{ name: "tick", title: "Back up the photos" }],
+    typeSources: { report: "home-jobs" },
+  });
+});
+
 test("nothing starts or is sent before the resume, across slow batches and a restart", async () => {
   const sent = [];
   const channels = { ops: { kind: "webhook", url: "http://127.0.0.1/", format: "json" } } as const;
