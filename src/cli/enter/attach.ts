@@ -154,7 +154,7 @@ async function relay(
         const hasGap = at.offset !== undefined && frame.offset > at.offset;
         if (hasGap) note("skipped some output, which `blanket logs` has");
         local.connect(link);
-        if (at.isLost || hasGap || (at.offset === undefined && !isOwn)) void local.redraw();
+        if (at.isLost || hasGap || (at.offset === undefined && !isOwn)) local.redraw();
         [at.offset, at.isLost] = [frame.offset, false];
       }
     }

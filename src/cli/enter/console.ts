@@ -20,8 +20,8 @@ export interface Console {
   readKeys(): void;
   /** Sends the input to this link from now on. Without one, input waits. */
   connect(link: Link | undefined): void;
-  /** Makes a full-screen program draw itself again. */
-  redraw(): Promise<void>;
+  /** Makes a full-screen program draw itself again, once the output has shown that it is one. */
+  redraw(): void;
   show(frame: Extract<Frame, { bytes: unknown }>): Promise<void>;
   /** Restores the terminal. */
   close(): void;
@@ -59,10 +59,18 @@ export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
   const isRaw = isTerminal && hasTerminal();
   const left = new AbortController();
   let current = Promise.withResolvers<Link>();
-  let [isReading, isStarted, isConnected] = [false, false, false];
+  let [isReading, isStarted, isConnected, isStale] = [false, false, false, false];
   const modes = createTerminalModes();
   const send = async (frame: Frame): Promise<void> => (await current.promise).send(frame);
   const resize = (): void => void send({ kind: "resize", ...ownSize() });
+
+  /** A prompt needs no redraw, and readline loses a byte of it if two resizes come close. */
+  function refresh(): void {
+    if (!isStale || !modes.isFullScreen()) return;
+    isStale = false;
+    const taller = send({ kind: "resize", ...ownSize(), rows: ownSize().rows + 1 });
+    void taller.then(() => sleep(50)).then(resize);
+  }
 
   function read(): void {
     if (isReading) return;
@@ -93,14 +101,13 @@ export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
       if (!isStarted) start();
       if (isRaw) resize();
     },
-    async redraw() {
-      if (!isRaw) return;
-      await send({ kind: "resize", ...ownSize(), rows: ownSize().rows + 1 });
-      await sleep(50);
-      resize();
+    redraw() {
+      isStale = true;
+      refresh();
     },
     async show({ kind, bytes }) {
       if (isRaw) modes.push(bytes);
+      refresh();
       const to = kind === "data" ? stdout : process.stderr;
       freeBuffers(bytes);
       if (!to.write(bytes)) await once(to, "drain").catch(() => undefined);

@@ -10,6 +10,8 @@ export interface TerminalModes {
   catchUp(): string;
   /** Returns a terminal from this point to its default modes. */
   tearDown(): string;
+  /** Whether a program draws the screen: it uses the alternate one, or hides the cursor. */
+  isFullScreen(): boolean;
 }
 
 /** The last sequence that changed a mode. */
@@ -92,6 +94,7 @@ export function createTerminalModes(): TerminalModes {
       const others = [...settings].filter(([name]) => name !== "screen");
       return [...others.map(([, { undo }]) => undo), settings.get("screen")?.undo].join("");
     },
+    isFullScreen: () => ["screen", "cursor"].some((name) => settings.get(name)?.undo !== undefined),
   };
 }
 

@@ -157,11 +157,30 @@ test("`attach` restores modes that are older than the recent output, and detachi
   expect(flags()).toBe("11110");
 });
 
+test.each([
+  ["a prompt alone", "", false],
+  ["a program on the alternate screen redraw", String.raw`\033[?1049h`, true],
+  ["a program that hides the cursor redraw", String.raw`\033[?25l`, true],
+])("`attach` lets %s", async (_title, modes, isResized) => {
+  const { id, blanket, press, enter, endsWith } = await openShell();
+  const count = "trap 'echo resized' WINCH; echo ready; while :; do sleep 0.1; echo -n .; done";
+  await enter(`(printf '${modes}'; ${count})`, /^ready$/m);
+  press("C-]", "d");
+  await endsWith(0);
+  await enter("clear", /^near:$/);
+  await blanket(`attach ${id}`, /^ready$/m);
+  // The new line follows any resize, and the second dot after it follows the trap.
+  const [screen] = await enter("", /^ready\n[^]*\n\.{2,}$/m);
+  expect(screen.includes("resized")).toBe(isResized);
+});
+
 test("`attach` reaches Python's debugger in a task with --tty", async () => {
   needs("python3");
   const program = "x = 6; breakpoint(); print('x is', x)";
   const { id } = await running(`python3 -c "${program}"`, { tty: true });
   const { blanket, press, enter, endsWith } = openTerminal();
+  // This terminal has another size, and readline loses the byte that a resize interrupts.
+  await eventually("it prompts", async () => (await log(id)).endsWith("(Pdb) "));
   await blanket(`attach ${id}`, /\(Pdb\)$/);
   await enter("p x * 7", /^42$/m);
   press("c", "Enter");
