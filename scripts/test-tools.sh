@@ -76,6 +76,11 @@ wine() {
 
 for name; do
   [ -e "$tools/$name/done" ] && continue
+  # Test files run in parallel, and two may need the same program.
+  mkdir -p "$tools"
+  exec 8>"$tools/$name.lock"
+  flock 8
+  [ -e "$tools/$name/done" ] && continue
   rm -rf "${tools:?}/$name"
   mkdir -p "$tools/$name"
   cd "$tools/$name"
