@@ -4,6 +4,7 @@ import { link, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import { unusable } from "../adapters/identity-libp2p/data-file.ts";
+import { hasSystemd } from "../config/logind.ts";
 import {
   isSameMachine,
   type MachineIdentity,
@@ -33,7 +34,7 @@ export function owningMachine({
   if (existsSync("/.dockerenv") || existsSync("/run/.containerenv")) return undefined;
   // containerd leaves no marker. A diskless machine has such a root too, but it runs systemd.
   const isOverlay = orUndefined(() => statfsSync("/").type) === overlayMagic;
-  return isOverlay && !existsSync("/run/systemd/system") ? undefined : thisMachine();
+  return isOverlay && !hasSystemd() ? undefined : thisMachine();
 }
 
 /**
