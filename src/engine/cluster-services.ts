@@ -1,5 +1,4 @@
 import { createVoteMover } from "./evacuation/vote-mover.ts";
-import { createPlans } from "./groups/plans.ts";
 import { createTaskTakeover } from "./groups/task-takeover.ts";
 import { createHoursSync } from "./hours/sync.ts";
 import { createBulkHandler } from "./peer-api/bulk-requests.ts";
@@ -74,7 +73,7 @@ export function createClusterServices(tasks: TaskServices) {
   const inhibitSleep = tasks.options.sleeps && tasks.ports.power?.inhibitSleep;
   if (inhibitSleep) tasks.lifecycle.add(createStayAwake(tasks, inhibitSleep));
   const own = { localStatus, antiEntropy, broadcast, openCommands, gpuWatch, serveStream, waker };
-  const base = { ...tasks, ...own, plans: createPlans(tasks), hoursSync: createHoursSync(tasks) };
+  const base = { ...tasks, ...own, hoursSync: createHoursSync(tasks) };
   const services = { ...base, keySpaceRepair, usageMeter, taskTakeover: createTaskTakeover(base) };
   const failover = createFailover({ ...services, draftResolver: createDraftResolver(tasks) });
   const handleNodeRequest = createNodeRequestHandler(services);

@@ -1,4 +1,5 @@
 import type { TaskId } from "../core/ids.ts";
+import type { TaskRecord } from "../core/task/record.ts";
 import type { Progress } from "../core/task/to-view.ts";
 import { type Copies, createCopies } from "./copies/copies.ts";
 import { createClaimAhead } from "./dispatch/claim-ahead.ts";
@@ -18,6 +19,8 @@ import { createLogLimits } from "./execution/log-limits.ts";
 import { keepDirectoriesPrivate } from "./execution/private-directories.ts";
 import { type Runs, createRuns } from "./execution/runs.ts";
 import { createUnrecordedAttempts } from "./execution/unrecorded-attempts.ts";
+import { nodesOfReaders } from "./groups/output-readers.ts";
+import { createPlans } from "./groups/plans.ts";
 import { createHealth } from "./health/health.ts";
 import type { NodeServices } from "./node-services.ts";
 import { createPoolQueues } from "./pools/pool-queues.ts";
@@ -150,7 +153,11 @@ function createDispatchServices(
     expire,
     awaitPermit: (task) => poolQueues.touch(task.working),
   });
-  const dispatch = { ...execution, picker: lifecycle.add(picker) };
+  const placing = { ...execution, plans: createPlans(node), picker: lifecycle.add(picker) };
+  const dispatch = {
+    ...placing,
+    nodesOfReaders: (record: TaskRecord) => nodesOfReaders(placing, record),
+  };
   const claimer = lifecycle.add(createClaimer(dispatch));
   const preempter = lifecycle.add(createPreempter(dispatch));
   const completer = createCompleter(dispatch);

@@ -1,5 +1,6 @@
 import { bytesText } from "../bytes.ts";
 import { BlanketError } from "../errors.ts";
+import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { FileReference } from "../task/file-reference.ts";
 
@@ -18,6 +19,23 @@ export function largeBlobs(files: readonly Blob[], bytesMin = limits.largeBytes)
   const blobs = [...new Map(whole.map((file) => [file.sha256, file])).values()];
   if (bytesOfAll(blobs) < bytesMin) return [];
   return blobs.toSorted((a, b) => b.sizeBytes - a.sizeBytes);
+}
+
+/**
+ * Orders the `nodes` that could keep a second copy of what `owner` has. The `readers` will need it
+ * anyway, but a copy on a machine that stays on matters more than saving a transfer.
+ */
+export function secondCopyOrder(
+  owner: NodeId,
+  nodes: readonly NodeId[],
+  readers: readonly NodeId[],
+  staysOn: (node: NodeId) => boolean,
+): readonly NodeId[] {
+  const lastingFirst = (some: readonly NodeId[]): readonly NodeId[] =>
+    some.toSorted((a, b) => Number(staysOn(b)) - Number(staysOn(a)));
+  const wanted = readers.filter((node) => nodes.includes(node));
+  const order = [...new Set([...wanted, ...lastingFirst(nodes)])];
+  return staysOn(owner) ? order : lastingFirst(order);
 }
 
 export function noRoom(node: string, sizeBytes: number, freeBytes: number): BlanketError {

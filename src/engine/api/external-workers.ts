@@ -3,32 +3,16 @@ import { startingFiles } from "../../core/task/record.ts";
 import type { WorkerView } from "../../core/worker.ts";
 import type { Assignment, ExternalControl } from "../../ports/control/external-workers.ts";
 import type { WorkerControl } from "../../ports/control/workers.ts";
-import type { Secrets } from "../access/secrets.ts";
-import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import { assertReady, type Session } from "../base/session.ts";
+import { assertReady } from "../base/session.ts";
 import type { ExternalPoll } from "../dispatch/external-poll.ts";
 import { recordHeartbeat, attemptNotOwned, refuseEnding } from "../execution/external-attempt.ts";
 import type { ExternalRun } from "../execution/external-run.ts";
-import type { ExternalRuns } from "../execution/external-runs.ts";
-import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
-import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
-import type { Replica } from "../replica/replica.ts";
-import type { Lookup } from "../replication/lookup.ts";
-import { finishTask } from "../tasks/finish-external.ts";
+import { type FinishExternalDeps, finishTask } from "../tasks/finish-external.ts";
 
-interface ExternalWorkerApiDeps {
-  readonly ports: EnginePorts;
-  readonly options: EngineOptions;
-  readonly session: Session;
-  readonly secrets: Secrets;
-  readonly replica: Replica;
-  readonly members: Members;
-  readonly external: ExternalRuns;
-  readonly unrecorded: UnrecordedAttempts;
+interface ExternalWorkerApiDeps extends FinishExternalDeps {
   readonly presenter: TaskPresenter;
   readonly externalPoll: ExternalPoll;
-  readonly lookup: Lookup;
   readonly workerApi: WorkerControl;
 }
 

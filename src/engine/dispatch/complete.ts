@@ -11,31 +11,24 @@ import { withAttemptEnd } from "../../core/task/late-outcome.ts";
 import { triesUsed, withPreemption } from "../../core/task/preemption.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
-import type { Secrets } from "../access/secrets.ts";
-import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { canSettle, type Session } from "../base/session.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";
 import type { ChangeResult, Decisions } from "../consensus/decisions.ts";
 import type { Drivers } from "../drivers/drivers.ts";
-import { hasAnythingToCollect } from "../execution/collect-outputs.ts";
+import { type CollectDeps, hasAnythingToCollect } from "../execution/collect-outputs.ts";
 import { collectAttempt } from "../execution/collect-pack.ts";
 import { collectLate, storeLateOutcome } from "../execution/late-outcome.ts";
 import type { Runs } from "../execution/runs.ts";
 import { savePaths } from "../execution/save-paths.ts";
 import type { Health } from "../health/health.ts";
-import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { ClaimAhead } from "./claim-ahead.ts";
 import { growMemory } from "./grow-memory.ts";
 import type { Picker } from "./picker.ts";
 
-interface CompleterDeps {
-  readonly ports: EnginePorts;
-  readonly options: EngineOptions;
+interface CompleterDeps extends CollectDeps {
   readonly session: Session;
-  readonly secrets: Secrets;
   readonly replica: Replica;
-  readonly members: Members;
   readonly decisions: Decisions;
   readonly drivers: Drivers;
   readonly runs: Runs;

@@ -47,6 +47,7 @@ export interface Picker extends Omit<WaitingTasks, "queues" | "takeOut" | "dropB
   pick(): void;
   /** A free worker for a new task, unless a waiting task needs it, or another node is better. */
   freeWorkerFor(needs: Needs, spec?: TaskSpec): Worker | undefined;
+  readonly nodeForInputs: Planner["nodeForInputs"];
   /** This node's part of a new plan. */
   plannedHere(): readonly Start[];
   /** Whether a waiting task could use this node's GPUs, if they were free. */
@@ -93,6 +94,10 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
     },
     pick: () => pick(state),
     freeWorkerFor: (needs, spec) => freeWorkerFor(state, needs, spec),
+    nodeForInputs(needs, named) {
+      refresh(state);
+      return planner.nodeForInputs(needs, named);
+    },
     plannedHere() {
       refresh(state);
       if (queues.size() === 0) return [];

@@ -53,6 +53,8 @@ export interface Planner {
   choiceIn(queue: Queue): readonly WaitingTask[] | "by-rank";
   /** Whether a new task, behind all waiting ones, would start here at once. */
   takesNew(needs: Needs, spec?: TaskSpec): boolean;
+  /** Where a new task with large files would start at once, if it named the node `named`. */
+  nodeForInputs(needs: Needs, named: NodeId | undefined): NodeId | undefined;
   /** Whether this node's part may change because the task's record has changed. */
   dependsOn(id: TaskId): boolean;
   /** Milliseconds until this node may have to step in for another. */
@@ -118,6 +120,12 @@ export function createPlanner(
     ownStarts: () => ownStarts(state),
     choiceIn: (queue) => choiceIn(state, queue),
     takesNew: (needs, spec) => takesNew(state, needs, spec),
+    nodeForInputs: (needs, named) =>
+      nodeForNew(state, needs, {
+        nodes: nodesFor(state, needs),
+        preferred: named,
+        penalty: (node) => Number(node !== named && !needsGpus(needs)),
+      }),
     dependsOn: (id) =>
       state.plan.starts.some(({ node }) => node !== options.nodeId) ||
       [...state.plan.keeps.values()].some(({ task }) => task.id === id),
@@ -258,17 +266,19 @@ function takesNew(state: State, needs: Needs, spec: TaskSpec | undefined): boole
     (!needsGpus(needs) && workers.free() === workers.total()) ||
     (spec !== undefined && staysAtOrigin(deps, spec));
   if (stays && (state.queues.size() === 0 || needsOnlySlot(state, needs))) return true;
+  const nodes = stays ? [self] : nodesFor(state, needs);
+  return nodeForNew(state, needs, { nodes, preferred: prefersSelf ? self : undefined }) === self;
+}
+
+/** The node on which a task would start if it came after all waiting ones. */
+function nodeForNew(state: State, needs: Needs, wishes: Omit<Terms, "limit">): NodeId | undefined {
   const input = inputOf(state);
   const last = { id: "" as TaskId, priority: -Infinity, createdAt: input.now, owner: "", needs };
-  const terms: Terms = {
-    nodes: stays ? [self] : nodesFor(state, needs),
-    limit: noTimeLimit,
-    preferred: prefersSelf ? self : undefined,
-  };
+  const terms = { ...wishes, limit: noTimeLimit };
   const { starts } = planPlacements({
     ...input,
     queues: [...input.queues, [last]],
     termsOf: (task) => (task === last ? terms : input.termsOf(task)),
   });
-  return starts.some(({ task, node }) => task === last && node === self);
+  return starts.find(({ task }) => task === last)?.node;
 }

@@ -1,4 +1,5 @@
 // Tells the planner which nodes may take a task, and which of them it prefers.
+import { isInputFile } from "../../core/group/plan.ts";
 import { retryYieldMs, yieldsRetry } from "../../core/health/retry-order.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { largeBlobs } from "../../core/output/large-files.ts";
@@ -91,8 +92,11 @@ function homeOf(deps: TermsDeps, { decided: { spec }, origin, fast }: TaskRecord
   return spec.cwd === undefined ? (fast ?? origin) : origin;
 }
 
+/** A list of inputs counts as large, because only the nodes that have it know its size. */
 export function hasLargeFiles({ options }: TermsDeps, { files }: TaskSpec): boolean {
-  return files.length > 0 && largeBlobs(files, options.largeBytes).length > 0;
+  if (files.length === 0) return false;
+  if (files.some((file) => file.isList && isInputFile(file))) return true;
+  return largeBlobs(files, options.largeBytes).length > 0;
 }
 
 /** This node does not queue the tasks that would outlast it. */

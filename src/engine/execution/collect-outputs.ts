@@ -3,6 +3,8 @@ import { BlanketError } from "../../core/errors.ts";
 import { supports } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { staysOn } from "../../core/membership/sleep.ts";
+import { largeBlobs, secondCopyOrder } from "../../core/output/large-files.ts";
 import {
   describeUnmatched,
   readResultFile,
@@ -28,6 +30,8 @@ export interface CollectDeps {
   readonly options: EngineOptions;
   readonly members: Members;
   readonly secrets: Secrets;
+  /** The nodes that may run what gets the task's outputs next, likeliest first. */
+  nodesOfReaders(record: TaskRecord): Promise<readonly NodeId[]>;
 }
 
 /** An attempt of this node whose command has ended. */
@@ -144,7 +148,7 @@ export async function copyToSecondNode(
   const { ports, members } = deps;
   const files = [{ path: "outputs", ...blob }];
   for (let waits = 0; run.isWanted(); waits += 1) {
-    const nodes = candidates(deps, blob.sha256);
+    const nodes = await candidates(deps, run.record, blob);
     if (nodes.length === 0 && !isPeerExpected(deps, run.record)) return;
     for (const node of nodes) if ((await storeBlobsOn(deps, [node], 1, files)).length > 0) return;
     if (nodes.length > 0) {
@@ -171,11 +175,25 @@ export function isPeerExpected({ members }: CollectDeps, record: TaskRecord): bo
   });
 }
 
-/** A node without the feature would prune the blob, and a leaving one may count as empty. */
-function candidates({ members, ports }: CollectDeps, sha256: string): readonly NodeId[] {
+/**
+ * The nodes that may get the second copy, best first. Large outputs go where they will be needed,
+ * unless that would leave no copy on a machine that stays on.
+ */
+async function candidates(
+  deps: CollectDeps,
+  record: TaskRecord,
+  blob: StoredBlob,
+): Promise<readonly NodeId[]> {
+  const { members, ports, options } = deps;
+  const isLarge = !members.isAlone() && largeBlobs([blob], options.largeBytes).length > 0;
+  const readers = isLarge ? await deps.nodesOfReaders(record) : [];
+  // A node without the feature would prune the blob, and a leaving one may count as empty.
   const canKeep = (node: NodeId): boolean =>
     !members.isLeaving(node) &&
     supports({ requires: ["outputs"] }, members.find(node)?.member.features);
-  const nodes = members.others().filter(canKeep);
-  return members.sleepersLast(rendezvousOrder(ports.hash, sha256, nodes));
+  const nodes = rendezvousOrder(ports.hash, blob.sha256, members.others().filter(canKeep));
+  return secondCopyOrder(options.nodeId, nodes, readers, (node) => {
+    const member = members.find(node)?.member;
+    return member !== undefined && staysOn(member);
+  });
 }

@@ -14,7 +14,6 @@ import type { StateOf } from "../../core/group/member-state.ts";
 import { type Plan, variablePrefix } from "../../core/group/plan.ts";
 import { type Launch, type Progress, stepCodes } from "../../core/group/progress.ts";
 import { assertDefined, placeholdersIn } from "../../core/group/step-controls.ts";
-import { type NodeId, taskIdOf } from "../../core/ids.ts";
 import { reportsApprovals } from "../../core/notify/rule.ts";
 import { failuresAgainstLimit, takePacks } from "../../core/pack/tally.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
@@ -35,6 +34,7 @@ import {
 } from "./inputs.ts";
 import { roundOf, type StepOf } from "./member-rows.ts";
 import { assertNotSkipped, needsFor, type Prepared, prepareStep } from "./prepare-step.ts";
+import { runnerFor } from "./step-runner.ts";
 
 export interface LauncherDeps extends InputsDeps {
   readonly session: Session;
@@ -199,7 +199,7 @@ async function launchOf(
   const owner = host?.rowAt(index)?.node;
   const node = owner === undefined ? ready.node : deps.members.nameOf(owner);
   const isPinned = node !== undefined || of.step.items?.kind === "nodes";
-  const fast = isPinned ? undefined : runnerFor(deps, of, seq);
+  const fast = isPinned ? undefined : await runnerFor(deps, of, seq, files);
   return {
     step: of.number,
     seq,
@@ -272,19 +272,4 @@ function nestedFields({ of, ready, start }: Due, indexes: readonly number[]): Pa
     ...(resumes && start.round > 0 && workflow?.given && { resumes }),
     ...(asks && { notify: { on: ["approval"], to: notify.to } }),
   };
-}
-
-/** A node with a free worker, so that a step does not wait for the turn of a busy one. */
-function runnerFor(deps: LauncherDeps, of: StepOf, seq: number): NodeId | undefined {
-  const { ports, options, session, members, picker } = deps;
-  if (members.isAlone()) return undefined;
-  const needs = needsFor(of);
-  if (picker.freeWorkerFor(needs) !== undefined) return options.nodeId;
-  const id = taskIdOf(ports.hash, {
-    kind: "origin",
-    origin: options.nodeId,
-    boot: session.boot,
-    seq,
-  });
-  return members.runnerFor(id, needs);
 }

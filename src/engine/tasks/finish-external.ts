@@ -4,25 +4,19 @@ import { outcomeOf } from "../../core/retry.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { ReportedOutcome } from "../../ports/control/external-workers.ts";
-import type { Secrets } from "../access/secrets.ts";
-import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
+import type { CollectDeps } from "../execution/collect-outputs.ts";
 import { attemptNotOwned } from "../execution/external-attempt.ts";
 import { noPid, type ExternalRun } from "../execution/external-run.ts";
 import type { ExternalRuns } from "../execution/external-runs.ts";
 import { collectLate, storeLateOutcome } from "../execution/late-outcome.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
-import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
 
-interface FinishExternalDeps {
-  readonly ports: EnginePorts;
-  readonly options: EngineOptions;
+export interface FinishExternalDeps extends CollectDeps {
   readonly session: Session;
-  readonly secrets: Secrets;
   readonly replica: Replica;
-  readonly members: Members;
   readonly external: ExternalRuns;
   readonly unrecorded: UnrecordedAttempts;
   readonly lookup: Lookup;
