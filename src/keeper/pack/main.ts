@@ -23,6 +23,7 @@ import { createDirectories } from "./directories.ts";
 import { createItemLimits } from "./item-limits.ts";
 import { createItemLogs, writeAll } from "./item-logs.ts";
 import { createItemRunner, type ItemEnd } from "./item-runner.ts";
+import { loadKoffi } from "./load-koffi.ts";
 
 interface Turn {
   readonly item: ManifestItem;
@@ -45,7 +46,7 @@ const { [confinementVariable]: terms, ...shared } = packEnvironment();
 const confinement: Confinement = terms ? JSON.parse(terms) : { limits: {}, cgroups: {} };
 const secrets = manifest.masked.flatMap((name) => shared[name] || []).flatMap(formsToMask);
 const directories = createDirectories(process.cwd(), manifest, secrets);
-const koffi = await import("koffi");
+const koffi = await loadKoffi();
 const bytesMax = manifest.logBytesMax ?? Number.MAX_SAFE_INTEGER;
 const logs = createItemLogs(createPipeCalls(koffi), {
   secrets,
