@@ -31,8 +31,8 @@ const usual = { workload: noop, subject: oneNode, tasks: 2_000, warmUpTasks: 4_0
 /** For peers that take several seconds for the usual round. */
 const short = { tasks: 500, warmUpTasks: 500, rounds: 3 };
 
-/** Long enough for packs to reach their full size. */
-const sweep = { workload: noop, tasks: 20_000, warmUpTasks: 2_000, rounds: 3 };
+/** Short enough that the small packs at its start and its end matter. */
+const sweep = { workload: noop, tasks: 8_000, warmUpTasks: 2_000, rounds: 3 };
 
 function noopAgainst(id: string, peer: Tool): Comparison {
   return { ...usual, id, title: `No-op tasks, two at a time: ${peer.name}`, others: [peer] };
@@ -67,7 +67,7 @@ const comparisons: readonly Comparison[] = [
     title: "A packed sweep of no-op items, two at a time",
     subject: oneNodePacked,
     others: [xargs],
-    budget: { atLeast: 0.6 },
+    budget: { atLeast: 0.75 },
   },
   {
     ...sweep,
@@ -75,7 +75,7 @@ const comparisons: readonly Comparison[] = [
     title: "A packed sweep on three nodes with 2 slots each, on the same cores",
     subject: threeNodesPacked,
     others: [xargs],
-    budget: { atLeast: 0.5 },
+    budget: { atLeast: 0.6 },
   },
   {
     ...sweep,

@@ -2,6 +2,7 @@
 
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
+import { isGrowing } from "../pack/tally.ts";
 import { hasItemsLeft, hasTooManyFailures, isTornDown, verdictOn, withCode } from "./advance.ts";
 import type { Items } from "./items.ts";
 import type { StateOf } from "./member-state.ts";
@@ -112,8 +113,8 @@ function windowOf(
 ): number {
   // Packs last longer, and `auto` sizes each from those that have ended.
   const queued = Math.max(pack === undefined ? windowMin : 2, 2 * slots);
-  // Until then its packs have one item each, and cost more than plain members.
-  const isProbing = pack === "auto" && tally?.packs?.itemUs === undefined;
+  // A pack that is cut later can be larger.
+  const isProbing = pack === "auto" && isGrowing(tally);
   const window = maxFailures === undefined && !isProbing ? queued : Math.max(slots, 1);
   return Math.min(window, maxParallel);
 }

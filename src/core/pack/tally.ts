@@ -19,21 +19,28 @@ import {
 const { due, kept, succeeded, cancelled } = itemCodes;
 const noPacks: PackTally = { active: {}, ended: 0, earlier: 0 };
 
-/** `auto` aims at the first, and splits the last items no finer than the second. */
-const packUs = 1_000_000;
-const packUsMin = 200_000;
-/** Each pack copies its files twice, so packs with files last this many times as long. */
-const filesFactor = 5;
+/**
+ * How long the packs of `auto` last. `fullUs` is also how long another owner may have to wait for a
+ * slot. The last packs are shorter, but a pack takes about a tenth of a second to start. With files
+ * it takes longer, because it copies them twice.
+ */
+const durations = {
+  plain: { fullUs: 3_000_000, lastUsMin: 200_000, lastUsMax: 1_000_000 },
+  withFiles: { fullUs: 5_000_000, lastUsMin: 1_000_000, lastUsMax: 1_000_000 },
+};
+/** Within those bounds, the last packs have this part of a slot's items. */
+const lastShare = 1 / 6;
+/** A pack gets this part of a slot's remaining items, which leaves time for a slower machine. */
+const remainingShare = 2 / 3;
 /** A few quick items say little about the rest, so a pack is at most this many times as large. */
-const growthMax = 16;
+const growthMax = 32;
 
 /** Counts the items of the pack at `position`, which has ended. */
 export function withPackEnd(tally: Tally, position: number, { kind, pack }: MemberEnd): Tally {
   const before = tally.packs ?? noPacks;
   const { [position]: size = 0, ...active } = before.active;
   const codes = pack ? decodeCodes(pack.items) : itemCodes[kind].repeat(size);
-  const latest = pack?.itemUs;
-  const pace = latest && { itemUs: Math.ceil((latest + (before.itemUs ?? latest)) / 2) };
+  const pace = pack?.itemUs && { itemUs: movingAverage(tally, pack.itemUs, size) };
   const again = tally.later?.filter((at) => failureCodes.includes(codes.charAt(at - position)));
   const repeats = again?.length && { repeated: (before.repeated ?? 0) + again.length };
   return {
@@ -44,6 +51,16 @@ export function withPackEnd(tally: Tally, position: number, { kind, pack }: Memb
     skipped: (tally.skipped ?? 0) + countCodes(codes, due),
     packs: { ...before, ...pace, ...repeats, active, ended: before.ended + 1 },
   };
+}
+
+/** The first items are slow and few, so a pack that has more than all before it counts for more. */
+function movingAverage(tally: Tally, latestUs: number, size: number): number {
+  const weight = Math.max(1 / 2, size / (size + countEnded(tally) || 1));
+  return Math.ceil(weight * latestUs + (1 - weight) * (tally.packs?.itemUs ?? latestUs));
+}
+
+function countEnded({ succeeded: successes, failed }: Tally): number {
+  return successes + failed;
 }
 
 /**
@@ -124,8 +141,18 @@ function isSuccess(code: string): boolean {
 function autoSize(tally: Tally, { slots, hasFiles }: Cut): number {
   const itemUs = tally.packs?.itemUs;
   if (itemUs === undefined) return 1;
-  const itemsIn = (us: number): number => (hasFiles ? filesFactor * us : us) / itemUs;
-  const share = Math.max((tally.total - tally.next) / (2 * slots), itemsIn(packUsMin));
-  const proven = growthMax * (tally.succeeded + tally.failed);
-  return Math.max(1, Math.round(Math.min(itemsIn(packUs), share, proven, limits.packItemsMax)));
+  const { fullUs, lastUsMin, lastUsMax } = hasFiles ? durations.withFiles : durations.plain;
+  const slotUs = (tally.total * itemUs) / slots;
+  const lastUs = Math.min(lastUsMax, Math.max(lastUsMin, lastShare * slotUs));
+  const share = Math.max((remainingShare * (tally.total - tally.next)) / slots, lastUs / itemUs);
+  const proven = growthMax * countEnded(tally);
+  return Math.max(1, Math.round(Math.min(fullUs / itemUs, share, proven, limits.packItemsMax)));
+}
+
+/** Whether too few items have ended for `auto` to cut packs of their full size. */
+export function isGrowing(tally: Tally | undefined): boolean {
+  const itemUs = tally?.packs?.itemUs;
+  if (tally === undefined || itemUs === undefined) return true;
+  const fullSize = Math.min(durations.plain.fullUs / itemUs, limits.packItemsMax);
+  return growthMax * countEnded(tally) < fullSize;
 }

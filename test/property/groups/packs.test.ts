@@ -5,7 +5,8 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 
-import { firstTally } from "../../../src/core/group/launch.ts";
+import { firstTally, openings } from "../../../src/core/group/launch.ts";
+import { stepCodes } from "../../../src/core/group/progress.ts";
 import { decodeCodes, encodeCodes, type PackSize } from "../../../src/core/pack/pack.ts";
 import { packOutcome, parseReport } from "../../../src/core/pack/report.ts";
 import { takePacks, withPackEnd } from "../../../src/core/pack/tally.ts";
@@ -71,9 +72,62 @@ it("cuts an array into consecutive packs", () => {
   fc.assert(property, runs);
 });
 
-it("sizes packs for a second, and smaller ones at both ends", () => {
+it("sizes packs for three seconds, and smaller ones at both ends", () => {
   const sizes = sizesOf(5_000, "auto", 10_000);
-  expect([sizes[0], Math.max(...sizes), sizes.at(-2)]).toEqual([1, 100, 20]);
+  expect([sizes[0], Math.max(...sizes), sizes.at(-2)]).toEqual([1, 300, 100]);
   expect(Math.max(...sizesOf(50_000, "auto", 100))).toBe(1_000);
   expect(Math.max(...sizesOf(50, "auto", 5_000_000))).toBe(1);
+});
+
+/**
+ * Runs an array with `auto` on slots that need these times for an item. A pack's first item takes
+ * 10 ms longer, as in a runner that has just started.
+ */
+function sweep(total: number, paces: readonly number[]) {
+  const plan = [{ needs: [], items: {}, pack: "auto" }];
+  const slots = paces.map((itemUs) => ({ itemUs, freeAtUs: 0, pack: undefined }));
+  const [queue, durationsUs] = [[], []];
+  let tally = firstTally(total);
+  for (let nowUs = 0; tally.succeeded < total;) {
+    const active = Object.keys(tally.packs?.active ?? {}).map(() => [0, 0, 0, 0, 0]);
+    const progress = { steps: stepCodes.running, tallies: { 0: tally }, active };
+    const [{ room = 0 } = {}] = openings(
+      progress,
+      plan,
+      () => ({}),
+      () => slots.length,
+    );
+    const cut = { size: "auto", slots: slots.length, room, bytes: 1_000, earlier: new Map() };
+    const taken = takePacks(tally, cut);
+    queue.push(...taken.packs);
+    for (const slot of slots.filter(({ pack }) => !pack).slice(0, queue.length)) {
+      const { position, items } = queue.shift();
+      const size = decodeCodes(items).length;
+      const durationUs = size * slot.itemUs + 10_000;
+      slot.pack = { position, items: items.replace(".", "s"), itemUs: durationUs / size };
+      slot.freeAtUs = nowUs + durationUs;
+      durationsUs.push(durationUs);
+    }
+    const [first] = slots.filter(({ pack }) => pack).toSorted((a, b) => a.freeAtUs - b.freeAtUs);
+    tally = withPackEnd(taken.tally, first.pack.position, { kind: "succeeded", pack: first.pack });
+    [nowUs, first.pack] = [first.freeAtUs, undefined];
+  }
+  const endsUs = slots.map(({ freeAtUs }) => freeAtUs);
+  return { durationsUs, spreadUs: Math.max(...endsUs) - Math.min(...endsUs) };
+}
+
+it("cuts 8,000 no-ops on six slots into few packs", () => {
+  expect(sweep(8_000, Array(6).fill(4_000)).durationsUs.length).toBeLessThanOrEqual(36);
+});
+
+it("lets unequal slots finish together, and frees each within seconds", () => {
+  const slowness = fc.array(fc.double({ min: 1, max: 2, noNaN: true }), { minLength: 2 });
+  const itemUs = fc.integer({ min: 1_000, max: 200_000 });
+  const property = fc.property(fc.nat(5_000), itemUs, slowness, (total, us, factors) => {
+    const paces = factors.map((factor) => factor * us);
+    const { durationsUs, spreadUs } = sweep(total + 20, paces);
+    expect(Math.max(...durationsUs)).toBeLessThan(6_500_000);
+    expect(spreadUs).toBeLessThan(3_000_000);
+  });
+  fc.assert(property, runs);
 });

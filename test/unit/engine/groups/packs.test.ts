@@ -109,5 +109,5 @@ test("auto makes larger packs if each has to copy a directory", () => {
   const sizes = [false, true].map(
     (hasFiles) => takePacks(tally, { ...cut, hasFiles }).packs[0].items,
   );
-  expect(sizes).toEqual(["3.", "10."]);
+  expect(sizes).toEqual(["4.", "10."]);
 });
