@@ -42,25 +42,34 @@ test("the pages and sections that help texts and comments name exist", () => {
   expect(links.filter(({ link }) => isBroken(link, sources))).toEqual([]);
 });
 
-/** The words of each release in a changelog, without its section "Upgrading to". */
+/** People who upgrade need these sections complete, so they have no limit. */
+const unlimitedSection = /^(?:Upgrading to|Changes that can affect scripts in) /;
+
+/** The words of each release in a changelog, without the sections that have no limit. */
 function wordsByRelease(changelog: string) {
   const entries = changelog.split(/^## /m).slice(1);
   return entries.map((entry) => {
-    const sections = entry.split(/^### /m).filter((text) => !text.startsWith("Upgrading to "));
+    const sections = entry.split(/^### /m).filter((text) => !unlimitedSection.test(text));
     const [release, ...words] = sections.join("").trim().split(/\s+/);
     return { release, words: words.length };
   });
 }
 
-test("only the upgrade steps of a release are left out of its word count", () => {
-  const changelog = "# Log\n## 2.0\na b\n### Upgrading to 2.0\nc\n### Fixed\nd\n## 1.0\ne\n";
+test("a release's word count leaves out only its upgrade steps and changes for scripts", () => {
+  const changelog = [
+    "# Log\n## 2.0\na b",
+    "### Changes that can affect scripts in 2.0\nc",
+    "### Upgrading to 2.0\nd",
+    "### Fixed\ne",
+    "## 1.0\nf",
+  ].join("\n");
   expect(wordsByRelease(changelog)).toEqual([
     { release: "2.0", words: 4 },
     { release: "1.0", words: 1 },
   ]);
 });
 
-test("a release has at most 1,000 words in the changelog, besides its upgrade steps", () => {
+test("a release has at most 1,000 words in the changelog, besides those sections", () => {
   const releases = wordsByRelease(textOf("docs/changelog.md"));
   expect(releases.map(({ release }) => release)).toContain("0.3.0");
   expect(releases.filter(({ words }) => words > 1000)).toEqual([]);
