@@ -3,16 +3,18 @@ import { fileURLToPath } from "node:url";
 
 import { renderCommandReference } from "./command-reference.ts";
 import { renderConfigKeys } from "./config-keys.ts";
+import { renderMetricTable } from "./metric-table.ts";
 
 /** What stands in front of this line on a page is written by hand. */
 const marker =
   "<!-- From here on `npm run docs` writes this page: change what the code says of itself. -->";
 
-type PageName = "cli.md" | "config.md";
+type PageName = "cli.md" | "config.md" | "metrics.md";
 
 const references: Readonly<Record<PageName, () => string | Promise<string>>> = {
   "cli.md": renderCommandReference,
   "config.md": renderConfigKeys,
+  "metrics.md": renderMetricTable,
 };
 
 /** Pages of docs/ with a part that is made. */

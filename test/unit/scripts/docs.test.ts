@@ -1,5 +1,5 @@
 /**
- * Goal: what docs/ says of the configuration is what holds.
+ * Goal: what docs/ says of the commands, the configuration and the metrics is what holds.
  * Method: the made parts are made anew, the examples are read as a node reads them, and each
  * variable that the page promises is tried.
  */
@@ -17,6 +17,20 @@ import { tempDirectory } from "../../support/temp-directory.ts";
 
 test.each(pageNames)("%s is what `npm run docs` makes", async (name) => {
   expect(readFileSync(pagePath(name), "utf8")).toBe(await writtenPage(name));
+});
+
+test("docs/metrics.md has the type and the labels of each kind of metric", () => {
+  const page = readFileSync(pagePath("metrics.md"), "utf8");
+  const rows = [
+    "| `blanket_notifications_total` | counter | `channel`, `result` |",
+    "| `blanket_store_batch_seconds` | histogram |  |",
+    "| `blanket_tasks_queued` | gauge |  |",
+    "| `blanket_peer_gaps` | gauge | `node` |",
+    "| `blanket_pool_limit` | gauge | `pool` |",
+    "| `blanket_gpu_info` | gauge | `gpu`, `model`, `state` |",
+    "| `process_cpu_seconds_total` | counter |  |",
+  ];
+  expect(rows.filter((row) => !page.includes(row))).toEqual([]);
 });
 
 describe("docs/config.md", () => {
