@@ -14,7 +14,7 @@ export function Gang({ id, size }: { readonly id: string; readonly size: number 
       <Loaded query={query}>
         {(members) =>
           members.length === 0 ? (
-            <Empty icon="server" title="No member has been launched" />
+            <Empty icon="server" title="No member has started" />
           ) : (
             <TaskTable tasks={members.toSorted((a, b) => (a.index ?? 0) - (b.index ?? 0))} />
           )

@@ -125,8 +125,8 @@ function MemberRows({ run, step, axis }: StepProps) {
             {members.length < total && (
               <div class="row gantt-pages muted">
                 {members.length === 0
-                  ? "No further members have been launched"
-                  : `${offset + 1}–${offset + members.length} of ${total}, in the order of launch`}
+                  ? "No further members to show"
+                  : `${offset + 1}–${offset + members.length} of ${total}, oldest first`}
                 {offset > 0 && (
                   <button
                     type="button"

@@ -70,7 +70,7 @@ export function WorkflowGraph(props: GraphProps) {
       </Loaded>
       {Boolean(query.data?.omitted) && (
         <p class="graph-note muted">
-          The {query.data?.omitted} longest edges are not drawn. A step's tooltip lists its needs.
+          The {query.data?.omitted} longest arrows are hidden. Point at a step to see what it needs.
         </p>
       )}
     </div>

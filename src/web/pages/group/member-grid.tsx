@@ -167,7 +167,7 @@ function Tooltip({ member, cell, isItem }: TooltipProps) {
       <strong>{memberLabel(task ?? { index, item: null })}</strong>
       <span class="row muted">
         <StateBadge state={state} />
-        {id === null && "Not launched"}
+        {id === null && "Not started"}
         {task?.startedAt && (
           <span>
             <Elapsed of={task} /> on {task.node}

@@ -72,8 +72,8 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
         >
           {asked === "Evacuate" ? (
             <p class="muted">
-              For a node that will not return: its votes, logs and results move to other nodes. This
-              page shows when you can remove it.
+              For a node that will not return: its data, including logs and results, moves to other
+              nodes. This page shows when you can remove it.
             </p>
           ) : (
             <>
@@ -85,7 +85,7 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
               </p>
               <label class="check">
                 <input type="checkbox" name="evacuate" />
-                It will not return: also move its votes, logs and results
+                It will not return: also move its data to other nodes
               </label>
             </>
           )}
@@ -180,7 +180,7 @@ function Evacuation({ node }: { readonly node: NodeView }) {
   }
   const left = [
     data.running > 0 && `${counted(data.running, "task")} running`,
-    data.votes > 0 && `${counted(data.votes, "vote")} to move`,
+    data.votes > 0 && `${counted(data.votes, "record")} to move`,
     data.files > 0 && `the files of ${counted(data.files, "task")} to copy`,
   ].filter(Boolean);
   return <Progress isDone={false} text={`Evacuating: ${left.join(", ") || "syncing"}.`} />;

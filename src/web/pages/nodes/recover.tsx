@@ -24,7 +24,7 @@ export function Recover() {
   async function recover(): Promise<string> {
     const { remaining } = await api("POST /cluster/recovery", { nodes: asked?.nodes });
     if (remaining === 0) return "The lost nodes were removed.";
-    return `${counted(remaining, "task")} not settled yet; run \`blanket recover\` to finish.`;
+    return `${counted(remaining, "task")} not recovered yet; run \`blanket recover\` to finish.`;
   }
 
   return (

@@ -57,7 +57,7 @@ export function Workers({ query, nodes, only }: WorkersProps) {
               <p>
                 {hosts.length > 0
                   ? "A worker runs one task at a time. Without one, no task starts here."
-                  : "A node lists its workers only while it is online."}
+                  : "Workers are shown only while the node is online."}
               </p>
             </Empty>
           );

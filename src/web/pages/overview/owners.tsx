@@ -10,7 +10,7 @@ export function Owners() {
     <Card
       title="Owners"
       isFlush
-      actions={<small class="muted">Tasks that are kept, updated every minute</small>}
+      actions={<small class="muted">Without deleted tasks, updated every minute</small>}
     >
       <table class="table">
         <thead>

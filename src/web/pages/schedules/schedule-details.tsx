@@ -257,7 +257,7 @@ function Policies({ schedule }: { readonly schedule: ScheduleView }) {
           ["Runs on", nodes !== null && (nodes === "all" ? "Every node" : counted(nodes, "node"))],
           ["Keeps", keptText(schedule)],
           [
-            isAlways(schedule) ? "Restarted by" : "Ticks fired by",
+            "Kept on",
             voters.length > 1 ? `${voters.join(", ")} (a majority must be up)` : voters[0],
           ],
         ]}

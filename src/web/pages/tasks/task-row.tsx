@@ -174,7 +174,7 @@ export function MoreRow(props: LineProps & { readonly group: string; readonly is
     >
       <span role="cell" class="tasks-name tasks-more">
         {isEmpty ? (
-          <span class="muted truncate">No member has been launched</span>
+          <span class="muted truncate">No member has started</span>
         ) : (
           <a href={withQuery(link("tasks"), { parent: group })}>List all members</a>
         )}

@@ -37,7 +37,10 @@ export async function loadOrigin(name: string, signal: AbortSignal): Promise<Ori
   if (type.source !== "cluster")
     return { text: tomlOf(documentOf(type)), file: type.configFile, revision: null };
   // Editing its masked keys would drop its comments and included files.
-  throw new BlanketError("TASK_UNDECIDED", `This node has not received ${name} yet.`);
+  throw new BlanketError(
+    "TASK_UNDECIDED",
+    `${name} cannot be edited on this node yet. Try again in a moment.`,
+  );
 }
 
 export const newOrigin: Origin = { text: template, revision: null };

@@ -47,7 +47,7 @@ function Charts({ attempts }: UsageHistoryView) {
       ))}
       {timeline.buckets.length === 0 && lacking.size === 0 && (
         <Empty icon="clock" title="No usage was recorded">
-          Charts begin two seconds after a task starts, if its driver measures usage.
+          A task has no charts in its first two seconds, and some drivers provide none.
         </Empty>
       )}
       <div class="task-chart-grid">
