@@ -1,4 +1,4 @@
-// Which schedule of an earlier import an entry is. @see docs/schedules.md#import-again
+// Which schedule of an earlier import an entry is. @see docs/schedules-reference.md#import-again
 
 import { createHash } from "node:crypto";
 

@@ -38,7 +38,7 @@ const hashed = /^(?!@)(?:(?:.*[\s,])?h\b|(?:\S+\s+){0,2}\?)/i;
 export class ScheduleNext extends Command {
   static override summary = "List the next times of an expression.";
   static override description =
-    "Needs no node. With --json, prints an array of RFC 3339 times in UTC. `@every` counts from --after. See docs/schedules.md#when.";
+    "Needs no node. With --json, prints an array of RFC 3339 times in UTC. `@every` counts from --after. See docs/schedules-reference.md#when.";
   static override usage = "schedule next WHEN";
   static override examples = [
     'blanket schedule next "30 2 * * *" --tz Europe/Berlin',

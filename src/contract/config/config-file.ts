@@ -202,7 +202,7 @@ export const configFileSchema = Type.Object(
       Type.Unsafe<Readonly<Record<string, unknown>>>({
         type: "object",
         description:
-          "One `[channels.NAME]` table for each [notification channel](notifications.md#channels).",
+          "One `[channels.NAME]` table for each [notification channel](notifications-reference.md#channels).",
         unset: "none",
       }),
     ),

@@ -12,7 +12,7 @@ import type { TaskView } from "../task/task-view.ts";
 import type { Notice } from "./notices.ts";
 import type { NotifyEvent } from "./rule.ts";
 
-/** The body of a webhook. @see docs/notifications.md#the-message */
+/** The body of a webhook. @see docs/notifications-reference.md#the-message */
 export interface Message {
   readonly id: string;
   readonly event: NotifyEvent | "summary" | "test";

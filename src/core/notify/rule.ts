@@ -1,6 +1,6 @@
 import { alertsFeature } from "../features.ts";
 
-/** @see docs/notifications.md#events */
+/** @see docs/notifications-reference.md#events */
 export const notifyEvents = [
   "success",
   "failure",

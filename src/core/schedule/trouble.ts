@@ -1,4 +1,4 @@
-// Whether a schedule's ticks start. @see docs/schedules.md#when-a-tick-does-not-start
+// Whether a schedule's ticks start. @see docs/schedules-reference.md#when-a-tick-does-not-start
 
 import { formatDuration } from "../duration.ts";
 import { isAlive } from "../membership/precedence.ts";
