@@ -1,5 +1,5 @@
 // Which machine this is, and which machine a data directory belongs to.
-// @see docs/install.md#the-data-directory
+// @see docs/install-reference.md#the-data-directory
 
 import { createHash } from "node:crypto";
 import { readFileSync, statfsSync, statSync } from "node:fs";

@@ -7,11 +7,10 @@ import { expect, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
 import { launchBrowser } from "../support/hosts/browser.ts";
-import { printedLines } from "../support/hosts/lab.ts";
+import { printedLines, sectionOf } from "../support/hosts/lab.ts";
 import { addStudents, labConfig, untilReady } from "../support/hosts/student-lab.ts";
 import { useMachines } from "../support/hosts/use-machines.ts";
 import { needs } from "../support/needs.ts";
-import { pageText } from "../support/printed-commands.ts";
 import { chromiumProgram } from "../support/web-cluster.ts";
 
 needs(chromiumProgram, "curl");
@@ -20,10 +19,6 @@ const site = useMachines(["rabbit", "otter", "laptop"]);
 const waitMs = 60_000;
 const addSchedule = "blanket schedule add nightly @yearly -- id -un";
 const runSchedule = "blanket schedule run nightly --wait >&2 && blanket logs nightly";
-
-function sectionOf(heading: string): string {
-  return pageText("docs/sharing.md").split(`# ${heading}\n`)[1].split("\n#")[0];
-}
 
 /** The commands in a section's numbered list. */
 function checklist(heading: string): readonly string[] {

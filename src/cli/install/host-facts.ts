@@ -55,7 +55,7 @@ export function readHostFacts(
 export function whyUnfit({ system, arch, libc, freeBytes, prefix }: HostFacts): string | undefined {
   if (arch === undefined) return `it is ${system}, and a node needs Linux on x64 or arm64.`;
   if (Number(/^glibc 2\.(\d+)/.exec(libc)?.[1] ?? 0) < glibcMinorMin) {
-    return `it has ${libc || "no glibc"}, and this build needs glibc 2.${glibcMinorMin} or newer; upgrade the system, or see docs/install.md#alpine-and-other-systems.`;
+    return `it has ${libc || "no glibc"}, and this build needs glibc 2.${glibcMinorMin} or newer; upgrade the system, or see docs/install-reference.md#alpine-and-other-systems.`;
   }
   if (freeBytes >= freeMegabytesMin * 1e6) return undefined;
   return `the disk of ${prefix} has ${Math.floor(freeBytes / 1e6)} MB free, and a node needs ${freeMegabytesMin} MB; free some space, or choose another disk with \`add --prefix\`.`;

@@ -1,5 +1,5 @@
 // Keeps a logout from harming tasks. Each change returns a sentence for the person who installs.
-// @see docs/install.md#logouts
+// @see docs/install-reference.md#logouts
 
 import {
   chmodSync,

@@ -256,7 +256,7 @@ export const configFileSchema = Type.Object(
     }),
     cgroup_delegated: truth({
       description:
-        "The node's v2 cgroup is [delegated to it](resources.md#get-cgroups), so it may create groups there.",
+        "The node's v2 cgroup is [delegated to it](resources-reference.md#get-cgroups), so it may create groups there.",
       unset: "`false`",
     }),
     strict_environment: truth({

@@ -72,6 +72,7 @@ test(
     const [ada, ben] = [await terminalOf("ada", rabbit), await terminalOf("ben", rabbit)];
     const steps = stepsOf(guide);
 
+    await ada.run("blanket ls gpus");
     await follow(ada, steps.slice(0, -1));
     const sweep = JSON.parse(await ada.run("blanket show sweep --json"));
     const members = async () => (await rabbit.request("GET", `/task/?parent=${sweep.id}`)).json();

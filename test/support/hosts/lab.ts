@@ -13,9 +13,16 @@ export async function createLab(machines: readonly SystemdMachine[]): Promise<vo
   }
 }
 
-/** The lines of the first `console` block below a heading of docs/sharing.md. */
+/** The section of docs/sharing.md, or else of its reference, that has this heading. */
+export function sectionOf(heading: string): string {
+  const text = pageText("docs/sharing.md") + pageText("docs/sharing-reference.md");
+  const [, rest = ""] = text.split(`# ${heading}\n`);
+  const [section = ""] = rest.split("\n#");
+  return section;
+}
+
+/** The lines of a section's first `console` block. */
 export function printedLines(heading: string, archive: string): readonly string[] {
-  const [, section = ""] = pageText("docs/sharing.md").split(`# ${heading}\n`);
-  const [, block = ""] = /```console\n([^]*?)\n```/.exec(section) ?? [];
+  const [, block = ""] = /```console\n([^]*?)\n```/.exec(sectionOf(heading)) ?? [];
   return block.replace("blanket add", `blanket add --archive ${archive}`).split("\n");
 }

@@ -62,7 +62,7 @@ function assertRootOnly({ prefix, configFile, config }: Installation): void {
     const open = findWritable(path);
     if (open !== undefined)
       throw failure(
-        `a user other than root can change ${open}, and so take over the node; make it root's alone, or see docs/sharing.md#convert-a-cluster.`,
+        `a user other than root can change ${open}, and so take over the node; make it root's alone, or see docs/sharing-reference.md#convert-a-cluster.`,
       );
   }
   const denied = findDenied(undefined, prefix, permissions.enter);

@@ -1,6 +1,6 @@
 // Chooses the config file, the data directory and the unit of a new installation. The first
 // machine in a home has the plain names, and the others have their host names added.
-// @see docs/install.md#machines-that-share-a-home
+// @see docs/install-reference.md#machines-that-share-a-home
 
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";

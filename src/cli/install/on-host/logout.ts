@@ -1,4 +1,4 @@
-// The changes to logind that belong to an installation. @see docs/install.md#logouts
+// The changes to logind that belong to an installation. @see docs/install-reference.md#logouts
 
 import { hasSystemd } from "../../../config/logind.ts";
 import {
