@@ -1,5 +1,5 @@
 // Opens the configured database, and refuses one that is not this data directory's own.
-// @see docs/plugins.md#changing-the-database
+// @see docs/plugins-reference.md#changing-the-database
 
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";

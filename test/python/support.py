@@ -1,4 +1,4 @@
-"""Real nodes, a relay that can lose responses, and the examples of docs/python.md."""
+"""Real nodes, a relay that can lose responses, and the examples of the Python pages."""
 
 import os
 import re
@@ -130,8 +130,13 @@ class Relay(socketserver.ThreadingTCPServer):
                 node.sendall(data)
 
 
+def pages():
+    names = ["python.md", "python-reference.md"]
+    return "".join((CHECKOUT / "docs" / name).read_text() for name in names)
+
+
 def section(heading):
-    return (CHECKOUT / "docs/python.md").read_text().split(f"# {heading}\n")[1]
+    return pages().split(f"# {heading}\n")[1]
 
 
 def example(heading):

@@ -1,15 +1,18 @@
-"""Runs the examples of docs/python.md as printed. The grid search is in test_lost_node.py."""
+"""Runs the examples of docs/python.md and docs/python-reference.md as printed.
+
+The grid search is in test_lost_node.py.
+"""
 
 import re
 from pathlib import Path
 
-from support import eventually, example, output_of, python, run_script, section, tasks, write
+from support import eventually, example, output_of, pages, python, run_script, section, tasks, write
 
 
 def test_no_example_is_left_out():
     tests = "".join(path.read_text() for path in Path(__file__).parent.glob("test_*.py"))
     tested = {example(heading) for heading in re.findall(r'example\("(.+?)"\)', tests)}
-    assert tested == set(re.findall(r"(?s)```\w+\n(.*?)```", section("Python")))
+    assert tested == set(re.findall(r"(?s)```\w+\n(.*?)```", pages()))
 
 
 def test_command():
@@ -19,10 +22,20 @@ def test_command():
     assert Path("out/model").exists() and not Path("out/out").exists()
 
 
+def test_array():
+    printed = run_script(example("Run a command for many inputs"))
+    assert printed == "SUCCESS trying 0.1\nSUCCESS trying 0.01\n"
+
+
 def test_functions():
     assert run_script(example("Run functions")) == "39601\n"
     [array] = tasks(name="score()")
     assert (array["group"]["total"], array["resources"]) == (4, {"memory": 2e9})
+
+
+def test_exceptions():
+    printed = run_script(example("Keep going after an exception"))
+    assert printed == "0.5\nZeroDivisionError('division by zero')\n0.25\n"
 
 
 def test_environment():

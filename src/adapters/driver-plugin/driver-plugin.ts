@@ -42,7 +42,7 @@ export interface PluginDriver extends Driver {
 
 /**
  * Runs attempts through a plug-in, which it starts at once.
- * @see docs/plugins.md#driver-plug-ins
+ * @see docs/plugins-reference.md#driver-plug-ins
  */
 export function createPluginDriver(
   deps: PluginDriverDeps,

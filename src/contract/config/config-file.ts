@@ -117,7 +117,7 @@ export const configFileSchema = Type.Object(
     }),
     store_module: text({
       description:
-        "The database driver: the package name or path of an [abstract-level module](plugins.md#another-database-without-a-plug-in).",
+        "The database driver: the package name or path of an [abstract-level module](plugins-reference.md#another-database-without-a-plug-in).",
       unset: "`level` (LevelDB)",
     }),
     host_names: texts({
@@ -213,7 +213,7 @@ export const configFileSchema = Type.Object(
     plugins: Type.Optional(
       Type.Unsafe<Readonly<Record<string, unknown>>>({
         type: "object",
-        description: "One `[plugins.NAME]` table for each [plug-in](plugins.md#configuration).",
+        description: "One `[plugins.NAME]` table for each [plug-in](plugins-reference.md#configuration).",
         unset: "none",
       }),
     ),

@@ -18,7 +18,7 @@ export function messageIdOf(channel: string, key: string): string {
   return key.slice(channel.length + 1);
 }
 
-/** How the task of a message ended. @see docs/plugins.md#queue-plug-ins */
+/** How the task of a message ended. @see docs/plugins-reference.md#queue-plug-ins */
 export interface QueueOutcome {
   /** The message's id. */
   readonly id: string;

@@ -18,7 +18,7 @@ interface FeederDeps extends QueueTarget {
   start(listener: PluginListener): Plugin;
 }
 
-/** Submits the messages of a queue plug-in. @see docs/plugins.md#queue-plug-ins */
+/** Submits the messages of a queue plug-in. @see docs/plugins-reference.md#queue-plug-ins */
 export interface Feeder {
   /** @throws unless the plug-in has confirmed them */
   publish(outcomes: readonly QueueOutcome[]): Promise<void>;
