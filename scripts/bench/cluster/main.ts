@@ -2,7 +2,7 @@ import { runBench } from "../run-bench.ts";
 import { badNode } from "./bad-node.ts";
 import { five, serf, ten } from "./crowd.ts";
 import { cutCable } from "./cut-cable.ts";
-import { data, loopbackData, smallFileData } from "./data/data.ts";
+import { crossings, data, loopbackData, smallFileData } from "./data/data.ts";
 import { evacuation } from "./evacuation.ts";
 import { machines } from "./machines.ts";
 import { pools } from "./pools.ts";
@@ -32,6 +32,7 @@ await runBench([
   data,
   loopbackData,
   smallFileData,
+  crossings,
   streams,
   serf,
   ten,

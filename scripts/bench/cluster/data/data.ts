@@ -6,6 +6,7 @@ import { canUnshare } from "../../../../test/support/hosts/can-unshare.ts";
 import { isInstalled, timed } from "../../command.ts";
 import type { BenchContext, Figure, Row } from "../../figure.ts";
 import { median } from "../../statistics.ts";
+import { measureCrossings } from "./crossings.ts";
 import { type Site, withSite } from "./site.ts";
 
 /** Scripts for the client, in which `$MB` is a megabyte, or a tenth of one with `--quick`. */
@@ -135,11 +136,19 @@ export const smallFileData: Figure = {
   measure: (context) => measureOnLoopback(context, smallFileJobs),
 };
 
+export const crossings: Figure = {
+  ...loopbackData,
+  id: "data-crossings",
+  title: "How often an output crosses the network",
+  measure: (context) => withSite({}, (site) => measureCrossings(site, context)),
+};
+
 export const data: Figure = {
   ...loopbackData,
   id: "data",
   isOptIn: false,
   measure: async (context) => [
+    ...(await crossings.measure(context)),
     ...(await loopbackData.measure(context)),
     ...(await withSite({ rate: "100mbit" }, (site) => measureAll(site, context, "100 Mbit/s"))),
   ],
