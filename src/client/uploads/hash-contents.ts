@@ -9,7 +9,7 @@ import { cached } from "./file-cache.ts";
 import { thisMachine } from "./settle.ts";
 import type { Content } from "./sources.ts";
 
-type Hashed = Content & { readonly sha256: string };
+export type Hashed = Content & { readonly sha256: string };
 
 /** The thread pool hashes or syncs the others while the main thread reads one. */
 const hashesAtOnce = 3;
@@ -18,6 +18,7 @@ const hashesAtOnce = 3;
 export function hashAll(
   contents: readonly Content[],
   { onProgress, signal }: Observer,
+  onHashed?: (content: Hashed, wasRead: boolean) => void,
 ): Promise<readonly Hashed[]> {
   const total = bytesOfAll(contents);
   const pace = createPace();
@@ -64,6 +65,8 @@ export function hashAll(
     }
     const sha256 = await cached(content.layout, [...content.files.values()], read, machine);
     if (!isRead) done += content.sizeBytes;
-    return { ...content, sha256 };
+    const hashed = { ...content, sha256 };
+    onHashed?.(hashed, isRead);
+    return hashed;
   });
 }

@@ -14,6 +14,10 @@ const pollMs = 100;
 /** After that, the submission itself finds nodes for the copies. */
 const failedCopiesMax = 3;
 
+export function distinct(blobs: readonly NewBlob[]): readonly NewBlob[] {
+  return [...new Map(blobs.map((blob) => [blob.sha256, blob])).values()];
+}
+
 /** Sends the blobs that the node has reported as missing. */
 export async function sendMissing(
   client: BlobRequests,
@@ -99,6 +103,7 @@ export async function sendBlob(
   async function* read(start = 0): AsyncGenerator<Uint8Array> {
     let position = start;
     for await (const chunk of blob.read(start)) {
+      observer.signal?.throwIfAborted();
       onPosition((position += chunk.length));
       yield chunk;
     }

@@ -10,7 +10,8 @@ import type { UploadFile } from "../multipart.ts";
 import { policies, withRetries } from "../retry.ts";
 import { hashAll } from "./hash-contents.ts";
 import type { SentFile } from "./local-file.ts";
-import { sendLargeBlobs, sendMissing } from "./send-blobs.ts";
+import { distinct, sendLargeBlobs, sendMissing } from "./send-blobs.ts";
+import { sendWhileHashing } from "./send-while-hashing.ts";
 import { contentsOf, readSources, type SourceOptions, type Sources } from "./sources.ts";
 import { timeListsOf, withTimeLists } from "./tree-times.ts";
 
@@ -73,14 +74,17 @@ export async function sendUploads<T>(
   });
   if (node === undefined) return sendToOldNode(client, sources, options, send);
   const isOld = node.received === undefined;
-  const contents = await hashAll(contentsOf(sources, node.bytesMax), options);
+  const { task = {} } = options;
+  const unhashed = contentsOf(sources, node.bytesMax);
+  const contents = await (isOld
+    ? hashAll(unhashed, options)
+    : sendWhileHashing(client, unhashed, task, options));
   const lists = timeListsOf(sources, contents.length, options);
-  const wanted = [...contents, ...(node.keepsTimes ? lists.values() : [])];
-  const blobs = [...new Map(wanted.map((blob) => [blob.sha256, blob])).values()];
+  const blobs = distinct([...contents, ...(node.keepsTimes ? lists.values() : [])]);
   if (isOld || bytesOfAll(blobs) < limits.largeBytes) {
     const lacked = await repeat(() => client.missingBlobs(blobs.map(({ sha256 }) => sha256)));
     await sendMissing(client, blobs, lacked, options);
-  } else await sendLargeBlobs(client, blobs, options.task ?? {}, options);
+  } else await sendLargeBlobs(client, blobs, task, options);
   for (const { files, sha256 } of contents) {
     for (const [path, file] of files) options.sent?.set(path, { ...file, upload: sha256 });
   }
