@@ -4,8 +4,8 @@ import { logStreams } from "../core/log/live.ts";
 import type { LogStream } from "../core/task/results.ts";
 import { shown, type Params } from "./session.ts";
 
-// What a driver plug-in sends (docs/plugins.md). The node and `blanket plugin test` both parse it
-// here, so they accept the same.
+// What a driver plug-in sends (docs/plugins-reference.md). The node and `blanket plugin test` both
+// parse it here, so they accept the same.
 
 export type Report = { readonly key: string } & (
   | { readonly kind: "started"; readonly at?: number }

@@ -1,6 +1,6 @@
 /**
- * Goal: a command sees what docs/task-types.md says, and nothing else: its environment, directory,
- * input and files.
+ * Goal: a command sees what docs/task-types-reference.md says, and nothing else: its environment,
+ * directory, input and files.
  * Method: a node whose own environment holds secrets, an allow-list entry and odd values runs
  * commands that write down what they see, NUL-separated, so that no value can hide another.
  */
