@@ -1,7 +1,8 @@
 /**
- * Goal: a reader finds every page of the manual, no link leads nowhere, and the changelog is short.
+ * Goal: a reader finds every page of the manual, no link leads nowhere, the guides and the
+ * changelog are short, and the pages describe the current release.
  * Method: the links of all pages, and the pages that the code names, are compared with the files
- * and their headings.
+ * and their headings. Words are counted, and the pages are searched for earlier versions.
  */
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -73,4 +74,58 @@ test("a release has at most 1,000 words in the changelog, besides those sections
   const releases = wordsByRelease(textOf("docs/changelog.md"));
   expect(releases.map(({ release }) => release)).toContain("0.3.0");
   expect(releases.filter(({ words }) => words > 1000)).toEqual([]);
+});
+
+/** The pages that have a row in a section of the index. */
+function pagesUnder(heading: string): readonly string[] {
+  const sections = textOf(index).split(/^## /m);
+  const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? "";
+  return [...section.matchAll(/^\| \[[^\]]+\]\(([\w/-]+\.md)/gm)].map(([, page]) => `docs/${page}`);
+}
+
+test("a guide has at most 1,500 words", () => {
+  const guides = [...pagesUnder("Start"), ...pagesUnder("Use")];
+  expect(guides).toEqual(expect.arrayContaining(["docs/tutorial.md", "docs/how-to.md"]));
+  const counts = guides.map((page) => ({ page, words: textOf(page).trim().split(/\s+/).length }));
+  expect(counts.filter(({ words }) => words > 1500)).toEqual([]);
+});
+
+/** Fences, indented commands and inline code. */
+const code = /^ *```[^]*?^ *```|^ {4}.*|`[^`]+`/gm;
+/** After a number such as 0.3, one of these shows that it is an amount. */
+const unit = /\s*(?:%|(?:m?s|seconds|[kMG]B|[CG]PUs?|cores?|times|free)\b)/;
+
+/** Finds `0.3.0` anywhere. `0.3` is also a number, so it counts only in prose, without a unit. */
+function releasesNamed(text: string, releases: readonly string[]): readonly string[] {
+  const number = (version: string) => `(?<![\\d.])${version.replaceAll(".", "\\.")}(?!\\.?\\d)`;
+  const prose = text.replaceAll(code, "");
+  return releases.filter((release) => {
+    const full = new RegExp(number(release));
+    const short = new RegExp(`${number(release.replace(/\.\d+$/, ""))}(?!${unit.source})`);
+    return full.test(text) || short.test(prose);
+  });
+}
+
+test.each([
+  ["A node of 0.3.0.", true],
+  ["Run `tar xf blanket-0.3.0-linux.tar.gz`.", true],
+  ["Since 0.3, it waits.", true],
+  ["Version 0.3 sends none.", true],
+  ["A 0.3.x node", true],
+  ["It takes 0.3 s, 0.3 kB and 0.35 of a card.", false],
+  ["Pass `--gpus 0.3`.\n\n    train 0.3\n\n```text\nloss 0.3\n```", false],
+  ["The address 10.0.3.0, and tar 0.3.7", false],
+])("%j names a release: %s", (text, isNamed) => {
+  expect(releasesNamed(text, ["0.3.0"])).toEqual(isNamed ? ["0.3.0"] : []);
+});
+
+test("only the pages on upgrades and compatibility name an earlier release", () => {
+  const headings = textOf("docs/changelog.md").match(/(?<=^## )\d+\.\d+\.\d+/gm) ?? [];
+  const earlier = headings.slice(1);
+  expect(earlier).toContain("0.1.0");
+  const allowed = new Set(["docs/changelog.md", "docs/protocol.md", "docs/contributing.md"]);
+  const mentions = pages
+    .filter((page) => !allowed.has(page))
+    .flatMap((page) => releasesNamed(textOf(page), earlier).map((name) => `${page}: ${name}`));
+  expect(mentions).toEqual([]);
 });
