@@ -42,6 +42,7 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
   groups: [
     "group reopened",
     "pack starts",
+    "large output",
     "step approved",
     "step rejected",
     "group retried with a change",

@@ -14,7 +14,7 @@ import { createDisturbances } from "./faults/disturbances.ts";
 import { createMachine, type Machine, type MachineWatch } from "./host/machine.ts";
 import { savedBy, statePath } from "./host/program.ts";
 import { createSimPower } from "./host/sim-power.ts";
-import { createTransfers, type TransferWatch } from "./host/sim-transfers.ts";
+import { largeBytes, createTransfers, type TransferWatch } from "./host/sim-transfers.ts";
 import { throughBytes } from "./host/through-bytes.ts";
 import { Finding } from "./judge/finding.ts";
 import { createJudge, type Judge } from "./judge/judge.ts";
@@ -128,7 +128,7 @@ export function createWorld(
   };
   for (const name of names) {
     const machine: Machine = createMachine(
-      { ...ground, watch: watchOf(judge, trace, () => machine) },
+      { ...ground, watch: watchOf(judge, trace, () => machine, additions.hasLargeUploads) },
       {
         name,
         ...equipmentOf(chance, name, plan, types, hasContest),
@@ -299,7 +299,12 @@ function preemptionCounts(record: TaskRecord | undefined): readonly string[] {
 }
 
 /** Tells the judge, and the trace, what happens to a machine that is there by then. */
-function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWatch {
+function watchOf(
+  judge: Judge,
+  trace: Trace,
+  machine: () => Machine,
+  hasLargeFiles: boolean,
+): MachineWatch {
   function count(what: string, more: () => string): void {
     trace.count(machine().name, what, more);
   }
@@ -314,8 +319,14 @@ function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWat
       if (request.sparesDescendants) count("crontab job starts", () => request.id);
       for (const kind of kindsOf(machine().disk().get("task", request.id)))
         count(`${kind} starts`, () => request.id);
-      if ("OUTPUT" in request.environment)
-        machine().files().write(request.id, output.path, output.content);
+      if ("OUTPUT" in request.environment) {
+        // Blank lines make no items.
+        const padding = hasLargeFiles ? "\n".repeat(largeBytes) : "";
+        if (hasLargeFiles) count("large output", () => request.id);
+        machine()
+          .files()
+          .write(request.id, output.path, output.content + padding);
+      }
       if (isLastPreempted(request.id)) count("start after a preemption", () => request.id);
       judge.started(machine(), request);
       if ("SAVES" in request.environment) {
