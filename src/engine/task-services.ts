@@ -1,5 +1,4 @@
 import type { TaskId } from "../core/ids.ts";
-import type { TaskRecord } from "../core/task/record.ts";
 import type { Progress } from "../core/task/to-view.ts";
 import { type Copies, createCopies } from "./copies/copies.ts";
 import { createClaimAhead } from "./dispatch/claim-ahead.ts";
@@ -19,7 +18,7 @@ import { createLogLimits } from "./execution/log-limits.ts";
 import { keepDirectoriesPrivate } from "./execution/private-directories.ts";
 import { type Runs, createRuns } from "./execution/runs.ts";
 import { createUnrecordedAttempts } from "./execution/unrecorded-attempts.ts";
-import { nodesOfReaders } from "./groups/output-readers.ts";
+import { createReaderSearch } from "./groups/output-readers.ts";
 import { createPlans } from "./groups/plans.ts";
 import { createHealth } from "./health/health.ts";
 import type { NodeServices } from "./node-services.ts";
@@ -154,10 +153,7 @@ function createDispatchServices(
     awaitPermit: (task) => poolQueues.touch(task.working),
   });
   const placing = { ...execution, plans: createPlans(node), picker: lifecycle.add(picker) };
-  const dispatch = {
-    ...placing,
-    nodesOfReaders: (record: TaskRecord) => nodesOfReaders(placing, record),
-  };
+  const dispatch = { ...placing, nodesOfReaders: createReaderSearch(placing) };
   const claimer = lifecycle.add(createClaimer(dispatch));
   const preempter = lifecycle.add(createPreempter(dispatch));
   const completer = createCompleter(dispatch);

@@ -7,6 +7,7 @@ import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Picker } from "../dispatch/picker.ts";
+import type { CollectDeps } from "../execution/collect-outputs.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { needsFor } from "./prepare-step.ts";
 
@@ -28,16 +29,14 @@ interface Reader {
 /** Each reader costs a plan, and only one of them can get the copy. */
 const readersMax = 8;
 
-/** The nodes that can run a reader of the task's outputs. Those that are likely to come first. */
-export async function nodesOfReaders(
-  deps: ReadersDeps,
-  record: TaskRecord,
-): Promise<readonly NodeId[]> {
+export function createReaderSearch(deps: ReadersDeps): CollectDeps["nodesOfReaders"] {
   const self = deps.options.nodeId;
-  const readers = (await readersOf(deps, record)).slice(0, readersMax);
-  const choices = readers.map((reader) => nodesOf(deps, reader));
-  // A reader that can run here may need no copy at all.
-  return choices.toSorted((a, b) => Number(a.includes(self)) - Number(b.includes(self))).flat();
+  return async (record) => {
+    const readers = (await readersOf(deps, record)).slice(0, readersMax);
+    const choices = readers.map((reader) => nodesOf(deps, reader));
+    // A reader that can run here may need no copy at all.
+    return choices.toSorted((a, b) => Number(a.includes(self)) - Number(b.includes(self))).flat();
+  };
 }
 
 function nodesOf(

@@ -91,12 +91,13 @@ function sweep(total: number, paces: readonly number[]) {
   for (let nowUs = 0; tally.succeeded < total;) {
     const active = Object.keys(tally.packs?.active ?? {}).map(() => [0, 0, 0, 0, 0]);
     const progress = { steps: stepCodes.running, tallies: { 0: tally }, active };
-    const [{ room = 0 } = {}] = openings(
-      progress,
-      plan,
-      () => ({}),
-      () => slots.length,
-    );
+    const room =
+      openings(
+        progress,
+        plan,
+        () => ({}),
+        () => slots.length,
+      )[0]?.room ?? 0;
     const cut = { size: "auto", slots: slots.length, room, bytes: 1_000, earlier: new Map() };
     const taken = takePacks(tally, cut);
     queue.push(...taken.packs);

@@ -12,7 +12,10 @@ import { sendWhileHashing } from "../../../src/client/uploads/send-while-hashing
 import { BlanketError } from "../../../src/core/errors.ts";
 import { limits } from "../../../src/core/limits.ts";
 
-function contentOf(letter: string, { sizeBytes = limits.largeBytes, waitFor = undefined } = {}) {
+function contentOf(
+  letter: string,
+  { sizeBytes = limits.largeBytes, waitFor = Promise.resolve() } = {},
+) {
   const bytes = Buffer.alloc(sizeBytes, letter);
   async function* read() {
     await waitFor;

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 
 import { createTransfers, largeBytes } from "../../../sim/host/sim-transfers.ts";
 import { createChance } from "../../../support/chance.ts";
-import { after, range, startGroupCluster } from "../../../support/group-cluster.ts";
+import { after, mostAtOnce, range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const names = ["rabbit", "otter", "badger", "heron", "stoat"];
 const rounds = 6;
@@ -90,6 +90,20 @@ test.each([
   const { receiversIn } = await start();
   const toml = twoSteps('each = ["a", "b", "c", "d", "e", "f"]', use);
   expect(counts(await receiversIn(toml))).toEqual(always(6));
+});
+
+test("the outputs of two steps move once to the step that needs both", async () => {
+  const { receiversIn } = await start();
+  const other = '[steps.other]\ncommand = "make"\noutputs = ["big"]\ntags = ["badger"]';
+  const toml = twoSteps(onOtter, other).replace('["make"]', '["make", "other"]');
+  expect(counts(await receiversIn(toml))).toEqual(always(2));
+});
+
+test("members that share an input also run on the nodes that lack it", async () => {
+  const { lab } = await start();
+  lab.script["use"] = { runMs: 60_000 };
+  await lab.ended(await lab.workflow(twoSteps(onOtter, 'array = "1-10"')));
+  expect(mostAtOnce(lab.runsOf("use"))).toBe(10);
 });
 
 test.each([
