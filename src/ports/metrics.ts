@@ -94,9 +94,9 @@ export const histograms = {
 };
 
 export const gauges = {
-  tasks_open: "Tasks that are not closed.",
+  tasks_open: "Tasks that have not ended.",
   tasks_running: "Tasks running on this node.",
-  tasks_known: "Tasks in this node's replica.",
+  tasks_known: "Tasks that this node has stored, including those of other nodes.",
   tasks_queued: "Tasks in the cluster that are due and have not started.",
   tasks_held: "Tasks in the cluster that are HELD.",
   tasks_unrunnable: "Waiting tasks in the cluster that no live node could run.",

@@ -213,7 +213,8 @@ export const configFileSchema = Type.Object(
     plugins: Type.Optional(
       Type.Unsafe<Readonly<Record<string, unknown>>>({
         type: "object",
-        description: "One `[plugins.NAME]` table for each [plug-in](plugins-reference.md#configuration).",
+        description:
+          "One `[plugins.NAME]` table for each [plug-in](plugins-reference.md#configuration).",
         unset: "none",
       }),
     ),
