@@ -7,28 +7,27 @@ import {
 } from "../support/cluster.ts";
 import { untilWhole } from "../support/hosts/views.ts";
 import { freePort, type TestNode } from "../support/node.ts";
+import { changeAt } from "./rotation.ts";
 
-/** The nodes of a soak: the first half stays, the others come and go. */
+/** The nodes of a soak. The first half keeps running, and the others are restarted and replaced. */
 export interface Crew {
-  /** All that are there. */
   nodes(): readonly TestNode[];
   nameOf(node: TestNode): string;
-  /** Does the next of three things to the next node, waits until all is whole, and says what. */
+  /** Restarts or replaces the next node, waits until all nodes are alive, and describes that. */
   change(): Promise<string>;
   dispose(): Promise<void>;
 }
 
-const size = 10;
-/** A newcomer has an hour's tasks to fetch first, on a machine that may be busy with more. */
+/** A new node must first fetch an hour's tasks, and the machine may be busy with other tests. */
 const wholeWithinMs = 300_000;
 
-/** Starts ten nodes that know the task types in `types`. */
-export async function startCrew(types: string): Promise<Crew> {
+/** `types` is the directory of the task types. */
+export async function startCrew(types: string, size: number): Promise<Crew> {
   let hired = 0;
   const settings = ["--config", "/dev/null", "--types", types];
   const recruit = async (): Promise<TestMember> => ({
     name: `n${(hired += 1)}`,
-    // At a port that it keeps: others look for it there.
+    // A fixed port, so that its peers find it after a restart.
     args: ["--listen", `127.0.0.1:${await freePort()}`, "--slots", "1", ...settings],
     program: mortalLauncher,
     readyWithinMs: wholeWithinMs,
@@ -38,7 +37,7 @@ export async function startCrew(types: string): Promise<Crew> {
   const names = members.map(({ name }) => name);
   const [guide] = nodes as [TestNode];
 
-  /** Leaves as an operator has it leave, and another one takes its place. */
+  /** Drains, stops and removes a node as an operator would, and adds a new one. */
   async function replace(index: number): Promise<string> {
     const leaver = nodes[index] as TestNode;
     const name = names[index] ?? "";
@@ -67,17 +66,16 @@ export async function startCrew(types: string): Promise<Crew> {
     nodes: () => nodes,
     nameOf: (node) => names[nodes.indexOf(node)] ?? "",
     async change() {
-      const index = size / 2 + (changes % (size / 2));
-      const way = changes % 3;
+      const { index, action } = changeAt(changes, size);
       changes += 1;
-      const told =
-        way === 2 ? await replace(index) : await restart(index, way === 0 ? "SIGKILL" : "SIGTERM");
+      const description =
+        action === "replace" ? await replace(index) : await restart(index, action);
       await untilWhole(nodes, wholeWithinMs);
-      return told;
+      return description;
     },
     async dispose() {
       await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
-      // In turn: removing the results of hours holds up the loop for longer than the others wait.
+      // One at a time: deleting hours of results blocks the event loop, so the others would time out.
       for (const node of nodes) await node.dispose();
     },
   };

@@ -4,10 +4,10 @@ import type { HeapSpaceInfo } from "node:v8";
 import { eventually } from "../support/eventually.ts";
 import type { TestNode } from "../support/node.ts";
 
-/** Megabytes of a heap that are in use once all is collected that can be. */
+/** The heap in use after a full garbage collection. */
 export interface HeapUse {
   readonly heapMb: number;
-  /** Of those, what V8 has compiled: it grows for hours, as ever rarer functions are worth it. */
+  /** The part that is compiled code. It grows for hours, as V8 optimizes rarely used functions. */
   readonly codeMb: number;
 }
 
@@ -17,12 +17,12 @@ interface Reply {
 
 const answerWithinMs = 300_000;
 
-/** For `NODE_OPTIONS`: many inspectors on one machine need ports of their own. */
+/** For `NODE_OPTIONS`: each inspector on the machine needs its own port. */
 export const heapOptions = "--inspect-port=0 --expose-gc";
 
 /**
- * Asks the node's inspector (the Chrome DevTools Protocol), and hangs up: a process does not exit
- * while somebody is connected there.
+ * Asks the node's inspector (the Chrome DevTools Protocol), and then disconnects, because a process
+ * does not exit while a debugger is attached.
  */
 export async function readHeap(node: TestNode): Promise<HeapUse> {
   const signal = AbortSignal.timeout(answerWithinMs);
@@ -35,7 +35,7 @@ export async function readHeap(node: TestNode): Promise<HeapUse> {
   try {
     await once(socket, "open", { signal });
     await ask("HeapProfiler.collectGarbage");
-    // Once more, in one go with the look: a busy node makes megabytes of garbage in between.
+    // Collect again in the same call: a busy node makes megabytes of garbage between two calls.
     const expression = 'gc(), process.getBuiltinModule("node:v8").getHeapSpaceStatistics()';
     const spaces = await ask("Runtime.evaluate", { expression, returnByValue: true });
     return useOf(spaces as readonly HeapSpaceInfo[]);
@@ -44,14 +44,14 @@ export async function readHeap(node: TestNode): Promise<HeapUse> {
   }
 }
 
-/** Its address. A node opens it on SIGUSR1. */
+/** Returns the inspector's URL. Node.js starts the inspector on SIGUSR1. */
 function inspectorOf(node: TestNode): Promise<string> {
   const said = () => /Debugger listening on (ws:\S+)/.exec(node.output())?.[1];
   if (said() === undefined) node.process.kill("SIGUSR1");
   return eventually("its inspector listens", async () => said());
 }
 
-/** Machine code lies in the code spaces; bytecode, and the way back to it, in the trusted ones. */
+/** Machine code is in the code spaces. Bytecode and deoptimization data are in the trusted ones. */
 function useOf(spaces: readonly HeapSpaceInfo[]): HeapUse {
   const use = { heapMb: 0, codeMb: 0 };
   for (const { space_name: name, space_used_size: bytes } of spaces) {

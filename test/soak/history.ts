@@ -4,15 +4,14 @@ import type { TaskId } from "../../src/core/ids.ts";
 import type { ExportedTask } from "../../src/core/task/exported-task.ts";
 import type { TestNode } from "../support/node.ts";
 
-/** No node has started so often: what leaves is remembered by it. */
+/** Tombstones are kept by boot number, so this is one that no node reaches. */
 const boot = 1_000_000;
-/** Imports under way at each node. */
+/** Concurrent imports for each node. */
 const atOnce = 2;
 
 /**
- * Gives the cluster the tasks of the hours before: `count` of them, which leave one after the other
- * in the next hour. Nodes then know as many tasks from the beginning as they do after hours, where
- * as many come in.
+ * Imports `count` ended single tasks, which expire evenly over the next hour. New tasks replace them
+ * at the same rate, so the number of single tasks is constant from the start.
  */
 export async function fillHistory(nodes: readonly TestNode[], count: number): Promise<void> {
   const [node] = nodes as [TestNode];
@@ -30,7 +29,7 @@ export async function fillHistory(nodes: readonly TestNode[], count: number): Pr
   await Promise.all(Array.from({ length: atOnce }, () => nodes.map(fill)).flat());
 }
 
-/** One like it that was created hours ago, and leaves after its part of an hour. */
+/** A copy that was created two hours ago, and expires after `number / count` of an hour. */
 function olderTask({ record, nodes }: ExportedTask, number: number, count: number) {
   const { decided, createdAt } = record;
   const id = randomUUID().replace(/^(.{14})./, "$18") as TaskId;

@@ -1,70 +1,74 @@
-import { isFinal } from "../../src/core/task/state.ts";
-import type { TaskView } from "../../src/core/task/task-view.ts";
-import { viewSince } from "../support/hosts/views.ts";
-import { kinds } from "../support/hosts/witness.ts";
-import type { TestNode } from "../support/node.ts";
+import type { Api } from "./api.ts";
+import { createGroupLedger, type GroupCounts, type GroupLedger } from "./group-ledger.ts";
+import { repeatedStarts, type Starts } from "./start-log.ts";
+import { countUnexpired } from "./steady-state.ts";
+import { createTaskLedger, type TaskCounts, type TaskLedger } from "./task-ledger.ts";
+import { createTickLedger, type Period, type TickCounts, type TickLedger } from "./tick-ledger.ts";
+import { packedArray, plainArray, schedules, workflow } from "./workload.ts";
 
-/** Tasks that were accepted, until each node that is there has told their end. */
+/** Combines the ledgers of all kinds of work. */
 export interface Ledger {
-  /** Submits one to the next node; one that is not accepted is nobody's promise. */
-  submit(nodes: readonly TestNode[]): Promise<void>;
-  /** Asks all nodes, and crosses out what has ended everywhere; what is too old is lost. */
-  audit(nodes: readonly TestNode[], openMsMax: number): Promise<void>;
+  readonly tasks: TaskLedger;
+  readonly plainArrays: GroupLedger;
+  readonly packedArrays: GroupLedger;
+  readonly workflows: GroupLedger;
+  readonly ticks: readonly TickLedger[];
+  /** All nodes must be up, and the first must be one that is never restarted. */
+  audit(nodes: readonly Api[], now: number): Promise<void>;
   counts(): Counts;
 }
 
 export interface Counts {
-  readonly accepted: number;
-  readonly refused: number;
-  /** Not seen to have ended yet. */
+  readonly tasks: TaskCounts;
+  readonly groups: readonly GroupCounts[];
+  readonly schedules: readonly TickCounts[];
+  /** The number of different items, steps and ticks in the start log. */
+  readonly started: number;
+  readonly repeated: readonly string[];
+  /** The tasks, groups and ticks that have no verdict yet. */
   readonly open: number;
-  readonly lost: readonly string[];
+  /** A line for each failed check. */
+  readonly problems: readonly string[];
 }
 
-export function createLedger(): Ledger {
-  /** When each was accepted, in Unix milliseconds. */
-  const open = new Map<string, number>();
-  const lost: string[] = [];
-  let sent = 0;
-  let accepted = 0;
-  let refused = 0;
+/** The schedules tick during `period`. */
+export function createLedger(period: Period, readStarts: () => Starts): Ledger {
+  const tasks = createTaskLedger();
+  const plainArrays = createGroupLedger(plainArray, readStarts);
+  const packedArrays = createGroupLedger(packedArray, readStarts);
+  const workflows = createGroupLedger(workflow, readStarts);
+  const groups = [plainArrays, packedArrays, workflows];
+  const ticks = schedules.map((job) => createTickLedger(job, period, readStarts));
+  let unexpiredMax = 0;
 
   return {
-    async submit(nodes) {
-      const number = sent;
-      sent += 1;
-      const node = nodes[number % nodes.length];
-      const task = { type: "soak", onLost: kinds[number % kinds.length] };
-      // A node that is ended just then does not answer.
-      const answer = await node?.request("POST", "/task/", task).catch(() => undefined);
-      const told = await answer?.json().catch(() => undefined);
-      if (answer?.status !== 201 || told === undefined) {
-        refused += 1;
-        return;
-      }
-      accepted += 1;
-      open.set((told as TaskView).id, Date.now());
+    tasks,
+    plainArrays,
+    packedArrays,
+    workflows,
+    ticks,
+    async audit(nodes, now) {
+      for (const ledger of [tasks, ...groups, ...ticks]) await ledger.audit(nodes, now);
+      unexpiredMax = Math.max(unexpiredMax, await countUnexpired(nodes[0] as Api, now));
     },
-    async audit(nodes, openMsMax) {
-      const asked = new Map(open);
-      const [oldest] = asked.values();
-      if (oldest === undefined) return;
-      const ended = new Set(asked.keys());
-      // Nodes write down when they took it, which is before it was answered.
-      const since = oldest - 60_000;
-      for (const node of nodes) {
-        const view = await viewSince(node, since);
-        for (const id of ended) {
-          const state = view.get(id)?.state;
-          if (state === undefined || !isFinal(state)) ended.delete(id);
-        }
-      }
-      for (const [id, at] of asked) {
-        if (!ended.has(id) && Date.now() - at < openMsMax) continue;
-        if (!ended.has(id)) lost.push(id);
-        open.delete(id);
-      }
+    counts() {
+      const starts = readStarts();
+      const counts = {
+        tasks: tasks.counts(),
+        groups: groups.map((ledger) => ledger.counts()),
+        schedules: ticks.map((ledger) => ledger.counts()),
+        started: starts.size,
+        repeated: repeatedStarts(starts),
+      };
+      const others = [...counts.groups, ...counts.schedules];
+      const problems = [
+        ...counts.repeated,
+        ...others.flatMap((each) => each.problems),
+        ...(unexpiredMax > 0 ? [`${unexpiredMax} tasks were kept beyond their retention`] : []),
+        ...counts.tasks.lost.map((id) => `task ${id} is lost`),
+      ];
+      const open = others.reduce((sum, each) => sum + each.open, counts.tasks.open);
+      return { ...counts, open, problems };
     },
-    counts: () => ({ accepted, refused, open: open.size, lost }),
   };
 }

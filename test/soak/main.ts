@@ -1,69 +1,78 @@
 /**
- * Ten real nodes for hours: `npm run soak -- --hours 8`.
+ * Runs real nodes for hours: `npm run soak -- --hours 8 --nodes 3`.
  *
- * Five tasks a second are submitted, and every five minutes one node is killed, stopped, or
- * replaced by a new one. Each task that was accepted has to end at every node, and the nodes that
- * live through all of it must not grow.
+ * The load is five tasks a second, plus arrays, workflows and schedules. Every five minutes, one
+ * node is killed, stopped or replaced. All accepted work must end at every node, no item or tick may
+ * run twice, and the heaps of the nodes that are never restarted must not grow.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { setTimeout as pause } from "node:timers/promises";
 
+import type { Api } from "./api.ts";
 import { startCrew, type Crew } from "./crew.ts";
 import { heapOptions } from "./heap.ts";
 import { fillHistory } from "./history.ts";
 import { createLedger, type Ledger } from "./ledger.ts";
-import { readDuration, usage } from "./order.ts";
+import { startLoad, taskEveryMs } from "./load.ts";
+import { readOptions, usage, type Options } from "./options.ts";
 import { isBroken, renderProgress, renderReport } from "./report.ts";
+import { readStarts } from "./start-log.ts";
 import { createWatch, type Watch } from "./watch.ts";
+import { writeTypes } from "./workload.ts";
 
 const hourMs = 3_600_000;
-const submitEveryMs = 200;
-/** Submissions under way: a cluster that is slower than they are gets fewer of them. */
-const submissionsMax = 50;
 const changeEveryMs = 300_000;
 const sampleEveryMs = 60_000;
-/** Tasks that come in within the hour that they stay. */
-const tasksKept = hourMs / submitEveryMs;
-/** A task that has not ended everywhere by then counts as lost. */
-const openMsMax = 900_000;
+const settleEveryMs = 10_000;
+/** The time allowed for creating the schedules. A tick before its schedule exists never runs. */
+const firstTickAfterMs = 10_000;
+/** The single tasks that are submitted during one retention period. */
+const tasksKept = hourMs / taskEveryMs;
 
 if (process.argv.includes("--help")) console.log(usage);
-else await soak(durationGiven());
+else await soak(optionsGiven());
 
-function durationGiven(): number {
+function optionsGiven(): Options {
   try {
-    return readDuration(process.argv.slice(2));
+    return readOptions(process.argv.slice(2));
   } catch (error) {
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n\n${usage}\n`);
     process.exit(2);
   }
 }
 
-async function soak(durationMs: number): Promise<void> {
+async function soak({ durationMs, nodeCount }: Options): Promise<void> {
   const place = mkdtempSync(join(tmpdir(), "blanket-soak-"));
-  // All that the nodes make lies below it, and goes with it however this ends.
+  // The nodes keep all their files in this directory, which is removed on exit.
   process.env["TMPDIR"] = place;
   process.env["NODE_OPTIONS"] = heapOptions;
   process.once("exit", () => rmSync(place, { recursive: true, force: true, maxRetries: 5 }));
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
 
-  const crew = await startCrew(writeTypes(place));
+  const types = join(place, "types");
+  const startLog = join(place, "starts.log");
+  writeFileSync(startLog, "");
+  writeTypes(types, startLog);
+  const crew = await startCrew(types, nodeCount);
   try {
     await fillHistory(crew.nodes(), tasksKept);
-    await judge(crew, durationMs);
+    await judge(crew, startLog, durationMs);
   } finally {
     await crew.dispose();
   }
 }
 
-/** Reports also where it breaks off: hours may have gone into it. */
-async function judge(crew: Crew, durationMs: number): Promise<void> {
-  const ledger = createLedger();
+/** Prints the report after an error too, because the run may have taken hours. */
+async function judge(crew: Crew, startLog: string, durationMs: number): Promise<void> {
+  const now = Date.now();
+  const period = { from: now + firstTickAfterMs, to: now + durationMs };
+  const ledger = createLedger(period, () => readStarts(startLog));
   const watch = createWatch(crew);
   try {
+    for (const ticks of ledger.ticks) await ticks.createSchedule(crew.nodes()[0] as Api);
     await work(crew, ledger, watch, durationMs);
     await settle(crew, ledger);
   } finally {
@@ -73,23 +82,8 @@ async function judge(crew: Crew, durationMs: number): Promise<void> {
   }
 }
 
-/** An ended task leaves as soon as any may, so that memory and disk come to a steady state. */
-function writeTypes(place: string): string {
-  const types = join(place, "types");
-  mkdirSync(types);
-  const retention = '[retention]\nsuccess = "1h"\nerror = "1h"\n';
-  writeFileSync(join(types, "soak.toml"), `command = "sleep 0.1"\nexecutor = "sh"\n${retention}`);
-  return types;
-}
-
 async function work(crew: Crew, ledger: Ledger, watch: Watch, durationMs: number): Promise<void> {
-  let underWay = 0;
-  const submissions = setInterval(() => {
-    if (underWay >= submissionsMax) return;
-    underWay += 1;
-    void ledger.submit(crew.nodes()).finally(() => (underWay -= 1));
-  }, submitEveryMs);
-
+  const stopLoad = startLoad(ledger, crew.nodes);
   const startedAt = performance.now();
   const elapsedMs = () => performance.now() - startedAt;
   const everyMs = Math.min(changeEveryMs, durationMs / 4);
@@ -100,20 +94,20 @@ async function work(crew: Crew, ledger: Ledger, watch: Watch, durationMs: number
         await watch.sample(elapsedMs() / hourMs);
       } while (elapsedMs() < changeAt);
       if (changeAt >= durationMs) return;
-      await ledger.audit(crew.nodes(), openMsMax);
+      await ledger.audit(crew.nodes(), Date.now());
       const report = { samples: watch.samples(), counts: ledger.counts() };
       console.log(`${Math.round(elapsedMs() / 60_000)} min: ${renderProgress(report)}`);
       console.log(`  ${await crew.change()}`);
     }
   } finally {
-    clearInterval(submissions);
+    await stopLoad();
   }
 }
 
-/** Waits for what is still open, as long as any task may take. */
+/** Waits until all work has ended or counts as lost. */
 async function settle(crew: Crew, ledger: Ledger): Promise<void> {
-  while (ledger.counts().open > 0) {
-    await pause(sampleEveryMs);
-    await ledger.audit(crew.nodes(), openMsMax);
-  }
+  do {
+    await pause(settleEveryMs);
+    await ledger.audit(crew.nodes(), Date.now());
+  } while (ledger.counts().open > 0);
 }

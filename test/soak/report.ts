@@ -1,28 +1,28 @@
 import { renderTable } from "../../src/cli/present/table.ts";
 import type { Counts } from "./ledger.ts";
+import { warmUpMs } from "./steady-state.ts";
 import { heapSlope, type Vitals } from "./vitals.ts";
 
 export interface Report {
-  /** Of each node by its name, since it was last started. */
+  /** Each node's samples since its last start, by name. */
   readonly samples: ReadonlyMap<string, readonly Vitals[]>;
   readonly counts: Counts;
 }
 
-/**
- * A node is in its steady state once each task that it began with has made way for a new one.
- * Until then V8 enlarges the hash tables that are deleted from, and compiles.
- */
-const warmUpHours = 1;
-/** Less of it says nothing of an hour. */
-const judgedHoursMin = 0.9;
+const warmUpHours = warmUpMs / 3_600_000;
+/** A shorter series is too noisy for a slope per hour. A run of two hours gives about 0.9. */
+const judgedHoursMin = 0.8;
 const slopeMbMax = 1;
 
-export function renderProgress({ samples, counts: { accepted, open, lost } }: Report): string {
+const problemsShownMax = 20;
+
+export function renderProgress({ samples, counts: { tasks, problems } }: Report): string {
   const heaps = [...samples.values()].map((all) => all.at(-1)?.heapMb.toFixed(1));
-  return `${accepted} accepted, ${open} open, ${lost.length} lost; heaps ${heaps.join(" ")} MB`;
+  const work = `${tasks.accepted} tasks accepted, ${tasks.open} open, ${problems.length} problems`;
+  return `${work}; heaps ${heaps.join(" ")} MB`;
 }
 
-export function renderReport({ samples, counts: { accepted, refused, lost } }: Report): string {
+export function renderReport({ samples, counts }: Report): string {
   const rows = [...samples].map(([name, all]) => [
     name,
     hoursOf(all).toFixed(2),
@@ -38,10 +38,28 @@ export function renderReport({ samples, counts: { accepted, refused, lost } }: R
   return [
     "",
     renderTable(heads, rows, { columns: undefined, colour: false }),
-    `${accepted} tasks accepted, ${refused} not, ${lost.length} lost`,
-    ...lost.slice(0, 20),
-    ...(isJudged ? [] : ["Too short a run to judge the heap by: that takes two hours."]),
+    ...countLines(counts),
+    `${counts.problems.length} problems`,
+    ...counts.problems.slice(0, problemsShownMax),
+    ...(isJudged ? [] : ["The heap was not judged: that needs a run of two hours."]),
   ].join("\n");
+}
+
+function countLines({ tasks, groups, schedules, started, repeated }: Counts): readonly string[] {
+  return [
+    `tasks: ${tasks.accepted} accepted, ${tasks.refused} not accepted, ${tasks.lost.length} lost`,
+    ...groups.map(
+      ({ kind, accepted, refused, succeeded }) =>
+        `${kind}s: ${accepted} accepted, ${refused} not accepted, ${succeeded} succeeded`,
+    ),
+    ...schedules.flatMap(({ name, due, succeeded, skipped }) => [
+      `schedule ${name}: ${due} ticks, ${succeeded} succeeded, ${skipped.length} skipped`,
+      ...[...Map.groupBy(skipped, (reason) => reason)].map(
+        ([reason, all]) => `  ${all.length} skipped: ${reason}`,
+      ),
+    ]),
+    `start log: ${started} items, steps and ticks, ${repeated.length} started more than once`,
+  ];
 }
 
 /** One sample has no slope. */
@@ -51,10 +69,10 @@ function slopeText(slope: number | undefined): string {
 
 export function isBroken({ samples, counts }: Report): boolean {
   const slopes = [...samples.values()].flatMap((all) => steadySlope(all) ?? []);
-  return counts.lost.length > 0 || slopes.some((slope) => slope >= slopeMbMax);
+  return counts.problems.length > 0 || slopes.some((slope) => slope >= slopeMbMax);
 }
 
-/** Megabytes an hour after the warm-up, of a node that has lived long enough to tell. */
+/** Megabytes per hour after the warm-up. Undefined if the node has not run long enough. */
 function steadySlope(all: readonly Vitals[]): number | undefined {
   const warmAt = (all.at(0)?.hours ?? 0) + warmUpHours;
   const warm = all.filter(({ hours }) => hours >= warmAt);

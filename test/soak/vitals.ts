@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import type { TestNode } from "../support/node.ts";
 import { readHeap, type HeapUse } from "./heap.ts";
 
-/** What one process held at one time. */
+/** One sample of a node's resource use. */
 export interface Vitals extends HeapUse {
   /** Since the soak began. */
   readonly hours: number;
@@ -18,7 +18,7 @@ export async function readVitals(node: TestNode, hours: number): Promise<Vitals>
   return { hours, rssMb: Number(rssKb) / 1_024, files, ...(await readHeap(node)) };
 }
 
-/** Megabytes an hour by which a part of the heap grows, by linear regression. */
+/** The growth of a part of the heap in megabytes per hour, by linear regression. */
 export function heapSlope(samples: readonly Vitals[], part: keyof HeapUse): number {
   const mean = (of: (each: Vitals) => number) =>
     samples.reduce((sum, each) => sum + of(each), 0) / samples.length;

@@ -2,11 +2,11 @@ import type { TestNode } from "../support/node.ts";
 import type { Crew } from "./crew.ts";
 import { readVitals, type Vitals } from "./vitals.ts";
 
-/** What the processes of a crew hold on to, each since it was started. */
+/** Samples the resource use of each node. A restart begins a new series. */
 export interface Watch {
-  /** Reads all nodes; none may be ended meanwhile. `hours` have passed since the soak began. */
+  /** No node may be stopped during this call. `hours` is the time since the soak began. */
   sample(hours: number): Promise<void>;
-  /** Of the nodes that are there now, by name. */
+  /** The samples of the current nodes, by name. */
   samples(): ReadonlyMap<string, readonly Vitals[]>;
 }
 
