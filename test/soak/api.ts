@@ -23,7 +23,7 @@ export async function read<Body>(node: Api, path: string): Promise<Body> {
   return (await answer.json()) as Body;
 }
 
-/** Lists the tasks that match `filter` and were created from about `since`, in Unix milliseconds. */
+/** Lists the tasks that match `filter`, created from about `since` (Unix milliseconds). */
 export function listSince(node: Api, since: number, filter: string): Promise<readonly TaskView[]> {
   // A node records the creation time before it confirms the submission.
   const createdAfter = new Date(since - 60_000).toISOString();

@@ -75,7 +75,7 @@ export async function startCrew(types: string, size: number): Promise<Crew> {
     },
     async dispose() {
       await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
-      // One at a time: deleting hours of results blocks the event loop, so the others would time out.
+      // In turn: deleting hours of results blocks the event loop, so others would time out.
       for (const node of nodes) await node.dispose();
     },
   };

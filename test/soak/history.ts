@@ -10,8 +10,8 @@ const boot = 1_000_000;
 const atOnce = 2;
 
 /**
- * Imports `count` ended single tasks, which expire evenly over the next hour. New tasks replace them
- * at the same rate, so the number of single tasks is constant from the start.
+ * Imports `count` ended single tasks, which expire evenly over the next hour. New tasks replace
+ * them at the same rate, so the number of single tasks is constant from the start.
  */
 export async function fillHistory(nodes: readonly TestNode[], count: number): Promise<void> {
   const [node] = nodes as [TestNode];

@@ -2,8 +2,8 @@
  * Runs real nodes for hours: `npm run soak -- --hours 8 --nodes 3`.
  *
  * The load is five tasks a second, plus arrays, workflows and schedules. Every five minutes, one
- * node is killed, stopped or replaced. All accepted work must end at every node, no item or tick may
- * run twice, and the heaps of the nodes that are never restarted must not grow.
+ * node is killed, stopped or replaced. All accepted work must end at every node, no item or tick
+ * may run twice, and the heaps of the nodes that are never restarted must not grow.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 
-export const usage = `Runs tasks, arrays, workflows and schedules while nodes restart and are replaced.
-Checks that no work is lost or runs twice, and that no heap grows.
+export const usage = `Runs tasks, arrays, workflows and schedules while nodes restart and are
+replaced. Checks that no work is lost or runs twice, and that no heap grows.
 
   npm run soak -- (--hours H | --minutes M) [--nodes N]
 

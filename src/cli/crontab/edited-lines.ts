@@ -1,4 +1,5 @@
-// Which schedule a line is after its command has changed. @see docs/schedules-reference.md#import-again
+// Which schedule a line is after its command has changed.
+// @see docs/schedules-reference.md#import-again
 
 import { sameData } from "../../core/compare.ts";
 import { unwrapJob } from "../../core/schedule/cron-wrapper.ts";

@@ -1,4 +1,5 @@
-// Sends the modification times of trees beside their parts. @see docs/files-reference.md#modification-times
+// Sends the modification times of trees beside their parts.
+// @see docs/files-reference.md#modification-times
 
 import { hash } from "node:crypto";
 import { Readable } from "node:stream";

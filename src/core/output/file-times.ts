@@ -1,4 +1,5 @@
-// Files keep their modification times to the millisecond. @see docs/files-reference.md#modification-times
+// Files keep their modification times to the millisecond.
+// @see docs/files-reference.md#modification-times
 
 /** In Unix milliseconds. Node.js cannot set a time before 1970. */
 export function modifiedAtOf({ mtimeMs }: { readonly mtimeMs: number }): number {

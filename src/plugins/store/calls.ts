@@ -1,4 +1,5 @@
-// The requests of a store plug-in, with their answers checked. @see docs/plugins-reference.md#store-plug-ins
+// The requests of a store plug-in, with their answers checked.
+// @see docs/plugins-reference.md#store-plug-ins
 
 import { isTable } from "../../core/input/is-table.ts";
 import { shown, type Params } from "../session.ts";

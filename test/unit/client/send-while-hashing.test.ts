@@ -1,5 +1,5 @@
 /**
- * Goal: a large upload is sent while it is still being hashed, and neither hides the other's failure.
+ * Goal: a large upload is sent while it is being hashed, and neither hides the other's failure.
  * Method: contents in memory whose reading a test can hold up, and a double of the node.
  */
 import { hash } from "node:crypto";
