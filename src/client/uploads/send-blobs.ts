@@ -14,10 +14,6 @@ const pollMs = 100;
 /** After that, the submission itself finds nodes for the copies. */
 const failedCopiesMax = 3;
 
-export function distinct(blobs: readonly NewBlob[]): readonly NewBlob[] {
-  return [...new Map(blobs.map((blob) => [blob.sha256, blob])).values()];
-}
-
 /** Sends the blobs that the node has reported as missing. */
 export async function sendMissing(
   client: BlobRequests,

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { fileTimesFeature, privateFilesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
-import { bytesOfAll } from "../../core/output/large-files.ts";
+import { bytesOfAll, distinctBlobs } from "../../core/output/large-files.ts";
 import type { Observer } from "../api/observer.ts";
 import type { CopyPlan, Upload, BlobRequests } from "../blobs.ts";
 import { hasCode } from "../failures.ts";
@@ -10,7 +10,7 @@ import type { UploadFile } from "../multipart.ts";
 import { policies, withRetries } from "../retry.ts";
 import { hashAll } from "./hash-contents.ts";
 import type { SentFile } from "./local-file.ts";
-import { distinct, sendLargeBlobs, sendMissing } from "./send-blobs.ts";
+import { sendLargeBlobs, sendMissing } from "./send-blobs.ts";
 import { sendWhileHashing } from "./send-while-hashing.ts";
 import { contentsOf, readSources, type SourceOptions, type Sources } from "./sources.ts";
 import { timeListsOf, withTimeLists } from "./tree-times.ts";
@@ -80,7 +80,7 @@ export async function sendUploads<T>(
     ? hashAll(unhashed, options)
     : sendWhileHashing(client, unhashed, task, options));
   const lists = timeListsOf(sources, contents.length, options);
-  const blobs = distinct([...contents, ...(node.keepsTimes ? lists.values() : [])]);
+  const blobs = distinctBlobs([...contents, ...(node.keepsTimes ? lists.values() : [])]);
   if (isOld || bytesOfAll(blobs) < limits.largeBytes) {
     const lacked = await repeat(() => client.missingBlobs(blobs.map(({ sha256 }) => sha256)));
     await sendMissing(client, blobs, lacked, options);

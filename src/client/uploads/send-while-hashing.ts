@@ -1,11 +1,11 @@
 // Sends the first contents of a large upload while the others are still being hashed.
 
 import { limits } from "../../core/limits.ts";
-import { bytesOfAll } from "../../core/output/large-files.ts";
+import { bytesOfAll, distinctBlobs } from "../../core/output/large-files.ts";
 import type { Observer } from "../api/observer.ts";
 import type { BlobRequests, CopyPlan } from "../blobs.ts";
 import { hashAll, type Hashed } from "./hash-contents.ts";
-import { distinct, sendLargeBlobs } from "./send-blobs.ts";
+import { sendLargeBlobs } from "./send-blobs.ts";
 import type { Content } from "./sources.ts";
 
 /** Short batches let the node check its room for the whole upload soon after the last hash. */
@@ -32,7 +32,10 @@ export async function sendWhileHashing(
       const endBytes = bytesOfAll(sent) + batchBytes;
       while (ready.length > 0 && bytesOfAll(sent) < endBytes) sent.push(...ready.splice(0, 1));
       // Naming the earlier ones too gets all of them copied to the same node.
-      await sendLargeBlobs(client, distinct(sent), task, { signal, onNotice: observer.onNotice });
+      await sendLargeBlobs(client, distinctBlobs(sent), task, {
+        signal,
+        onNotice: observer.onNotice,
+      });
     }
   }
 

@@ -10,13 +10,18 @@ export function bytesOfAll(files: readonly Pick<Blob, "sizeBytes">[]): number {
   return files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
+/** One of the files for each hash. */
+export function distinctBlobs<T extends Pick<Blob, "sha256">>(files: readonly T[]): readonly T[] {
+  return [...new Map(files.map((file) => [file.sha256, file])).values()];
+}
+
 /**
  * The distinct blobs that are needed whole, largest first. Empty unless they are large together.
  */
 export function largeBlobs(files: readonly Blob[], bytesMin = limits.largeBytes): readonly Blob[] {
   if (bytesOfAll(files) < bytesMin) return [];
   const whole = files.filter(({ slice }) => slice === undefined);
-  const blobs = [...new Map(whole.map((file) => [file.sha256, file])).values()];
+  const blobs = distinctBlobs(whole);
   if (bytesOfAll(blobs) < bytesMin) return [];
   return blobs.toSorted((a, b) => b.sizeBytes - a.sizeBytes);
 }

@@ -19,6 +19,7 @@ import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { namedId, valueOf } from "../../core/named/named.ts";
 import type { NamedKind, NamedValues, Restore } from "../../core/named/values.ts";
+import { distinctBlobs } from "../../core/output/large-files.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -226,9 +227,7 @@ async function spreadFiles(
   voters: readonly NodeId[],
 ): Promise<void> {
   const { ports } = deps;
-  const own = [
-    ...new Map(records.flatMap(referencedFiles).map((file) => [file.sha256, file])).values(),
-  ];
+  const own = distinctBlobs(records.flatMap(referencedFiles));
   const here = new Map<string, number>();
   for (const { sha256, sizeBytes } of [...own, ...(await expandLists(ports, own))]) {
     if (!here.has(sha256) && (await ports.files.hasBlob(sha256))) here.set(sha256, sizeBytes);

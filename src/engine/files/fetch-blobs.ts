@@ -2,6 +2,7 @@ import { skipBytes } from "../../core/bytes.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
+import { distinctBlobs } from "../../core/output/large-files.ts";
 import type { BulkAnswer, BulkRequest } from "../../core/peer/bulk.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
@@ -36,8 +37,7 @@ export async function fetchBlobs(
   const nodes = new Set([...likely, ...deps.members.others()]);
   nodes.delete(deps.options.nodeId);
   const unreachable = new Set<NodeId>();
-  const distinct = [...new Map(wanted.map((file) => [file.sha256, file])).values()];
-  await mapConcurrent(distinct, atOnce, async (file) => {
+  await mapConcurrent(distinctBlobs(wanted), atOnce, async (file) => {
     for (const node of await fetchBlob(deps, file, [...nodes])) unreachable.add(node);
   });
   return [...unreachable];
