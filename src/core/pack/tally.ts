@@ -25,9 +25,10 @@ const noPacks: PackTally = { active: {}, ended: 0, earlier: 0 };
  * it takes longer, because it copies them twice.
  */
 const durations = {
-  plain: { fullUs: 3_000_000, lastUsMin: 200_000, lastUsMax: 1_000_000 },
-  withFiles: { fullUs: 5_000_000, lastUsMin: 1_000_000, lastUsMax: 1_000_000 },
+  plain: { fullUs: 3_000_000, lastUsMin: 200_000 },
+  withFiles: { fullUs: 5_000_000, lastUsMin: 1_000_000 },
 };
+const lastUsMax = 1_000_000;
 /** Within those bounds, the last packs have this part of a slot's items. */
 const lastShare = 1 / 6;
 /** A pack gets this part of a slot's remaining items, which leaves time for a slower machine. */
@@ -141,7 +142,7 @@ function isSuccess(code: string): boolean {
 function autoSize(tally: Tally, { slots, hasFiles }: Cut): number {
   const itemUs = tally.packs?.itemUs;
   if (itemUs === undefined) return 1;
-  const { fullUs, lastUsMin, lastUsMax } = hasFiles ? durations.withFiles : durations.plain;
+  const { fullUs, lastUsMin } = hasFiles ? durations.withFiles : durations.plain;
   const slotUs = (tally.total * itemUs) / slots;
   const lastUs = Math.min(lastUsMax, Math.max(lastUsMin, lastShare * slotUs));
   const share = Math.max((remainingShare * (tally.total - tally.next)) / slots, lastUs / itemUs);
