@@ -53,7 +53,10 @@ export interface Planner {
   choiceIn(queue: Queue): readonly WaitingTask[] | "by-rank";
   /** Whether a new task, behind all waiting ones, would start here at once. */
   takesNew(needs: Needs, spec?: TaskSpec): boolean;
-  /** Where a new task with large files would start at once, if it named the node `named`. */
+  /**
+   * Predicts the node for a new task whose large inputs are on the node `named`. Undefined if the
+   * task would have to wait.
+   */
   nodeForInputs(needs: Needs, named: NodeId | undefined): NodeId | undefined;
   /** Whether this node's part may change because the task's record has changed. */
   dependsOn(id: TaskId): boolean;

@@ -30,7 +30,7 @@ export interface CollectDeps {
   readonly options: EngineOptions;
   readonly members: Members;
   readonly secrets: Secrets;
-  /** The nodes that may run what gets the task's outputs next, likeliest first. */
+  /** The nodes that can run a step or dependent that needs the outputs, most likely first. */
   nodesOfReaders(record: TaskRecord): Promise<readonly NodeId[]>;
 }
 
