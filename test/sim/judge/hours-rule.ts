@@ -1,5 +1,6 @@
 import type { Sheet } from "../../../src/core/hours/sheet.ts";
 import { attemptKey, type JournalStarting, type RunEnd } from "../../../src/core/journal.ts";
+import { unreadableEntry } from "../../../src/engine/recovery/recover-attempt.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import type { Cluster } from "../cluster.ts";
@@ -16,6 +17,10 @@ interface Attempt {
 const toleranceMs = 20;
 
 const totalOf = (sheet: Sheet | undefined) => sheet?.cpuMs.reduce((a, b) => a + b, 0) ?? 0;
+
+/** An entry that replaces a damaged one has lost its start time, but stands for the same run. */
+const isSameStart = (known: JournalStarting, { startedAt }: JournalStarting) =>
+  startedAt === known.startedAt || startedAt === unreadableEntry.startedAt;
 
 /** Checks I55: each batch adds exactly the true run time of the attempts that it ends. */
 export function createHoursRule({ timeline }: Cluster) {
@@ -43,7 +48,7 @@ export function createHoursRule({ timeline }: Cluster) {
       const known = attempts.get(key);
       if (each.kind === "delete") {
         if (attempts.delete(key)) bounds.push(boundsOf(machine, known));
-      } else if (known?.entry.startedAt !== each.value.startedAt)
+      } else if (known === undefined || !isSameStart(known.entry, each.value))
         attempts.set(key, { entry: each.value });
     }
     return bounds;
