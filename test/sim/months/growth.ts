@@ -1,4 +1,5 @@
 /** Decides which sizes level off, and lists those that need not. */
+import { supportedFeatures } from "../../../src/core/features.ts";
 import type { Sizes } from "./census.ts";
 
 interface Allowance {
@@ -26,6 +27,8 @@ const always: readonly Allowance[] = [
 /** With `--tombstones`, each shift also leaves a token, two deleted names and a replaced voter. */
 const withTombstones: readonly Allowance[] = [
   ...always.map(({ names, perShiftMax }) => ({ names, perShiftMax: 2 * perShiftMax })),
+  // A removed permanent node keeps its description, which names every feature.
+  { names: /^member fields$/, perShiftMax: 65 + supportedFeatures.length },
   { names: /^token keys$|\.(tokens|epochs|lastFiredBy)$/, perShiftMax: 1 },
   { names: /^token fields$|\.tokens\[\]$/, perShiftMax: 8 },
   { names: /^task keys$|^changed |\.(tasks|votes|grantedAt|changed|suspects)$/, perShiftMax: 3 },
