@@ -9,6 +9,7 @@ import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { describeNoQuorum } from "../../core/register/no-quorum.ts";
 import { quorum } from "../../core/register/value.ts";
 import { fitOf } from "../../core/resources/room.ts";
+import { sleep } from "../../core/sleep.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
@@ -298,6 +299,8 @@ function whyUndecided(state: State, voters: readonly NodeId[]): string | undefin
 
 /** Rounds of requests for a copy before a task is accepted without one. */
 const copyTries = 5;
+/** A request fails at once while a peer reconnects, or has yet to confirm isolation. */
+const copyPauseMs = 100;
 
 async function copy(state: State, record: TaskRecord): Promise<void> {
   const store = async (node: NodeId): Promise<boolean> => {
@@ -310,8 +313,10 @@ async function copy(state: State, record: TaskRecord): Promise<void> {
   if (first === undefined || (await store(first))) return;
   let targets: readonly NodeId[] = rest;
   for (let tries = 1; tries < copyTries; tries += 1) {
+    if (tries > 1) await sleep(state.deps.clock, copyPauseMs);
     if ((await awaitQuorum(targets, 1, store)).length > 0) return;
     targets = keepers().filter((node) => known(state).get(node)?.status === "alive");
+    if (targets.length === 0) return;
   }
 }
 

@@ -56,6 +56,22 @@ test("a conversion waits for a node that is away, and ends with a rotation", asy
   expect(await risks("otter")).toEqual([]);
 });
 
+test("a task that arrives as isolation begins is copied before it is accepted", async () => {
+  const { machines, pass, restart, submit, weather } = await start({ rabbit: {}, otter: {} });
+  const { rabbit, otter } = machines;
+  await restart("rabbit", true);
+  otter.killDaemon();
+  otter.hasAccounts = true;
+  weather.slow("rabbit", "otter", 20);
+  weather.slow("otter", "rabbit", 20);
+  otter.startDaemon();
+  const isIsolated = ({ disk }) => disk().get("meta", "isolation") === 1;
+  while (!isIsolated(rabbit) && !isIsolated(otter)) await pass(1);
+  const [first, second] = isIsolated(rabbit) ? [rabbit, otter] : [otter, rabbit];
+  const { id } = await submit(first.name, 10);
+  expect(second.disk().get("task", id)).toBeDefined();
+});
+
 test.for<[string, VirtualMember]>([
   ["without the setting", {}],
   ["that is temporary", { ...closed, borrowing: { name: "otter", temporary: {} } }],
