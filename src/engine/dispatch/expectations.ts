@@ -30,6 +30,8 @@ interface Expected extends Part {
   /** Monotonic times. */
   readonly since: number;
   readonly dueAt: number;
+  /** Whether the node already kept room for the task. */
+  readonly wasKeeping: boolean;
 }
 
 /** A wrong place costs more for a task with GPUs, so it waits longer for the right one. */
@@ -48,8 +50,13 @@ export function createExpectations(clock: EnginePorts["clock"], self: NodeId): E
       const next = new Map<TaskId, readonly Expected[]>();
       for (const id of new Set([...byTask.keys(), ...planned.keys()])) {
         const parts = planned.get(id) ?? [];
+        const isKeeping = (node: NodeId): boolean => kept.get(node)?.id === id;
+        // A node that begins to keep room is not frozen: this node had an old view of it.
+        const open = (byTask.get(id) ?? []).filter(
+          ({ node, action, wasKeeping }) => action !== "start" || wasKeeping || !isKeeping(node),
+        );
         // A part stays while the plan only moves it to another node, or it would never be due.
-        const old = (byTask.get(id) ?? []).filter(({ action, dueAt }) =>
+        const old = open.filter(({ action, dueAt }) =>
           now < dueAt ? parts.some((part) => part.action === action) : now < dueAt + passedOverMs,
         );
         const added = parts
@@ -57,7 +64,8 @@ export function createExpectations(clock: EnginePorts["clock"], self: NodeId): E
           .map(({ task, node, action }) => {
             const ms =
               patienceMs[action === "start" && needsGpus(task.needs) ? "gpuStart" : action];
-            return { node, action, since: now, dueAt: now + ms + extraMs(ms, lagOf(clock)) };
+            const dueAt = now + ms + extraMs(ms, lagOf(clock));
+            return { node, action, since: now, dueAt, wasKeeping: isKeeping(node) };
           });
         if (old.length + added.length > 0) next.set(id, [...old, ...added]);
       }

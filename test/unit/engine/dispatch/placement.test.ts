@@ -267,6 +267,24 @@ describe("kept room", () => {
     expect(counts("small")).toEqual([3, 3, 0]);
   });
 
+  it("is on one node, although another has heard late that this node is busy", async () => {
+    const { job, pass, runsOf, weather } = await start();
+    const [busy, other, late] = trio;
+    const [half, whole] = [needing({ cpus: 2 }), needing({ cpus: 4 })];
+    for (const node of [other, late]) {
+      await job("long", { ...half, tags: [node] }, node);
+      await pass(5_000);
+    }
+    weather.slow(busy, late, 1_500);
+    await job("long", { ...half, tags: [busy] }, busy);
+    await job("large", whole, late);
+    await pass(2_000);
+    weather.clear();
+    await job("small", { ...half, tags: [late] }, late);
+    await pass(5_000);
+    expect(runsOf("small")).toHaveLength(1);
+  });
+
   it("is on as many nodes as a gang needs", async () => {
     const { job, pass, occupy, counts } = await start();
     await occupy();
