@@ -8,7 +8,7 @@ import { isFinal } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
-import type { Cluster } from "../cluster.ts";
+import { type Cluster, keySpace } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { acceptanceFault } from "./acceptance.ts";
 import { createAmendJudge } from "./amend-rules.ts";
@@ -16,7 +16,7 @@ import { answerFault, saysNever } from "./answer-rules.ts";
 import { createChainJudge } from "./chain-rules.ts";
 import { createCheckpointJudge } from "./checkpoint-rules.ts";
 import { createCleanupJudge } from "./cleanup-judge.ts";
-import { hasKeyOrName, isUnreadable, unreadable } from "./copies.ts";
+import { hasKeyOrName, isUnreadable, lacksQuorum, unreadable } from "./copies.ts";
 import { denialFault } from "./denial.ts";
 import { editFault, saysUnchanged } from "./edit-rule.ts";
 import { Finding } from "./finding.ts";
@@ -221,6 +221,8 @@ export function createJudge(cluster: Cluster): Judge {
       votes.voterLost(node);
       // Its disk may have had the last copy that was not damaged.
       for (const id of unreadable(cluster)) if (hasKeyOrName(cluster, id)) votes.forget(id);
+      // It may also have been the only one to know that the key space had moved away from it.
+      if (lacksQuorum(cluster, keySpace)) votes.forget(keySpace);
     },
     damaged(node, table, id) {
       if (table === "register") votes.voteDamaged(node, id);
