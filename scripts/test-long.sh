@@ -9,7 +9,8 @@ projects() { vitest run --config test/vitest.config.ts "$@"; }
 
 stage_python() { sh scripts/test-tools.sh cpython && npm run -s test:python; }
 stage_systems() {
-  sh scripts/test-tools.sh apptainer docker pbs sshd sssd && npm run -s test:systems
+  sh scripts/test-tools.sh apptainer docker pbs sshd sssd &&
+    PATH=$PATH:$PWD/node_modules/.test-tools/apptainer/env/bin npm run -s test:systems
 }
 stage_training() { projects --project training; }
 stage_windows() { sh scripts/test-tools.sh sshd && npm run -s test:windows; }
