@@ -1,6 +1,7 @@
 import { withheldSlots } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { type Member, roomOfMember } from "../../core/membership/member.ts";
+import { type Member, roomOfMember, type Vitals } from "../../core/membership/member.ts";
+import type { SeenMember } from "../../core/membership/view.ts";
 import { isSaving } from "../../core/output/checkpoint-paths.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import {
@@ -55,11 +56,16 @@ export function liveHost(deps: HostsDeps, id: NodeId): Host {
 export function announcedKeeps({ options, members, workers }: HostsDeps): Map<NodeId, Keeping> {
   const kept = new Map<NodeId, Keeping>();
   for (const node of [options.nodeId, ...members.others()]) {
-    const room =
-      node === options.nodeId ? workers.ledger.room() : members.find(node)?.vitals?.occupancy;
+    const room = node === options.nodeId ? workers.ledger.room() : occupancyOf(members.find(node));
     if (room?.heldFor) kept.set(node, room.heldFor);
   }
   return kept;
+}
+
+/** Gossip may report a node's return before its own first message arrives. */
+function occupancyOf(seen: SeenMember | undefined): Vitals["occupancy"] {
+  const isCurrent = seen?.lastHeardAt !== undefined && seen.lastHeardAt >= seen.statusSince;
+  return isCurrent ? seen.vitals?.occupancy : undefined;
 }
 
 function ownHost(deps: HostsDeps): Host {

@@ -285,6 +285,24 @@ describe("kept room", () => {
     expect(runsOf("small")).toHaveLength(1);
   });
 
+  it("is not given up for what a node had announced before it died", async () => {
+    const { job, occupy, pass, runsOf, machines, weather } = await start();
+    const [, second, first] = trio;
+    await occupy();
+    await job("large", gpus(4));
+    await pass(2_000);
+    machines[first].killDaemon();
+    await pass(20_000);
+    await job("small", gpus(1, { tags: [second] }));
+    await pass(2_000);
+    expect(runsOf("small")).toEqual([]);
+    weather.cut(first, second);
+    weather.cut(second, first);
+    machines[first].startDaemon();
+    await pass(5_000);
+    expect(runsOf("small")).toEqual([]);
+  });
+
   it("is on as many nodes as a gang needs", async () => {
     const { job, pass, occupy, counts } = await start();
     await occupy();
