@@ -1,5 +1,6 @@
 /** Only in `test:long`, because 0.4.0 needs minutes to fill a record with changes of voters. */
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 
 import { expect, onTestFinished, test } from "vitest";
 
@@ -31,7 +32,6 @@ async function wearOutAndUpgrade() {
   let changes = 0;
   while (changes < 1_000 && (await changeVoter(nodes[0], "rabbit", "backup"))) changes += 1;
   expect(nodes.map((node) => node.output()).join()).toContain("too large to send");
-  const { length: ticks } = witnessed(file);
 
   for (const index of [0, 1, 2]) await restart(index, current);
   expect((await blanket("doctor")).out).toMatch(/schedule backup has \d+ KiB.*remove.*heron/s);
@@ -40,6 +40,9 @@ async function wearOutAndUpgrade() {
     return (await response.text()).includes("RECORD_TOO_LARGE");
   };
   await eventually("its removal is refused", isRefused, withinMs);
+  // Count only now: a record at the limit may still have had room for one more tick.
+  const { length: ticks } = witnessed(file);
+  await pause(6_000);
   expect(witnessed(file)).toHaveLength(ticks);
 
   await restart(3, current);
