@@ -1,4 +1,5 @@
 import { renderTable } from "../../src/cli/present/table.ts";
+import type { HeapUse } from "./heap.ts";
 import type { Counts } from "./ledger.ts";
 import { warmUpMs } from "./steady-state.ts";
 import { heapSlope, type Vitals } from "./vitals.ts";
@@ -30,10 +31,12 @@ export function renderReport({ samples, counts }: Report): string {
     slopeText(heapSlope(all, "heapMb")),
     slopeText(heapSlope(all, "codeMb")),
     slopeText(steadySlope(all)),
+    slopeText(steadySlope(all, "codeMb")),
     all.at(-1)?.rssMb.toFixed(0) ?? "-",
     `${all.at(0)?.files ?? "-"} to ${all.at(-1)?.files ?? "-"}`,
   ]);
-  const heads = ["NODE", "HOURS", "HEAP MB", "MB/H", "OF IT CODE", "MB/H WARM", "RSS MB", "FILES"];
+  const slopes = ["MB/H", "OF IT CODE", "MB/H WARM", "OF IT CODE"];
+  const heads = ["NODE", "HOURS", "HEAP MB", ...slopes, "RSS MB", "FILES"];
   const isJudged = [...samples.values()].some((all) => steadySlope(all) !== undefined);
   return [
     "",
@@ -73,10 +76,10 @@ export function isBroken({ samples, counts }: Report): boolean {
 }
 
 /** Megabytes per hour after the warm-up. Undefined if the node has not run long enough. */
-function steadySlope(all: readonly Vitals[]): number | undefined {
+function steadySlope(all: readonly Vitals[], part: keyof HeapUse = "heapMb"): number | undefined {
   const warmAt = (all.at(0)?.hours ?? 0) + warmUpHours;
   const warm = all.filter(({ hours }) => hours >= warmAt);
-  return hoursOf(warm) >= judgedHoursMin ? heapSlope(warm, "heapMb") : undefined;
+  return hoursOf(warm) >= judgedHoursMin ? heapSlope(warm, part) : undefined;
 }
 
 function hoursOf(samples: readonly Vitals[]): number {
