@@ -1,7 +1,7 @@
 import { quorum } from "../../../src/core/register/value.ts";
 import { epochOf } from "../../../src/core/task/chain.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
-import { type Cluster, keySpace, votersOf } from "../cluster.ts";
+import { type Cluster, hasMet, keySpace, votersOf } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 /**
  * What is left of a record on the disks at this moment. Every excuse for damage is one of these
@@ -43,9 +43,10 @@ export function lacksQuorum(cluster: Cluster, id: string): boolean {
 }
 
 /** Whether the machine has the record, but has yet to learn that one of its voters is a member. */
-export function lacksVoter({ disk }: Machine, id: string): boolean {
-  const voters = disk().get("task", id)?.chain.at(-1)?.voters ?? [];
-  return voters.some((voter) => disk().get("member", voter) === undefined);
+export function lacksVoter(cluster: Cluster, machine: Machine, id: string): boolean {
+  const record = machine.disk().get("task", id);
+  const voters = record === undefined ? [] : votersOf(cluster, record);
+  return voters.some((voter) => voter && voter !== machine && !hasMet(machine, voter));
 }
 
 /** Whether damage keeps the cluster from ever deciding anything about the record again. */

@@ -63,7 +63,7 @@ export function createClient(world: World): Client {
     if (code !== undefined && refusals.has(code)) return;
     // A task's uploads are only on a majority of its voters. A takeover does not restore them.
     if (code === "FILES_GONE" && (lacksQuorum(world, about) || judge.hasLostQuorum(about))) return;
-    if (code === "FILES_GONE" && lacksVoter(machine, about)) return;
+    if (code === "FILES_GONE" && lacksVoter(world, machine, about)) return;
     judge.find(new Finding("crash", `${machine.name} answers ${String(error)}`, error));
   }
 
