@@ -30,6 +30,9 @@ const cutMs = Number(process.env["BLANKET_CUT_S"] ?? 300) * 1_000;
 /** TCP retransmits at least every two minutes, and each direction has its own timer. */
 const backWithinMs = 250_000;
 const notices = /^blanket: the connection is silent; .*\nblanket: the connection is back\.\n$/;
+/** ssh's flow control needs both directions, so it can stall again until the second resumes. */
+const sshNotices =
+  /^(blanket: the connection is silent; .*\nblanket: the connection is back\.\n){1,2}$/;
 const echo = `'${process.execPath}' -e 'net.createServer((s) => s.pipe(s))
   .listen(process.env.PORT_WEB, "127.0.0.1", () => fs.writeFileSync(process.argv[1], ""))'`;
 
@@ -131,11 +134,13 @@ async function openAll(lab: Lab) {
   // Its output fills every buffer on the way during the cut.
   const flood = `echo up; until [ -e ${lab.file("cut")} ]; do sleep 1; done; seq 3000000; cat`;
   const here = ["run", "--here", "-t", "node:otter", "--"];
+  const sshPipe = await up(lab.start(["exec", id, "--", flood], lab.overSsh));
   return {
+    sshPipe,
     pipes: [
       await up(lab.start(["exec", id, "--", flood])),
       await up(lab.start([...here, flood])),
-      await up(lab.start(["exec", id, "--", flood], lab.overSsh)),
+      sshPipe,
       await up(lab.start(["exec", id, "--", flood], lab.overProxy)),
     ],
     forward: await openForward(lab, id),
@@ -152,7 +157,7 @@ async function openAll(lab: Lab) {
 
 test("shell, exec, forward and run --here outlast a cut", { timeout: 1_200_000 }, async () => {
   const lab = await startLab();
-  const { pipes, forward, shell, lasting, leavers, leftShell } = await openAll(lab);
+  const { pipes, sshPipe, forward, shell, lasting, leavers, leftShell } = await openAll(lab);
   await lab.cut();
   const cutIsOver = pause(cutMs);
   writeFileSync(lab.file("cut"), "");
@@ -179,7 +184,7 @@ test("shell, exec, forward and run --here outlast a cut", { timeout: 1_200_000 }
     expect(await exitOf(pipe, backWithinMs), pipe.said.err).toBe(0);
     expect([pipe.said.out === whole, pipe.said.err]).toEqual([
       true,
-      expect.stringMatching(notices),
+      expect.stringMatching(pipe === sshPipe ? sshNotices : notices),
     ]);
   }
   await eventually("it is back", () => shell.text().includes("connection is back"), backWithinMs);
