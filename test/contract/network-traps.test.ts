@@ -8,25 +8,21 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, Socket } from "node:net";
 
-import type { Connection, Stream } from "@libp2p/interface";
+import type { Connection } from "@libp2p/interface";
 import { afterEach, describe, expect, it, vi } from "vitest";
 
-import { createHandshakeSecrets } from "../../src/adapters/network-libp2p/handshake-secrets.ts";
-import {
-  createLibp2pNode,
-  type Libp2pNode,
-} from "../../src/adapters/network-libp2p/libp2p-node.ts";
 import { pack } from "../../src/contract/records/message-pack.ts";
 import { encodeFrame } from "../../src/contract/wire/frames.ts";
 import { frameHeader } from "../../src/contract/wire/framing.ts";
-import { hexOf, type NodeId } from "../../src/core/ids.ts";
+import type { NodeId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
 import type { Clock } from "../../src/ports/clock.ts";
 import { createManualClock } from "../doubles/manual-clock.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
 import { createAgingClock } from "../support/aging-clock.ts";
+import { bareNode } from "../support/bare-node.ts";
 import { eventually } from "../support/eventually.ts";
-import { libp2pPeer, newIdentity, testSecret, type TestIdentity } from "../support/libp2p-peers.ts";
+import { libp2pPeer, newIdentity, type TestIdentity } from "../support/libp2p-peers.ts";
 import { endlessly, numbered, sized, type TestPeer } from "../support/peers.ts";
 
 const ends: (() => unknown)[] = [];
@@ -45,44 +41,6 @@ async function started(peer: TestPeer): Promise<TestPeer> {
 async function identities(): Promise<readonly [TestIdentity, TestIdentity]> {
   const [one, other] = [await newIdentity(), await newIdentity()];
   return one.id < other.id ? [one, other] : [other, one];
-}
-
-/** A libp2p node that does only what a test makes it do. */
-interface BareNode {
-  readonly node: Libp2pNode;
-  /** Control streams that others have opened to it, in order. */
-  readonly streams: readonly Stream[];
-}
-
-async function bareNode(
-  { privateKey }: TestIdentity,
-  onConnection: (connection: Connection) => void = () => undefined,
-): Promise<BareNode> {
-  const streams: Stream[] = [];
-  const node = await createLibp2pNode(
-    {
-      privateKey,
-      secrets: createHandshakeSecrets(hexOf(testSecret)),
-      listen: ["/ip4/127.0.0.1/tcp/0"],
-      mdns: false,
-      clusterId: "test",
-      controlProtocol: "/blanket/ctl/1",
-    },
-    {
-      isLinked: () => false,
-      isDirectMember: () => false,
-      connection: onConnection,
-      control: (_connection, stream) => void streams.push(stream),
-      bulk: () => undefined,
-      refused: () => undefined,
-      dialled: () => undefined,
-      found: () => undefined,
-      gossip: { message: () => false, dropped: () => undefined },
-    },
-  );
-  await node.start();
-  ends.push(() => node.stop());
-  return { node, streams };
 }
 
 /** A peer that is linked with a bare node, which has the higher id. */
@@ -224,6 +182,39 @@ it("a dozen nodes on one machine that come at once get in at the first attempt",
   for (const { network } of others) network.keepConnected(undefined, hub.network.addresses());
   await eventually("all are there", () => hub.network.status().connected.length === 12);
   expect(hub.told).toHaveLength(12);
+});
+
+describe("a connection that is aborted", () => {
+  async function bareConnection() {
+    const [low, high] = await identities();
+    const { promise, resolve } = Promise.withResolvers<Connection>();
+    const [{ node }, other] = [await bareNode(low, resolve), await bareNode(high)];
+    await node.dial(other.node.listening()[0] ?? "", AbortSignal.timeout(10_000));
+    const connection = await promise;
+    // The round trip also brings the reply to yamux's first ping, so that it grows its windows.
+    return { node, connection, stream: await node.openControl(connection) };
+  }
+
+  it("while a stream opens fails that stream, and throws nothing uncaught", async () => {
+    const { node, connection } = await bareConnection();
+    const uncaught = vi.fn();
+    process.on("uncaughtExceptionMonitor", uncaught);
+    ends.push(() => process.off("uncaughtExceptionMonitor", uncaught));
+    // A window grows only within four round trips, which can be 0 ms on loopback.
+    const now = vi.spyOn(Date, "now").mockReturnValue(Date.now());
+    ends.push(() => now.mockRestore());
+    const opening = node.openControl(connection);
+    connection.abort(new Error("the peer has stopped"));
+    await expect(opening).rejects.toThrow(/closed/);
+    expect(uncaught).not.toHaveBeenCalled();
+  });
+
+  it("again by a listener of its stream throws at neither caller", async () => {
+    const { connection, stream } = await bareConnection();
+    stream.addEventListener("close", () => connection.abort(new Error("its stream has closed")));
+    connection.abort(new Error("the peer has stopped"));
+    expect(connection.status).toBe("aborted");
+  });
 });
 
 describe("a control stream", () => {

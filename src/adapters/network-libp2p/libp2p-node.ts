@@ -13,6 +13,7 @@ import { gossipsubTopic } from "./gossip/gossipsub-topic.ts";
 import type { Topic, TopicListener } from "./gossip/topic.ts";
 import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
 import { socketTimeouts } from "./keep-alive.ts";
+import { dropLateControlFrames } from "./late-control-frames.ts";
 import { listenFault } from "./listen-fault.ts";
 import { localDiscovery } from "./local-discovery.ts";
 import { adaptHandshakes } from "./pacing/handshake-limits.ts";
@@ -98,7 +99,7 @@ export async function createLibp2pNode(
       circuits.transport,
     ],
     connectionEncrypters: [watchedNoise(secrets, (address) => listener.refused(address))],
-    streamMuxers: [yamux(streamSettings)],
+    streamMuxers: [() => dropLateControlFrames(yamux(streamSettings)())],
     connectionManager: connectionSettings,
     connectionGater: {
       ...circuits.gater,
