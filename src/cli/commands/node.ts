@@ -9,7 +9,7 @@ import { assertHasNode, assertLinux } from "../install/node-support.ts";
 import { renderFarewell, renderGreeting } from "../present/greeting.ts";
 import { openErrorFile } from "../terminal/error-file.ts";
 import { isUnderNohup } from "../terminal/hangup.ts";
-import { reportFailure } from "../terminal/report-failure.ts";
+import { exitAfterCrash, reportFailure } from "../terminal/report-failure.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { onStopSignals, type StopSignal } from "../terminal/stop-signals.ts";
 import { interruptedExitCode, say } from "../terminal/terminal.ts";
@@ -49,6 +49,7 @@ export class Node extends Command {
 
   async run(): Promise<void> {
     const keepError = openErrorFile();
+    process.on("uncaughtException", exitAfterCrash);
     try {
       await this.start((error) => {
         keepError(error);
