@@ -13,7 +13,8 @@ export interface Report {
 const warmUpHours = warmUpMs / 3_600_000;
 /** A shorter series is too noisy for a slope per hour. A run of two hours gives about 0.9. */
 const judgedHoursMin = 0.8;
-const slopeMbMax = 1;
+/** Megabytes per hour. Code has its own limit, because V8 goes on optimizing for hours. */
+const slopeMax = { data: 1, code: 2 };
 
 const problemsShownMax = 20;
 
@@ -71,8 +72,12 @@ function slopeText(slope: number | undefined): string {
 }
 
 export function isBroken({ samples, counts }: Report): boolean {
-  const slopes = [...samples.values()].flatMap((all) => steadySlope(all) ?? []);
-  return counts.problems.length > 0 || slopes.some((slope) => slope >= slopeMbMax);
+  return counts.problems.length > 0 || [...samples.values()].some(isGrowing);
+}
+
+function isGrowing(all: readonly Vitals[]): boolean {
+  const [heap = 0, code = 0] = [steadySlope(all), steadySlope(all, "codeMb")];
+  return heap - code >= slopeMax.data || code >= slopeMax.code;
 }
 
 /** Megabytes per hour after the warm-up. Undefined if the node has not run long enough. */

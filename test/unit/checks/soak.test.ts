@@ -119,3 +119,16 @@ test.for([
   const counts = createLedger(noTicks, startsOf()).counts();
   expect(isBroken({ samples: new Map([["n1", vitals]]), counts })).toBe(fails);
 });
+
+test.for([
+  { data: 0.9, code: 1.9, fails: false },
+  { data: 1.1, code: 0, fails: true },
+  { data: 0, code: 2.1, fails: true },
+])("a heap that gains $data MB of data and $code MB of code an hour", ({ data, code, fails }) => {
+  const vitals = Array.from({ length: 120 }, (_, index) => {
+    const hours = (index + 1) / 60;
+    return { hours, heapMb: 50 + (data + code) * hours, codeMb: code * hours, rssMb: 0, files: 0 };
+  });
+  const counts = createLedger(noTicks, startsOf()).counts();
+  expect(isBroken({ samples: new Map([["n1", vitals]]), counts })).toBe(fails);
+});
