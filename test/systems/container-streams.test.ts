@@ -182,6 +182,8 @@ describe("podman", () => {
       const gated = ": >ready; until [ -e gate ]; do sleep 0.1; done";
       const id = await start(gated, { resources: { cpus: 0.5 } });
       const { pid } = await own.node.task(id);
+      // Wait until `podman run` has unlocked the container, or stopping it would block any exec.
+      await cli().output("exec", id, "--", "true");
       process.kill(pid, "SIGSTOP");
       const { ended } = cli().start(["exec", id, "--", ": >gate; sleep 600"]);
       const { err } = await ended.finally(() => process.kill(pid, "SIGCONT"));
