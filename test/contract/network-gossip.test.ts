@@ -9,15 +9,13 @@ import type { Connection } from "@libp2p/interface";
 import { afterEach, describe, expect, it, vi } from "vitest";
 
 import { meshDegree } from "../../src/adapters/network-libp2p/gossip/topic.ts";
-import { createHandshakeSecrets } from "../../src/adapters/network-libp2p/handshake-secrets.ts";
-import { createLibp2pNode } from "../../src/adapters/network-libp2p/libp2p-node.ts";
 import { encodeEnvelope, envelopeBytesMax } from "../../src/contract/wire/envelope.ts";
 import { encodeFrame } from "../../src/contract/wire/frames.ts";
-import { hexOf } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
 import { createManualClock } from "../doubles/manual-clock.ts";
+import { bareNode } from "../support/bare-node.ts";
 import { eventually } from "../support/eventually.ts";
-import { libp2pPeer, newIdentity, testSecret } from "../support/libp2p-peers.ts";
+import { libp2pPeer, newIdentity } from "../support/libp2p-peers.ts";
 import { numbered, sized } from "../support/peers.ts";
 
 const ends = [];
@@ -74,26 +72,11 @@ async function peerWithBareNode() {
   );
   const heard = [];
   let connection: Connection;
-  const bare = await createLibp2pNode(
-    {
-      privateKey: high.privateKey,
-      secrets: createHandshakeSecrets(hexOf(testSecret)),
-      listen: ["/ip4/127.0.0.1/tcp/0"],
-      mdns: false,
-      clusterId: "test",
-      controlProtocol: "/blanket/ctl/1",
-    },
-    new Proxy(
-      {
-        connection: (opened) => void (connection = opened),
-        control: (_, stream) => stream.addEventListener("message", ({ data }) => stream.send(data)),
-        gossip: { message: (_, data) => heard.push(data) < 0, dropped() {} },
-      },
-      { get: (known, name) => known[name] ?? (() => false) },
-    ),
-  );
-  await bare.start();
-  ends.push(() => bare.stop());
+  const { node: bare } = await bareNode(high, {
+    connection: (opened) => void (connection = opened),
+    control: (_, stream) => stream.addEventListener("message", ({ data }) => stream.send(data)),
+    gossip: { message: (_, data) => heard.push(data) < 0, dropped() {} },
+  });
   const clock = createManualClock();
   const peer = await startPeer({ identity: low, clock });
   peer.network.keepConnected(high.id, bare.listening());

@@ -112,8 +112,10 @@ describe("two nodes", () => {
       const deps = holder === "higher" ? { clock: createManualClock() } : {};
       const ada = await started(libp2pPeer(kept, {}, deps));
       // The first life of the other node says nothing any more, but its connection stays open.
-      const { node } = await bareNode(lost, (connection) => {
-        if (holder === "higher") void node.openControl(connection);
+      const { node } = await bareNode(lost, {
+        connection(connection) {
+          if (holder === "higher") void node.openControl(connection);
+        },
       });
       await node.dial(ada.network.addresses()[0] ?? "", new AbortController().signal);
       await eventually("it has come", () => ada.isConnected(lost.id));
@@ -188,7 +190,8 @@ describe("a connection that is aborted", () => {
   async function bareConnection() {
     const [low, high] = await identities();
     const { promise, resolve } = Promise.withResolvers<Connection>();
-    const [{ node }, other] = [await bareNode(low, resolve), await bareNode(high)];
+    const { node } = await bareNode(low, { connection: resolve });
+    const other = await bareNode(high);
     await node.dial(other.node.listening()[0] ?? "", AbortSignal.timeout(10_000));
     const connection = await promise;
     // The round trip also brings the reply to yamux's first ping, so that it grows its windows.

@@ -1,10 +1,11 @@
-import type { Connection, Stream } from "@libp2p/interface";
+import type { Stream } from "@libp2p/interface";
 import { onTestFinished } from "vitest";
 
 import { createHandshakeSecrets } from "../../src/adapters/network-libp2p/handshake-secrets.ts";
 import {
   createLibp2pNode,
   type Libp2pNode,
+  type NodeListener,
 } from "../../src/adapters/network-libp2p/libp2p-node.ts";
 import { hexOf } from "../../src/core/ids.ts";
 import { testSecret, type TestIdentity } from "./libp2p-peers.ts";
@@ -18,7 +19,7 @@ interface BareNode {
 
 export async function bareNode(
   { privateKey }: TestIdentity,
-  onConnection: (connection: Connection) => void = () => undefined,
+  listener: Partial<NodeListener> = {},
 ): Promise<BareNode> {
   const streams: Stream[] = [];
   const node = await createLibp2pNode(
@@ -33,13 +34,14 @@ export async function bareNode(
     {
       isLinked: () => false,
       isDirectMember: () => false,
-      connection: onConnection,
+      connection: () => undefined,
       control: (_connection, stream) => void streams.push(stream),
       bulk: () => undefined,
       refused: () => undefined,
       dialled: () => undefined,
       found: () => undefined,
       gossip: { message: () => false, dropped: () => undefined },
+      ...listener,
     },
   );
   await node.start();
