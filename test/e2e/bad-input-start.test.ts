@@ -123,13 +123,15 @@ describe("BLANKET_ERROR_FILE", () => {
 describe("a crash", () => {
   it("prints its stack trace, without the bundled line of code that threw", async () => {
     const crash = join(await tempDirectory(), "crash.cjs");
-    const listen = 'process.on("SIGUSR2", () => { throw new Error("boom"); });';
+    const error = 'Object.assign(new Error("boom"), { code: "EBOOM" })';
+    const listen = `process.on("SIGUSR2", () => { throw ${error}; });`;
     writeFileSync(crash, `${listen} // ${"minified ".repeat(30_000)}`);
     const own = await startTestNode({ environment: { NODE_OPTIONS: `--require ${crash}` } });
     onTestFinished(() => own.dispose());
     own.process.kill("SIGUSR2");
     expect(await once(own.process, "close")).toEqual([1, null]);
     expect(own.output().includes("minified")).toBe(false);
+    expect(own.output()).toContain("code: 'EBOOM'");
     expect(own.output()).toMatch(
       /^blanket: the node has crashed.*\nError: boom\n +at .*crash\.cjs/m,
     );

@@ -15,16 +15,6 @@ export function reportFailure(error: unknown): number {
   return exitCode(known.code);
 }
 
-/**
- * Prints an uncaught error and exits. Node.js would first print the line that threw. In a bundle
- * that is 200 kB, which fills a pipe, so that the error itself is lost.
- */
-export function exitAfterCrash(error: unknown): never {
-  const text = `blanket: the node has crashed with an internal error.\n${stackOf(error)}\n`;
-  process.stderr.write(process.stderr.isTTY ? escaped(text) : text);
-  process.exit(1);
-}
-
 function toBlanketError(error: unknown): BlanketError {
   if (error instanceof BlanketError) return error;
   if (error instanceof Error && "code" in error && error.code === "ECONNRESET") {
