@@ -5,13 +5,15 @@ const deadlineMs = 20_000;
 const pauseMsMin = 20;
 const pauseShare = 1 / 10;
 
+type NotYet = false | null | undefined;
+
 /**
- * Asks again and again until `condition` gives something other than false or undefined, and gives
+ * Polls `condition` until it returns something other than false, null or undefined, and returns
  * that. Fails with `what` (and the last error thrown by the condition) when the time is over.
  */
 export async function eventually<T>(
   what: string,
-  condition: () => Promise<T | false | undefined> | T | false | undefined,
+  condition: () => Promise<T | NotYet> | T | NotYet,
   withinMs: number = deadlineMs,
 ): Promise<T> {
   const since = performance.now();
@@ -22,7 +24,7 @@ export async function eventually<T>(
     const isLast = elapsedMs() >= withinMs;
     try {
       const found = await condition();
-      if (found !== false && found !== undefined) return found;
+      if (found !== false && found !== null && found !== undefined) return found;
       cause = undefined;
     } catch (error) {
       cause = error;
