@@ -39,7 +39,7 @@ const startedOnce = `${getPriority()}\n`;
 async function start({ runner, startOf }: TestDaemon, id: string): Promise<void> {
   runner.launch(keeper.request(id, script));
   await startOf(id);
-  await eventually("it has written", () => readFileSync(pathOf(id, "starts"), "utf8"));
+  await eventually("it has written", () => readFileSync(pathOf(id, "starts"), "utf8") !== "");
 }
 
 /** Disconnects the daemon and changes its keeper's priority. Returns the keeper's pid. */
