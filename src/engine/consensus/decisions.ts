@@ -21,7 +21,9 @@ import type { Members } from "../membership/members.ts";
 import { storeRecords } from "../membership/record-rpc.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { runBallot } from "./ballot.ts";
+import { isCollected } from "./collected.ts";
 import { shouldGiveUp, trackUncertainty, type Uncertainty } from "./giving-up.ts";
+import { fetchMissedStart, type Starts, withStarts } from "./missed-start.ts";
 import { isOnlyVoter } from "./only-voter.ts";
 import { otherVoters } from "./other-voters.ts";
 import { decideAsSingleVoter } from "./single-voter.ts";
@@ -194,6 +196,7 @@ async function tryBallots(
     const damaged = new Set<NodeId>();
     const result = await ballot(state, task, change, damaged);
     trackUncertainty(uncertainty, result);
+    const starts = await fetchMissedStart(state.deps, task.working, result);
     if (replica.live(task.id) !== task) return superseded(task, change, before);
     state.rounds.set(task, result.roundSeen);
     switch (result.kind) {
@@ -201,7 +204,7 @@ async function tryBallots(
         if (result.value.phase !== "MOVED") {
           const applied = isApplied(change, result, before);
           keepPrepared(state, task, result.prepared, epoch);
-          return storeDecision(state, task, change, { ...result, applied, epoch });
+          return storeDecision(state, task, change, { ...result, applied, epoch, starts });
         }
         if (await followMove(state, task, epoch, result.value, result.spec)) {
           if (change.command.kind === "move") return moved(task, result.applied);
@@ -211,7 +214,7 @@ async function tryBallots(
       case "refused":
         return result;
       case "collected":
-        if (await isCollected(state, task)) return { kind: "collected" };
+        if (await isCollected(state.deps, task)) return { kind: "collected" };
         break;
       case "empty":
       case "unknown":
@@ -329,13 +332,14 @@ async function storeDecision(
   { deps: { replica } }: State,
   task: LiveTask,
   change: ChangeRequest,
-  found: WholeChoice & { readonly epoch: number },
+  found: WholeChoice & { readonly epoch: number; readonly starts?: Starts | undefined },
 ): Promise<ChangeResult> {
   const { working } = task;
   const { applied, value, spec, epoch } = found;
   const { decided } = working;
   const isNewer = compareDecided({ epoch, value }, decided) > 0;
-  const known = isNewer ? { ...working, decided: { epoch, value, spec } } : working;
+  const newer = { ...working, decided: { epoch, value, spec } };
+  const known = isNewer ? withStarts(newer, found.starts) : working;
   const record = applied ? (change.amend?.(known) ?? known) : known;
   const more = applied ? (change.more ?? []) : [];
   if (record === working && more.length === 0) await task.committed;
@@ -381,17 +385,4 @@ async function followMove(
     replica.commit(task, joinRecords(task.working, next).record, { more }),
   );
   return true;
-}
-
-/**
- * Whether most of the other voters have deleted the task. A voter without the register may just
- * have missed the Create, so send each the record: it either creates the register or reports the
- * task as deleted.
- */
-async function isCollected({ deps: { members, self } }: State, task: LiveTask): Promise<boolean> {
-  const { others } = otherVoters(self, votersOf(task.working));
-  const responses = await Promise.all(
-    others.map((voter) => storeRecords(members.rpc, voter, [task.working])),
-  );
-  return responses.filter(({ gone }) => gone.length > 0).length > others.length / 2;
 }
