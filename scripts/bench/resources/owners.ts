@@ -77,7 +77,8 @@ function twoPeople(rounds: number): Promise<readonly Row[]> {
     for (let round = 0; round < rounds; round += 1) {
       await delay((round * 1_000) / rounds);
       const task = await call<TaskView>(`${url}/task/?wait=1m`, { type: noopType }, token);
-      delaysMs.push(Date.parse(task.startedAt ?? "") - Date.parse(task.createdAt));
+      if (task.startedAt === null) throw new Error(`Task ${task.id} has no start time.`);
+      delaysMs.push(Date.parse(task.startedAt) - Date.parse(task.createdAt));
     }
     const second = await call<TaskView>(`${url}/task/`, array, token);
     const succeeded = ({ id }: TaskView) =>
