@@ -41,22 +41,14 @@ export interface MemberStates {
 
 /** An id is a hash, and a group needs those of all its active members for each change. */
 const idsCachedMax = 20 * limits.activeMembersMax;
+/** Otherwise the ids of ended members would fill the cache, which takes about 6 MB. */
+const idsCachedMsMax = 60_000;
 
 const unseen: MemberState = { kind: "waiting", tries: 0 };
 
 export function createMemberStates(deps: MemberStatesDeps, board: ProgressBoard): MemberStates {
-  const { ports, replica, gone } = deps;
-  const ids = new Map<number, { origin: string; boot: number; id: TaskId }>();
-
-  function idOf(progress: Progress, member: Active): TaskId {
-    const { origin, boot, seq } = numberOf(progress, member);
-    const cached = ids.get(seq);
-    if (cached?.origin === origin && cached.boot === boot) return cached.id;
-    if (ids.size >= idsCachedMax) ids.clear();
-    const id = taskIdOf(ports.hash, { kind: "origin", origin, boot, seq });
-    ids.set(seq, { origin, boot, id });
-    return id;
-  }
+  const { replica, gone } = deps;
+  const idOf = cachedIds(deps.ports);
 
   function stateOf(progress: Progress, member: Active): MemberState {
     const id = idOf(progress, member);
@@ -109,6 +101,24 @@ export function createMemberStates(deps: MemberStatesDeps, board: ProgressBoard)
         })
       );
     },
+  };
+}
+
+function cachedIds({ clock, hash }: EnginePorts): MemberStates["idOf"] {
+  const ids = new Map<number, { origin: string; boot: number; id: TaskId }>();
+  let clearedAt = clock.monotonic();
+  return (progress, member) => {
+    const { origin, boot, seq } = numberOf(progress, member);
+    const cached = ids.get(seq);
+    if (cached?.origin === origin && cached.boot === boot) return cached.id;
+    const now = clock.monotonic();
+    if (ids.size >= idsCachedMax || now - clearedAt >= idsCachedMsMax) {
+      ids.clear();
+      clearedAt = now;
+    }
+    const id = taskIdOf(hash, { kind: "origin", origin, boot, seq });
+    ids.set(seq, { origin, boot, id });
+    return id;
   };
 }
 

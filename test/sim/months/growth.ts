@@ -40,9 +40,9 @@ const withTombstones: readonly Allowance[] = [
 
 /** Caches whose limits are constants of their modules, so that a run cannot lower them. */
 const cacheLimits = new Map([
+  ["cachedIds.ids", 20_000],
   // One trie for tasks, and one for hours.
   ["createDigestTrie.state.buckets", 2 * 4_096],
-  ["createMemberStates.ids", 20_000],
   ["createPlans.cached", 64],
   // A node has 2 of these.
   ["createShareParts.models", 2 * 256],
