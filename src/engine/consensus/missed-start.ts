@@ -31,6 +31,7 @@ export async function fetchMissedStart(
   return records[0]?.started;
 }
 
+/** Keeps the starts that this node has, so that a conflicting one raises its alarm in the join. */
 export function withStarts(record: TaskRecord, starts: Starts | undefined): TaskRecord {
   return starts ? { ...record, started: newestAttempts({ ...starts, ...record.started }) } : record;
 }
