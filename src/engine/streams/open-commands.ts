@@ -33,8 +33,11 @@ interface Entry {
   process?: ProcessName;
 }
 
-/** How a runtime's client reports SIGHUP, SIGKILL and SIGTERM. */
-const signalledCodes: ReadonlySet<unknown> = new Set([129, 137, 143]);
+/**
+ * How a runtime's client reports SIGHUP, SIGKILL and SIGTERM, and its own failures. Podman fails
+ * with 255 if the container is removed before it has read the command's exit code.
+ */
+const containerEndCodes: ReadonlySet<unknown> = new Set([129, 137, 143, 125, 255]);
 /** A container that was killed leaves no word of that, and its end is known a moment later. */
 const containerEndMs = 2_000;
 
@@ -56,7 +59,7 @@ export function createOpenCommands({ ports, runs }: OpenCommandsDeps): OpenComma
     const { command, taskEnd } = entry;
     const { endsWith } = entry.stream;
     if (exit.reason !== undefined || endsWith === undefined) return exit;
-    if (driver.isIsolated && signalledCodes.has(exit.exitCode)) {
+    if (driver.isIsolated && containerEndCodes.has(exit.exitCode)) {
       if (await driver.hasExited?.(endsWith)) entry.hasTaskEnded = true;
       else await taskEnd.promise.finally(ports.clock.after(containerEndMs, taskEnd.resolve));
     }
