@@ -36,7 +36,7 @@ async function bootWithoutDirectory() {
   const [rabbit] = site().machines;
   await rabbit.powerCut();
   await rabbit.boot();
-  await eventually("the node is up", () => output("blanket uncordon rabbit; blanket ps"), 90_000);
+  await eventually("the node is up", () => output("blanket uncordon rabbit && blanket ps"), 90_000);
 }
 
 test("people and admins are admitted once the directory answers", slow, async () => {
