@@ -17,6 +17,8 @@ interface IsolationRecordDeps extends IsolationDeps {
 
 /** Records that people are isolated once every member has accounts. */
 export interface IsolationRecord extends Loop {
+  /** Whether the record has yet to follow the members' settings. */
+  isDue(this: void): boolean;
   /** Makes a change that is due without delay. After a failure, the loop tries again. */
   settle(): Promise<void>;
   /** Ends isolation. Returns false if there was none. @throws TASK_UNDECIDED */
@@ -28,13 +30,12 @@ const retryMs = 500;
 export function createIsolationRecord(deps: IsolationRecordDeps): IsolationRecord {
   const { ports, session, members, named, namedRecords, peerGate } = deps;
   const stored = (): Isolation | undefined => named.get("accounts", "");
+  const isDue = (): boolean => nextValue(deps, stored()) !== undefined;
   let unsubscribe: (() => void) | undefined;
   let cancel: (() => void) | undefined;
 
   function mayChange(): boolean {
-    return (
-      isCaughtUp(session) && members.isListComplete() && nextValue(deps, stored()) !== undefined
-    );
+    return isCaughtUp(session) && members.isListComplete() && isDue();
   }
 
   async function settle(): Promise<void> {
@@ -52,7 +53,7 @@ export function createIsolationRecord(deps: IsolationRecordDeps): IsolationRecor
   function schedule(delayMs: number): void {
     if (unsubscribe === undefined || cancel !== undefined || session.isShutOut) return;
     const isBehind = (stored()?.epoch ?? 0) > session.isolationEpoch;
-    if (!isBehind && nextValue(deps, stored()) === undefined) return;
+    if (!isBehind && !isDue()) return;
     cancel = ports.clock.after(delayMs, () => {
       void settle().then(() => {
         cancel = undefined;
@@ -63,6 +64,7 @@ export function createIsolationRecord(deps: IsolationRecordDeps): IsolationRecor
 
   named.onChange("accounts", () => schedule(0));
   return {
+    isDue,
     settle,
     async lift() {
       const { before, after } = await namedRecords.update("accounts", "", (now) => {

@@ -23,6 +23,7 @@ interface RotateDeps {
   readonly session: Session;
   readonly members: Members;
   readonly keyringSync: KeyringSync;
+  readonly isolationRecord: { isDue(): boolean };
 }
 
 const retryMs = 200;
@@ -36,6 +37,7 @@ const retryMs = 200;
 export async function rotateSecret(deps: RotateDeps): Promise<Rotation> {
   const { ports, options, members, keyringSync } = deps;
   await awaitRestarts(deps);
+  await awaitIsolation(deps);
   assertMayRotate(deps);
   // Learn of other rotations first, so that the new secret supersedes theirs.
   await exchangeWithAll(deps);
@@ -69,6 +71,12 @@ async function awaitRestarts(deps: RotateDeps): Promise<void> {
   while (otherMembers(deps).some(mayReturn) && ports.clock.monotonic() < deadline) {
     await sleep(ports.clock, retryMs);
   }
+}
+
+/** Every secret from before the record of isolation counts as exposed, even a new one. */
+async function awaitIsolation({ ports: { clock }, isolationRecord }: RotateDeps): Promise<void> {
+  const deadline = clock.monotonic() + limits.rotationGraceMs;
+  while (isolationRecord.isDue() && clock.monotonic() < deadline) await sleep(clock, retryMs);
 }
 
 function assertMayRotate(deps: RotateDeps): void {

@@ -56,6 +56,19 @@ test("a conversion waits for a node that is away, and ends with a rotation", asy
   expect(await risks("otter")).toEqual([]);
 });
 
+test("a rotation right after the last restart of a conversion counts", async () => {
+  const cluster = await start({ rabbit: {}, otter: {} });
+  for (const machine of Object.values(cluster.machines)) {
+    machine.killDaemon();
+    machine.hasAccounts = true;
+  }
+  await cluster.start("rabbit", "otter");
+  await cluster.ask("rabbit", (control) => control.rotateSecret());
+  await cluster.pass(10_000);
+  expect(await cluster.status("rabbit")).toMatchObject({ state: "isolated" });
+  expect(await cluster.risks("rabbit")).toEqual([]);
+});
+
 test("a task that arrives as isolation begins is copied before it is accepted", async () => {
   const { machines, pass, restart, submit, weather } = await start({ rabbit: {}, otter: {} });
   const { rabbit, otter } = machines;
