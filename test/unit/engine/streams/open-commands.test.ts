@@ -5,7 +5,7 @@ import { createOpenCommands } from "../../../../src/engine/streams/open-commands
 const id = "0123abcd-0000-8000-8000-000000000000";
 const reason = expect.stringContaining("ended with the task 0123abcd");
 
-/** Runs a command of `exec` in a container. `meanwhile` is called if the node waits for the task. */
+/** Ends a command in a container. `meanwhile` is called if the node waits for the task. */
 async function lastFrame(exitCode, { hasExited = false, meanwhile = ({ timeOut }) => timeOut() }) {
   let onFinish;
   const after = (_ms, timeOut) => {
