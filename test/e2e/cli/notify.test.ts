@@ -210,6 +210,10 @@ test("the message has the log although the node that ran the task was killed", a
     const { copies, notifications } = await rabbit.task(id);
     return copies?.length === 2 && notifications[0]?.error?.includes("503");
   });
+  // A channel follows its records in the notifier's next round.
+  await eventually("the channel has the error", async () =>
+    (await read("/channel/")).some(({ error }) => error?.includes("503")),
+  );
   expect((await createCli(rabbit.url).blanket("doctor")).out).toMatch(/^bad +notify .*ops.*503/m);
   await otter.kill("SIGKILL");
   isDown = false;
