@@ -6,7 +6,7 @@
 import { describe, expect, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
-import { allowInhibitor, untilInhibitorAnswers } from "../support/hosts/inhibitor.ts";
+import { allowInhibitor } from "../support/hosts/inhibitor.ts";
 import type { SystemdMachine } from "../support/hosts/systemd-machines.ts";
 import { useMachines } from "../support/hosts/use-machines.ts";
 
@@ -128,7 +128,6 @@ describe("a server with two desktops", () => {
     const tookMs = Math.round(performance.now() - morning);
     await annotate(`connected again after ${tookMs} ms`);
     expect(tookMs).toBeLessThan(reconnectMsMax);
-    await Promise.all(desktops().map(untilInhibitorAnswers));
   });
 
   test.for(["pinned", "unpinned"])(

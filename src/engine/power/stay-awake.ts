@@ -47,7 +47,8 @@ export function createStayAwake(
   async function ask(): Promise<void> {
     let problem = "";
     try {
-      inhibitor = await inhibitSleep();
+      // A request that was open when the machine fell asleep times out, so only a second counts.
+      inhibitor = await inhibitSleep().catch(inhibitSleep);
       if (isStopped) inhibitor.release();
     } catch (error) {
       problem = errorMessage(error);

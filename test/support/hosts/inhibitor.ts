@@ -7,11 +7,3 @@ export async function allowInhibitor({ root }: SystemdMachine): Promise<void> {
   const [, rule] = /^```js\n([^]*?)^```$/m.exec(pageText("docs/wake.md"));
   await writeFile(root, "/etc/polkit-1/rules.d/50-blanket.rules", rule);
 }
-
-/**
- * Waits until logind has answered the request that a node makes half a second after its start. The
- * clock of a frozen machine goes on, so an open request would time out, and `doctor` would warn.
- */
-export async function untilInhibitorAnswers({ ada }: SystemdMachine): Promise<void> {
-  await ada.output("sleep 1; systemd-inhibit --what=sleep true");
-}

@@ -20,7 +20,7 @@ const onDesk = { tags: ["desk"] };
 async function startHome(members = { desk: desktop() }, how = "shutdown") {
   const packets = [];
   const deaf = new Set();
-  const inhibitors = { held: 0, refusal: undefined };
+  const inhibitors = { held: 0, refusal: undefined, timeouts: 0 };
   let bootMs = 40_000;
   const bootAt = new Map();
   const all = Object.entries({ server: {}, ...members }).map(([name, { subnet, ...member }]) => {
@@ -33,6 +33,10 @@ async function startHome(members = { desk: desktop() }, how = "shutdown") {
   });
   async function inhibitSleep() {
     if (inhibitors.refusal) throw new Error(inhibitors.refusal);
+    if (inhibitors.timeouts > 0) {
+      inhibitors.timeouts -= 1;
+      throw new Error("Connection timed out");
+    }
     let isHeld = true;
     inhibitors.held += 1;
     const release = () => {
@@ -338,6 +342,16 @@ describe("a machine that sleeps", () => {
     expect((await home.view()).inhibitorProblem).toBe("Access denied");
     home.inhibitors.refusal = undefined;
     await home.pass(minuteMs);
+    expect(await home.view()).not.toHaveProperty("inhibitorProblem");
+  });
+
+  it("asks logind again after one failure, and does not report it", async () => {
+    const home = await startHome({ desk: { sleeps: true } });
+    home.inhibitors.timeouts = 1;
+    home.script.train = { runMs: minuteMs };
+    await home.job("train", onDesk);
+    await home.pass(5_000);
+    expect(home.inhibitors).toMatchObject({ held: 1, timeouts: 0 });
     expect(await home.view()).not.toHaveProperty("inhibitorProblem");
   });
 
