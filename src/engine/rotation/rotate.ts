@@ -36,8 +36,9 @@ const retryMs = 200;
  */
 export async function rotateSecret(deps: RotateDeps): Promise<Rotation> {
   const { ports, options, members, keyringSync } = deps;
-  await awaitRestarts(deps);
-  await awaitIsolation(deps);
+  await waitWhile(deps, () => mayAnyReturn(deps));
+  // Every secret from before the record of isolation counts as exposed, even a new one.
+  await waitWhile(deps, () => deps.isolationRecord.isDue());
   assertMayRotate(deps);
   // Learn of other rotations first, so that the new secret supersedes theirs.
   await exchangeWithAll(deps);
@@ -62,21 +63,17 @@ export async function rotateSecret(deps: RotateDeps): Promise<Rotation> {
   };
 }
 
-/** A member that is restarting, or that this node has not dialled yet, must not be locked out. */
-async function awaitRestarts(deps: RotateDeps): Promise<void> {
-  const { ports, members } = deps;
-  const deadline = ports.clock.monotonic() + limits.rotationGraceMs;
-  const mayReturn = ({ member }: SeenMember): boolean =>
-    (members.awayMs(member.id) ?? Infinity) < limits.rotationGraceMs;
-  while (otherMembers(deps).some(mayReturn) && ports.clock.monotonic() < deadline) {
-    await sleep(ports.clock, retryMs);
-  }
+/** Waits for the grace period at most. */
+async function waitWhile({ ports: { clock } }: RotateDeps, holds: () => boolean): Promise<void> {
+  const deadline = clock.monotonic() + limits.rotationGraceMs;
+  while (holds() && clock.monotonic() < deadline) await sleep(clock, retryMs);
 }
 
-/** Every secret from before the record of isolation counts as exposed, even a new one. */
-async function awaitIsolation({ ports: { clock }, isolationRecord }: RotateDeps): Promise<void> {
-  const deadline = clock.monotonic() + limits.rotationGraceMs;
-  while (isolationRecord.isDue() && clock.monotonic() < deadline) await sleep(clock, retryMs);
+/** A member that is restarting, or that this node has not dialled yet, must not be locked out. */
+function mayAnyReturn(deps: RotateDeps): boolean {
+  return otherMembers(deps).some(
+    ({ member }) => (deps.members.awayMs(member.id) ?? Infinity) < limits.rotationGraceMs,
+  );
 }
 
 function assertMayRotate(deps: RotateDeps): void {
