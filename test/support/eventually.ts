@@ -5,7 +5,11 @@ const deadlineMs = 20_000;
 const pauseMsMin = 20;
 const pauseShare = 1 / 10;
 
-type NotYet = false | null | undefined;
+export type NotYet = false | null | undefined;
+
+export function isFound<T>(value: T | NotYet): value is T {
+  return value !== false && value !== null && value !== undefined;
+}
 
 /**
  * Polls `condition` until it returns something other than false, null or undefined, and returns
@@ -24,7 +28,7 @@ export async function eventually<T>(
     const isLast = elapsedMs() >= withinMs;
     try {
       const found = await condition();
-      if (found !== false && found !== null && found !== undefined) return found;
+      if (isFound(found)) return found;
       cause = undefined;
     } catch (error) {
       cause = error;

@@ -20,6 +20,7 @@ import { createTrace } from "../sim/trace.ts";
 import { passTime } from "../sim/turns.ts";
 import { simTypes, type SimType } from "../sim/types.ts";
 import { createChance } from "./chance.ts";
+import { isFound, type NotYet } from "./eventually.ts";
 import { createTimeline } from "./timeline.ts";
 
 /** What a node of the cluster is, beside its name. */
@@ -62,8 +63,6 @@ export interface VirtualMember extends Pick<
   readonly onListen?: (listener: NetworkListener) => void;
 }
 
-type Nothing = false | null | undefined;
-
 /** Whole engines that reach each other, in virtual time: hours pass at once. */
 export interface VirtualCluster<Name extends string> {
   readonly machines: Readonly<Record<Name, Machine>>;
@@ -80,7 +79,7 @@ export interface VirtualCluster<Name extends string> {
   /** What the node answers, as soon as it does. */
   ask<T>(name: Name, act: (control: Control) => Promise<T>): Promise<T>;
   /** Lets time pass until `look` finds something. */
-  until<T>(what: string, look: () => Promise<T | Nothing>): Promise<T>;
+  until<T>(what: string, look: () => Promise<T | NotYet>): Promise<T>;
   /** Hands in a task whose command runs that long. */
   submit(to: Name, runMs: number, fields?: Partial<Submission>): Promise<TaskView>;
   /** The task once that node shows it in this state. */
@@ -184,10 +183,10 @@ export async function startVirtualCluster<Name extends string>(
     return answer;
   }
 
-  async function until<T>(what: string, look: () => Promise<T | Nothing>): Promise<T> {
+  async function until<T>(what: string, look: () => Promise<T | NotYet>): Promise<T> {
     for (const end = timeline.now() + waitMsMax; timeline.now() < end; await pass(100)) {
       const found = await look();
-      if (found !== false && found !== undefined && found !== null) return found;
+      if (isFound(found)) return found;
     }
     throw new Error(`it does not happen: ${what}`);
   }
