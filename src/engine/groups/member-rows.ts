@@ -4,6 +4,7 @@ import { movedIndex, renumbered } from "../../core/group/moves.ts";
 import type { PlanStep } from "../../core/group/plan.ts";
 import { stepCodes } from "../../core/group/progress.ts";
 import { stillCounts } from "../../core/group/rounds.ts";
+import { shortIdDigits } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { RowList } from "../replica/rows/row-list.ts";
@@ -103,7 +104,7 @@ function newestRows(replica: Replica, of: StepOf, isWanted: (row: Row) => boolea
 
 /**
  * The step's successful members. The group knows how many there are, so a node that lacks some
- * never acts on the rest. @throws NODE_SYNCING
+ * never acts on the rest. @throws NODE_SYNCING, FILES_GONE
  */
 export function successfulRows(replica: Replica, of: StepOf): readonly Row[] {
   const { rows, missing } = successesOf(replica, of);
@@ -111,7 +112,14 @@ export function successfulRows(replica: Replica, of: StepOf): readonly Row[] {
   throw missingMembers(replica, of);
 }
 
+/** Why this node lacks members that the group has counted. Only FILES_GONE is permanent. */
 export function missingMembers(replica: Replica, of: StepOf): BlanketError {
+  // A node that does not know of the retry yet lets a user remove the run that it continues.
+  const removed = of.group.decided.spec.progress?.earlier?.find((id) => replica.removed.has(id));
+  if (removed !== undefined) {
+    const message = `the work that it kept was removed with ${removed.slice(0, shortIdDigits)}; submit the group again.`;
+    return new BlanketError("FILES_GONE", message);
+  }
   if (replica.damaged.size === 0) return lagging(`all members of ${of.group.id}`);
   return new BlanketError(
     "NODE_SYNCING",

@@ -4,8 +4,7 @@ import type { Plan } from "../../core/group/plan.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import { isFinal, ownState } from "../../core/task/state.ts";
-import { lagging } from "./availability.ts";
-import { currentRows, indexOf, type StepOf } from "./member-rows.ts";
+import { currentRows, indexOf, missingMembers, type StepOf } from "./member-rows.ts";
 import type { PlansDeps } from "./plans.ts";
 import { readItems } from "./read-items.ts";
 
@@ -30,8 +29,7 @@ export async function membersTable(
   const tally = of.group.decided.spec.progress?.tallies[of.number];
   const items = (tally && (await readItems(deps, of, plan))) ?? noItems;
   const isComplete = !tally || ends.size >= tally.succeeded + tally.failed + tally.cancelled;
-  if (!isComplete && deps.replica.damaged.size === 0)
-    throw lagging(`all members of ${of.group.id}`);
+  if (!isComplete && deps.replica.damaged.size === 0) throw missingMembers(deps.replica, of);
   const absent: End = { state: isComplete ? "SKIPPED" : "UNKNOWN", result: {} };
   const names = new Set<string>();
   for (const { result } of ends.values()) for (const name in result) names.add(name);

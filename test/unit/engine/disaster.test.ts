@@ -208,6 +208,47 @@ use = { command = "use", needs = ["make", "nested"] }`,
   });
 
   test.each([
+    ["a step", 'command = "make"'],
+    ["an array", 'command = "make", array = "1-2"'],
+    ["a packed array", 'command = "make", array = "1-2", pack = 2'],
+  ])("fails if it kept %s of a run that other nodes had removed", async (_case, make) => {
+    const cluster = await start();
+    const { at, ended, pass, step, until } = cluster;
+    const run = await cluster.workflow(`[steps]
+make = { ${make} }
+use = { command = "use", needs = ["make"], approve = "Go on?" }`);
+    await until("it asks", async () => (await step(run, "use"))?.approval);
+    await pass(2_000);
+    cluster.machines.rabbit.killDaemon();
+    await cluster.sees("otter", "rabbit", "dead");
+    await at((control) => control.cancel(run.id));
+    await ended(run);
+    await at((control) => control.remove(run.id));
+    await pass(2_000);
+    for (const name of lost) cluster.machines[name].killDaemon();
+    await cluster.start("rabbit");
+    await pass(60_000);
+    const copy = await cluster.forceRetry(run);
+    await cluster.start(...lost);
+    await pass(30_000);
+    await at((control) => control.answer(copy.id, { isApproved: true, by: "ann" }));
+
+    expect((await ended(copy)).state).toBe("ERROR");
+    expect((await step(copy, "use")).reason).toContain(`removed with ${run.id.slice(0, 8)}`);
+  });
+
+  test("does not depend on a run without members, which may be removed", async () => {
+    const { workflow, until, step, lose, forceRetry, at, machines } = await start();
+    const run = await workflow('[steps]\nuse = { command = "use", approve = "Go on?" }');
+    await until("it asks", async () => (await step(run, "use"))?.approval);
+    await lose();
+    const copy = await forceRetry(run);
+    await at((control) => control.remove(run.id, true));
+    const { progress } = machines.rabbit.disk().get("task", copy.id).decided.spec;
+    expect(progress).not.toHaveProperty("earlier");
+  });
+
+  test.each([
     ["no quorum", lost],
     ["a quorum", ["otter"]],
   ])("is followed by a dependent that has %s", async (_case, names) => {

@@ -37,7 +37,10 @@ export async function continuing(
     : before;
   const group = withSpec(last, { ...last.decided.spec, progress: known });
   const changes = await stepChanges(deps, group, known, { ...next, isForced: isGivenUp });
-  const own = { earlier: [...(known.earlier ?? []), last.id], startedAt: deps.ports.clock.now() };
+  // `rm` accepts a group without members, and `missingMembers` would take that for lost work.
+  const isEmpty = isGivenUp && deps.replica.rows.membersOf(last.id).length === 0;
+  const earlier = [...(known.earlier ?? []), ...(isEmpty ? [] : [last.id])];
+  const own = { earlier, startedAt: deps.ports.clock.now() };
   return {
     progress: await plannedRound(deps, last, { ...known, ...own }, changes, round),
     steps: retryViews(known, lastPlan, plan, changes),
