@@ -59,6 +59,8 @@ export interface World extends Cluster {
   readonly hasAlways: boolean;
   /** Faults are over, and nobody asks for anything new. */
   isCalm: boolean;
+  /** A contest has begun. Its time limits leave no room for anti-entropy to repair lost news. */
+  isContested: boolean;
 }
 
 /**
@@ -95,7 +97,10 @@ export function createWorld(
   const trace = createTrace(timeline, isTraced);
   const weather = createWeather(chance);
   // Drawn apart, so that all other seeds live as they did before.
-  const voices = plan === undefined ? createVoices(createChance(-seed), trace) : plainVoices;
+  const voices =
+    plan === undefined
+      ? createVoices(createChance(-seed), trace, () => world.isContested)
+      : plainVoices;
   const machines: Machine[] = [];
   const history: History = {
     hasLostRuns: false,
@@ -149,7 +154,7 @@ export function createWorld(
     installLacking(machine, additions.optionalFeatures, chance, trace);
     machines.push(machine);
   }
-  return {
+  const world: World = {
     chance,
     timeline,
     trace,
@@ -171,7 +176,9 @@ export function createWorld(
     hasApprovals: seed % 11 < 7,
     hasAlways: seed % 7 < 5,
     isCalm: false,
+    isContested: false,
   };
+  return world;
 }
 
 /** These only change how nodes talk to each other, so no task requires them. */

@@ -17,14 +17,14 @@ const later = { mood: "good" };
 
 /**
  * In every fifth seed daemons are of two versions: machines are upgraded, and set back, as these
- * come and go.
+ * come and go. While `isLossless`, they say nothing that others would drop.
  */
-export function createVoices(chance: Chance, trace: Trace): Voices {
+export function createVoices(chance: Chance, trace: Trace, isLossless: () => boolean): Voices {
   if (!chance.holds(0.2)) return plainVoices;
   return (machine) => {
     if (chance.holds(0.5)) return plainVoices(machine);
     trace.count(machine, "newer version");
-    return (message) => recordHeartbeat(spoken(message, chance), machine, trace);
+    return (message) => recordHeartbeat(spoken(message, chance, isLossless()), machine, trace);
   };
 }
 
@@ -32,10 +32,10 @@ export function createVoices(chance: Chance, trace: Trace): Voices {
  * The frame that a later version makes of it. Some news, and some questions, are of kinds that
  * nobody knows yet: the first are made good by digests, and the others asked again.
  */
-function spoken(message: PeerMessage, chance: Chance): object {
+function spoken(message: PeerMessage, chance: Chance, isLossless: boolean): object {
   const said: PeerMessage = { ...withMore(message), ...later };
   const reword = <T extends object>(part: T): T =>
-    chance.holds(0.02) ? { ...part, kind: "mood" } : part;
+    chance.holds(0.02) && !isLossless ? { ...part, kind: "mood" } : part;
   if (said.kind === "news") return { ...said, deltas: said.deltas.map(reword) };
   if (said.kind !== "question") return said;
   return { ...said, question: reword(said.question) };

@@ -50,6 +50,7 @@ export async function holdContest(world: World, users: Users, isOver: () => bool
   // The GPU cap of those seeds would be another reason to wait.
   const resources = chance.pick(sizes.filter(({ small }) => !(world.hasPreemption && small.gpus)));
   const contest: Contest = { world, users, machines, resources, small: [], stream: [], orders: 0 };
+  world.isContested = true;
   trace.count("", "contest");
   await blockMachines(contest, isOver);
   if (!isOver()) await compete(contest, isOver);
