@@ -122,7 +122,8 @@ function isFirstClaim({ epoch, value }: Pick<Decided, "epoch" | "value">): boole
 function joinDecided(a: Decided, b: Decided, alarms: JoinAlarm[]): Decided {
   const byPosition = compareDecided(a, b);
   if (byPosition !== 0) return byPosition > 0 ? a : b;
-  const order = compareData(a, b);
+  // By value first, like chains. Of two tasks with one key, the kept voters then find their spec.
+  const order = compareData(a.value, b.value) || compareData(a, b);
   const [kept, aside] = order < 0 ? [b, a] : [a, b];
   if (order !== 0) alarms.push({ part: "decided", kept, aside });
   return kept;

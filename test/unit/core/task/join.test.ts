@@ -163,3 +163,12 @@ describe("an alarm", () => {
     });
   }
 });
+
+it.each([0, 1])("keeps the chain and the spec of one of two tasks with one key (%i)", (swap) => {
+  const [a, b] = ["a", "b"].map((specHash, place) => {
+    const value = { ...fresh, specHash };
+    const decided = { epoch: 0, value, spec: { ...spec, priority: place ^ swap } };
+    return record({ chain: [{ voters: [ada], init: value }], decided });
+  });
+  expect([joinRecords(a, b).record, joinRecords(b, a).record]).toEqual([b, b]);
+});
