@@ -21,10 +21,14 @@ export interface Operator {
 
 export function createOperator(world: World, client: Client): Operator {
   const { chance, machines, trace } = world;
+  /** A write that fails may still reach the disk, which then does not tell what the daemon does. */
+  const unconfirmed = new Set<NodeId>();
 
   function order(verb: keyof typeof nodeOrders, node: NodeId): void {
     const act = (control: Control): Promise<unknown> => nodeOrders[verb](control, node);
+    if (verb === "uncordon") unconfirmed.add(node);
     client.ask(chance.pick(machines), [verb, node], act, (_shown, { machine }) => {
+      if (verb === "uncordon") unconfirmed.delete(node);
       trace.count(machine.name, verb, () => node);
     });
   }
@@ -64,7 +68,10 @@ export function createOperator(world: World, client: Client): Operator {
       });
     },
     uncordonAll() {
-      for (const machine of machines.filter(isCordoned)) order("uncordon", machine.nodeId());
+      for (const machine of machines) {
+        const node = machine.nodeId();
+        if (isCordoned(machine) || unconfirmed.has(node)) order("uncordon", node);
+      }
     },
   };
 }
