@@ -4,6 +4,7 @@ import { isFinal, type TaskState } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { hasCome, holderOf, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
+import { lacksQuorum } from "./copies.ts";
 import type { GroupJudge } from "./group-judge.ts";
 import { wasPreempted } from "./preemption-rules.ts";
 import { isGivenUp, runsNow } from "./start-rules.ts";
@@ -89,7 +90,8 @@ const reasons: Partial<Record<TaskState, (answer: Answer) => boolean>> = {
   RUNNING: ({ facts, task }) =>
     facts.runs.some(({ attempt, machine }) => showsAttempt(task, attempt, machine.name)),
   SUCCESS: (answer) => endOf(answer)?.exitCode === 0,
-  ERROR: (answer) => (endOf(answer)?.exitCode ?? 0) !== 0 || lacksFile(answer),
+  ERROR: (answer) =>
+    (endOf(answer)?.exitCode ?? 0) !== 0 || lacksFile(answer) || lacksCheckpoint(answer),
   TIMEDOUT: (answer) => endOf(answer)?.cause === "timedout",
   STOPPED: (answer) =>
     answer.facts.isStopAsked || isPreemptedLate(answer) || isStoppedStray(answer),
@@ -139,6 +141,18 @@ function lacksFile(answer: Answer): boolean {
   const listed = /\b[0-9a-f]{64}\b/.exec(answer.task.reason ?? "") ?? [];
   const left = new Set(machines.flatMap(({ files }) => files().blobs()));
   return [...own, ...listed].some((blob) => !left.has(blob));
+}
+
+/** The attempt did not start, because it inherits a checkpoint that was lost with a quorum. */
+function lacksCheckpoint(answer: Answer): boolean {
+  const { record, cluster } = answer;
+  const { attempt, tree } = record?.checkpoint ?? {};
+  if (attempt !== 0 || tree === undefined || endOf(answer) !== undefined) return false;
+  if (cluster.machines.some(({ files }) => files().blobs().includes(tree.sha256))) return false;
+  return cluster.machines
+    .flatMap(({ disk }) => disk().rows("task"))
+    .filter(([, { checkpoint }]) => checkpoint?.attempt && checkpoint.tree?.sha256 === tree.sha256)
+    .some(([id]) => lacksQuorum(cluster, id));
 }
 
 /** How the attempt that counts did end. */
