@@ -8,8 +8,8 @@ import type { Machine } from "../host/machine.ts";
 
 interface Attempt {
   readonly entry: JournalStarting;
-  /** In true time, with the error that the machine's wall clock had then. */
-  start?: { readonly at: number; readonly offsetMs: number };
+  /** In true time, with the number of jumps that the machine's wall clock had made by then. */
+  start?: { readonly at: number; readonly jumps: number };
   ranMs?: number;
 }
 
@@ -27,7 +27,6 @@ export function createHoursRule({ timeline }: Cluster) {
   const attempts = new Map<string, Attempt>();
   /** The latest version of each sheet on any disk. */
   const newest = new Map<string, Sheet>();
-  const offsetOf = ({ clock }: Machine) => clock.now() - timeline.now();
   const find = ({ name }: Machine, { id, attempt }: RunRequest) =>
     attempts.get(`${name} ${attemptKey(id, attempt)}`);
 
@@ -35,7 +34,7 @@ export function createHoursRule({ timeline }: Cluster) {
   function boundsOf(machine: Machine, { entry, start, ranMs }: Attempt): [number, number] {
     if (entry.external !== undefined || entry.driver !== undefined) return [0, Infinity];
     if (start === undefined) return [0, 0];
-    if (Math.abs(offsetOf(machine) - start.offsetMs) > 2) return [0, Infinity];
+    if (machine.clock.jumps() !== start.jumps) return [0, Infinity];
     const { cpus } = entry.charge;
     if (ranMs === undefined) return [0, (timeline.now() - start.at + toleranceMs) * cpus];
     return [(ranMs - toleranceMs) * cpus, (ranMs + toleranceMs) * cpus];
@@ -57,7 +56,7 @@ export function createHoursRule({ timeline }: Cluster) {
   return {
     started(machine: Machine, request: RunRequest): void {
       const attempt = find(machine, request);
-      if (attempt) attempt.start = { at: timeline.now(), offsetMs: offsetOf(machine) };
+      if (attempt) attempt.start = { at: timeline.now(), jumps: machine.clock.jumps() };
     },
     ended(machine: Machine, request: RunRequest, end: RunEnd | undefined): void {
       const attempt = find(machine, request);
