@@ -10,7 +10,7 @@ export const beginning = 1_795_514_400_000;
 export interface HostClock extends Pick<Clock, "now" | "monotonic"> {
   /** From now on the wall clock is so far ahead of the truth, or behind it. */
   set(aheadMs: number): void;
-  /** How often the wall clock was set. */
+  /** How often the wall clock was moved by more than 2 ms. */
   jumps(): number;
   /** The greatest time that the wall clock has shown. */
   latest(): number;
@@ -33,7 +33,7 @@ export function createHostClock(timeline: Timeline, aheadMs: number, rate: numbe
     latest: () => Math.max(latestBefore, now()),
     jumps: () => jumps,
     set(aheadNow) {
-      jumps += 1;
+      if (Math.abs(aheadNow - ahead) > 2) jumps += 1;
       latestBefore = Math.max(latestBefore, now());
       ahead = aheadNow;
     },
