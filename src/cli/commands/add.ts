@@ -68,7 +68,7 @@ export class Add extends Command {
     "blanket add --sleeps --wake-on-lan desktop",
     "blanket add root@gpu1 --system --tags gpu --slots 2",
     "blanket add --new --system --accounts @lab root@otter root@badger",
-    "blanket add pi@shed --archive release/blanket-0.5.0-linux-arm64.tar.gz",
+    "blanket add pi@shed --archive release/blanket-0.6.0-linux-arm64.tar.gz",
   ];
   static override args = {
     host: wordArgument({ multiple: true, description: "A destination for ssh." }),
