@@ -144,8 +144,14 @@ export const typeSourcesFeature = "type-sources";
 /** The node knows the setting `wake_on_lan`, and wakes the machines that have it. */
 export const wakeOnLanFeature = "wake-on-lan";
 
-/** Append only: a name that was released must keep its meaning. */
-export const supportedFeatures: readonly string[] = [
+/** The oldest release whose nodes may run beside this one. */
+export const baselineRelease = { version: "0.5.0", commit: "703436e2" } as const;
+
+/**
+ * The features of that release. Every live node has them, so no code asks for one of them. Never
+ * change this list: a node of that release refuses work beside a node that omits a name.
+ */
+export const baselineFeatures: readonly string[] = [
   "cwd",
   "stdin",
   "trees",
@@ -218,6 +224,14 @@ export const supportedFeatures: readonly string[] = [
   hoursFeature,
   wakeOnLanFeature,
 ];
+
+/** Append new features here. A name that was released must keep its meaning. */
+export const supportedFeatures: readonly string[] = [...baselineFeatures];
+
+/** Whether a node that announces these features is older than the baseline release. */
+export function isTooOld(announced: readonly string[] | undefined): boolean {
+  return !supports({ requires: baselineFeatures }, announced);
+}
 
 /** A spec, or anything else that may require features. */
 export interface Requirements {
