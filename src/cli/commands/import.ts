@@ -6,9 +6,9 @@ import type { Client } from "../../client/client.ts";
 import type { ImportedTask } from "../../client/export-import.ts";
 import { archiveNameOf, keptArchiveOf, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { BlanketError, type ErrorCode } from "../../core/errors.ts";
-import { alwaysFeature } from "../../core/features.ts";
 import { carried } from "../../core/register/value.ts";
 import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
+import { isService } from "../../core/task/kinds.ts";
 import { startingFiles } from "../../core/task/record.ts";
 import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -151,7 +151,7 @@ async function importLine(
 
 /** An `@always` schedule starts a run of its own, so a copy of the old one would be a second. */
 function leaveToSchedule({ id, schedule, requires }: ExportedTask): boolean {
-  if (!schedule || !Array.isArray(requires) || !requires.includes(alwaysFeature)) return false;
+  if (!schedule || !Array.isArray(requires) || !isService({ requires })) return false;
   say(
     harmless(
       `${shortId(id)} was left out, because only the @always schedule ${schedule} starts its runs`,

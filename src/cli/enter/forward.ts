@@ -6,9 +6,9 @@ import { freeBuffers } from "../../archive/free-buffers.ts";
 import type { Client } from "../../client/client.ts";
 import { isBatchDriver } from "../../core/driver/choice.ts";
 import { BlanketError, errnoOf, undefinedIf } from "../../core/errors.ts";
-import { alwaysFeature } from "../../core/features.ts";
 import type { ExitFrame, Link } from "../../core/stream/frames.ts";
 import { portNumberOf } from "../../core/stream/ports.ts";
+import { isService } from "../../core/task/kinds.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -70,8 +70,9 @@ export async function forward(client: Client, found: TaskView, choice: PortChoic
 }
 
 /** The newest run of the task's `@always` schedule. @throws SCHEDULE_UNKNOWN */
-async function successorOf(client: Client, { schedule, requires }: TaskView) {
-  if (schedule === null || !requires.includes(alwaysFeature)) return undefined;
+async function successorOf(client: Client, task: TaskView) {
+  const { schedule } = task;
+  if (schedule === null || !isService(task)) return undefined;
   await client.schedule(schedule);
   return (await client.tasks({ schedule, limit: 1, reverseSort: true }))[0];
 }

@@ -5,6 +5,7 @@ import { describeTimeout, usableMs } from "../membership/temporary.ts";
 import type { GpuOptions } from "../resources/gpu-options.ts";
 import { countThatFit } from "../resources/room.ts";
 import { backoffMs } from "../retry.ts";
+import { isGangMember } from "../task/kinds.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import type { AllocationStatus, Offer } from "./allocation.ts";
 
@@ -23,7 +24,7 @@ function timeoutMsMax({ wallTimeMs }: Pick<Offer, "wallTimeMs">): number {
 /** How many such tasks one node runs at once, whatever their timeout. 0 if it runs none. */
 export function tasksPerNode(offer: Offer, task: Wanted): number {
   // A compute host may lack the driver, and one node is of no use to a gang.
-  if (task.driver !== undefined || task.requires?.includes("gangs") === true) return 0;
+  if (task.driver !== undefined || isGangMember(task)) return 0;
   if (!userTags(task.tags).every((tag) => offer.tags.includes(tag))) return 0;
   const room = { capacity: offer.capacity, used: {} };
   return Math.min(offer.slots, countThatFit(task, room));

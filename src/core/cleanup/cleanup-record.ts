@@ -8,6 +8,7 @@ import type { CleanupOrder } from "../register/value.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { memberVariables } from "../task-type/run-variables.ts";
 import { authorOf, isSubmittedType } from "../task-type/submitted-file.ts";
+import { runsPersonImage } from "../task/kinds.ts";
 import { firstRecord, type TaskRecord } from "../task/record.ts";
 import { featuresOfFiles, noRetry, type TaskSpec, withRequirements } from "../task/spec.ts";
 import { outcomeState } from "../task/state.ts";
@@ -87,7 +88,7 @@ function cleanupSpec(task: TaskRecord, order: CleanupOrder): TaskSpec {
   };
   const features = ["cleanup", ...featuresOfFiles(files), ...featuresOfFields(cleanup)];
   if (isSubmittedType(type)) features.push(submittedFilesFeature);
-  if (spec.requires?.includes(personImagesFeature)) features.push(personImagesFeature);
+  if (runsPersonImage(spec)) features.push(personImagesFeature);
   return withRightsOf(spec, withRequirements(cleanup, features));
 }
 

@@ -8,6 +8,7 @@ import { nodeTag, scheduleVariables } from "../schedule/runs.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { isSubmittedType, isFilePart, submittedFilePath } from "../task-type/submitted-file.ts";
 import type { FileReference } from "../task/file-reference.ts";
+import { mayHaveUses } from "../task/kinds.ts";
 import { firstRecord, type TaskRecord } from "../task/record.ts";
 import {
   featuresOfFiles,
@@ -117,8 +118,7 @@ function isShared(group: TaskSpec, step: PlanStep, file: FileReference): boolean
 
 /** A row is no variable of the run, so it also reaches the nested steps that have `uses`. */
 function columnsFor({ spec }: PlanStep, place: Place | undefined): Environment | undefined {
-  const mayHaveUses = spec.workflow !== undefined && spec.requires?.includes(preciseRetriesFeature);
-  return mayHaveUses ? place?.item.variables : undefined;
+  return spec.workflow !== undefined && mayHaveUses(spec) ? place?.item.variables : undefined;
 }
 
 /** Whether two nested runs have different rows, which their steps get without naming them. */

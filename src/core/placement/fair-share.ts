@@ -1,9 +1,11 @@
 // @see docs/protocol.md#fair-share
+
 import { permitRule } from "../pool/membership.ts";
 import { amountOf, builtInResources } from "../resources/resources.ts";
 import { firstPassing } from "../sorted-list.ts";
 import { addCount } from "../stats/histogram.ts";
 import { isPortResource } from "../stream/ports.ts";
+import { isGangMember } from "../task/kinds.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import { needsGpus } from "./eligible.ts";
 import { comparePick, type WaitingTask } from "./ready-queue.ts";
@@ -55,7 +57,7 @@ function holdsUpOthers(shares: Shares, task: WaitingTask): boolean {
 
 /** A gang holds slots while it waits for the rest, so its members must not fall behind for that. */
 export function goesByAge({ needs }: WaitingTask): boolean {
-  return needs.requires?.includes("gangs") === true;
+  return isGangMember(needs);
 }
 
 /**

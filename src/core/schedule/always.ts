@@ -1,7 +1,7 @@
 // When an `@always` schedule starts its next run. @see docs/protocol.md#always
 
-import { alwaysFeature } from "../features.ts";
 import { type Backoff, backoffMs } from "../retry.ts";
+import { isService } from "../task/kinds.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import type { Instance, Outbox, RunNumber, Schedule } from "./schedule.ts";
 
@@ -10,8 +10,8 @@ const restartBackoff: Backoff = { first: 1_000, max: 300_000 };
 const steadyAfterMs = 60_000;
 
 /** True even if the schedule has since been changed or removed. */
-export function isAlwaysRun({ schedule, requires = [] }: TaskSpec): boolean {
-  return schedule !== undefined && requires.includes(alwaysFeature);
+export function isAlwaysRun(spec: TaskSpec): boolean {
+  return spec.schedule !== undefined && isService(spec);
 }
 
 /** After a user's change, the runs continue, and everything else starts without a delay. */

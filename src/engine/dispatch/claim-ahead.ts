@@ -1,9 +1,9 @@
-import { preemptibleFeature } from "../../core/features.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { attemptKey } from "../../core/journal.ts";
 import type { Needs } from "../../core/placement/eligible.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
+import { isGangMember, isPreemptible, needsPermit } from "../../core/task/kinds.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { needsKeeper, type SlotGroup, type Worker, type Workers } from "../execution/workers.ts";
@@ -54,8 +54,6 @@ const successesPerClaim = 8;
 const slotWaitMs = 500;
 /** How long a stopping node waits for its releases. */
 const releaseMs = { poll: 10, max: 1_000 };
-/** A task that requires one of these holds more than a slot, or must leave its slot to others. */
-const exclusiveFeatures: readonly string[] = ["pool", "gangs", preemptibleFeature];
 
 interface Claim {
   readonly id: TaskId;
@@ -115,8 +113,10 @@ function extended(streak: Streak | undefined, type: string, ms: number): Streak 
   return streak;
 }
 
-function needsOnlySlot({ driver, requires = [] }: Pick<Needs, "driver" | "requires">): boolean {
-  return driver === undefined && !requires.some((feature) => exclusiveFeatures.includes(feature));
+/** The other kinds of task hold more than a slot, or must leave their slot to others. */
+function needsOnlySlot(needs: Pick<Needs, "driver" | "requires">): boolean {
+  if (needs.driver !== undefined) return false;
+  return !needsPermit(needs) && !isGangMember(needs) && !isPreemptible(needs);
 }
 
 function hasRoom({ deps, streak, waiting }: State, group: SlotGroup): boolean {

@@ -4,6 +4,7 @@ import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { graceMs, lagOf } from "../../core/peer/lag.ts";
 import { rankOf } from "../../core/placement/rank.ts";
 import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts";
+import { isGangMember, needsPermit } from "../../core/task/kinds.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { isSensor } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -143,7 +144,7 @@ function waitMsFor(deps: ClaimOrderDeps, task: WaitingTask, nodes: readonly Node
   const self = deps.options.nodeId;
   const { id, fast } = task;
   // A gang needs many nodes, and one that put its own tasks first could starve it.
-  if (fast === self || task.needs.requires?.includes("gangs")) return 0;
+  if (fast === self || isGangMember(task.needs)) return 0;
   const record = deps.replica.live(id)?.working;
   const failedOn = record === undefined ? [] : deps.health.failedNodes.of(record);
   if (yieldsRetry(self, nodes, failedOn)) return retryYieldMs;
@@ -152,7 +153,7 @@ function waitMsFor(deps: ClaimOrderDeps, task: WaitingTask, nodes: readonly Node
   const isNamed = fast !== undefined && nodes.includes(fast);
   const unnamed = best.filter((node) => node !== fast);
   const rank = isLast ? best.length : rankOf(deps.ports.hash, id, self, unnamed);
-  const hasPermit = task.needs.requires?.includes("pool") === true && !isLast;
+  const hasPermit = needsPermit(task.needs) && !isLast;
   const stepMs = hasPermit ? permitRankWaitMs : rankWaitMs;
   const ahead = rank + Number(isNamed) + ranksForFiles(deps, record, unnamed.length);
   return Math.min(ahead * stepMs, rankWaitMsMax);

@@ -1,7 +1,7 @@
 // A checkpoint is not in the register, so a node can win a claim without having heard of it.
 
 import { compareData } from "../../core/compare.ts";
-import { checkpointFilesFeature } from "../../core/features.ts";
+import { savesCheckpointFiles } from "../../core/task/kinds.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -20,7 +20,7 @@ interface NewestCheckpointDeps {
 /** Whether an earlier attempt of this open task may have saved files. */
 export function mayHaveSaved({ decided: { spec, value } }: TaskRecord): boolean {
   if (value.n === 0) return false;
-  return spec.checkpointPaths !== undefined || !!spec.requires?.includes(checkpointFilesFeature);
+  return spec.checkpointPaths !== undefined || savesCheckpointFiles(spec);
 }
 
 /**

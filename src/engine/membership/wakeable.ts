@@ -1,6 +1,5 @@
 // Which machines can be woken, and for which tasks.
 
-import { alwaysFeature } from "../../core/features.ts";
 import { isGroup } from "../../core/group/plan.ts";
 import type { Hash, NodeId } from "../../core/ids.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
@@ -14,6 +13,7 @@ import {
   type WakeStatus,
 } from "../../core/membership/wake.ts";
 import { type Needs, needsKey, needsOf } from "../../core/placement/eligible.ts";
+import { isService } from "../../core/task/kinds.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { couldRunIfAlive } from "./could-run.ts";
 import type { Members } from "./members.ts";
@@ -56,8 +56,8 @@ export function needsDigest(hash: Hash, needs: Needs): string {
 }
 
 /** A service would undo every suspend. */
-export function mayWake({ preemptible, requires = [] }: Needs): boolean {
-  return !preemptible && !requires.includes(alwaysFeature);
+export function mayWake(needs: Needs): boolean {
+  return !needs.preemptible && !isService(needs);
 }
 
 /** The machines that a task with these needs may wake, or wait for. */

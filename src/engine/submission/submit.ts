@@ -19,6 +19,7 @@ import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
 import { assertPoolKnown, perWarnings } from "../../core/pool/membership.ts";
 import { describePausedType } from "../../core/pool/view.ts";
 import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
+import { usesDrivers } from "../../core/task/kinds.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { withSealedEnvironment } from "../../core/task/sealed-environment.ts";
 import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
@@ -303,7 +304,7 @@ function startWarnings(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
 
 /** A workflow needs the drivers of its steps, as far as this node knows them. */
 function needsByDriver({ ports }: SubmitterDeps, spec: TaskSpec): readonly Needs[] {
-  if (spec.workflow === undefined || !spec.requires?.includes("drivers")) return [needsOf(spec)];
+  if (spec.workflow === undefined || !usesDrivers(spec)) return [needsOf(spec)];
   const steps = entryOfTask(ports, spec)?.type?.steps ?? [];
   const byDriver = new Map<string | undefined, Needs>();
   for (const { name: step, work } of steps) {

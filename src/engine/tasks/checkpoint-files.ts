@@ -1,13 +1,14 @@
 import { BlanketError } from "../../core/errors.ts";
-import { checkpointFilesFeature, supports } from "../../core/features.ts";
+import { checkpointFilesFeature } from "../../core/features.ts";
 import {
   checkpointFiles,
   inCheckpointTerms,
   keptCheckpointFiles,
 } from "../../core/output/checkpoint.ts";
 import { epochOf } from "../../core/task/chain.ts";
+import { savesCheckpointFiles } from "../../core/task/kinds.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
-import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
+import { withRequirements } from "../../core/task/spec.ts";
 import type { StoredBlob } from "../../ports/files.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
@@ -65,18 +66,14 @@ async function pack(
   throw new BlanketError("FILE_UNKNOWN", message, { path });
 }
 
-function isRequired({ requires }: TaskSpec): boolean {
-  return supports({ requires: [checkpointFilesFeature] }, requires);
-}
-
 /** Keeps the nodes that would ignore the files from claiming a later attempt. */
 async function requireFeature(deps: CheckpointFilesDeps, task: LiveTask, n: number): Promise<void> {
   await requireDuring(deps, task, n, (spec) =>
-    isRequired(spec)
+    savesCheckpointFiles(spec)
       ? undefined
       : withRequirements(spec, [...(spec.requires ?? []), checkpointFilesFeature]),
   );
-  if (isRequired(task.working.decided.spec)) return;
+  if (savesCheckpointFiles(task.working.decided.spec)) return;
   const { id } = task;
   const message = `the voters of ${id} did not agree that it has checkpoint files, so the checkpoint was not saved; send it again.`;
   throw new BlanketError("TASK_UNDECIDED", message, { id });
