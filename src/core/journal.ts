@@ -1,6 +1,7 @@
 import { externalDriverName, keeperDriverName } from "./driver/names.ts";
 import type { Charge } from "./hours/sheet.ts";
 import type { TaskId } from "./ids.ts";
+import { bootIdOf } from "./older-data/marked-boot-id.ts";
 import type { Outcome } from "./register/value.ts";
 import type { Reservation } from "./resources/ledger.ts";
 import type { Usage } from "./resources/usage.ts";
@@ -19,7 +20,7 @@ export type JournalEntry =
 /** The attempt may have started. Holds everything needed to report the start after a crash. */
 export interface JournalStarting {
   readonly kind: "starting";
-  /** The kernel's boot id, usually with a mark. If it has changed, the process is dead. */
+  /** If the boot has changed, the process is dead. Compare it with `isOfBoot`. */
   readonly kernelBootId: string;
   /** Unix milliseconds. */
   readonly startedAt: number;
@@ -33,7 +34,7 @@ export interface JournalStarting {
   /** Absent for the keeper and for external workers. */
   readonly driver?: string;
   readonly image?: string;
-  /** Absent if an older version claimed the attempt. */
+  /** Read it with `journaledCharge`. */
   readonly charge?: Charge;
   /**
    * Set if an external worker runs the attempt. No local process exists, and no keeper knows it.
@@ -56,24 +57,11 @@ export function driverNameOf({ driver, external }: DriverChoice): string {
   return external === undefined ? (driver ?? keeperDriverName) : externalDriverName;
 }
 
-/**
- * The boot id as it is journaled. Version 0.1.0 asks only the keeper in `keeper/`, and reruns an
- * attempt that this keeper does not know. The mark makes it assume a reboot instead, so after a
- * rollback an attempt of another keeper is lost and does not start twice.
- */
-export function markBootId(kernelBootId: string): string {
-  return `${kernelBootId}+pool`;
-}
-
-/**
- * Journaled instead of a boot id for an attempt that no keeper knows. A version without drivers
- * then assumes a reboot, so after a rollback the attempt is lost and does not start twice.
- */
+/** Journaled instead of a boot id for an attempt that no keeper knows. It can outlast a reboot. */
 export const noBootId = "remote";
 
-/** Entries written by 0.1.0 have no mark. */
 export function isOfBoot(entry: JournalStarting, kernelBootId: string): boolean {
-  return entry.kernelBootId === markBootId(kernelBootId) || entry.kernelBootId === kernelBootId;
+  return bootIdOf(entry) === kernelBootId;
 }
 
 /** The lease terms of an attempt that runs on an external worker. */

@@ -45,7 +45,7 @@ export async function openStore(
   try {
     if (plugin !== undefined) return await bindPlugin(store, dataDirectory, kept ?? { driver });
     if (kept !== undefined) return store;
-    // Version 0.1.0 did not record its store.
+    // Files without a binding are those of the default store.
     if (hadLevelFiles && module !== "level") await assertOwn(store, dataDirectory, driver);
     await writeBinding(dataDirectory, { driver });
     return store;

@@ -41,7 +41,7 @@ export interface DirectoryPlan {
   readonly dropsPrevious?: true;
 }
 
-/** Releases up to 0.3.0 packed outputs `undated`: without times, and with normalized links. */
+/** `undated` has no times, and normalized links. An imported task may name such a blob. */
 export type OutputsFormat = "dated" | "undated";
 
 export type PackedOutputs =

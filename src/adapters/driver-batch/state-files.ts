@@ -36,7 +36,7 @@ export interface StateFiles {
   writeLease(name: string, deadline: number): Promise<void>;
   /** The messages of the script and the batch system. Empty until that has delivered them. */
   output(name: string): Promise<string>;
-  /** False under `noexec`, and for a script that 0.4.0 or an earlier release wrote. */
+  /** False under `noexec`, and for a script that was stored without the execute bit. */
   canExecuteScript(name: string): Promise<boolean>;
   /** Whether a directory can be closed to other users. Some file systems ignore modes. */
   isPrivate(): Promise<boolean>;

@@ -30,7 +30,7 @@ export function parseOutcome(line: string, at: number): ScriptOutcome | undefine
   return cause && { cause, status: Number(status), detail, at };
 }
 
-/** A script of 0.2.0 reports none. */
+/** Empty if the outcome line has no figures. */
 export function usageOf({ detail }: ScriptOutcome): Pick<RunEnd, "usage"> {
   const [ticks, kibibytes] = /^(\d{1,12}) (\d{1,12})$/.exec(detail)?.slice(1).map(Number) ?? [];
   if (ticks === undefined || kibibytes === undefined) return {};
@@ -43,7 +43,7 @@ export interface Seen {
   readonly lock: "free" | "job" | "driver" | "missing";
   readonly started?: { readonly jobId: string; readonly at: number } | undefined;
   readonly outcome?: ScriptOutcome | undefined;
-  /** The batch system has told the job to end. A script of 0.4.0 or earlier does not record it. */
+  /** The batch system has told the job to end. Not every stored script records it. */
   readonly isSignalled?: boolean;
   /** The compute host's clock at the script's last sign of life. */
   readonly beat?: number | undefined;

@@ -154,7 +154,7 @@ export async function* withItemLogs(
     const whole = await openWithLiveFiles(pack, path);
     if (whole?.kind !== "file") continue;
     const [from, to] = item[stream];
-    // Only a pack from an older version has a hole.
+    // A pack has a hole if the size limit applied to its whole log. See `itemHole`.
     const hole = readHole(pack, stream);
     const own = hole && hole.from < to ? { ...hole, to: Math.min(hole.to, to) } : undefined;
     yield { ...logRest(startOf(whole, to), from, own), path, isExecutable: false };

@@ -10,7 +10,7 @@ import { diskFault, isAbsence } from "./fault.ts";
 /**
  * While an attempt runs, its logs and the notes about them are outside its directory (see
  * `livePath`). The keeper moves the logs in when the attempt ends, and the daemon moves the notes.
- * Keepers of version 0.1.0 and external workers write inside the directory from the start.
+ * External workers write inside the directory from the start, and so may an adopted keeper.
  */
 
 export function holeMarkName(stream: LogStream): string {

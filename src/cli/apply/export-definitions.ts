@@ -11,7 +11,6 @@ import { assert, BlanketError, errorKinds } from "../../core/errors.ts";
 import type { Definitions } from "../../core/task-type/applied.ts";
 import { say } from "../terminal/terminal.ts";
 
-/** The import of 0.1.0 reads every `.jsonl` file, and ignores this one. */
 export const definitionsFile = "definitions.json";
 
 export interface DefinitionCounts {

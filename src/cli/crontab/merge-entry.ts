@@ -7,7 +7,7 @@ import type { NewSchedule, ScheduleEdit } from "../../client/schedules.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { jobEnvironment, unwrapJob } from "../../core/schedule/cron-wrapper.ts";
-import { noteLabels, withoutTrap } from "../../core/schedule/imported.ts";
+import { importedJob, noteLabels } from "../../core/schedule/imported.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { isMasked, maskValue } from "../../core/task-type/mask.ts";
 import type { Existing } from "./crontab-schedules.ts";
@@ -24,10 +24,10 @@ type Parts = Readonly<Record<string, string | undefined>>;
 
 function partsOf({ when, timezone, title, task }: NewSchedule | Existing): Parts {
   const { DEFAULT_COMMAND: text, ...outer } = task.environment ?? {};
-  const job = unwrapJob(text);
+  const job = importedJob(text);
   const variables = Object.entries({ ...outer, ...job?.variables });
   return {
-    command: job ? withoutTrap(job.command) : text,
+    command: job?.command ?? text,
     input: job?.input,
     user: job?.user,
     time: when.toLowerCase(),
@@ -89,7 +89,7 @@ export interface Merged {
 
 /**
  * Changes what has changed in the line, and keeps the rest. `unchanged` has the parts that count as
- * unchanged if the last import left no record, as that of an older release.
+ * unchanged if the last import left no record.
  * @throws FIELD_INVALID
  */
 export function mergeEntry(

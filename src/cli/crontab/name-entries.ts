@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 
 import type { CrontabEntry } from "../../calendar/crontab.ts";
 import { sameData } from "../../core/compare.ts";
-import { noteLabels, originLabel, sourceLabel } from "../../core/schedule/imported.ts";
+import { importedJob, noteLabels, originLabel, sourceLabel } from "../../core/schedule/imported.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import {
   type Existing,
@@ -106,7 +106,7 @@ export function sourceOf({ task }: Existing): string | undefined {
   return task.labels?.[sourceLabel];
 }
 
-/** Includes those of a file that was renamed to this one, and those that 0.2.0 took from it. */
+/** Includes those of a file that was renamed to this one, and those that have only its name. */
 function ownSchedules(
   imported: readonly Existing[],
   jobs: readonly ReturnType<typeof jobOf>[],
@@ -150,10 +150,9 @@ function countEqualFields(one: string, other: string): number {
   return one.split(/\s+/).filter((field, place) => field === fields[place]).length;
 }
 
-/** 0.2.0 put a trap before a command with `&`. */
-function variablesOf(environment: Readonly<Record<string, unknown>> = {}): object {
-  const command = String(environment["DEFAULT_COMMAND"]).replace("trap wait EXIT; ", "");
-  return { ...environment, DEFAULT_COMMAND: command };
+function variablesOf(environment: Readonly<Record<string, string>> = {}): object {
+  const text = environment["DEFAULT_COMMAND"];
+  return { ...environment, DEFAULT_COMMAND: importedJob(text) ?? text };
 }
 
 export function hasStem({ name, task, stemInFile }: Existing, stem: string): boolean {

@@ -111,7 +111,7 @@ export function parseClusterFile(hash: Hash, text: string): KeptCluster | undefi
     keyring === undefined
       ? clusterOf(hash, secret).id === id
       : keyring.cluster === id && keyring.active.secret === hexOf(secret);
-  // Version 0.1.0 stores the rotation line of a join token as a seed.
+  // The stored seeds may include the rotation line of a join token, which is no address.
   const seeds = content.seeds.filter((seed) => seed.startsWith("/"));
   return isIntact ? { ...content, secret, seeds } : undefined;
 }

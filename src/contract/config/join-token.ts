@@ -16,7 +16,7 @@ const prefix = "blanket1_";
 const secretBytes = 32;
 /** A damaged copy passes with a chance of one in four billion. */
 const checksumBytes = 4;
-/** Precedes the addresses. Version 0.1.0 takes it for a dead address, and uses the others. */
+/** Precedes the addresses in the token of a cluster whose secret was rotated. */
 const rotationLine = /^rotated ([0-9a-f]{32}) ([1-9]\d{0,14})$/;
 
 /** A token as one word that is safe in a shell: prefix, then secret, addresses and checksum. */

@@ -1,5 +1,6 @@
 import { BlanketError } from "../errors.ts";
 import type { TaskId } from "../ids.ts";
+import { localOwners } from "../older-data/local-owner.ts";
 import type { Scope } from "./scope.ts";
 
 /** The limits of an access token that is meant for one of several people. */
@@ -62,9 +63,9 @@ export interface Changer {
   readonly scope?: Scope | undefined;
 }
 
-/** The owners that `mine` selects. Nodes before 0.3.0 record every Unix user as `local`. */
+/** The owners that `mine` selects. */
 export function namesOf({ owner, isLocal }: Actor): readonly string[] {
-  return isLocal ? [owner, "local"] : [owner];
+  return isLocal ? localOwners(owner) : [owner];
 }
 
 /** How the caller affects which task a reference means. */

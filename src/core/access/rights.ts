@@ -3,6 +3,7 @@
 import { crontabDriverName, keeperDriverName } from "../driver/names.ts";
 import { rightsFeature } from "../features.ts";
 import { hookSubmitter } from "../hook/hook.ts";
+import { inheritedRights } from "../older-data/uninherited-limits.ts";
 import { requiring, type TaskSpec } from "../task/spec.ts";
 import type { AccessToken } from "./access-token.ts";
 import { reservedNames, type Bearer } from "./caller.ts";
@@ -72,14 +73,11 @@ export function withRights(spec: TaskSpec, rights: Rights, isSupported: boolean)
   return isSupported && isLimited(rights) ? requiring(next, rightsFeature) : next;
 }
 
-/**
- * For a member or a cleanup. Every node must compute the same first record, and only the feature
- * keeps older nodes from computing one.
- */
+/** For a member or a cleanup. */
 export function withRightsOf(parent: TaskSpec, spec: TaskSpec): TaskSpec {
-  const { rights, requires } = parent;
+  const rights = inheritedRights(parent);
   const child = withTimeoutMaxOf(parent, withPerson(spec, parent));
-  return rights && requires?.includes(rightsFeature) ? withRights(child, rights, true) : child;
+  return rights ? withRights(child, rights, true) : child;
 }
 
 /**

@@ -6,6 +6,7 @@
 import { formatDuration } from "../duration.ts";
 import { BlanketError } from "../errors.ts";
 import { timeoutMaxFeature } from "../features.ts";
+import { passesOnTimeoutMax } from "../older-data/uninherited-limits.ts";
 import { requiring, type TaskSpec } from "../task/spec.ts";
 
 type Limited = Pick<TaskSpec, "timeoutMsMax" | "preemptible">;
@@ -34,10 +35,9 @@ export function withTimeoutMax(
   return isSupported ? requiring(limited, timeoutMaxFeature) : limited;
 }
 
-/** For a member or a cleanup. Without the feature, an older node may compute its first record. */
+/** For a member or a cleanup. */
 export function withTimeoutMaxOf(parent: TaskSpec, child: TaskSpec): TaskSpec {
-  const isInherited = parent.requires?.includes(timeoutMaxFeature);
-  return isInherited ? withTimeoutMax(child, parent.timeoutMsMax, true) : child;
+  return passesOnTimeoutMax(parent) ? withTimeoutMax(child, parent.timeoutMsMax, true) : child;
 }
 
 /** The limit of a task after an admin has given it this timeout. */

@@ -4,6 +4,7 @@ import { keeperDriverName } from "../driver/names.ts";
 import { assert } from "../errors.ts";
 import { packsFeature, preciseRetriesFeature } from "../features.ts";
 import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
+import { hasPinnedPlan } from "../older-data/unpinned-run.ts";
 import { nodeTag, scheduleVariables } from "../schedule/runs.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { isSubmittedType, isFilePart, submittedFilePath } from "../task-type/submitted-file.ts";
@@ -95,7 +96,7 @@ function memberSpec(
   const tags = [...step.spec.tags, ...spec.tags, ...(node === undefined ? [] : [nodeTag(node)])];
   const member = {
     ...step.spec,
-    ...(step.spec.workflow?.given && nestedRun(spec, launch)),
+    ...(hasPinnedPlan(step.spec) && nestedRun(spec, launch)),
     environment: memberEnvironment(spec, step, variables, place),
     tags: [...new Set(tags)],
     files,

@@ -7,7 +7,7 @@ import type { UserFields } from "../task/user-fields.ts";
 
 // The state of a group, which is stored in its spec. @see docs/protocol.md#groups
 
-/** A workflow run. The optional fields are absent if it follows the rules of release 0.2.0. */
+/** A workflow run. The optional fields are absent unless it `hasPinnedPlan`. */
 export type WorkflowSpec = {
   /** The hash of one of its files. */
   readonly plan: string;

@@ -1,5 +1,6 @@
 // What a retry of a group keeps, and what it runs again. @see docs/protocol.md#groups
 
+import { hasPinnedPlan } from "../older-data/unpinned-run.ts";
 import { type ItemChange, keptIndex, renumbered } from "./moves.ts";
 import type { Plan, PlanStep } from "./plan.ts";
 import { type InnerPath, type Progress, type Redone, stepCodes, type Tally } from "./progress.ts";
@@ -159,7 +160,7 @@ export function retryViews(
       action: why === null ? "keep" : "run",
       why,
       members: tally ? membersView(tally, change) : null,
-      resumes: why !== null && !change.cause && step.spec.workflow?.given !== undefined,
+      resumes: why !== null && !change.cause && hasPinnedPlan(step.spec),
       ...(why === "changed" && reasonsOf(steps, tallies, change)),
     };
   });

@@ -16,7 +16,7 @@ export interface RemovalPreview {
   readonly pinned: number;
   /** Ended tasks whose logs and results exist only on these nodes. */
   readonly filesLost: number;
-  /** Omitted if there are none, and by nodes before 0.3.0. */
+  /** Omitted if there are none. */
   readonly scheduleLosses?: readonly ScheduleLoss[];
 }
 

@@ -27,7 +27,7 @@ export interface SavedFiles {
 export interface SavedTree {
   readonly sha256: string;
   readonly sizeBytes: number;
-  /** Absent if release 0.2.0 saved it, which deletes the blob when the task ends. */
+  /** The blob outlasts the end of its task. See `keptCheckpoint`. */
   readonly isKept?: true;
 }
 

@@ -10,6 +10,7 @@ import { canonicalBytes } from "../canonical.ts";
 import { sameData } from "../compare.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
+import { scheduleOwner } from "../older-data/schedule-creator.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import type { Submission } from "../task/submission.ts";
 import { withoutDelays } from "./always.ts";
@@ -19,7 +20,6 @@ import {
   type Schedule,
   type ScheduleDefinition,
   type TimeRange,
-  scheduleOwner,
 } from "./schedule.ts";
 import { cursorAheadMsMax, skipRange, skipTicks } from "./step.ts";
 import { firstTicks, ticksOf, timingOf } from "./ticks.ts";

@@ -161,7 +161,7 @@ export function toEditableTask<T extends Task>(task: T): T & CronFields {
   const { cwd, ...rest } = task;
   if (!job.startsAtHome && cwd === undefined) return task;
   return {
-    // Older releases accepted a `cwd`, but the wrapper left it at once.
+    // A stored `cwd` has no effect if the wrapper goes to the home directory.
     ...(job.startsAtHome ? (rest as T) : task),
     environment: { ...task.environment, ...job.variables, DEFAULT_COMMAND: job.command },
     cron: true,

@@ -1,12 +1,13 @@
 // Jobs that `schedule import` has taken from cron or anacron.
 
-import { unwrapJob } from "./cron-wrapper.ts";
+import { withoutTrap } from "../older-data/trapped-command.ts";
+import { type CronJob, unwrapJob } from "./cron-wrapper.ts";
 import type { TaskTemplate } from "./schedule.ts";
 
 /** The label that marks an imported job. Its value is the base name of the file. */
 export const originLabel = "crontab";
 
-/** The label that tells the sources apart. Jobs from a pipe, and from 0.2.0, lack it. */
+/** The label that tells the sources apart. A job may lack it, as one from a pipe does. */
 export const sourceLabel = "crontab-source";
 
 /** The labels in which an import leaves notes for the next one. */
@@ -33,12 +34,13 @@ export function importedCommand({
 }: Pick<TaskTemplate, "labels" | "environment">): string | undefined {
   if (labels?.[originLabel] === undefined) return undefined;
   const text = environment["DEFAULT_COMMAND"];
-  return text && withoutTrap(unwrapJob(text)?.command ?? text);
+  return text && (importedJob(text)?.command ?? withoutTrap(text));
 }
 
-/** 0.2.0 put a trap before a command with `&`. */
-export function withoutTrap(command: string): string {
-  return command.replace(/^trap wait EXIT; /, "");
+/** The parts of a stored command, as its line has them. Undefined without an intact wrapper. */
+export function importedJob(text: string | undefined): CronJob | undefined {
+  const job = unwrapJob(text);
+  return job && { ...job, command: withoutTrap(job.command) };
 }
 
 /** anacron's `START_HOURS_RANGE`. The end is exclusive. Undefined if it is not a range. */

@@ -143,7 +143,7 @@ export interface Schedule extends Person {
   readonly createdAt: number;
   readonly updatedAt: number;
   readonly updatedBy: string;
-  /** See `scheduleOwner`. */
+  /** Its creator. Read it with `scheduleOwner`. */
   readonly owner?: string;
   /** Those of its runs. */
   readonly rights?: Rights;
@@ -175,9 +175,4 @@ export interface Schedule extends Person {
   readonly boots?: Readonly<Record<string, string>>;
   /** For `@always`. */
   readonly instances?: readonly Instance[];
-}
-
-/** Its creator. A release before 0.3.0 has recorded only who changed it last. */
-export function scheduleOwner({ owner, updatedBy }: Schedule): string {
-  return owner ?? updatedBy;
 }

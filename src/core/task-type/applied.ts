@@ -48,7 +48,7 @@ export interface Definitions {
     readonly toml: string;
     readonly uploads: readonly Omit<FileReference, "sizeBytes">[];
   }[];
-  /** By name. They are not in `types`, whose items are request bodies. Absent before 0.3.0. */
+  /** By name. They are not in `types`, whose items are request bodies. An export may lack it. */
   readonly typeRevisions?: Readonly<Record<string, number>>;
   /** By name, for the types that were applied with a source. Absent if there are none. */
   readonly typeSources?: Readonly<Record<string, string>>;

@@ -10,6 +10,7 @@ import { namedSpec } from "../../core/named/named.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import type { StoredType } from "../../core/named/values.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
+import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { wrapperWarnings } from "../../core/schedule/cron-wrapper.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
 import {
@@ -253,11 +254,11 @@ function runsOf({ replica }: ApplyApiDeps, name: string): readonly string[] {
     ({ working: { decided } }) =>
       decided.spec.type === name && decided.spec.workflow && decided.value.phase === "OPEN",
   );
-  const byRules = Map.groupBy(runs, ({ working }) => working.decided.spec.workflow?.given && true);
+  const byRules = Map.groupBy(runs, ({ working }) => hasPinnedPlan(working.decided.spec));
   return [...byRules].map(([isPinned, some]) => {
     const effect = isPinned
       ? "keep the version that they were submitted with"
-      : "began beside an older release, so they run the new commands in the old order of steps";
+      : "did not store their commands, so they run the new commands in the old order of steps";
     return `unfinished runs of ${name} ${effect}: ${listed(some.map(({ id }) => id.slice(0, 8)))}`;
   });
 }

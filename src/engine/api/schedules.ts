@@ -12,6 +12,7 @@ import type { NodeId } from "../../core/ids.ts";
 import { namedId } from "../../core/named/named.ts";
 import { ownerAddress } from "../../core/notify/addresses.ts";
 import { bareAddress } from "../../core/notify/channel.ts";
+import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import {
@@ -23,7 +24,7 @@ import {
 } from "../../core/schedule/change.ts";
 import { wrapperWarnings } from "../../core/schedule/cron-wrapper.ts";
 import { runSpec, templateHash } from "../../core/schedule/runs.ts";
-import { isAlways, type Schedule, scheduleOwner } from "../../core/schedule/schedule.ts";
+import { isAlways, type Schedule } from "../../core/schedule/schedule.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
 import { previewOf, upcomingOf } from "../../core/schedule/upcoming.ts";
 import {
@@ -206,7 +207,7 @@ function existing(
   throw new BlanketError("SCHEDULE_UNKNOWN", message, { name });
 }
 
-/** Repeating a command with `--keep-runs 100` must succeed, even if an older release stored it. */
+/** Repeating a command with `--keep-runs 100` must succeed, even if it was stored without the mark. */
 function compared({ task, keepRunsChosen: _mark, ...rest }: Schedule["definition"]) {
   return toDefinitionView({ title: "", ...rest, task: { ...task, files: undated(task.files) } });
 }

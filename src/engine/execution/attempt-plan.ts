@@ -3,7 +3,7 @@ import { runsAs } from "../../core/access/person.ts";
 import { keeperDriverName } from "../../core/driver/names.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isInputFile, isPack } from "../../core/group/plan.ts";
-import { attemptKey, type JournalStarting, markBootId, noBootId } from "../../core/journal.ts";
+import { attemptKey, type JournalStarting, noBootId } from "../../core/journal.ts";
 import { namedId } from "../../core/named/named.ts";
 import type { TypeFault } from "../../core/placement/why.ts";
 import { sleep } from "../../core/sleep.ts";
@@ -291,7 +291,7 @@ function startingEntry(
   const image = isReady ? plan.request.input?.options["image"] : undefined;
   return {
     kind: "starting",
-    kernelBootId: markBootId(ports.runner.kernelBootId()),
+    kernelBootId: ports.runner.kernelBootId(),
     startedAt: ports.clock.now(),
     worker: worker.id,
     typeDigest: entry.digest,

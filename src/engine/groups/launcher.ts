@@ -15,6 +15,7 @@ import { type Plan, variablePrefix } from "../../core/group/plan.ts";
 import { type Launch, type Progress, stepCodes } from "../../core/group/progress.ts";
 import { assertDefined, placeholdersIn } from "../../core/group/step-controls.ts";
 import { reportsApprovals } from "../../core/notify/rule.ts";
+import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { failuresAgainstLimit, takePacks } from "../../core/pack/tally.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { Session } from "../base/session.ts";
@@ -260,16 +261,17 @@ function assertWired({ of, ready, plan }: Due, inputs: Inputs, position: number)
 
 /** A nested run continues the one that it replaces, unless something above it has run since. */
 function nestedFields({ of, ready, start }: Due, indexes: readonly number[]): Partial<Launch> {
-  if (of.step.spec.workflow?.given === undefined) return {};
+  if (!hasPinnedPlan(of.step.spec)) return {};
   const since = start.since?.[of.number] ?? 0;
   const resumes = indexes.every((index) => {
     const rows = ready.followed.flatMap((other) => other.rowAt(index) ?? []);
     return (ready.earlier.get(index)?.round ?? Infinity) >= Math.max(since, ...rows.map(roundOf));
   });
-  const { notify, workflow } = of.group.decided.spec;
+  const { spec } = of.group.decided;
+  const { notify } = spec;
   const asks = notify && reportsApprovals(notify);
   return {
-    ...(resumes && start.round > 0 && workflow?.given && { resumes }),
+    ...(resumes && start.round > 0 && hasPinnedPlan(spec) && { resumes }),
     ...(asks && { notify: { on: ["approval"], to: notify.to } }),
   };
 }

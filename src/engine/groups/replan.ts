@@ -10,6 +10,7 @@ import {
   assertNoGroupFile,
   isGroup,
 } from "../../core/group/plan.ts";
+import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
@@ -49,7 +50,7 @@ export async function revisedSpec(
 ): Promise<TaskSpec> {
   const { files = [], removedFiles = [] } = edit;
   if (isGroup(spec)) assertNoGroupFile([...files.map(({ path }) => path), ...removedFiles]);
-  if (spec.workflow?.given !== undefined) return replanned(deps, record, spec, edit);
+  if (hasPinnedPlan(spec)) return replanned(deps, record, spec, edit);
   if (Object.keys(edit).length === 0) return spec;
   if (spec.workflow !== undefined) assertKeepsPlan(record, spec, edit);
   return deps.editor.edited(spec, edit);
@@ -61,7 +62,7 @@ function assertKeepsPlan({ id }: TaskRecord, spec: TaskSpec, edit: TaskEdit): vo
   } catch (error) {
     if (!(error instanceof BlanketError)) throw error;
     const message =
-      "this run began beside a release before 0.3.0, so a retry cannot change its steps; retry it as it is, or submit it again.";
+      "this run did not store the commands of its steps, so a retry cannot change them; retry it as it is, or submit it again.";
     throw new BlanketError(error.code, message, error.details);
   }
 }

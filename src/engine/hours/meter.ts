@@ -21,6 +21,7 @@ import {
   noBootId,
   type RunEnd,
 } from "../../core/journal.ts";
+import { journaledCharge } from "../../core/older-data/uncharged-attempt.ts";
 import { toResourcesView } from "../../core/resources/resources.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
@@ -116,8 +117,7 @@ export function createHoursMeter(deps: MeterDeps): HoursMeter {
       const node = started?.node ?? deps.options.nodeId;
       attempts.set(attemptKey(id, number), {
         id,
-        // An older version journaled no charge.
-        charge: entry.charge ?? (record && chargeFor(replica, node, record)),
+        charge: journaledCharge(entry, () => record && chargeFor(replica, node, record)),
         claimedAt: entry.startedAt,
         isWatched: false,
         saved: saved.get(savedKey(deps, attemptKey(id, number), entry.startedAt)),

@@ -5,6 +5,7 @@ import type { LogHole } from "../../core/log/hole.ts";
 import { logName, logStreams } from "../../core/log/live.ts";
 import { formatLogOrder, type LogOrder, logOrderName } from "../../core/log/order.ts";
 import { readRange } from "../../core/log/rest.ts";
+import { itemHole } from "../../core/older-data/pack-log-hole.ts";
 import type { ItemRun } from "../../core/pack/report.ts";
 import type { ByteRange, ItemPart, LogStream } from "../../core/task/results.ts";
 import type { ResultFile, ResultNode } from "../../ports/files.ts";
@@ -79,13 +80,9 @@ export function itemFiles(place: ItemPlace): Required<ResultFiles> {
   return own;
 }
 
-/** Up to 0.3.0, the limit applied to the pack's log, whose hole can reach into any item. */
 function holeIn(span: Span, ofPack: LogHole | undefined): LogHole | undefined {
   const own = span.cut && { from: span.cut[0], to: span.cut[1] };
-  const from = inItem(span, ofPack?.from ?? 0);
-  const to = inItem(span, ofPack?.to ?? 0);
-  if (from === to) return own;
-  return { ...ofPack, from: Math.min(from, own?.from ?? from), to: Math.max(to, own?.to ?? to) };
+  return itemHole(own, ofPack, (offset) => inItem(span, offset));
 }
 
 /** Only the last attempt has a directory. */

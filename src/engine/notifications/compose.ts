@@ -18,7 +18,7 @@ import {
 import { type Notice, summaryId } from "../../core/notify/notices.ts";
 import { accountIn, isOwnerRecipient } from "../../core/notify/recipients.ts";
 import type { SeriesFacts } from "../../core/notify/series.ts";
-import { scheduleOwner } from "../../core/schedule/schedule.ts";
+import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { errorMessage } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";

@@ -1,4 +1,5 @@
 import type { Membership } from "../../core/group/progress.ts";
+import { withLaterFields } from "../../core/older-data/archived-task.ts";
 import { causeOf } from "../../core/task/causes.ts";
 import type { ExportedTask } from "../../core/task/exported-task.ts";
 import {
@@ -106,11 +107,9 @@ async function newestCreated(
 }
 
 function viewOf({ record: _record, nodes: _nodes, plan: _plan, ...task }: ExportedTask): TaskView {
-  // Older versions archived tasks without these fields. All copies left with the task.
-  const { retriedBy = null, owner = task.submittedBy, actions = [] } = task as Partial<TaskView>;
   const cause = task.reason === null ? null : causeOf(task);
-  const attempts = task.attempts.map((each) => Object.assign({ cause: null }, each));
-  return { ...task, cause, attempts, retriedBy, owner, actions, copies: null };
+  // All copies left with the task.
+  return { ...withLaterFields(task), cause, copies: null };
 }
 
 /** The id alone is not unique: all tasks that one idempotency key creates share it. */

@@ -12,7 +12,7 @@ export interface ScheduleChangesDeps {
 /** A list may have a thousand runs of one schedule. */
 const hashes = new WeakMap<TaskTemplate, string>();
 
-/** False if the schedule is gone, or if an older release made the run. */
+/** False if the schedule is gone, or if the run has no hash of its template. */
 export function hasScheduleChanged({ ports, named }: ScheduleChangesDeps, spec: TaskSpec): boolean {
   const task = spec.schedule && named.get("schedule", spec.schedule.name)?.definition.task;
   if (task === undefined || spec.templateHash === undefined) return false;

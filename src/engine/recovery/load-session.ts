@@ -42,7 +42,7 @@ export async function loadSession(
   workers.numberFrom(Number(workerNumber ?? 0));
   session.tokenKey = typeof tokenKey === "string" ? tokenKey : hexOf(random.bytes(32));
   session.isCordoned = cordoned === 1;
-  // Older versions uncordon without clearing these.
+  // The store of an uncordoned node may still have these.
   session.isDraining = session.isCordoned && (await store.get("meta", "draining")) === 1;
   session.isLeaving = session.isCordoned && (await store.get("meta", "leaving")) === 1;
   if (options.temporary !== undefined) {

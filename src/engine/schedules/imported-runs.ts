@@ -12,7 +12,7 @@ import type { Members } from "../membership/members.ts";
 
 /**
  * The task that a schedule submits. An imported job gets its driver here and not from the import,
- * so that the jobs of earlier releases get it too, and a node of such a release still runs its own.
+ * so that every stored job gets it, whenever it was imported.
  */
 export function taskToSubmit(members: Members, definition: ScheduleDefinition): TaskTemplate {
   const { task } = definition;

@@ -3,6 +3,7 @@ import { BlanketError, errorKinds } from "../../core/errors.ts";
 import { alwaysFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
 import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
@@ -12,7 +13,6 @@ import {
   type Outbox,
   type PlannedRun,
   type Schedule,
-  scheduleOwner,
 } from "../../core/schedule/schedule.ts";
 import { offersType } from "../../core/task-type/submitted-file.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";

@@ -1,6 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { type NodeId, shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { olderCause } from "../../core/older-data/reason-sentences.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { quorum } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
@@ -16,7 +17,6 @@ import {
   startGraceMs,
   type Trouble,
 } from "../../core/schedule/trouble.ts";
-import { olderCause } from "../../core/task/causes.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { isCaughtUp } from "../base/session.ts";
 import { wakeGraceMs } from "../membership/wakeable.ts";

@@ -7,8 +7,8 @@ import { readPath } from "../../config/read-setting.ts";
 export type Note = (sentence: string) => void;
 
 /**
- * Version 0.1.0 did not expand `~`, and created a directory with that name. A node keeps using such
- * a directory, because it would otherwise start without its tasks and its identity.
+ * A node's data may be under the unexpanded path, in a directory whose name is `~`. The node keeps
+ * using such a directory, because it would otherwise start without its tasks and its identity.
  *
  * @throws CONFIG_INVALID
  */

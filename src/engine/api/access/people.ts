@@ -12,8 +12,8 @@ import {
 import { sameData } from "../../../core/compare.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { DependencyRequest } from "../../../core/group/dependency.ts";
+import { scheduleOwner } from "../../../core/older-data/schedule-creator.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
-import { scheduleOwner } from "../../../core/schedule/schedule.ts";
 import { scheduleSourceOf } from "../../../core/task-type/applied.ts";
 import {
   isSubmittedType,

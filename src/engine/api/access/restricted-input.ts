@@ -14,6 +14,7 @@ import { keeperDriverName } from "../../../core/driver/names.ts";
 import { uploadsOf } from "../../../core/group/plan.ts";
 import type { RetryOptions } from "../../../core/group/view.ts";
 import type { NotifyRule } from "../../../core/notify/rule.ts";
+import { hasPinnedPlan } from "../../../core/older-data/unpinned-run.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
 import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { TaskSpec } from "../../../core/task/spec.ts";
@@ -62,7 +63,7 @@ export async function allowedRetry(
 ): Promise<RetryOptions> {
   await assertSpecAllowed(deps, rules, spec);
   await assertEditAllowed(deps, rules, asked.edit ?? {});
-  const canInherit = spec.after?.some(({ ended }) => !ended) === true || spec.workflow?.given;
+  const canInherit = spec.after?.some(({ ended }) => !ended) === true || hasPinnedPlan(spec);
   return { ...asked, ...(canInherit && { inherits: settable(rules) }) };
 }
 

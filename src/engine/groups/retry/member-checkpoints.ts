@@ -4,6 +4,7 @@
 import { undefinedIf } from "../../../core/errors.ts";
 import { stillCounts } from "../../../core/group/rounds.ts";
 import type { TaskId } from "../../../core/ids.ts";
+import { keptCheckpoint } from "../../../core/older-data/unkept-checkpoint.ts";
 import { passedOn } from "../../../core/output/checkpoint.ts";
 import type { TaskRecord } from "../../../core/task/record.ts";
 import { ownState } from "../../../core/task/state.ts";
@@ -17,8 +18,8 @@ export async function withCheckpoint(
   group: TaskRecord,
   member: TaskRecord,
 ): Promise<TaskRecord> {
-  const checkpoint = (await predecessorOf(deps, member, group))?.checkpoint;
-  if (checkpoint === undefined || (checkpoint.tree && !checkpoint.tree.isKept)) return member;
+  const checkpoint = keptCheckpoint((await predecessorOf(deps, member, group))?.checkpoint);
+  if (checkpoint === undefined) return member;
   return { ...member, checkpoint: passedOn(checkpoint) };
 }
 
