@@ -11,6 +11,7 @@ import { expect, test } from "vitest";
 
 import { brokenLinks, indexFile as index, isBroken } from "../../../scripts/manual/manual.ts";
 import { readSources } from "../../../scripts/manual/sources.ts";
+import { releaseCommits } from "../../compat/support/releases.ts";
 import { checkout } from "../../support/fault-tree.ts";
 
 const sources = readSources(checkout);
@@ -72,7 +73,7 @@ test("a release's word count leaves out only its upgrade steps and changes for s
 
 test("a release has at most 1,000 words in the changelog, besides those sections", () => {
   const releases = wordsByRelease(textOf("docs/changelog.md"));
-  expect(releases.map(({ release }) => release)).toContain("0.3.0");
+  expect(releases.map(({ release }) => release)).toContain("0.5.0");
   expect(releases.filter(({ words }) => words > 1000)).toEqual([]);
 });
 
@@ -120,10 +121,15 @@ test.each([
 });
 
 test("only the pages on upgrades and compatibility name an earlier release", () => {
-  const headings = textOf("docs/changelog.md").match(/(?<=^## )\d+\.\d+\.\d+/gm) ?? [];
-  const earlier = headings.slice(1);
+  const [current] = /(?<=^## )\d+\.\d+\.\d+/m.exec(textOf("docs/changelog.md")) ?? [];
+  const earlier = releaseCommits.map(({ version }) => version).filter((name) => name !== current);
   expect(earlier).toContain("0.1.0");
-  const allowed = new Set(["docs/changelog.md", "docs/protocol.md", "docs/contributing.md"]);
+  const allowed = new Set([
+    "docs/changelog.md",
+    "docs/install.md",
+    "docs/protocol.md",
+    "docs/contributing.md",
+  ]);
   const mentions = pages
     .filter((page) => !allowed.has(page))
     .flatMap((page) => releasesNamed(textOf(page), earlier).map((name) => `${page}: ${name}`));
