@@ -15,11 +15,14 @@ export interface Build {
   readonly version: string;
 }
 
+/** Every release, for the tests of stored data. */
 export const releases = releaseCommits.map(({ commit }) =>
   buildAt(join(inject("releasesDirectory"), commit)),
 );
 /** Version 0.1.0, for the tests of what happens if a node lacks a later feature. */
 export const firstRelease = releases[0] as Build;
+/** The only release whose programs and nodes must work beside this version. */
+export const release = releases.at(-1) as Build;
 export const current = buildAt(fileURLToPath(new URL("../../..", import.meta.url)));
 
 /** An upper bound for a busy machine. No test waits this long when it passes. */
