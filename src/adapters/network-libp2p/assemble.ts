@@ -71,8 +71,7 @@ export async function assemble(
       control: (connection, stream) => links.accepted(connection, stream),
       bulk(connection, stream) {
         const from = peerOf(connection);
-        const { sending } = pacing.windowsOf(connection);
-        answerInBulk(from, stream, bulk, sending).catch((error: unknown) => {
+        answerInBulk(from, stream, bulk, pacing.windowOf(connection)).catch((error: unknown) => {
           log.debug("failed to complete a bulk response", { from, error });
         });
       },

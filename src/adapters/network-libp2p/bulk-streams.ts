@@ -6,7 +6,6 @@ import { frameHeader } from "../../contract/wire/framing.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { BulkHandler } from "../../ports/network.ts";
 import { createNotifier } from "./notifier.ts";
-import type { ReceiveWindow } from "./pacing/receive-window.ts";
 import type { SendWindow } from "./pacing/send-window.ts";
 import { readBulk } from "./read-bulk.ts";
 
@@ -17,18 +16,17 @@ export async function askInBulk(
   stream: Stream,
   head: unknown,
   signal: AbortSignal,
-  windows: { readonly receiving: ReceiveWindow; readonly sending: SendWindow },
+  window: SendWindow,
   body?: AsyncIterable<Uint8Array>,
 ): Promise<BulkAnswer> {
   const abort = () => stream.abort(new Error("the request was aborted"));
   signal.addEventListener("abort", abort);
   stream.addEventListener("close", () => signal.removeEventListener("abort", abort));
   const answer = readBulk(stream);
-  windows.receiving.limit(stream);
   stream.send(headFrame(head));
   if (body === undefined) await stream.close({ signal });
   else
-    pour(body, stream, windows.sending)
+    pour(body, stream, window)
       .then(() => stream.close({ signal }))
       .catch(abort);
   return { head: await answer.head(), body: answer.body };

@@ -188,7 +188,7 @@ async function ask(
   if (parts === undefined || link === undefined) throw unreachable(to);
   try {
     const stream = await parts.node.openBulk(link.connection, signal);
-    return await askInBulk(stream, head, signal, parts.pacing.windowsOf(link.connection), body);
+    return await askInBulk(stream, head, signal, parts.pacing.windowOf(link.connection), body);
   } catch (error) {
     signal.throwIfAborted();
     throw unreachable(to, error);

@@ -12,8 +12,8 @@ export interface PublishDeps {
 }
 
 /**
- * Publishes a broadcast frame on the topic. Members that have not subscribed, such as those of an
- * older version, get it on their control stream.
+ * Publishes a broadcast frame on the topic. Members that have not subscribed yet get it
+ * on their control stream.
  *
  * In a small cluster, forwarding would save the publisher a few copies and cost the others many.
  * The frame then goes to every subscriber, and is forwarded only if some member has no link.

@@ -2,7 +2,7 @@ import { targetRoundTripMs } from "../../../core/peer/bulk-window.ts";
 import type { Clock } from "../../../ports/clock.ts";
 import type { ControlStream } from "../control-stream.ts";
 
-/** Measures one link for the windows of both directions. */
+/** Measures one link for its send window. */
 export interface LinkMeter {
   readonly clock: Clock;
   /** Call before a transfer starts and whenever bulk data passes. */

@@ -5,21 +5,15 @@ import type { Clock } from "../../../ports/clock.ts";
 import type { ControlStream } from "../control-stream.ts";
 import { peerOf } from "../peer-links.ts";
 import { createLinkMeter } from "./link-meter.ts";
-import { createReceiveWindow, type ReceiveWindow } from "./receive-window.ts";
 import { createSendWindow, type SendWindow } from "./send-window.ts";
-
-interface Windows {
-  readonly sending: SendWindow;
-  readonly receiving: ReceiveWindow;
-}
 
 /** Fits transfers and handshakes to the measured links. */
 export interface Pacing {
   /**
-   * The windows that a connection's bulk streams share. Control messages wait behind all bulk data
-   * in the socket and on the way, so the windows hold little more than keeps the link busy.
+   * The window that a connection's bulk streams share. Control messages wait behind all bulk data
+   * in the socket and on the way, so the window holds little more than keeps the link busy.
    */
-  windowsOf(connection: Connection): Windows;
+  windowOf(connection: Connection): SendWindow;
   /** A control stream has opened. */
   connected(peer: NodeId): void;
   /** The longest round trip of the links that were open when one was last measured. */
@@ -34,7 +28,7 @@ export function createPacing(
   controlOf: (peer: NodeId) => ControlStream | undefined,
 ): Pacing {
   const activity = { at: -Infinity };
-  const known = new WeakMap<Connection, Windows>();
+  const known = new WeakMap<Connection, SendWindow>();
   const roundTrips = new Map<NodeId, number>();
 
   async function measure(peer: NodeId): Promise<void> {
@@ -45,15 +39,15 @@ export function createPacing(
   }
 
   return {
-    windowsOf(connection) {
-      let windows = known.get(connection);
-      if (windows === undefined) {
+    windowOf(connection) {
+      let window = known.get(connection);
+      if (window === undefined) {
         const peer = peerOf(connection);
         const meter = createLinkMeter(clock, activity, () => controlOf(peer));
-        windows = { sending: createSendWindow(meter), receiving: createReceiveWindow(meter) };
-        known.set(connection, windows);
+        window = createSendWindow(meter);
+        known.set(connection, window);
       }
-      return windows;
+      return window;
     },
     connected(peer) {
       void controlOf(peer)?.ping();
