@@ -159,11 +159,3 @@ export type MetricName = CounterName | GaugeName | PeerGaugeName | ResourceGauge
 
 export const gpuInfoHelp = "Always 1. The labels give the GPU's model and state.";
 export const queueDepthHelp = "Items of a background loop that are due or in progress.";
-
-/** Names from version 0.1.0, still exported with the same values because dashboards use them. */
-export const deprecatedAliases: Readonly<Partial<Record<MetricName, string>>> = {
-  broadcast_frames_missed_total: "news_missed_total",
-  peer_last_in_sync_seconds: "peer_equal_seconds",
-  peer_missed_frames: "peer_gaps",
-  slots: "slots_total",
-};

@@ -2,7 +2,6 @@ import { Counter, Gauge, Histogram, Registry } from "@prometheus-io/client";
 
 import {
   counters,
-  deprecatedAliases,
   type GaugeName,
   gauges,
   gpuInfoHelp,
@@ -21,9 +20,7 @@ export function createPrometheusMetrics(): Metrics {
   const register = new Registry();
   const registers = [register];
   const counterOf = mapped(counters, (name, { help, labelNames }) => {
-    return exportedNames(name, help).map(
-      (names) => new Counter({ ...names, labelNames: [...labelNames], registers }),
-    );
+    return new Counter({ name: prefixed(name), help, labelNames: [...labelNames], registers });
   });
   const histogramOf = mapped(histograms, (name, { help, buckets }) => {
     return new Histogram({ name: prefixed(name), help, buckets: [...buckets], registers });
@@ -38,21 +35,18 @@ export function createPrometheusMetrics(): Metrics {
     const isKnown = reads.has(name);
     reads.set(name, read);
     if (isKnown) return;
-    for (const names of exportedNames(name, gauges[name])) {
-      const made: Gauge = new Gauge({
-        ...names,
-        registers,
-        collect() {
-          made.set(reads.get(name)?.() ?? Number.NaN);
-        },
-      });
-    }
+    const made: Gauge = new Gauge({
+      name: prefixed(name),
+      help: gauges[name],
+      registers,
+      collect() {
+        made.set(reads.get(name)?.() ?? Number.NaN);
+      },
+    });
   }
 
   return {
-    count: (name, labels = [], by = 1) => {
-      for (const counter of counterOf[name]) counter.labels(...labels).inc(by);
-    },
+    count: (name, labels = [], by = 1) => counterOf[name].labels(...labels).inc(by),
     observe: (name, seconds) => histogramOf[name].observe(seconds),
     gauge,
     peerGauge: labelledGauge(registers, "node", peerGauges),
@@ -78,25 +72,17 @@ function labelledGauge<Name extends MetricName>(
   helps: Readonly<Record<Name, string>>,
 ): (name: Name, read: () => ReadonlyMap<string, number>) => void {
   return (name, read) => {
-    // Collectors run in registration order, so the first one fills the alias too. A second read
-    // would give a time-based gauge a slightly different value under its old name.
-    const series: Gauge<string>[] = exportedNames(name, helps[name]).map((names, index) => {
-      return new Gauge({
-        ...names,
-        labelNames: [label],
-        registers,
-        ...(index === 0 && { collect }),
-      });
-    });
-
-    function collect(): void {
-      const values = read();
-      for (const made of series) {
+    const made: Gauge<string> = new Gauge({
+      name: prefixed(name),
+      help: helps[name],
+      labelNames: [label],
+      registers,
+      collect() {
         // Drops the values that are gone, such as those of peers that have left.
         made.reset();
-        for (const [key, value] of values) made.set({ [label]: key }, value);
-      }
-    }
+        for (const [key, value] of read()) made.set({ [label]: key }, value);
+      },
+    });
   };
 }
 
@@ -136,14 +122,6 @@ function labelledText(
   // The name of a schedule, pool, plug-in, GPU or queue has no character that needs escaping.
   for (const [key, value] of values) text += `${name}{${label}="${key}"} ${value}\n`;
   return text;
-}
-
-/** The metric's name and help text, followed by those of its deprecated alias if it has one. */
-function exportedNames(name: MetricName, help: string): readonly { name: string; help: string }[] {
-  const current = { name: prefixed(name), help };
-  const alias = deprecatedAliases[name];
-  if (alias === undefined) return [current];
-  return [current, { name: prefixed(alias), help: `Deprecated: use ${current.name}.` }];
 }
 
 function prefixed(name: string): string {
