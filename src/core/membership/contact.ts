@@ -16,13 +16,8 @@ export function connectedPeers(state: Membership): readonly NodeId[] {
   return [...state.contacts.keys()].filter((peer) => isConnected(state, peer));
 }
 
-/** The `digest` field of a ping or pong to this peer. */
-export function digestFor(state: Membership, peer: NodeId): { readonly digest?: number } {
-  return state.contacts.get(peer)?.isCompact === true ? { digest: state.digest } : {};
-}
-
-/** Whether the peer has the same member list as this node, or cannot say. */
+/** Whether the peer has the same member list as this node, or has never been heard. */
 export function agreesOnMembers({ contacts, digest }: Membership, peer: NodeId): boolean {
   const contact = contacts.get(peer);
-  return contact?.isCompact !== true || contact.digest === digest;
+  return contact?.lastHeardAt === undefined || contact.digest === digest;
 }

@@ -113,20 +113,14 @@ function sendHello(state: Membership, to: NodeId): MembershipStep {
   const [rumours = [], ...more] = isListed ? memberList(state, to) : updatesOf(state, [to]);
   const message = { kind: "hello", nonce, member: ownMember(state), rumours } as const;
   return [
-    withContact(state, to, {
-      isConnected: true,
-      isListed,
-      isCompact: undefined,
-      missed: 0,
-      confirmed: new Map(),
-    }),
+    withContact(state, to, { isConnected: true, isListed, missed: 0 }),
     [{ kind: "send", to, message }, ...sendUpdates(to, more)],
   ];
 }
 
 /** A refused connection proves that the boot that held the stream is dead, but not a later one. */
 function loseStream(state: Membership, peer: NodeId, isRefused: boolean, now: number): Membership {
-  const lost = withContact(state, peer, { isConnected: false, missed: 0, confirmed: new Map() });
+  const lost = withContact(state, peer, { isConnected: false, missed: 0 });
   const known = state.known.get(peer);
   if (!isAlive(known)) return lost;
   const isOver = isRefused && known?.member.boot === state.contacts.get(peer)?.life?.boot;

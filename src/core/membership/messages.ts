@@ -28,7 +28,7 @@ export type MemberMessage =
       /** A pong (SWIM's ack) echoes the number of its ping. */
       readonly number: number;
       readonly rumours: readonly MemberUpdate[];
-      /** Of the sender's member list. Present only if the receiver reads compact probes. */
+      /** Of the sender's member list. A ping on behalf of another node has none. */
       readonly digest?: number;
     }
   /** An indirect probe of `target`: the ping-req, its ack (`heard`) and its nack (`unheard`). */

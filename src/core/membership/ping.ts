@@ -1,6 +1,6 @@
 import type { NodeId } from "../ids.ts";
-import { digestFor, isConnected, withContact } from "./contact.ts";
-import { gossip, inRotation } from "./gossip.ts";
+import { isConnected, withContact } from "./contact.ts";
+import { gossip } from "./gossip.ts";
 import type { Member } from "./member.ts";
 import { adopt, adjustLocalHealth } from "./merge-update.ts";
 import { isAlive } from "./precedence.ts";
@@ -34,13 +34,9 @@ export function pingNext(state: Membership, now: number): MembershipStep {
   const ping = startProbe(evaluated, target, now);
   const period = { number, endsAt, ping, previous: state.period.ping };
   if (!isConnected(evaluated, target)) return [{ ...evaluated, probeOrder, period }, []];
-  const [next, rumours] = gossip(evaluated, target, roundRobinUpdate(evaluated, target, number));
-  const told = rumours.flatMap(({ member }) => evaluated.known.get(member.id) ?? []);
-  const message = { kind: "ping", number, rumours, ...digestFor(next, target) } as const;
-  return [
-    { ...next, probeOrder, period: { ...period, ping: { ...ping, told } } },
-    [{ kind: "send", to: target, message }],
-  ];
+  const [next, rumours] = gossip(evaluated, target, []);
+  const message = { kind: "ping", number, rumours, digest: next.digest } as const;
+  return [{ ...next, probeOrder, period }, [{ kind: "send", to: target, message }]];
 }
 
 /** Only an unanswered probe prolongs its period, so distant members are probed as often as any. */
@@ -53,7 +49,7 @@ function startProbe(state: Membership, target: NodeId, now: number): Ping {
   const timeoutMs = Math.max(answerMs * (1 + state.localHealth), directProbeMs(state, target));
   const askAt = isConnected(state, target) ? now + timeoutMs + state.graceMs / 2 : now;
   const failsAt = askAt + indirectProbeMs(state, [target]);
-  return { target, sentAt: now, askAt, failsAt, isHelped: false, isHeard: false, told: [] };
+  return { target, sentAt: now, askAt, failsAt, isHelped: false, isHeard: false };
 }
 
 /** Requests indirect probes (SWIM's ping-req) once the direct probe has timed out. */
@@ -100,18 +96,6 @@ export function renewStale(state: Membership): MembershipStep {
     effects.push({ kind: "abandon", id }, { kind: "seek", id, addresses });
   }
   return [next, effects];
-}
-
-/**
- * A peer that cannot compare digests gets one extra member with each ping, unless it has already
- * acknowledged that entry. This makes all nodes converge even if gossip was lost.
- */
-function roundRobinUpdate(state: Membership, target: NodeId, number: number): readonly NodeId[] {
-  const contact = state.contacts.get(target);
-  if (contact?.isCompact === true) return [];
-  return inRotation(state, number).filter(
-    (id) => contact?.confirmed?.get(id) !== state.known.get(id),
-  );
 }
 
 /** Applies the result of the last period's probe to its target and to local health. */

@@ -75,12 +75,8 @@ export interface Contact {
   readonly rttMs?: number;
   /** The round trip without outliers, on which probe timeouts are based. */
   readonly usualRttMs?: number;
-  /** Its hello on this stream announced `compactProbesFeature`. Without one, a digest shows it. */
-  readonly isCompact?: boolean | undefined;
   /** The digest of its member list, from its last probe. */
   readonly digest?: number;
-  /** The piggybacked entries that the peer has acknowledged on this stream, by member. */
-  readonly confirmed?: ReadonlyMap<NodeId, Known>;
 }
 
 /** The probe of one protocol period and its result. */
@@ -95,8 +91,6 @@ export interface Ping {
   readonly isHelped: boolean;
   /** An indirect probe reached the target. */
   readonly isHeard: boolean;
-  /** The entries that were piggybacked on the ping. */
-  readonly told: readonly Known[];
 }
 
 /** A probe on behalf of another node. */

@@ -1,6 +1,5 @@
-import { compactProbesFeature } from "../features.ts";
 import type { NodeId } from "../ids.ts";
-import { digestFor, withContact } from "./contact.ts";
+import { withContact } from "./contact.ts";
 import { gossip, inRotation, memberList, outdated, updatesOf, sendUpdates } from "./gossip.ts";
 import { reportHeard, probeIndirectly } from "./indirect-probe.ts";
 import type { Vitals } from "./member.ts";
@@ -20,9 +19,7 @@ export function takeMessage(
   vitals: Vitals,
   now: number,
 ): MembershipStep {
-  // A peer that sends a digest waits for this node's, even if its hello was lost.
-  const isCompact = state.contacts.get(from)?.isCompact ?? true;
-  const digest = "digest" in message && { digest: message.digest, isCompact };
+  const digest = "digest" in message && { digest: message.digest };
   const heard = withContact(state, from, { lastHeardAt: now, vitals, missed: 0, ...digest });
   const [next, reports] = reportHeard(heard, from);
   const [handled, responses] = handleMessage(next, from, message, now);
@@ -66,7 +63,7 @@ function answerPing(state: Membership, from: NodeId, ping: Probe, now: number): 
   const heard = mergeUpdates(state, ping.rumours, now);
   const repair = digest === undefined || digest === heard.digest ? [] : inRotation(heard, number);
   const [next, rumours] = gossip(heard, from, [...corrected, ...repair]);
-  const message = { kind: "pong", number, rumours, ...digestFor(next, from) } as const;
+  const message = { kind: "pong", number, rumours, digest: next.digest } as const;
   return [next, [{ kind: "send", to: from, message }]];
 }
 
@@ -80,8 +77,7 @@ function handleHello(state: Membership, from: NodeId, hello: Hello, now: number)
   if (last?.boot === member.boot && last.nonce !== nonce) {
     return [state, [{ kind: "send", to: from, message: { kind: "disowned", nonce } }]];
   }
-  const isCompact = member.features?.includes(compactProbesFeature) === true;
-  const met = withContact(state, from, { isCompact, life: { boot: member.boot, nonce } });
+  const met = withContact(state, from, { life: { boot: member.boot, nonce } });
   const next = mergeUpdates(met, [{ status: "alive", member }, ...rumours], now);
   const isNewProcess = state.known.get(from)?.member.boot !== member.boot;
   const isStarting = isNewProcess && rumours[0]?.member.id !== state.self;
@@ -112,10 +108,7 @@ function notePong(state: Membership, from: NodeId, number: number, now: number):
   const { period, contacts } = state;
   const ping = [period.ping, period.previous][period.number - number];
   if (ping?.target !== from) return state;
-  const { sentAt, told } = ping;
-  const confirmed = new Map(contacts.get(from)?.confirmed);
-  for (const known of told) confirmed.set(known.member.id, known);
-  return withContact(state, from, { ...measured(contacts.get(from), now - sentAt), confirmed });
+  return withContact(state, from, measured(contacts.get(from), now - ping.sentAt));
 }
 
 function noteIndirectResult(

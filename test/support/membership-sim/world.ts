@@ -1,4 +1,3 @@
-import { compactProbesFeature } from "../../../src/core/features.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
 import type { Member } from "../../../src/core/membership/member.ts";
 import {
@@ -47,8 +46,7 @@ export interface WorldOptions {
 
 /** One start in three is of a version that cannot compare member lists by digest. */
 function ofMixedVersions(id: NodeId, { boot }: { readonly boot: number }): Member {
-  const isOld = (Number(id.slice(1)) + boot) % 3 === 0;
-  return memberOf(id, { boot, features: isOld ? [] : [compactProbesFeature] });
+  return memberOf(id, { boot });
 }
 
 /** `size` machines; the first one is the seed of the others. */
