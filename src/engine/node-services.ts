@@ -29,6 +29,7 @@ import { createExpiryTime, scheduleTime } from "./membership/cluster-time.ts";
 import { createFollowing, type Following } from "./membership/following.ts";
 import { createMembers, type Members } from "./membership/members.ts";
 import { createMembershipLoop, type Announce } from "./membership/membership-loop.ts";
+import { createReleaseGate } from "./membership/release-gate.ts";
 import { createRpc } from "./membership/rpc.ts";
 import { createLocalMember, type LocalMember } from "./peer-api/local-member.ts";
 import { createCleanupIndex, type CleanupIndex } from "./replica/cleanup-index.ts";
@@ -74,7 +75,9 @@ export function createNodeServices(
   const { types } = typeVersions;
   const secrets = createSecrets({ ...rawPorts, types, named });
   const summaries = createSummaries({ ports: rawPorts, options, session });
-  const peerGate = createPeerGate({ ports: rawPorts, options, session }, callbacks.shutOut);
+  const releaseGate = createReleaseGate(rawPorts);
+  const gatedPorts = { ...rawPorts, network: releaseGate.network };
+  const peerGate = createPeerGate({ ports: gatedPorts, options, session }, callbacks.shutOut);
   const later = (): Later => ({ members, replica });
   const hours = createHoursServices(rawPorts, options, lifecycle, later);
   const { counting, watching } = hours.hoursMeter;
@@ -129,7 +132,8 @@ export function createNodeServices(
   const feed: Feed = createFeed({ self: options.nodeId, clock: ports.clock, isSyncing, members });
 
   followRecords({ ...local, votes: consensus.votes, feed });
-  return { ...local, ...cluster, ...consensus, keyringSync, localMember, feed, peerGate };
+  const gates = { peerGate, releaseGate };
+  return { ...local, ...cluster, ...consensus, ...gates, keyringSync, localMember, feed };
 }
 
 function createAllDrivers({ clock, runner, drivers = [] }: EnginePorts, external: Driver): Drivers {

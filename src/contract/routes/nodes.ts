@@ -139,6 +139,11 @@ export const Node = Type.Object(
     relay: Type.Optional(
       Type.String({ description: "The name of the member that relays the connection." }),
     ),
+    isRefused: Type.Optional(
+      Type.Literal(true, {
+        description: "It is running, but counts as unreachable because its release is too old.",
+      }),
+    ),
     rejectsSecret: Type.Optional(
       Type.Boolean({
         description: "True if it is running, but rejects this node's cluster secret.",

@@ -15,7 +15,7 @@ export const Disk = Type.Object({
 });
 
 const Version = Type.Object({
-  version: Type.String({ examples: ["0.1.0"] }),
+  version: Type.String({ examples: ["0.6.0"] }),
   commit: Type.Union([Type.String(), Type.Null()]),
   node: Type.String({ description: "The Node.js version.", examples: ["v24.21.0"] }),
   platform: Type.String({ examples: ["linux-x64"] }),
@@ -127,7 +127,7 @@ const Status = Type.Object(
             Type.Array(Type.String(), { description: "Live nodes with a higher value, or none." }),
           ),
           older: Type.Immutable(
-            Type.Array(Type.String(), { description: "Nodes whose release ignores it." }),
+            Type.Array(Type.String(), { description: "Members whose last release is too old." }),
           ),
         },
         { description: "Set if a live node has the setting `timeout_max`." },
@@ -168,15 +168,22 @@ const Status = Type.Object(
           ),
           outdatedNodes: Type.Immutable(
             Type.Array(Type.String(), {
-              description: "The nodes that cannot read shortened records.",
+              description: "Members whose last release is too old.",
             }),
           ),
           hasShortChains: Type.Boolean({ description: "This node has stored a shortened record." }),
         },
-        { description: "Present if a record is large, or a node is too old to read one." },
+        { description: "Present if a record is large." },
       ),
     ),
     peers: Type.Array(Type.String({ examples: ["otter"] })),
+    refusedNodes: Type.Optional(
+      Type.Immutable(
+        Type.Array(Type.Object({ name: Type.String(), version: Type.String() }), {
+          description: "The running nodes whose release is too old. Absent if there are none.",
+        }),
+      ),
+    ),
     plugins: Type.Optional(Type.Array(Plugin, { description: "Absent if the node has none." })),
   },
   { additionalProperties: true, title: "Status" },

@@ -52,6 +52,8 @@ export interface NodeView {
   readonly missedRotation?: boolean;
   /** True if it seems dead because it rejects the secret of the node that describes it. */
   readonly rejectsSecret?: boolean;
+  /** Present if it is running, but counts as unreachable because its release is too old. */
+  readonly isRefused?: true;
   /** Seconds for which its task records have been out of sync with this node's. */
   readonly lag: number;
   /** When the two were last in sync, in RFC 3339; null if never, and for this node. */
@@ -90,6 +92,12 @@ export interface NodeView {
   /** Load averages over 1, 5 and 15 minutes. */
   readonly load: readonly number[];
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number };
+}
+
+/** A running node whose release is too old. It need not be a member. */
+export interface RefusedNode {
+  readonly name: string;
+  readonly version: string;
 }
 
 /** The result of rotating the cluster secret. The lists hold node names. */

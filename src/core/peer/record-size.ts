@@ -3,12 +3,12 @@ import { limits } from "../limits.ts";
 import { recordKindOf } from "../task/kind.ts";
 import type { TaskRecord } from "../task/record.ts";
 
-/** Present in a node's status only if some record needs attention. */
+/** Present in a node's status only if some record is large. */
 export interface RecordWarnings {
   /** The number of unfinished records over `limits.recordWarningBytes`. */
   readonly largeCount: number;
   readonly largest: readonly { readonly name: string; readonly bytes: number }[];
-  /** The members that cannot read shortened chains. */
+  /** The members that last ran a release which is too old for this cluster. */
   readonly outdatedNodes: readonly string[];
   readonly hasShortChains: boolean;
 }

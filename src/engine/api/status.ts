@@ -1,4 +1,4 @@
-import { shortChainsFeature } from "../../core/features.ts";
+import { baselineRelease } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { pluginProblem } from "../../core/plugin/plugin.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
@@ -9,8 +9,9 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
-import { membersLacking } from "../membership/feature-gate.ts";
+import { outdatedMembers } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
+import type { ReleaseGate } from "../membership/release-gate.ts";
 import { timeoutMaxStatus } from "../membership/timeout-max.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { LargeRecords } from "../replica/large-records.ts";
@@ -31,6 +32,7 @@ interface StatusApiDeps {
   readonly quarantine: Quarantine;
   readonly largeRecords: LargeRecords;
   readonly members: Members;
+  readonly releaseGate: ReleaseGate;
   readonly tokens: Tokens;
   readonly runs: Runs;
   readonly presenter: TaskPresenter;
@@ -78,6 +80,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
     ...(unusedUploads && { unusedUploads }),
     ...recordWarnings(deps),
     peers: members.others().map(members.nameOf),
+    ...refusedField(deps),
     ...(unconfined.length > 0 && { unconfined }),
     ...(isolation && { isolation }),
     ...(timeoutMax && { timeoutMax }),
@@ -86,23 +89,27 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
   };
 }
 
+function refusedField({ releaseGate }: StatusApiDeps): Pick<NodeStatus, "refusedNodes"> {
+  const refusedNodes = releaseGate.refused().map(({ name, version }) => ({ name, version }));
+  return refusedNodes.length > 0 ? { refusedNodes } : {};
+}
+
 function recordWarnings(deps: StatusApiDeps): Pick<NodeStatus, "records"> {
   const large = deps.largeRecords.list();
   const { hasShortChains = false } = deps.session;
-  if (large.length === 0 && !hasShortChains) return {};
-  const outdatedNodes = membersLacking(deps, shortChainsFeature);
-  if (large.length === 0 && outdatedNodes.length === 0) return {};
+  if (large.length === 0) return {};
+  const outdatedNodes = outdatedMembers(deps);
   const largest = large.slice(0, limits.largeRecordsNamedMax);
   return { records: { largeCount: large.length, largest, outdatedNodes, hasShortChains } };
 }
 
 /** One phrase for each current problem. Empty if the node is healthy. */
-function problemsOf({ session, ports, members, quarantine }: StatusApiDeps): readonly string[] {
+function problemsOf(deps: StatusApiDeps): readonly string[] {
+  const { session, ports, members, quarantine } = deps;
   const quarantined = quarantine.ids();
   const { damaged, corrupted } = ports.store.status();
-  const joining = members.isAlone() ? notJoinedMessage : syncingMessage;
   const joinProblem =
-    rejectionProblem({ ports, members }) ?? (session.isSyncing ? joining : undefined);
+    rejectionProblem({ ports, members }) ?? (session.isSyncing ? whyJoining(deps) : undefined);
   const failing = ports.plugins?.().filter(({ state }) => state === "failing") ?? [];
   const keeperProblem = ports.runner.status().problem;
   return [
@@ -120,9 +127,12 @@ function problemsOf({ session, ports, members, quarantine }: StatusApiDeps): rea
   ];
 }
 
-const syncingMessage = "it has just joined and is syncing with the cluster";
-const notJoinedMessage =
-  "it has not reached any node of the cluster that it is joining; the address or secret may be wrong";
+function whyJoining({ members, releaseGate }: StatusApiDeps): string {
+  if (!members.isAlone()) return "it has just joined and is syncing with the cluster";
+  if (releaseGate.refused().length > 0)
+    return `the cluster that it is joining runs a release before ${baselineRelease.version}`;
+  return "it has not reached any node of the cluster that it is joining; the address or secret may be wrong";
+}
 
 function damageMessage(damaged: number): string {
   return damaged === 1

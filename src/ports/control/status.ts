@@ -3,6 +3,7 @@ import type { TimeoutMaxStatus } from "../../core/access/timeout-max.ts";
 import type { UnusedUploads } from "../../core/health/disk.ts";
 import type { LogoutRisk } from "../../core/health/logout.ts";
 import type { IsolationStatus } from "../../core/membership/isolation.ts";
+import type { RefusedNode } from "../../core/membership/node-view.ts";
 import type { RecordWarnings } from "../../core/peer/record-size.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import type { TaskState } from "../../core/task/state.ts";
@@ -48,6 +49,8 @@ export interface NodeStatus extends Omit<HostStatus, "diskUsedBytes"> {
   readonly unusedUploads?: UnusedUploads;
   readonly records?: RecordWarnings;
   readonly peers: readonly string[];
+  /** Absent if there are none. */
+  readonly refusedNodes?: readonly RefusedNode[];
   /** The nodes on which a task can get around the limits of its token, if any token has limits. */
   readonly unconfined?: readonly string[];
   /** Absent if no live node has `timeout_max`. */

@@ -1,8 +1,9 @@
 import type { Finding } from "../../core/health/finding.ts";
 import { buildName, isSameBuild } from "../../core/membership/build.ts";
-import type { NodeView } from "../../core/membership/node-view.ts";
+import type { NodeView, RefusedNode } from "../../core/membership/node-view.ts";
 import { firstNames } from "../count.ts";
 import { harmless } from "../harmless.ts";
+import { upgradeRemedy } from "../older-nodes.ts";
 import { findingOn } from "./finding.ts";
 
 type Group = [NodeView, ...NodeView[]];
@@ -24,6 +25,11 @@ export function buildFindings(nodes: readonly NodeView[]): readonly Finding[] {
     const text = harmless(`${runs(group)}, but ${runs(usual)}; bring them to one build`);
     return findingOn("cluster")("warning", "node", text, "blanket upgrade");
   });
+}
+
+export function tooOldFinding({ name, version }: RefusedNode): Finding {
+  const text = `${name} runs ${version}, which is too old to work with this release; ${upgradeRemedy}`;
+  return findingOn("node", name)("bad", "node", harmless(text));
 }
 
 const numeric = { numeric: true };

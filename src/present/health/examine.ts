@@ -15,7 +15,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { unfinishedStates } from "../approvals.ts";
 import { counted } from "../count.ts";
 import { isAsleep, withEffectiveSleep } from "../sleep.ts";
-import { buildFindings } from "./builds.ts";
+import { buildFindings, tooOldFinding } from "./builds.ts";
 import {
   approvalFindings,
   channelFindings,
@@ -57,7 +57,8 @@ export interface Facts extends OwnFacts {
 /** Runs all checks, and returns the findings in display order. `now` is in Unix milliseconds. */
 export function examine(facts: Facts, now: number): readonly Finding[] {
   const { status, quorums, schedules = [], pools = [], channels = [] } = facts;
-  const nodes = withEffectiveSleep(facts.nodes);
+  // A refused node only seems to be dead or stopped, so that advice would be wrong.
+  const nodes = withEffectiveSleep(facts.nodes).filter(({ isRefused }) => !isRefused);
   // A dead node may have the same name.
   const own = nodes.find(({ name, state, rttMs }) => {
     return name === status.node && state === "alive" && rttMs === null;
@@ -77,6 +78,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...others.flatMap((node) => nodeFindings(node, status.node, now)),
     // A machine cannot be upgraded while it is off.
     ...buildFindings(nodes.filter((node) => !isAsleep(node))),
+    ...(status.refusedNodes ?? []).map(tooOldFinding),
     ...gpuFindings(facts.gpus),
     ...live.map((node) => peerFinding(node, now)),
     ...nodes.flatMap((node) => stoppedFindings(node, now)),

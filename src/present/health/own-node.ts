@@ -5,7 +5,7 @@ import { networkDataText, type UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import type { LogoutRisk } from "../../core/health/logout.ts";
 import type { IsolationStatus } from "../../core/membership/isolation.ts";
-import type { NodeView } from "../../core/membership/node-view.ts";
+import type { NodeView, RefusedNode } from "../../core/membership/node-view.ts";
 import type { RecordWarnings } from "../../core/peer/record-size.ts";
 import { pluginProblem, type PluginStatus } from "../../core/plugin/plugin.ts";
 import {
@@ -33,6 +33,7 @@ export interface OwnFacts {
     readonly archiveBytes: number;
     readonly unusedUploads?: UnusedUploads;
     readonly records?: RecordWarnings;
+    readonly refusedNodes?: readonly RefusedNode[];
     readonly unconfined?: readonly string[];
     readonly timeoutMax?: TimeoutMaxStatus;
     readonly isolation?: IsolationStatus;
@@ -51,7 +52,6 @@ export interface OwnFacts {
       readonly enforcement?: AnnouncedEnforcement;
     };
   };
-  /** A 0.1.0 node reports neither `userId` nor `localAccess`. */
   readonly config: Readonly<Record<string, unknown>>;
 }
 
@@ -200,20 +200,13 @@ function logoutRule({ status, config }: OwnFacts, finding: Build): readonly Find
 
 function timeoutMaxRule({ status: { timeoutMax } }: OwnFacts): readonly Finding[] {
   if (timeoutMax === undefined) return [];
-  const { seconds, differing, older } = timeoutMax;
+  const { seconds, differing } = timeoutMax;
   const finding = findingOn("cluster");
   const limit = formatDuration(seconds * 1_000);
-  const problems: string[] = [];
-  if (older.length > 0)
-    problems.push(
-      `tasks can exceed timeout_max, because the release on ${older.join(", ")} ignores it; upgrade every node`,
-    );
-  if (differing.length > 0)
-    problems.push(
-      `timeout_max is higher or unset on ${differing.join(", ")}, so ${limit} applies only while a node with that value is up; set it alike on every node`,
-    );
-  if (problems.length > 0) return problems.map((text) => finding("warning", "access", text));
-  return [finding("ok", "access", `timeout_max is ${limit} for everyone but admins`)];
+  if (differing.length === 0)
+    return [finding("ok", "access", `timeout_max is ${limit} for everyone but admins`)];
+  const text = `timeout_max is higher or unset on ${differing.join(", ")}, so ${limit} applies only while a node with that value is up; set it alike on every node`;
+  return [finding("warning", "access", text)];
 }
 
 function confinementRule({ status: { unconfined } }: OwnFacts): readonly Finding[] {
