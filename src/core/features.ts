@@ -1,15 +1,12 @@
-// The feature gate (docs/protocol.md#features). An older node keeps fields that it does not know,
-// but would run the task without them. So a spec lists the features that it requires, and nodes
-// announce the features that they support.
+// The feature gate (docs/protocol.md#features). A node keeps the fields that its release does not
+// know, but would run the task without them. So a spec lists the features that it requires, and
+// nodes announce the features that they support.
+//
+// The constants below are the baseline's names that specs contain. They are part of the stored form:
+// each node computes the first records of members and cleanups by itself, and all must agree.
 
 /** Tasks, schedules and access tokens that belong to a Unix account. */
 export const accountsFeature = "accounts";
-
-/** The key `adopt` of `[[schedule]]`. */
-export const adoptFeature = "adopt";
-
-/** The register command `amend`, which edits a running task. */
-export const amendFeature = "amend";
 
 /** The event `output`, and `after_failures`. */
 export const alertsFeature = "alerts";
@@ -17,69 +14,34 @@ export const alertsFeature = "alerts";
 /** Schedules with the expression `@always`, and their runs. */
 export const alwaysFeature = "always";
 
-/** The node reads early frames, and says in its vitals when a client waits on it. */
-export const batchesFeature = "batches";
-
 /** A task requires it from its first checkpoint with files. */
 export const checkpointFilesFeature = "checkpoint-files";
 
 /** The option `checkpointPaths`, and the key `checkpoint_paths`. */
 export const checkpointPathsFeature = "checkpoint-paths";
 
-/** The node lists the commands that `exec` has open in its tasks. */
-export const commandsFeature = "commands";
-
-/** The node compares member lists by digest, and reads probes in their compact form. */
-export const compactProbesFeature = "compact-probes";
-
 /** The node preempts its preemptible tasks when it is drained. */
 export const drainPreemptsFeature = "drain-preempts";
 
-/** Uploads with their modification times. The node also keeps the text of their links. */
+/** Uploads with their modification times. */
 export const fileTimesFeature = "file-times";
 
-/** The node gives a gang's member `BLANKET_INTERFACE` and the ports of rank 0. */
-export const gangVariablesFeature = "gang-variables";
-
-/** The options `gpuMemory` and `gpuModel`, and the requests about a node's cards. */
+/** The options `gpuMemory` and `gpuModel`. */
 export const gpuCardsFeature = "gpu-cards";
 
 /** A fraction in `gpus`. */
 export const gpuSharesFeature = "gpu-shares";
 
-/** The `[[hook]]` tables of a type, and the request `deliveries`. */
-export const hooksFeature = "hooks";
-
-/** The node counts the hours of its attempts, and keeps those of other nodes. */
-export const hoursFeature = "hours";
-
-/** The node sends the tarball of one item of a pack. */
-export const itemsFeature = "items";
-
 /** The option `killGraceMs`, and the key `kill_grace` of `[[schedule]]`. */
 export const killGraceFeature = "kill-grace";
-
-/** The node answers the request `directory`, and runs no task in another copy of its directory. */
-export const localDirectoriesFeature = "local-directories";
-
-/** The node searches its logs for another node. */
-export const logSearchFeature = "log-search";
-/** The node leaves excluded paths and virtual environments out of a tarball. */
-export const archiveFilterFeature = "archive-filter";
 
 /** The option `oomPolicy`, and the key `oom_policy` of a type. */
 export const oomPolicyFeature = "oom-policy";
 
-/** `cwd` and `labels` in types and steps, and the keys of `[[schedule]]` that came with them. */
-export const optionKeysFeature = "option-keys";
-
-/** Access tokens with a user, `own` or `maxPriority`. */
-export const ownersFeature = "owners";
-
 /** Arrays whose members each run several items, and the key `pack` of a step. */
 export const packsFeature = "packs";
 
-/** The node runs a person's container with Apptainer, as that person. */
+/** A person's container, which Apptainer runs as that person. */
 export const personImagesFeature = "person-images";
 
 /**
@@ -93,17 +55,11 @@ export const preciseRetriesFeature = "precise-retries";
 /** The option and the key `preemptible`. */
 export const preemptibleFeature = "preemptible";
 
-/** The node gives a `private` upload to its owner alone. */
+/** An upload that is `private` to its owner. */
 export const privateFilesFeature = "private-files";
-
-/** The node serves a repeated `hold` request from the transfer that is in progress. */
-export const repeatedHoldFeature = "repeated-hold";
 
 /** Tasks that keep the limits of their token, and pass them to their members and cleanups. */
 export const rightsFeature = "rights";
-
-/** The key `title` of `[[schedule]]`. */
-export const scheduleTitlesFeature = "schedule-titles";
 
 /** The sealed environment of `run --here --detach`. */
 export const sealedFeature = "sealed-environment";
@@ -111,35 +67,17 @@ export const sealedFeature = "sealed-environment";
 /** Workflows and schedules with a sealed environment. */
 export const sealedRunsFeature = "sealed-runs";
 
-/** The node obeys the `#!` line of a command. */
-export const shebangFeature = "shebang";
-
-/** The key `shm_size` of a type's `[container]` table. */
-export const shmSizeFeature = "shm-size";
-
-/** The node reads records in which a summary replaces the oldest epochs. */
-export const shortChainsFeature = "short-chains";
-
 /** The node chooses no voter that has the setting `sleeps`. */
 export const sleepsFeature = "sleeps";
 
-/** Streams into tasks, and the options `tty`, `interactive`, `here` and `ports`. */
+/** The options `tty`, `interactive`, `here` and `ports`. */
 export const streamsFeature = "streams";
 
 /** Tasks and schedules whose type is a submitted file. */
 export const submittedFilesFeature = "submitted-files";
 
-/** The node takes over stranded tasks on request. */
-export const takeoverFeature = "takeover";
-
 /** Tasks that keep the limit of `timeout_max`, and pass it to their members and cleanups. */
 export const timeoutMaxFeature = "timeout-max";
-
-/** The node answers `holding` requests, and sends the parts of an archive that are asked for. */
-export const transfersFeature = "transfers";
-
-/** The node keeps the source of a cluster type when it changes that type. */
-export const typeSourcesFeature = "type-sources";
 
 /** The node knows the setting `wake_on_lan`, and wakes the machines that have it. */
 export const wakeOnLanFeature = "wake-on-lan";
@@ -168,7 +106,7 @@ export const baselineFeatures: readonly string[] = [
   "after",
   "groups",
   "cleanup",
-  checkpointFilesFeature,
+  "checkpoint-files",
   "gangs",
   "resources",
   "pool",
@@ -176,53 +114,53 @@ export const baselineFeatures: readonly string[] = [
   "usage",
   "drivers",
   "temporary",
-  compactProbesFeature,
-  pipelinesFeature,
-  repeatedHoldFeature,
-  takeoverFeature,
+  "compact-probes",
+  "pipelines",
+  "repeated-hold",
+  "takeover",
   "restore",
-  alertsFeature,
-  shmSizeFeature,
-  alwaysFeature,
-  privateFilesFeature,
-  transfersFeature,
-  streamsFeature,
-  ownersFeature,
-  amendFeature,
-  gpuSharesFeature,
-  hooksFeature,
-  logSearchFeature,
-  archiveFilterFeature,
-  packsFeature,
-  batchesFeature,
-  sealedFeature,
-  sealedRunsFeature,
-  rightsFeature,
-  oomPolicyFeature,
-  commandsFeature,
-  fileTimesFeature,
-  preciseRetriesFeature,
-  itemsFeature,
-  gpuCardsFeature,
-  preemptibleFeature,
-  accountsFeature,
-  optionKeysFeature,
-  sleepsFeature,
-  shortChainsFeature,
-  localDirectoriesFeature,
-  killGraceFeature,
-  checkpointPathsFeature,
-  drainPreemptsFeature,
-  gangVariablesFeature,
-  adoptFeature,
-  typeSourcesFeature,
-  scheduleTitlesFeature,
-  shebangFeature,
-  submittedFilesFeature,
-  personImagesFeature,
-  timeoutMaxFeature,
-  hoursFeature,
-  wakeOnLanFeature,
+  "alerts",
+  "shm-size",
+  "always",
+  "private-files",
+  "transfers",
+  "streams",
+  "owners",
+  "amend",
+  "gpu-shares",
+  "hooks",
+  "log-search",
+  "archive-filter",
+  "packs",
+  "batches",
+  "sealed-environment",
+  "sealed-runs",
+  "rights",
+  "oom-policy",
+  "commands",
+  "file-times",
+  "precise-retries",
+  "items",
+  "gpu-cards",
+  "preemptible",
+  "accounts",
+  "option-keys",
+  "sleeps",
+  "short-chains",
+  "local-directories",
+  "kill-grace",
+  "checkpoint-paths",
+  "drain-preempts",
+  "gang-variables",
+  "adopt",
+  "type-sources",
+  "schedule-titles",
+  "shebang",
+  "submitted-files",
+  "person-images",
+  "timeout-max",
+  "hours",
+  "wake-on-lan",
 ];
 
 /** Append new features here. A name that was released must keep its meaning. */
@@ -259,8 +197,8 @@ export function describeFeatures(features: readonly string[]): string {
 }
 
 /**
- * Version 0.1.0 ignores `requires`, so each required feature is also a tag. The tag contains a
- * space, which users' tags cannot, so no worker of that version ever has it.
+ * A spec also stores each required feature as a tag, which is part of the record that all nodes
+ * must compute alike. The tag contains a space, which users' tags cannot.
  */
 const tagPrefix = "feature ";
 

@@ -16,7 +16,7 @@ import { taskTypeSchema, type TaskTypeDocument } from "./schema.ts";
 import { checkExposure, checkSecrets } from "./secrets.ts";
 import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./settings.ts";
 import { adviseInType } from "./spellings.ts";
-import { relaxSteps, stepShapeProblems, type StepTable, type StepTables } from "./step-schema.ts";
+import { relaxSteps, stepShapeProblems, type StepTables } from "./step-schema.ts";
 import type { Note } from "./variables.ts";
 import { readWorkflow } from "./workflow.ts";
 
@@ -76,11 +76,7 @@ export function parseTaskType(name: string, document: unknown): TaskTypeReading 
   }
   const runLimits = readRunLimits(document, note);
   if (problems.length > 0) return refused(problems);
-  const tables = [document, ...Object.values((document.steps ?? {}) as StepTables)];
-  const extras = {
-    ...(schedules.length > 0 && { schedules }),
-    ...(tables.some(hasPipelineKey) && ({ hasPipelineKeys: true } as const)),
-  };
+  const extras = schedules.length > 0 && { schedules };
   return { kind: "type", type: { ...type, ...cleanup, ...hooks, ...runLimits, ...extras } };
 }
 
@@ -97,24 +93,6 @@ function readRunLimits(
     ...(runTimeoutMs > 0 && { runTimeoutMs }),
     ...(document.max_runs !== undefined && { maxRuns: document.max_runs }),
   };
-}
-
-const pipelineKeys = [
-  "run_timeout",
-  "max_runs",
-  "strict_shell",
-  "optional_outputs",
-  "as",
-  "allow_failure",
-  "only_if",
-  "approve",
-  "same_node_as",
-];
-
-function hasPipelineKey(table: Pick<StepTable, "retry" | "each">): boolean {
-  const { retry, each = [] } = table;
-  if (retry?.memory_growth !== undefined || pipelineKeys.some((key) => key in table)) return true;
-  return !Array.isArray(each) && (each.step === undefined || each.file === undefined);
 }
 
 /** A workflow's keys are defaults for the steps that have their own command. */

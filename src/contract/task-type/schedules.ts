@@ -113,7 +113,6 @@ export function readSchedules(type: TaskType, tables: Tables, note: Note): reado
     if (table.tz !== undefined && table.timezone !== undefined) {
       noteAt("tz", "tz is short for timezone: remove one of them.");
     }
-    // Older nodes cannot read the key, and only a title that is set requires their upgrade.
     if (table.title?.trim() === "")
       noteAt("title", "title is empty: write one, or remove the key.");
     try {

@@ -78,7 +78,7 @@ export const question = Type.Union([
   // Anti-entropy: read branches of the digest trie.
   Type.Object({ kind: Type.Literal("compare"), prefixes: texts }),
   // Fence an epoch of the key space before its reconfiguration.
-  Type.Object({ kind: Type.Literal("seal"), epoch: count, after: Type.Optional(text) }),
+  Type.Object({ kind: Type.Literal("seal"), epoch: count, after: text }),
   Type.Object({ kind: Type.Literal("lease"), runs: leasedRuns }),
   // Push access tokens.
   Type.Object({ kind: Type.Literal("learn-tokens"), tokens: listOf(accessToken) }),

@@ -66,18 +66,17 @@ export function driverWithin(
   return isLimited(rights) && driver === crontabDriverName ? keeperDriverName : driver;
 }
 
-/** `isSupported` says that every live node has the feature, so the task may require it. */
-export function withRights(spec: TaskSpec, rights: Rights, isSupported: boolean): TaskSpec {
+export function withRights(spec: TaskSpec, rights: Rights): TaskSpec {
   const driver = driverWithin(rights, spec.driver);
   const next = { ...spec, rights, ...(driver !== undefined && { driver }) };
-  return isSupported && isLimited(rights) ? requiring(next, rightsFeature) : next;
+  return isLimited(rights) ? requiring(next, rightsFeature) : next;
 }
 
 /** For a member or a cleanup. */
 export function withRightsOf(parent: TaskSpec, spec: TaskSpec): TaskSpec {
   const rights = inheritedRights(parent);
   const child = withTimeoutMaxOf(parent, withPerson(spec, parent));
-  return rights ? withRights(child, rights, true) : child;
+  return rights ? withRights(child, rights) : child;
 }
 
 /**

@@ -22,22 +22,16 @@ export function boundedTimeout(spec: Limited, timeoutMs: number): number {
   return limitMs === undefined ? timeoutMs : Math.min(timeoutMs || limitMs, limitMs);
 }
 
-/** `isSupported` says that every live node has the feature, so the task may require it. */
-export function withTimeoutMax(
-  spec: TaskSpec,
-  timeoutMsMax: number | undefined,
-  isSupported: boolean,
-): TaskSpec {
+export function withTimeoutMax(spec: TaskSpec, timeoutMsMax: number | undefined): TaskSpec {
   if (timeoutMsMax === undefined && spec.timeoutMsMax === undefined) return spec;
   const { timeoutMsMax: _before, ...rest } = spec;
   if (timeoutMsMax === undefined) return rest;
-  const limited = { ...rest, timeoutMsMax };
-  return isSupported ? requiring(limited, timeoutMaxFeature) : limited;
+  return requiring({ ...rest, timeoutMsMax }, timeoutMaxFeature);
 }
 
 /** For a member or a cleanup. */
 export function withTimeoutMaxOf(parent: TaskSpec, child: TaskSpec): TaskSpec {
-  return passesOnTimeoutMax(parent) ? withTimeoutMax(child, parent.timeoutMsMax, true) : child;
+  return passesOnTimeoutMax(parent) ? withTimeoutMax(child, parent.timeoutMsMax) : child;
 }
 
 /** The limit of a task after an admin has given it this timeout. */
@@ -84,6 +78,6 @@ export interface TimeoutMaxStatus {
   readonly seconds: number;
   /** The live nodes with a higher value, or none. */
   readonly differing: readonly string[];
-  /** The nodes whose release ignores the setting. */
+  /** The members that last ran a release which is too old for this cluster. */
   readonly older: readonly string[];
 }

@@ -22,10 +22,10 @@ export interface Renumbering extends ItemChange {
   readonly round: number;
 }
 
-/** Pairs equal items: those with the same index, and with `mayMove` the others by their order. */
-export function matchItems(before: Items, after: Items, mayMove: boolean): ItemChange {
+/** Pairs equal items: those with the same index, and then the others by their order. */
+export function matchItems(before: Items, after: Items): ItemChange {
   const targets = inPlace(before, after);
-  if (mayMove) matchMoved(before, after, targets);
+  matchMoved(before, after, targets);
   const taken = new Set(targets);
   const ranges: IndexRange[] = [];
   const moves: Move[] = [];

@@ -52,9 +52,6 @@ export function recountDelayMs(votes: number): number {
   return Math.min(200 + votes / 25, 2_000);
 }
 
-/** A node with this feature moves the votes of departing nodes, and can be evacuated. */
-export const evacuateFeature = "evacuate";
-
 /** What a recovery does with a task that depended on the lost nodes. */
 export type Fate = "running" | "waiting" | "rerun" | "givenUp";
 

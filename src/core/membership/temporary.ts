@@ -5,8 +5,6 @@ import type { SeenMember } from "./view.ts";
 
 // The rules for temporary nodes (docs/protocol.md#temporary-nodes).
 
-export const temporaryFeature = "temporary";
-
 /** The settings of `blanket node --temporary`. */
 export interface TemporarySettings {
   /** How long the node may run. Absent if there is no limit. */

@@ -67,7 +67,7 @@ export type TaskRequest =
   /** Anti-entropy: reads the Merkle trie at these id prefixes. Responds with `branches`. */
   | { readonly kind: "compare"; readonly prefixes: readonly string[] }
   /** Seals a key-space epoch before a move. Responds with `sealed`, paged by `after`. */
-  | { readonly kind: "seal"; readonly epoch: number; readonly after?: string }
+  | { readonly kind: "seal"; readonly epoch: number; readonly after: string }
   /** Requests or renews leases. Responds with `lapsed`. */
   | { readonly kind: "lease"; readonly runs: readonly LeasedRun[] }
   /** Replicates new or revoked access tokens. Responds with `done` once they are on disk. */

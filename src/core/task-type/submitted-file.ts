@@ -1,7 +1,6 @@
 // A submitted file is a task type that belongs to one task.
 // @see docs/decisions/0030-submitted-files.md
 
-import { submittedFilesFeature } from "../features.ts";
 import { type FileReference, type FileAuthor, undated } from "../task/file-reference.ts";
 import { isTypeName } from "./type-name.ts";
 
@@ -105,13 +104,11 @@ export function refusesFiles(settings: {
 
 interface AnnouncedTypes {
   readonly types: Readonly<Record<string, string>>;
-  readonly features?: readonly string[];
   readonly refusesFiles?: boolean;
 }
 
 /** Whether a node has announced that it can run tasks of this type. */
 export function offersType(member: AnnouncedTypes | undefined, type: string): boolean {
   if (!isSubmittedType(type)) return member?.types[type] !== undefined;
-  if (!member?.features?.includes(submittedFilesFeature) || member.refusesFiles) return false;
-  return offersType(member, runTypeName);
+  return !member?.refusesFiles && offersType(member, runTypeName);
 }

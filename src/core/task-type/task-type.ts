@@ -99,8 +99,6 @@ export interface TaskType extends TypeDriver, GpuOptions, Pick<UserFields, "cwd"
   readonly steps?: readonly Step[];
   readonly runTimeoutMs?: number;
   readonly maxRuns?: number;
-  /** It has a key that releases before 0.3.0 refuse. */
-  readonly hasPipelineKeys?: true;
 }
 
 /** The keys of a step that replace those of the type that it runs. */
@@ -149,14 +147,6 @@ export interface Step extends ArrayLimits, StepControls {
    * steps with the same `needs` and condition, and the sensor is named `NAME.wait`.
    */
   readonly sensor?: string;
-}
-
-/** Whether the type or one of its steps has `cwd` or `labels`. */
-export function hasOptionKeys(type: TaskType): boolean {
-  const steps = (type.steps ?? []).map(({ work }) =>
-    work.kind === "inline" ? work.type : work.overrides,
-  );
-  return [type, ...steps].some(({ cwd, labels }) => (cwd ?? labels) !== undefined);
 }
 
 /** A problem in a type file. Lines and columns count from 1. */

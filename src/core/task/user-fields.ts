@@ -281,23 +281,8 @@ export function featuresOfFields(source: Partial<UserFields>): readonly string[]
   return [
     ...given.flatMap((name) => rules[name].feature ?? []),
     ...featuresOfRule(source.notify),
-    ...featuresOfResources(source),
+    ...(sharesGpu(source.resources) ? [gpuSharesFeature] : []),
   ];
-}
-
-/** The features of a share, the GPU options and `preemptible`, even if they are switched off. */
-export function featuresOfGpus(
-  source: Pick<UserFields, "resources" | keyof GpuOptions | "preemptible">,
-): readonly string[] {
-  return [
-    ...featuresOfResources(source),
-    ...((source.gpuMemory ?? source.gpuModel) === undefined ? [] : [gpuCardsFeature]),
-    ...(source.preemptible === undefined ? [] : [preemptibleFeature]),
-  ];
-}
-
-function featuresOfResources({ resources }: Pick<UserFields, "resources">): readonly string[] {
-  return sharesGpu(resources) ? [gpuSharesFeature] : [];
 }
 
 export function withoutTimes<T extends Partial<UserFields>>(source: T): T {

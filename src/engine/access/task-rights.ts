@@ -1,10 +1,8 @@
 import type { AccessToken } from "../../core/access/access-token.ts";
 import { isLimited, type Rights } from "../../core/access/owner.ts";
 import { driverWithin, narrowed, withRights } from "../../core/access/rights.ts";
-import { rightsFeature } from "../../core/features.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EngineOptions } from "../base/ports.ts";
-import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import { timeoutMaxOf } from "../membership/timeout-max.ts";
 import type { Tokens } from "./tokens.ts";
@@ -14,35 +12,16 @@ interface TaskRightsDeps {
   readonly members: Members;
 }
 
-function isSupported(deps: TaskRightsDeps): boolean {
-  return featuresSomeNodeLacks(deps, { requires: [rightsFeature] }).length === 0;
-}
-
 /** The spec after a caller with these rights has submitted it, changed it or started it again. */
-export function underRights(
-  deps: TaskRightsDeps,
-  spec: TaskSpec,
-  caller: Rights | undefined,
-): TaskSpec {
+export function underRights(spec: TaskSpec, caller: Rights | undefined): TaskSpec {
   const rights = narrowed(spec.rights, caller);
-  return rights ? withRights(spec, rights, isSupported(deps)) : spec;
+  return rights ? withRights(spec, rights) : spec;
 }
 
 /** What the submitter of `asked` must know about the effect of these rights. */
-export function rightsWarnings(
-  deps: TaskRightsDeps,
-  asked: TaskSpec,
-  rights: Rights | undefined,
-): readonly string[] {
-  if (!isLimited(rights)) return [];
-  const warnings: string[] = [];
-  if (driverWithin(rights, asked.driver) !== asked.driver)
-    warnings.push("this token has limits, so the task takes a slot and uses the driver local");
-  if (!isSupported(deps))
-    warnings.push(
-      "a node runs an older release, so this token's limits may not apply to what the task submits",
-    );
-  return warnings;
+export function rightsWarnings(asked: TaskSpec, rights: Rights | undefined): readonly string[] {
+  if (driverWithin(rights, asked.driver) === asked.driver) return [];
+  return ["this token has limits, so the task takes a slot and uses the driver local"];
 }
 
 /** The live nodes on which a task can get around its limits. Empty if no token has limits. */

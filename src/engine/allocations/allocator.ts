@@ -14,12 +14,10 @@ import {
 } from "../../core/allocation/plan.ts";
 import { sameData } from "../../core/compare.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { temporaryFeature } from "../../core/membership/temporary.ts";
 import { backoffMs } from "../../core/retry.ts";
 import { statedReason } from "../../core/task/state.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import { errorMessage, startsFrom } from "../base/session.ts";
-import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { joinTokenOf } from "../membership/join-token.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
@@ -193,7 +191,6 @@ async function shareToken(deps: AllocatorDeps, tracked: Tracked): Promise<void> 
 }
 
 async function submit(deps: AllocatorDeps, { name, job, wallTimeMs }: Allocation): Promise<void> {
-  assertClusterSupports(deps, { requires: [temporaryFeature] }, "a temporary node");
   const submission = {
     ...job,
     name: jobName(name),

@@ -1,9 +1,5 @@
 import { formatDuration } from "../../core/duration.ts";
-import {
-  graceMsDefault,
-  type TemporarySettings,
-  temporaryFeature,
-} from "../../core/membership/temporary.ts";
+import { graceMsDefault, type TemporarySettings } from "../../core/membership/temporary.ts";
 import { sleep } from "../../core/sleep.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
@@ -14,7 +10,6 @@ import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts
 import type { Run } from "../execution/runs.ts";
 import type { StartHooks } from "../execution/start-hooks.ts";
 import type { Workers } from "../execution/workers.ts";
-import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 
 interface TemporaryLifeDeps extends ProgressDeps {
@@ -31,7 +26,7 @@ interface Departure {
   /** A phrase such as `it was idle for 2m`. */
   readonly reason: string;
   /** Set if it could not take part in the cluster. */
-  readonly refusal?: "FEATURE_UNSUPPORTED" | "NODE_AWAY";
+  readonly refusal?: "NODE_AWAY";
   /** The work that it could not hand over. Absent if nothing is lost with its data directory. */
   readonly unsent?: string;
 }
@@ -136,12 +131,6 @@ function causeToEnd(state: State): Departure | undefined {
   const { deps, idleTimeoutMs } = state;
   const { session, members, ports } = deps;
   const now = ports.clock.monotonic();
-  try {
-    // An older node would choose this one as a voter.
-    assertClusterSupports(deps, { requires: [temporaryFeature] }, "a temporary node");
-  } catch (error) {
-    return { reason: errorMessage(error).replace(/\.$/, ""), refusal: "FEATURE_UNSUPPORTED" };
-  }
   if (session.isSyncing && members.others().length === 0 && now - state.startedAt >= joinMsMax) {
     const seeds = deps.options.seeds.join(", ");
     const reason = `it reached no member at ${seeds} in ${formatDuration(joinMsMax)}; check the address, the firewall and the join token`;

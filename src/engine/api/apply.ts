@@ -2,7 +2,6 @@ import { personOf } from "../../core/access/person.ts";
 import { inputRulesOf } from "../../core/access/restriction.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { typeSourcesFeature } from "../../core/features.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
 import { describeUnavailable } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
@@ -21,7 +20,6 @@ import {
   scheduleSourceOf,
 } from "../../core/task-type/applied.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
-import { featuresOfKeys, rulesOf } from "../../core/task-type/key-features.ts";
 import { isSubmittedType, authorOf } from "../../core/task-type/submitted-file.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import { diffTypes } from "../../core/task-type/type-diff.ts";
@@ -33,7 +31,6 @@ import { openBlob } from "../files/open-upload.ts";
 import type { AppliedHooks } from "../hooks/applied-hooks.ts";
 import { callNode } from "../membership/call-node.ts";
 import { channelNodes } from "../membership/channel-nodes.ts";
-import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
@@ -74,11 +71,8 @@ async function applyType(
   const { name, toml, includes = [], isDryRun = false, withSchedules = true } = update;
   const { moving, adopts, source } = update;
   assertReady(deps);
-  const requires = source === undefined ? ["type"] : ["type", typeSourcesFeature];
-  assertClusterSupports(deps, { requires }, `the type ${name}`);
   const loaded = ports.types.parse(name, toml);
   const type = checkedType(deps, update, loaded);
-  assertClusterSupports(deps, { requires: featuresOfKeys(type) }, `the type ${name}`);
   assertHookNamesFree(deps, type);
   const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
   assertSpecSize(namedSpec("type", name, value));
@@ -213,7 +207,8 @@ function nestingWarnings(
 }
 
 function unknownChannels(deps: ApplyApiDeps, type: TaskType): readonly string[] {
-  const names = new Set(rulesOf(type).flatMap(({ to }) => to));
+  const tasks = (type.schedules ?? []).map(({ definition }) => definition.task);
+  const names = new Set([type, ...tasks].flatMap(({ notify }) => notify?.to ?? []));
   return [...names].filter((name) => channelNodes(deps, name).length === 0);
 }
 

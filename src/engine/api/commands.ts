@@ -1,4 +1,3 @@
-import { commandsFeature, streamsFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { OpenCommand, OpenCommandsView } from "../../core/stream/commands.ts";
@@ -66,9 +65,7 @@ async function ask(
   id: TaskId | undefined,
 ): Promise<readonly OpenCommand[] | undefined> {
   if (node === options.nodeId) return openCommands.list(id);
-  const features = members.find(node)?.member.features ?? [];
-  if (!members.isAlive(node) || !features.includes(streamsFeature)) return [];
-  if (!features.includes(commandsFeature)) return undefined;
+  if (!members.isAlive(node)) return [];
   const response = await members.rpc.call(node, { kind: "commands", ...(id && { id }) }, timeoutMs);
   return response?.kind === "commands" ? response.commands : undefined;
 }

@@ -1,7 +1,6 @@
 import { createRateLimit, type RateLimit } from "../../core/access/rate-limit.ts";
 import { assertInputAllowed } from "../../core/access/restriction.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
-import { hooksFeature } from "../../core/features.ts";
 import { fitValues } from "../../core/hook/fit.ts";
 import {
   type Delivery,
@@ -245,7 +244,7 @@ async function gather(deps: HookApiDeps) {
   const { members, options, deliveryLog } = deps;
   const others = members
     .all()
-    .filter(({ status, member }) => status !== "left" && member.features?.includes(hooksFeature))
+    .filter(({ status }) => status !== "left")
     .map(({ member }) => member.id)
     .filter((id) => id !== options.nodeId && !members.isRetired(id));
   const ask = (id: NodeId) =>

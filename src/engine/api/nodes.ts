@@ -1,7 +1,6 @@
 import { toAllocationView } from "../../core/allocation/allocation.ts";
 import { type DriverOffer, toDriverView } from "../../core/driver/offer.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { drainPreemptsFeature } from "../../core/features.ts";
 import { toFenceView, withheldSlots } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { buildFields } from "../../core/membership/build.ts";
@@ -19,7 +18,7 @@ import { rfc3339 } from "../../core/rfc3339.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
-import { assertCanEvacuate, assertEvacuable } from "../evacuation/assert-evacuable.ts";
+import { assertEvacuable } from "../evacuation/assert-evacuable.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
 import { recover, type RecoverDeps } from "../evacuation/recover.ts";
 import { previewRemoval, removeNode } from "../evacuation/removal.ts";
@@ -32,6 +31,7 @@ import { findMember, findNode, unknownNode } from "../membership/find-node.ts";
 import { joinTokenOf } from "../membership/join-token.ts";
 import type { Members } from "../membership/members.ts";
 import type { MembershipLoop } from "../membership/membership-loop.ts";
+import type { ReleaseGate } from "../membership/release-gate.ts";
 import type { IsolationRecord } from "../named/isolation-record.ts";
 import type { SecretKeys } from "../named/secret-keys.ts";
 import type { LocalStatus } from "../peer-api/local-status.ts";
@@ -52,6 +52,7 @@ interface NodeApiDeps extends ProgressDeps, RecoverDeps, DrainRunsDeps, Isolatio
   readonly replica: Replica;
   readonly members: Members;
   readonly membership: MembershipLoop;
+  readonly releaseGate: ReleaseGate;
   readonly workers: Workers;
   readonly secretKeys: SecretKeys;
   readonly antiEntropy: AntiEntropy;
@@ -113,7 +114,7 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
       assertEvacuable(deps, ids);
       await Promise.all(ids.map((id) => markLeaving(deps, id)));
       await Promise.all(ids.map((id) => drainAlwaysRuns(deps, show(id))));
-      return ids.map((id) => Object.assign(asDrained(show(id)), { leaving: true } as const));
+      return ids.map((id) => asDrained({ ...show(id), leaving: true }));
     },
     evacuationProgress: async (nameOrId) => progressOf(deps, findNode(deps, nameOrId)),
     async previewRemoval(names) {
@@ -157,10 +158,9 @@ async function drain(
   return node;
 }
 
-/** Gossip may not have delivered the change yet. An older node is only cordoned. */
+/** Gossip may not have delivered the change yet. */
 function asDrained(node: NodeView): NodeView {
-  const preempts = node.features.includes(drainPreemptsFeature);
-  return { ...node, cordoned: true, ...(preempts && { draining: true }) };
+  return { ...node, cordoned: true, draining: true };
 }
 
 async function markLeaving(deps: NodeApiDeps, id: NodeId): Promise<void> {
@@ -170,7 +170,6 @@ async function markLeaving(deps: NodeApiDeps, id: NodeId): Promise<void> {
 
 async function progressOf(deps: NodeApiDeps, id: NodeId): Promise<EvacuationProgress> {
   if (id === deps.options.nodeId) return evacuationProgress(deps);
-  assertCanEvacuate(deps, [id]);
   return (await callNode(deps, id, { kind: "evacuation" }, "evacuation")).progress;
 }
 
@@ -374,6 +373,7 @@ function peerView(deps: NodeApiDeps, seen: SeenMember): NodeView {
     ...unappliedField(member.unapplied),
     ...healthFields(member),
     ...rotationField(ports, seen),
+    ...(deps.releaseGate.refused().some(({ id }) => id === member.id) && { isRefused: true }),
     lag: differsSince === undefined ? 0 : Math.round((now - differsSince) / 1_000),
     equalAt: equalAt === undefined ? null : timeOf(equalAt),
     gaps: broadcast.gaps(member.id),

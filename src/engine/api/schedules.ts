@@ -6,7 +6,6 @@ import { narrowed } from "../../core/access/rights.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { alwaysFeature } from "../../core/features.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { namedId } from "../../core/named/named.ts";
@@ -239,13 +238,11 @@ async function save(
       timetable: ports.calendar.timetable,
     };
     const next = withSettings(current, settings, facts);
-    if (isAlways(next.definition) && !(current && isAlways(current.definition)))
-      assertClusterSupports(deps, { requires: [alwaysFeature] }, `the schedule ${name}`);
     // An unchanged task is not checked again, so that a schedule whose type is gone can be paused.
     if (sameData(current?.definition.task, next.definition.task)) return next;
     if (deps.options.strictEnvironment === true) await assertDeclared(deps, next.definition.task);
     const asked = await scheduledSpec(deps, next.definition.task, by, next);
-    const spec = underTimeoutMax(deps, withPerson(underRights(deps, asked, next.rights), next));
+    const spec = underTimeoutMax(deps, withPerson(underRights(asked, next.rights), next));
     if (!isAdmin(settings)) assertOwnTimeout(deps, spec);
     assertClusterSupports(deps, spec);
     await assertDriversRunPerson(ports, spec);
@@ -256,7 +253,7 @@ async function save(
       ...mailWarnings(deps, spec),
       ...(spec.notify ? [] : defaultWarnings(deps, next)),
       ...wrapperWarnings(spec.environment["DEFAULT_COMMAND"]),
-      ...rightsWarnings(deps, asked, next.rights),
+      ...rightsWarnings(asked, next.rights),
       ...(await timeoutWarnings(
         deps,
         isAlways(next.definition) ? { timeoutMs: 0, ...spec } : spec,
@@ -310,7 +307,7 @@ async function runNow(
   const task = taskToSubmit(deps.members, schedule.definition);
   const checked = await scheduledSpec(deps, task, by, schedule);
   const asked = withDefaultRule(deps, schedule, checked);
-  const allowed = underRights(deps, asked, narrowed(schedule.rights, rights));
+  const allowed = underRights(asked, narrowed(schedule.rights, rights));
   const spec = withPerson(underTimeoutMax(deps, allowed), schedule);
   const scheduledAt = scheduleClock.changeTime(name);
   const nodes = runPlanner.nodesFor(schedule, spec, scheduledAt);

@@ -1,6 +1,5 @@
 import { runsAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { sealedFeature, sealedRunsFeature } from "../../core/features.ts";
 import { hexOf } from "../../core/ids.ts";
 import type { ScheduleSettings } from "../../core/schedule/change.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
@@ -17,7 +16,6 @@ import type { QueuedSubmission } from "../../core/task/submission.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { storeText } from "../files/blob-text.ts";
-import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedRecords } from "../named/named-records.ts";
 import { directoryWarnings, type SurveyDirectory } from "../submission/local-directories.ts";
 import type { Accepted, Submitter } from "../submission/submit.ts";
@@ -33,7 +31,7 @@ export interface SealDeps extends InputRulesDeps {
 
 const keyBytes = 32;
 
-/** Submits a task with the caller's variables. @throws FEATURE_UNSUPPORTED, TASK_UNDECIDED */
+/** Submits a task with the caller's variables. @throws TASK_UNDECIDED */
 export async function submitSealed(
   deps: SealDeps,
   submission: QueuedSubmission,
@@ -65,7 +63,6 @@ export async function sealSchedule(
   const { definition, person = {} } = settings;
   const { sealedEnvironment: environment, ...task } = definition.task;
   if (environment === undefined) return settings;
-  assertClusterSupports(deps, { requires: [sealedRunsFeature] });
   const upload = await sealEnvironment(deps, task.type, environment);
   const { own } = await deps.surveyDirectory({ ...task, person }, environment[directoryIdVariable]);
   const files = [...task.files, { ...upload, ...(own && { directory: own }) }];
@@ -90,8 +87,7 @@ async function sealEnvironment(
   environment: Environment,
 ): Promise<FileReference> {
   const { ports, options } = deps;
-  assertClusterSupports(deps, { requires: [sealedFeature] });
-  // The check of the spec refuses a strict type too, unless an older node makes it.
+  // The check of the spec refuses a strict type too, but only after a key has been made.
   const isStrict = !isSubmittedType(type) && (await fetchInputRules(deps, type)).isStrict;
   if (options.strictEnvironment === true || isStrict) throw tooStrictToSeal(type);
   const name = sealingKeyName(ports.cipher.keyId());

@@ -258,7 +258,7 @@ async function retry(
   assertClusterSupports(deps, spec);
   const copied = withEditor(await submitter.copyOf(found, submittedBy), options.editor);
   const plain = { ...copied, ...(inherits && { inherits }) };
-  const revised = underRights(deps, await revisedSpec(deps, found, plain, edit), options.rights);
+  const revised = underRights(await revisedSpec(deps, found, plain, edit), options.rights);
   assertNotInteractive(deps, found, revised);
   assertSpecSize(revised);
   if (isStrict(deps, spec.type)) await assertDeclared(deps, revised);

@@ -1,5 +1,4 @@
-// A backup has its sheets in a blob that the header names. Older versions refuse a line of a new
-// kind, but pass on blobs and the header, so their CLIs can take and restore such a backup.
+// A backup has its sheets in a blob that the header names.
 
 import {
   type BackupHeader,
@@ -46,7 +45,7 @@ export async function restoreHours(
   const sheets = await readSheets(deps, header);
   if (typeof sheets === "string") return [missing(`the owners' hours: ${sheets}`)];
   for (const chunk of chunksOf(sheets, sheetsPerWrite)) await mergeSheets(deps, chunk);
-  await Promise.all(deps.hoursSync.peers().map(deps.hoursSync.send));
+  await Promise.all(deps.members.others().map(deps.hoursSync.send));
   return [];
 }
 

@@ -79,7 +79,7 @@ export async function beginRestore(
     const message = `the backup has the format ${format}, which this node cannot read; upgrade it to ${version}.`;
     throw new BlanketError("FEATURE_UNSUPPORTED", message);
   }
-  assertClusterSupports(deps, { requires: ["restore", ...requires] }, "the restore");
+  assertClusterSupports(deps, { requires }, "the restore");
   if (nodes.some((id) => id === deps.options.nodeId || deps.members.find(id as NodeId))) {
     throw refusal(
       "the backup comes from this cluster, so its unfinished tasks would run twice; restore it into a new cluster.",

@@ -10,7 +10,7 @@ import { chunksOf } from "../base/chunks.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
 import { errorMessage } from "../base/session.ts";
 import { createWorkQueue, type WorkQueue } from "../base/work-queue.ts";
-import { keepsCopies, readLogEnd } from "../logs/kept-tail.ts";
+import { readLogEnd } from "../logs/kept-tail.ts";
 import { readRecords } from "../replica/read-records.ts";
 import type { Row } from "../replica/rows/row.ts";
 import { createCopyReceiver, type CopyReceiver } from "./receive.ts";
@@ -198,7 +198,7 @@ function situationOf(deps: SendDeps): string {
   const permanent = members.all().filter(({ member }) => member.temporary === undefined);
   const all = permanent.map(({ member: { id } }) => {
     const flags = [members.isAlive(id), members.isRetired(id), members.isLeaving(id)];
-    return [id, ...flags, keepsCopies(deps, id)].join();
+    return [id, ...flags].join();
   });
   return [session.isLeaving, session.isSyncing, ...all].join(" ");
 }

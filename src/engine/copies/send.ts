@@ -17,7 +17,7 @@ import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
 import { localBatches } from "../files/file-lists.ts";
 import { storeBlobsOn, transferMsMax } from "../files/replicate-blobs.ts";
-import { keepsCopies, takeTail } from "../logs/kept-tail.ts";
+import { takeTail } from "../logs/kept-tail.ts";
 import type { Merger } from "../replication/merge-records.ts";
 import { listedRecord, refreshHolding, type HoldingsDeps } from "./holdings.ts";
 import type { CopyRequest } from "./receive.ts";
@@ -129,7 +129,7 @@ function factsFor(deps: SendDeps, id: TaskId): CopyFacts {
   return {
     self,
     copies: options.retention.copies,
-    targets: stayingNodes(deps, id).filter((node) => keepsCopies(deps, node)),
+    targets: stayingNodes(deps, id),
     isAlive: members.isAlive,
     isLeaving: (node) => (node === self ? session.isLeaving : members.isLeaving(node)),
     isRetired: members.isRetired,

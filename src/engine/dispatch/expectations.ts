@@ -8,7 +8,7 @@ import { extraMs } from "./claim-order.ts";
 
 /**
  * What the recent plans have expected of each node. A node may be frozen, see the cluster
- * differently or run an older version. If it does not do its part, it is passed over for a while.
+ * differently or run another version. If it does not do its part, it is passed over for a while.
  */
 export interface Expectations {
   /** Call this with each new plan. */

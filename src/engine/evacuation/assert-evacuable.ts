@@ -1,6 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { evacuateFeature } from "../../core/membership/removal.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { nodeAway } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
@@ -12,7 +11,7 @@ interface AssertEvacuableDeps {
 
 /**
  * Checks all nodes before any of them is marked as leaving.
- * @throws NODE_AWAY, TRANSITION_ILLEGAL, FEATURE_UNSUPPORTED
+ * @throws NODE_AWAY, TRANSITION_ILLEGAL
  */
 export function assertEvacuable(deps: AssertEvacuableDeps, nodes: readonly NodeId[]): void {
   const { members, options } = deps;
@@ -26,23 +25,4 @@ export function assertEvacuable(deps: AssertEvacuableDeps, nodes: readonly NodeI
       { nodes: nodes.map(members.nameOf) },
     );
   }
-  // An older node would keep choosing leaving nodes as voters.
-  assertCanEvacuate(deps, members.others());
-}
-
-/** @throws FEATURE_UNSUPPORTED if one of these other nodes is too old */
-export function assertCanEvacuate(
-  { members }: AssertEvacuableDeps,
-  nodes: readonly NodeId[],
-): void {
-  const older = nodes
-    .filter((id) => members.find(id)?.member.features?.includes(evacuateFeature) !== true)
-    .map(members.nameOf)
-    .toSorted();
-  if (older.length === 0) return;
-  throw new BlanketError(
-    "FEATURE_UNSUPPORTED",
-    `evacuation requires the feature ${evacuateFeature} on every live node; upgrade ${older.join(", ")} first.`,
-    { features: [evacuateFeature], nodes: older },
-  );
 }

@@ -49,8 +49,7 @@ export async function evacuationProgress(deps: ProgressDeps): Promise<Evacuation
   const before = count(deps);
   if (!before.isSafe) return before;
   const synced = await Promise.all(stayers(members).map(deps.antiEntropy.syncWith));
-  const heirs = deps.hoursSync.peers().filter((peer) => stayers(members).includes(peer));
-  synced.push(...(await Promise.all(heirs.map(deps.hoursSync.send))));
+  synced.push(...(await Promise.all(stayers(members).map(deps.hoursSync.send))));
   const after = count(deps);
   return { ...after, isSafe: after.isSafe && synced.every(Boolean) };
 }

@@ -1,4 +1,3 @@
-import { takeoverFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import {
@@ -20,7 +19,6 @@ import {
   unfinishedTasks,
 } from "../groups/task-takeover.ts";
 import { noteRemoval } from "../hours/handover.ts";
-import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { ownerAndVoters } from "../membership/find-former-node.ts";
 import { hasQuorum, movableRecords } from "./held-votes.ts";
 import { countTakeovers, previewRemoval, type RemovalDeps, willKeysMove } from "./removal.ts";
@@ -31,7 +29,7 @@ export interface RecoverDeps extends RemovalDeps, KnownProgressDeps {
 
 /**
  * Permanently removes the nodes, and takes over the tasks that are stranded without them. It waits
- * for a limited time, and is safe to repeat. @throws NODE_AWAY, NODE_SYNCING, FEATURE_UNSUPPORTED
+ * for a limited time, and is safe to repeat. @throws NODE_AWAY, NODE_SYNCING
  */
 export async function recover(
   deps: RecoverDeps,
@@ -87,7 +85,6 @@ async function planRecovery(deps: RecoverDeps, lost: readonly NodeId[]): Promise
   const tasks = unfinishedTasks(deps).filter(({ forced }) => !forced);
   if (records > 0 || tasks.some((task) => !hasQuorum(votersOf(task), members.isAlive))) {
     assertAllReachable(members, lost);
-    assertClusterSupports(deps, { requires: [takeoverFeature] }, "a recovery");
   }
   const byFate = Map.groupBy(tasks, (task) => fateOf(deps, task, isGone));
   function view(fate: Fate): FateView {

@@ -1,7 +1,7 @@
 import { supports } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { evacuateFeature, recountDelayMs } from "../../core/membership/removal.ts";
+import { recountDelayMs } from "../../core/membership/removal.ts";
 import { votersOf, type TaskRecord, startingFiles } from "../../core/task/record.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -140,20 +140,17 @@ function hasFiles({ working }: LiveTask): boolean {
 }
 
 /**
- * The node that moves a record: a voter that stays, or else one that leaves. If all live voters
- * are too old to do it, another node does. The id spreads the records over equal choices.
+ * The node that moves a record: a voter that stays, or else one that leaves. If no voter is
+ * alive, another node does. The id spreads the records over equal choices.
  */
 function proposerOf({ members, options }: VoteMoverDeps, record: TaskRecord): NodeId | undefined {
   const voters = votersOf(record);
   if (voters.length === 1) return voters[0];
-  const canMove = (id: NodeId): boolean =>
-    id === options.nodeId ||
-    (members.isAlive(id) && members.find(id)?.member.features?.includes(evacuateFeature) === true);
-  const able = voters.filter(canMove);
+  const able = voters.filter(members.isAlive);
   const staying = able.filter((id) => !members.isDeparting(id));
   const choices =
     [staying, able].find(({ length }) => length > 0) ??
-    [options.nodeId, ...members.others()].filter(canMove).toSorted();
+    [options.nodeId, ...members.others()].toSorted();
   return choices[Number.parseInt(record.id.slice(-4), 16) % choices.length];
 }
 

@@ -1,4 +1,3 @@
-import { skipBytes } from "../../core/bytes.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
@@ -124,13 +123,12 @@ async function fetchFrom(
   offset: number,
 ): Promise<Fetched> {
   const bytesMax = sizeBytes ?? options.uploadBytesMax;
-  // A node of version 0.2.0 has no slices.
-  const rest = offset > 0 && (await ask({ kind: "slice", sha256, start: offset, end: bytesMax }));
-  const body = rest || (await ask({ kind: "blob", sha256 }));
+  const body = await ask(
+    offset > 0 ? { kind: "slice", sha256, start: offset, end: bytesMax } : { kind: "blob", sha256 },
+  );
   if (body === undefined) return "absent";
   const isLarge = bytesMax >= (options.largeBytes ?? limits.largeBytes);
   const expected = isLarge ? { sha256, sizeBytes, offset } : undefined;
-  const chunks = rest || !expected || offset === 0 ? body : skipBytes(body, offset);
-  const stored = await ports.files.storeBlob(chunks, bytesMax, expected);
+  const stored = await ports.files.storeBlob(body, bytesMax, expected);
   return stored.sha256 === sha256 ? "stored" : "damaged";
 }

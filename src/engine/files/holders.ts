@@ -1,6 +1,5 @@
 // Which nodes have a task's large files, and which should get them.
 
-import { transfersFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { type Blob, bytesOfAll } from "../../core/output/large-files.ts";
 import type { Needs } from "../../core/placement/eligible.ts";
@@ -23,7 +22,7 @@ export interface Holding {
 
 export interface Holder {
   readonly node: NodeId;
-  /** Undefined if the node does not respond, or is too old to tell. */
+  /** Undefined if the node does not respond. */
   readonly holding: Holding | undefined;
   readonly canRun: boolean;
 }
@@ -47,13 +46,9 @@ export async function holdingOf(
 ): Promise<Holding | undefined> {
   const hashes = blobs.map(({ sha256 }) => sha256);
   if (node === options.nodeId) return localHolding(ports, hashes);
-  if (!hasTransfers(members, node) || !members.isAlive(node)) return undefined;
+  if (!members.isAlive(node)) return undefined;
   const response = await members.rpc.call(node, { kind: "holding", hashes }, answerMsMax);
   return response?.kind === "holding" ? response : undefined;
-}
-
-export function hasTransfers(members: Members, node: NodeId): boolean {
-  return members.find(node)?.member.features?.includes(transfersFeature) === true;
 }
 
 /**

@@ -1,16 +1,13 @@
-import { skipBytes } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { archiveFilterFeature, itemsFeature, logSearchFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { LogFindings } from "../../core/log/search.ts";
 import type { BulkAnswer, BulkRequest, LogSearch } from "../../core/peer/bulk.ts";
-import { changesUnknown, isFiltered, type LogStream } from "../../core/task/results.ts";
+import type { LogStream } from "../../core/task/results.ts";
 import type { Files, ResultNode } from "../../ports/files.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { callNode } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
 import { requestBulk } from "../membership/request-bulk.ts";
-import { hasTransfers } from "./holders.ts";
 import { decodeFindings } from "./search-log.ts";
 
 interface RemoteFilesDeps {
@@ -27,7 +24,7 @@ export type ResultFiles = Pick<
   searchLog?(search: LogSearch): Promise<LogFindings>;
 };
 
-/** The files on another node, which may have any version. Any call may throw NODE_AWAY. */
+/** The files on another node. Any call may throw NODE_AWAY. */
 export function remoteFiles(deps: RemoteFilesDeps, node: NodeId): ResultFiles {
   function readLog(
     id: TaskId,
@@ -49,7 +46,7 @@ export function remoteFiles(deps: RemoteFilesDeps, node: NodeId): ResultFiles {
   }
 
   return {
-    ...(deps.members.find(node)?.member.features?.includes(logSearchFeature) && { searchLog }),
+    searchLog,
     logSize: async (id, stream, attempt) => (await readLog(id, stream, attempt)).sizeBytes,
     readLog: async (id, stream, offset, bytesMax, attempt) =>
       (await readLog(id, stream, attempt, { offset, bytesMax })).bytes,
@@ -63,14 +60,9 @@ export function remoteFiles(deps: RemoteFilesDeps, node: NodeId): ResultFiles {
     },
     async pack(id, attempt, part = {}) {
       if ((await describe(id, "", attempt))?.kind !== "directory") return undefined;
-      if (part.item) assertSendsItems(deps.members, node);
-      if (isFiltered(part)) assertFilters(deps.members, node);
-      const request = { kind: "archive", id, ...attemptField(attempt) } as const;
-      if (hasTransfers(deps.members, node)) return readRemote(deps, node, { ...request, ...part });
-      return skipBytes(readRemote(deps, node, request), part.offset);
+      return readRemote(deps, node, { kind: "archive", id, ...attemptField(attempt), ...part });
     },
     async tarBytes(id, attempt, part) {
-      if (part?.changed && !hasTransfers(deps.members, node)) throw changesUnknown();
       const directory = { id, path: "", ...attemptField(attempt), ...(part && { part }) } as const;
       const request = { kind: "results", ...directory, isMeasured: true } as const;
       const response = await callNode(deps, node, request, "results").catch((error: unknown) => {
@@ -98,26 +90,11 @@ export async function* readRemote(
   }
 }
 
-/** An older node would ignore the item, and send the whole pack. */
-function assertSendsItems(members: Members, node: NodeId): void {
-  if (members.find(node)?.member.features?.includes(itemsFeature)) return;
-  const name = members.nameOf(node);
-  const message = `${name} is too old to send the tarball of one item; upgrade it, or download the whole pack.`;
-  throw new BlanketError("FEATURE_UNSUPPORTED", message, { node: name });
-}
-
-function assertFilters(members: Members, node: NodeId): void {
-  if (members.find(node)?.member.features?.includes(archiveFilterFeature)) return;
-  const name = members.nameOf(node);
-  const message = `${name} is too old to leave files out of a tarball; upgrade it, or download into a directory.`;
-  throw new BlanketError("FEATURE_UNSUPPORTED", message, { node: name });
-}
-
-/** The file has vanished since it was found, or the node is too old for this kind of request. */
+/** The file has vanished since it was found. */
 function transferRefused(node: string): BlanketError {
   return new BlanketError(
     "NODE_AWAY",
-    `${node} has these results, but did not send them; try again, and check that it runs the same version of Blanket.`,
+    `${node} has these results, but did not send them; try again.`,
     { node },
   );
 }

@@ -1,4 +1,3 @@
-import { repeatedHoldFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
@@ -65,17 +64,16 @@ async function hold(
     members,
     ports: { clock },
   } = deps;
-  const canRepeat = members.find(node)?.member.features?.includes(repeatedHoldFeature);
   const large = largeBlobs(files, deps.options.largeBytes);
   let [endsAt, heldBefore] = [clock.monotonic() + waitMs, 0];
   for (let waits = 0; ; waits += 1) {
-    const timeoutMs = canRepeat ? backoffMs(repeatMs, waits) : waitMs;
+    const timeoutMs = backoffMs(repeatMs, waits);
     const sentAt = clock.monotonic();
     const response = await members.rpc.call(node, { kind: "hold", files }, timeoutMs);
     if (response !== undefined) return response.kind === "done";
     // A call to a disconnected node ends long before its timeout.
     const now = clock.monotonic();
-    if (!canRepeat || now - sentAt < timeoutMs / 2) return false;
+    if (now - sentAt < timeoutMs / 2) return false;
     if (large.length > 0 && !members.isAlive(node)) return false;
     if (now < endsAt) continue;
     const holding = large.length > 0 ? await holdingOf(deps, node, large) : undefined;

@@ -103,10 +103,7 @@ async function interfaceVariable(
   }
 }
 
-/**
- * Undefined until they are known. The other ranks read them from the start of rank 0, because
- * older nodes record them there too.
- */
+/** Undefined until they are known. The other ranks read them from the start of rank 0. */
 async function portsOfRank0(
   { replica, runs }: GangBarrierDeps,
   { task, attempt }: StartingAttempt,

@@ -17,7 +17,7 @@ import { withoutTimes } from "../../core/task/user-fields.ts";
 import { underRights } from "../access/task-rights.ts";
 import { isStranded } from "../consensus/take-over.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
-import { assertClusterSupports, featuresSomeNodeLacks } from "../membership/feature-gate.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { MemberStates } from "../query/member-states.ts";
 import { continuedBy } from "../replica/continued-by.ts";
 import { type StoreOnQuorumDeps, storeOnQuorum } from "../replication/store-on-quorum.ts";
@@ -129,7 +129,7 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   const asked = { ...timeless, ...(inherits && { inherits }), ...fresh };
   // Members do not inherit types alone, and storing them would make this a retry with changes.
   const rights = isLimited(options.rights) ? options.rights : undefined;
-  const revised = underRights(deps, await revisedSpec(deps, group, asked, edit), rights);
+  const revised = underRights(await revisedSpec(deps, group, asked, edit), rights);
   const limited = retriedUnderTimeoutMax(deps, revised, edit, options.rights);
   const spec = await withPathsChecked(deps, group, limited, from);
   const { progress: last, ...definition } = spec;
@@ -138,7 +138,6 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   const isPlain = from.length === 0 && sameData(spec, timeless);
   if (!isPlain) {
     assertSpecSize(definition);
-    assertClusterSupports(deps, { requires: [pipelinesFeature] }, "a retry with changes");
     if (progress.active.length > 0)
       throw refused(group, "has members that have not ended; try again when they have");
   }
@@ -162,11 +161,9 @@ async function plannedSpec(
 ): Promise<TaskSpec> {
   const { decided } = group;
   const [{ progress }, round] = [spec, decided.value.n + 1];
-  // An older node would ignore the order of the members.
-  const isMixed = featuresSomeNodeLacks(deps, { requires: [pipelinesFeature] }).length > 0;
   if (progress === undefined) return decided.spec;
   if (isGang(spec)) return withProgress(spec, { ...progress, plannedRound: round });
-  if (isMixed || progress.active.length > 0) return decided.spec;
+  if (progress.active.length > 0) return decided.spec;
   const planned = await plannedRound(deps, group, progress, changes, round);
   return requiring(withProgress(spec, planned), pipelinesFeature);
 }

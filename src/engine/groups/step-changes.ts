@@ -1,11 +1,5 @@
 import { canonicalText } from "../../core/canonical.ts";
 import { BlanketError } from "../../core/errors.ts";
-import {
-  itemsFeature,
-  packsFeature,
-  pipelinesFeature,
-  preciseRetriesFeature,
-} from "../../core/features.ts";
 import { indexesOf } from "../../core/group/inline-items.ts";
 import { accepted } from "../../core/group/member-records.ts";
 import { movedIndex } from "../../core/group/moves.ts";
@@ -16,7 +10,6 @@ import { failedPositions } from "../../core/pack/tally.ts";
 import { undated } from "../../core/task/file-reference.ts";
 import { type TaskRecord, withSpec } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
-import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { currentRows, indexOf, type StepOf, successfulRows } from "./member-rows.ts";
 import { allPacks, knownPacks } from "./packs/rows.ts";
@@ -94,9 +87,6 @@ export function unplannedChanges(
   plan: Plan,
 ): readonly StepChange[] {
   const changes = withStaleSteps(progress, plan);
-  const { requires = [] } = last.decided.spec;
-  // Otherwise a voter may be too old to follow the order of the members.
-  if (!requires.includes(pipelinesFeature) && !requires.includes(packsFeature)) return changes;
   const versions = { last, progress, lastPlan: plan, plan };
   return changes.map((change, number) => ({
     ...change,
@@ -129,7 +119,7 @@ async function compareSteps(
       const change =
         (before.pack ?? step.pack)
           ? await packedChange(deps, versions, old, number)
-          : withRedo(deps, progress, old, await redoOf(deps, versions, old, number, given));
+          : withRedo(progress, old, await redoOf(deps, versions, old, number, given));
       changes.push(asRequested(progress, change, request, followed));
     }
   }
@@ -181,22 +171,16 @@ function inputOf(group: TaskSpec, { digest, declared }: PlanStep): string {
 }
 
 function withRedo(
-  deps: InputsDeps,
   { redone }: Progress,
   { number: was, step }: StepOf,
   redo: Redo | undefined,
 ): StepChange {
   if (redo === undefined) return { was };
   const isLarge = (redone?.[was]?.length ?? 0) + redo.ranges.length > rangesMax;
-  if (redo.moves ?? step.renumberings ?? (isLarge && mayRenumber(deps, step)))
+  // Only the plan of a workflow can carry renumberings, and the step of an array has no name.
+  if (redo.moves ?? step.renumberings ?? (isLarge && step.name !== ""))
     return { was, redo: { ...redo, isRenumbering: true } };
   return isLarge ? { was, cause: redo.isLost ? "lost" : "changed" } : { was, redo };
-}
-
-/** Only the plan of a workflow can carry renumberings, and older nodes would ignore them. */
-function mayRenumber(deps: InputsDeps, { name }: PlanStep): boolean {
-  const lacking = featuresSomeNodeLacks(deps, { requires: [preciseRetriesFeature] });
-  return name !== "" && lacking.length === 0;
 }
 
 /** The members of an unchanged step that must run again. */
@@ -246,7 +230,7 @@ async function changedItems(
   const group = withSpec(last, spec);
   const before = await readItems(deps, old, lastPlan);
   const after = await readItems(deps, { group, number, step }, plan);
-  return before && after && compareItems(before, after, mayRenumber(deps, step));
+  return before && after && compareItems(before, after);
 }
 
 /** With `maxFailures`, a member that fails again would stop those that have never run. */
@@ -276,9 +260,8 @@ function laterOf(
   return { later };
 }
 
-/** Older nodes would neither run these items last, nor agree on when the limit is reached. */
 function laterInPacks(deps: InputsDeps, old: StepOf, tally: Tally | undefined): readonly number[] {
-  if (!tally || featuresSomeNodeLacks(deps, { requires: [itemsFeature] }).length > 0) return [];
+  if (!tally) return [];
   const failed = failedPositions(knownPacks(deps.replica, old));
   const hasUntried = tally.succeeded + failed.length < tally.total;
   return hasUntried ? failed.slice(0, laterMax) : [];

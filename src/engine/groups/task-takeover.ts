@@ -1,5 +1,4 @@
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
-import { takeoverFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
@@ -12,7 +11,6 @@ import { isStranded, takeOver } from "../consensus/take-over.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { callNode } from "../membership/call-node.ts";
-import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import type { Plans, PlansDeps } from "./plans.ts";
@@ -33,7 +31,7 @@ interface TaskTakeoverDeps extends PlansDeps, KnownProgressDeps {
 export interface TaskTakeover {
   /**
    * Has one node take over a batch of the unfinished tasks, or else the ended group `id`.
-   * @throws NODE_AWAY, FEATURE_UNSUPPORTED
+   * @throws NODE_AWAY
    */
   request(id?: TaskId): Promise<void>;
   /** Serves such a request. */
@@ -51,7 +49,6 @@ export function createTaskTakeover(deps: TaskTakeoverDeps): TaskTakeover {
     here,
     async request(id) {
       assertAllReachable(members);
-      assertClusterSupports(deps, { requires: [takeoverFeature] }, "a recovery");
       const first = members.firstOfAll() ?? options.nodeId;
       if (first === options.nodeId) return here(id);
       await callNode(deps, first, { kind: "take-over", ...(id && { id }) }, "done", requestMsMax);

@@ -1,5 +1,4 @@
 import { runsAs } from "../../core/access/person.ts";
-import { localDirectoriesFeature } from "../../core/features.ts";
 import { retryYieldMs, yieldsRetry } from "../../core/health/retry-order.ts";
 import {
   describeFence,
@@ -90,12 +89,10 @@ function lacksDirectory(
   { decided: { spec } }: TaskRecord,
   node: NodeId,
 ): boolean {
-  const { absentDirectories: absent, features } = members.find(node)?.member ?? {};
+  const absent = members.find(node)?.member.absentDirectories;
   const need = absent?.length && directoryNeed(spec, members.find);
   if (!need) return false;
-  // An older node knows only the path.
-  const bound = features?.includes(localDirectoriesFeature) ? need.bound : undefined;
-  return absent.includes(directoryDigest(ports.hash, { ...need, bound }));
+  return absent.includes(directoryDigest(ports.hash, need));
 }
 
 /**

@@ -12,7 +12,7 @@ import {
 import type { NodeId } from "../../core/ids.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { assertLoaded } from "../base/session.ts";
-import { call, type HoursDeps, keepsHours, syncSheets } from "./sync.ts";
+import { call, type HoursDeps, syncSheets } from "./sync.ts";
 
 const syncsAtOnceMax = 4;
 
@@ -47,8 +47,7 @@ export async function gatherHours(deps: HoursDeps): Promise<readonly Sheet[]> {
 /** Returns the peers whose sheets this node now has, up to `version` of their own. */
 async function fetchFromAll(deps: HoursDeps) {
   const { members, sheets } = deps;
-  const peers = members.others().filter((peer) => keepsHours(members, peer));
-  const asked = peers.map(async (peer) => {
+  const asked = members.others().map(async (peer) => {
     const response = await call(deps, peer, { kind: "hours" });
     return response?.kind === "hours" ? [{ ...response, peer }] : [];
   });
@@ -87,7 +86,7 @@ function presentGaps(deps: HoursDeps, answered: ReadonlySet<NodeId>): readonly G
   for (const { member, status } of absent) {
     const heir = member.hoursSentTo;
     if (status === "left" && heir !== undefined && answered.has(heir)) continue;
-    gaps.push(gapOf(keepsHours(members, member.id) ? "unreachable" : "older", member.name, today));
+    gaps.push(gapOf("unreachable", member.name, today));
   }
   return gaps;
 }

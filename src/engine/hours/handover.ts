@@ -6,7 +6,7 @@ import { errorMessage } from "../base/session.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 import type { Replica } from "../replica/replica.ts";
 import { mergeSheets } from "./sheets.ts";
-import { type HoursDeps, type HoursSync, keepsHours } from "./sync.ts";
+import type { HoursDeps, HoursSync } from "./sync.ts";
 
 export interface HandoverDeps extends HoursDeps {
   readonly replica: Replica;
@@ -20,7 +20,7 @@ const heirsMax = 3;
 /** Sends the last totals before this node stops, and announces if they are complete. */
 export async function handOverHours(deps: HandoverDeps): Promise<void> {
   const { members, hoursSync, session, ports } = deps;
-  const stayers = hoursSync.peers().filter((peer) => !members.isLeaving(peer));
+  const stayers = deps.members.others().filter((peer) => !members.isLeaving(peer));
   const heirs = members.sleepersLast(stayers).slice(0, heirsMax);
   if (heirs.length === 0 || session.storeProblem !== undefined || session.mustStop) return;
   const isIdle = deps.hoursMeter.running().length === 0 && !hasClaims(deps, deps.options.nodeId);
@@ -42,12 +42,11 @@ export function noteRemoval(deps: HandoverDeps, id: NodeId): void {
   const { members, ports } = deps;
   const member = members.find(id)?.member;
   if (member === undefined || members.isRetired(id)) return;
-  const isCounting = keepsHours(members, id);
   const { temporary, leaving, hoursSentTo } = member;
   // An evacuation hands the totals over, and a temporary node without tasks has none.
   const isEmpty = temporary ? temporary.hasWorked !== true : leaving === true;
-  if (isCounting && (hoursSentTo !== undefined || (isEmpty && !hasClaims(deps, id)))) return;
-  const gap = gapOf(isCounting ? "removed" : "older", member.name, deps.hoursMeter.today());
+  if (hoursSentTo !== undefined || (isEmpty && !hasClaims(deps, id))) return;
+  const gap = gapOf("removed", member.name, deps.hoursMeter.today());
   mergeSheets(deps, [gapSheet(ports.hash, gap)]).catch((error: unknown) =>
     ports.log.warn("could not record a gap in the hours", { reason: errorMessage(error) }),
   );

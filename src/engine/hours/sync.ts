@@ -1,4 +1,3 @@
-import { hoursFeature } from "../../core/features.ts";
 import type { Sheet, SheetId } from "../../core/hours/sheet.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -28,17 +27,11 @@ export interface HoursDeps {
 
 /** Anti-entropy for sheets. It sends nothing once every peer is known to have this node's. */
 export interface HoursSync extends Loop {
-  /** The live peers that keep hours. */
-  peers(): readonly NodeId[];
   /** Whether the peer has, now or after a sync, all that this node has. Never rejects. */
   send(peer: NodeId): Promise<boolean>;
 }
 
 const roundIntervalMs = 10_000;
-
-export function keepsHours(members: Members, id: NodeId): boolean {
-  return members.find(id)?.member.features?.includes(hoursFeature) === true;
-}
 
 export function createHoursSync(deps: HoursDeps): HoursSync {
   const { members, sheets, ports } = deps;
@@ -47,7 +40,6 @@ export function createHoursSync(deps: HoursDeps): HoursSync {
   // A restart may have found damaged sheets.
   const stateFor = (peer: NodeId) => `${sheets.trie.root()} ${members.find(peer)?.member.boot}`;
   const isOwed = (peer: NodeId) => sheets.stored.size > 0 && sent.get(peer) !== stateFor(peer);
-  const peers = () => members.others().filter((peer) => keepsHours(members, peer));
 
   async function send(peer: NodeId): Promise<boolean> {
     if (!canSettle(deps.session)) return false;
@@ -62,12 +54,12 @@ export function createHoursSync(deps: HoursDeps): HoursSync {
   let turn = Number.parseInt(ports.hash(deps.options.nodeId).slice(0, 4), 16);
   const rounds = createPeriodic(ports.clock, roundIntervalMs, async () => {
     for (const peer of sent.keys()) if (!members.isAlive(peer)) sent.delete(peer);
-    const owed = peers().filter(isOwed);
+    const owed = members.others().filter(isOwed);
     turn += 1;
     const peer = owed[turn % owed.length];
     if (peer !== undefined) await send(peer);
   });
-  return { ...rounds, peers, send };
+  return { ...rounds, send };
 }
 
 /** Fetches the peer's newer sheets, and with `both` also sends its own. False if that failed. */

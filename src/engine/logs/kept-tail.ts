@@ -1,5 +1,4 @@
 import { BlanketError } from "../../core/errors.ts";
-import { supports } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { logName, logStreams } from "../../core/log/live.ts";
@@ -77,7 +76,7 @@ async function findTail(
   const away: NodeId[] = [];
   for (const node of tailHoldersOf(record, attempt)) {
     if (node === options.nodeId || members.isRetired(node)) continue;
-    const response = keepsCopies(deps, node) ? await askForTail(deps, node, record.id) : undefined;
+    const response = await askForTail(deps, node, record.id);
     if (response?.tail?.attempt === attempt) return response.tail;
     if (response === undefined) away.push(node);
   }
@@ -89,11 +88,6 @@ function askForTail(deps: ResultFilesDeps, node: NodeId, id: TaskId) {
     if (error instanceof BlanketError) return undefined;
     throw error;
   });
-}
-
-/** Version 0.1.0 never responds to requests about copies. */
-export function keepsCopies({ members }: Pick<ResultFilesDeps, "members">, node: NodeId): boolean {
-  return supports({ requires: ["copies"] }, members.find(node)?.member.features);
 }
 
 function bytesFrom({ sizeBytes, bytes }: StreamTail, offset: number): Uint8Array {

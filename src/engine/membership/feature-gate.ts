@@ -4,6 +4,7 @@ import {
   supports,
   missingFeatures,
   describeFeatures,
+  isTooOld,
 } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Member } from "../../core/membership/member.ts";
@@ -50,13 +51,12 @@ export function featuresSomeNodeLacks(
   return [...new Set(liveNodes(deps).flatMap((node) => missingFeatures(required, node.features)))];
 }
 
-/** The names of the nodes that lack a feature, including those that are off and may return. */
-export function membersLacking({ members }: FeatureGateDeps, feature: string): readonly string[] {
+/** The names of the members that last ran a release which this one refuses. */
+export function outdatedMembers({ members }: FeatureGateDeps): readonly string[] {
   return members
     .all()
-    .filter(({ status }) => status !== "retired")
-    .filter(({ member }) => member.temporary === undefined || members.isAlive(member.id))
-    .filter(({ member }) => member.features?.includes(feature) !== true)
+    .filter(({ status, member }) => status !== "retired" && !member.temporary)
+    .filter(({ member }) => isTooOld(member.features))
     .map(({ member }) => member.name)
     .toSorted();
 }

@@ -1,7 +1,6 @@
 import type { TimeoutMaxStatus } from "../../core/access/timeout-max.ts";
-import { timeoutMaxFeature } from "../../core/features.ts";
 import type { EngineOptions } from "../base/ports.ts";
-import { membersLacking } from "./feature-gate.ts";
+import { outdatedMembers } from "./feature-gate.ts";
 import type { Members } from "./members.ts";
 
 export interface TimeoutMaxDeps {
@@ -22,10 +21,13 @@ export function timeoutMaxOf(deps: TimeoutMaxDeps): number | undefined {
 export function timeoutMaxStatus(deps: TimeoutMaxDeps): TimeoutMaxStatus | undefined {
   const limitMs = timeoutMaxOf(deps);
   if (limitMs === undefined) return undefined;
-  const older = membersLacking(deps, timeoutMaxFeature);
   const differing = liveNodes(deps)
     .filter((node) => !("temporary" in node && node.temporary))
-    .filter(({ name, timeoutMsMax }) => timeoutMsMax !== limitMs && !older.includes(name))
+    .filter(({ timeoutMsMax }) => timeoutMsMax !== limitMs)
     .map(({ name }) => name);
-  return { seconds: limitMs / 1_000, differing: differing.toSorted(), older };
+  return {
+    seconds: limitMs / 1_000,
+    differing: differing.toSorted(),
+    older: outdatedMembers(deps),
+  };
 }

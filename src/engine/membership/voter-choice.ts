@@ -1,4 +1,4 @@
-import { type Requirements, sleepsFeature, supports } from "../../core/features.ts";
+import { type Requirements, supports } from "../../core/features.ts";
 import type { Hash, NodeId } from "../../core/ids.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
@@ -116,8 +116,8 @@ function successors(deps: Deps, record: TaskRecord, isHandoff: boolean): readonl
   const { self, clock, view } = deps;
   const members = [...view.byId().values()];
   const correctOffsetMs = isHandoff ? 0 : clusterTime(clock, members) - clock.now();
-  const required = requiredOfSuccessors(deps, record);
-  const able = members.filter((seen) => canVote(deps, seen, required) && canStore(self, seen));
+  const { spec, value } = record.decided;
+  const able = members.filter((seen) => canVote(deps, seen, spec) && canStore(self, seen));
   const candidates = inOrder(deps, record.id, able)
     .map((id): Candidate => {
       const seen = view.byId().get(id);
@@ -126,17 +126,9 @@ function successors(deps: Deps, record: TaskRecord, isHandoff: boolean): readonl
       return { id, isClockClose, isCordoned: seen?.member.cordoned === true };
     })
     .filter(({ id, isClockClose }) => !isHandoff || (id !== self && isClockClose));
-  const { value } = record.decided;
   // A running task depends on its owner anyway, and this node needs no copy of the record.
   const owner = value.phase === "CLAIMED" ? [value.owner] : [];
   return targetVoters(candidates, [...owner, self, ...votersOf(record)]);
-}
-
-/** An older node would give a sleeping voter its vote back, and the record would move forever. */
-function requiredOfSuccessors({ view }: Deps, record: TaskRecord): Requirements {
-  const { spec } = record.decided;
-  if (!votersOf(record).some(view.sleeps)) return spec;
-  return { requires: [...(spec.requires ?? []), sleepsFeature] };
 }
 
 function canStore(self: NodeId, seen: SeenMember): boolean {

@@ -128,7 +128,7 @@ async function work(state: State): Promise<boolean> {
   return batch.length === 0 || (isQueueChannel(name) ? publish : deliver)(state, batch);
 }
 
-/** Negative if this node is no sender. Older nodes rank all nodes that have the channel. */
+/** Negative if this node is no sender. */
 function turnAmong({ deps, name, account }: State, nodes: readonly NodeId[]): number {
   const { nodeId } = deps.options;
   if (!nodes.includes(nodeId)) return -1;

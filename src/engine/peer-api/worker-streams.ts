@@ -47,7 +47,7 @@ export async function attachRemoteWorkers(
     if (!members.isAlive(node)) throw nodeAway(deps, node, true);
     const request: BulkRequest = { kind: "workers", ...requested };
     const { head, body } = await ports.network.request(node, request, hold.signal);
-    if (head !== ("bytes" satisfies BulkAnswer)) throw tooOld(members.nameOf(node));
+    if (head !== ("bytes" satisfies BulkAnswer)) throw nodeAway(deps, node, true);
     const chunks = body[Symbol.asyncIterator]();
     const response = await firstLine(chunks);
     if (response === undefined) throw nodeAway(deps, node, true);
@@ -122,13 +122,5 @@ function tooMany({ options, members }: WorkerStreamsDeps, peer: NodeId): Blanket
     "QUEUE_FULL",
     `${name} has reached its limit of ${attachmentsMax} worker commands attached through ${members.nameOf(peer)}; connect to ${name} directly, or start more workers per command.`,
     { node: name },
-  );
-}
-
-function tooOld(node: string): BlanketError {
-  return new BlanketError(
-    "NODE_AWAY",
-    `${node} runs an older version of Blanket that cannot attach workers through another node; upgrade it, or connect to ${node} directly.`,
-    { node },
   );
 }

@@ -1,4 +1,3 @@
-import { batchesFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { Vitals } from "../../core/membership/member.ts";
 import { involvedNodes, standsAlone } from "../../core/peer/audience.ts";
@@ -158,8 +157,6 @@ function audienceOf(
   if (!standsAlone(record) || replica.rows.dependentsOf(record.id).length > 0) return "all";
   // Until a node has this task, the name means an older one there.
   if (before === undefined && record.decided.spec.name !== undefined) return "all";
-  if (!others.every((peer) => members.find(peer)?.member.features?.includes(batchesFeature)))
-    return "all";
   // The nodes that could have started the task must also hear that it is no longer open.
   const nodes = [before ?? record, record].flatMap((one) => {
     const { value, spec } = one.decided;

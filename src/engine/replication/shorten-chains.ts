@@ -1,4 +1,3 @@
-import { shortChainsFeature } from "../../core/features.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { isLong, shortened } from "../../core/task/chain.ts";
@@ -7,8 +6,6 @@ import type { Loop, Resettable } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage, isCaughtUp, type Session } from "../base/session.ts";
 import { createWorkQueue } from "../base/work-queue.ts";
-import { membersLacking } from "../membership/feature-gate.ts";
-import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Merger } from "./merge-records.ts";
 
@@ -17,7 +14,6 @@ interface ChainShortenerDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
-  readonly members: Members;
   readonly merger: Merger;
 }
 
@@ -39,7 +35,7 @@ export function createChainShortener(deps: ChainShortenerDeps): ChainShortener {
   const queue = createWorkQueue<TaskId>(deps, {
     name: "chains",
     concurrency: limits.voteMovesMax,
-    work: (id) => (mayShorten(deps) ? shorten(id) : recheckMs),
+    work: (id) => (isCaughtUp(deps.session) ? shorten(id) : recheckMs),
     // The record's next change queues it again, and so does the scan after a store failure.
     onError(error, task): undefined {
       ports.log.warn("could not shorten a record", { task, reason: errorMessage(error) });
@@ -62,18 +58,4 @@ export function createChainShortener(deps: ChainShortenerDeps): ChainShortener {
 
   replica.onPublished(({ record }) => consider(record));
   return { consider, start: queue.start, stop: queue.stop, reset: queue.reset };
-}
-
-function mayShorten(deps: ChainShortenerDeps): boolean {
-  const { session, members } = deps;
-  if (!isCaughtUp(session)) return false;
-  // An older node that comes later cannot sync anyway, and must not make the records grow again.
-  if (session.hasShortChains) return true;
-  return knowsAllMembers(members) && membersLacking(deps, shortChainsFeature).length === 0;
-}
-
-/** A node that reaches no peer may have missed a join or a rollback. */
-function knowsAllMembers(members: Members): boolean {
-  if (members.others().length > 0) return members.isListComplete();
-  return members.all().filter(({ status }) => status !== "retired").length === 1;
 }

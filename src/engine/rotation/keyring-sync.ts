@@ -46,7 +46,7 @@ export function createKeyringSync({ ports, members, announce }: KeyringSyncDeps)
       const after = change(before);
       if (sameData(before, after)) return;
       await keyring.write(after);
-      network.useSecrets(validSecrets(after), recipients(members));
+      network.useSecrets(validSecrets(after), members.others());
       if (after.active.secret !== before.active.secret) {
         log.info("switched to a new cluster secret", { generation: after.active.generation });
       }
@@ -55,7 +55,7 @@ export function createKeyringSync({ ports, members, announce }: KeyringSyncDeps)
   }
 
   async function exchange(peer: NodeId): Promise<string | undefined> {
-    if (!recipients(members).includes(peer)) return "it does not support rotation";
+    if (!members.others().includes(peer)) return "it does not support rotation";
     const request = { kind: "keyring", keyring: keyring.read() } as const;
     const response = await members.rpc.call(peer, request, limits.keyringAnswerMsMax);
     if (response?.kind === "refused") return response.message.replace(/\.$/, "");
@@ -68,7 +68,7 @@ export function createKeyringSync({ ports, members, announce }: KeyringSyncDeps)
     update,
     exchange,
     async handle(from, theirs) {
-      if (!recipients(members).includes(from)) return { kind: "busy" };
+      if (!members.others().includes(from)) return { kind: "busy" };
       await update((own) => mergeKeyrings(own, theirs));
       return { kind: "keyring", keyring: keyring.read() };
     },
@@ -88,7 +88,7 @@ export function createKeyringCatchUp(
   function differing(): readonly NodeId[] {
     const own = keyringFacts(hash, keyring.read()).keyring?.digest;
     if (own === undefined) return [];
-    return recipients(members).filter((id) => members.find(id)?.member.keyring?.digest !== own);
+    return members.others().filter((id) => members.find(id)?.member.keyring?.digest !== own);
   }
 
   function scheduleCatchUp(): void {
@@ -118,11 +118,6 @@ export function createKeyringCatchUp(
       cancelCatchUp?.();
     },
   };
-}
-
-/** Only these nodes are sent secrets, and only they keep a connection from a revoked secret. */
-function recipients(members: Members): readonly NodeId[] {
-  return members.others().filter((id) => members.find(id)?.member.features?.includes("rotation"));
 }
 
 /** The gossiped summary of a keyring. Empty until the first rotation. */

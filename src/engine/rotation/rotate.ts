@@ -12,7 +12,6 @@ import type { SeenMember } from "../../core/membership/view.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
-import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { joinTokenOf } from "../membership/join-token.ts";
 import type { Members } from "../membership/members.ts";
 import type { KeyringSync } from "./keyring-sync.ts";
@@ -31,7 +30,7 @@ const retryMs = 200;
 /**
  * Gives every live member a new secret. A step begins only when all of them have stored the
  * previous one, so any two can connect whichever node crashes, and whenever.
- * @throws FEATURE_UNSUPPORTED, NODE_AWAY, NODE_SYNCING
+ * @throws NODE_AWAY, NODE_SYNCING
  * @see docs/protocol.md#rotating-the-secret
  */
 export async function rotateSecret(deps: RotateDeps): Promise<Rotation> {
@@ -85,7 +84,6 @@ function assertMayRotate(deps: RotateDeps): void {
       `${options.name} has not finished joining the cluster; rotate the secret on another node.`,
     );
   }
-  assertClusterSupports(deps, { requires: ["rotation"] }, "rotating the secret");
   // Otherwise the small side of a partition would lock out the large one.
   const dead = otherMembers(deps).filter(({ status }) => status === "dead");
   const nodes = namesOf(dead.filter(({ member }) => !members.sleeps(member.id)));

@@ -136,7 +136,7 @@ async function check(
     const task = taskToSubmit(deps.members, definition);
     const spec = await scheduledSpec(deps, task, updatedBy, schedule);
     const run = isAlways(definition) ? requiring(spec, alwaysFeature) : withHours(spec, definition);
-    const allowed = underRights(deps, withDefaultRule(deps, schedule, run), schedule.rights);
+    const allowed = underRights(withDefaultRule(deps, schedule, run), schedule.rights);
     return { spec: underTimeoutMax(deps, allowed) };
   } catch (error) {
     if (!(error instanceof BlanketError) || errorKinds[error.code] === "unavailable") throw error;

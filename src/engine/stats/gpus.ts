@@ -1,4 +1,3 @@
-import { gpuCardsFeature } from "../../core/features.ts";
 import type { GpuReport, GpusView, GpuTaskView, GpuView } from "../../core/gpu/view.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { attemptKey } from "../../core/journal.ts";
@@ -44,10 +43,10 @@ export async function gatherGpus(deps: GpusDeps): Promise<GpusView> {
   };
 }
 
-async function ask(deps: GpusDeps, { id, features = [] }: Member): Promise<GpuReport | undefined> {
+async function ask(deps: GpusDeps, { id }: Member): Promise<GpuReport | undefined> {
   const { options, members } = deps;
   if (id === options.nodeId) return reportGpus(deps);
-  if (!members.isAlive(id) || !features.includes(gpuCardsFeature)) return undefined;
+  if (!members.isAlive(id)) return undefined;
   const response = await members.rpc.call(id, { kind: "gpus" }, timeoutMs);
   return response?.kind === "gpus" ? response.report : undefined;
 }

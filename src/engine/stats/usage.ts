@@ -63,8 +63,7 @@ async function askOwner(
 ): Promise<NodeUsage | undefined> {
   const { options, members } = deps;
   if (node === options.nodeId) return localUsage(deps, ids);
-  const features = members.find(node)?.member.features ?? [];
-  if (!members.isAlive(node) || !features.includes("usage")) return undefined;
+  if (!members.isAlive(node)) return undefined;
   const response = await members.rpc.call(node, { kind: "usage", ids }, timeoutMs);
   return response?.kind === "usage" ? response : undefined;
 }

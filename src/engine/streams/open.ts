@@ -1,7 +1,6 @@
 // The node that a client calls. It passes the frames to and from the task's node unchanged.
 
 import { BlanketError } from "../../core/errors.ts";
-import { streamsFeature } from "../../core/features.ts";
 import { isGroup } from "../../core/group/plan.ts";
 import { type NodeId, shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -58,7 +57,7 @@ export function createStreamApi(deps: StreamApiDeps): StreamControl {
     };
     const node = nodeOf(record, verb);
     const isHere = node === options.nodeId;
-    if (!isHere) assertReachable(deps, node);
+    if (!isHere) if (!deps.members.isAlive(node)) throw nodeAway(deps, node, true);
     count(call, node);
     async function* remote(input: AsyncIterable<Frame>): AsyncGenerator<Frame> {
       const head: BulkRequest = { kind: "stream", ...request };
@@ -114,18 +113,6 @@ function nodeOf(record: TaskRecord, verb: StreamVerb): NodeId {
     id: record.id,
     state,
   });
-}
-
-function assertReachable(deps: StreamApiDeps, node: NodeId): void {
-  const { members } = deps;
-  if (!members.isAlive(node)) throw nodeAway(deps, node, true);
-  if (members.find(node)?.member.features?.includes(streamsFeature)) return;
-  const name = members.nameOf(node);
-  throw new BlanketError(
-    "FEATURE_UNSUPPORTED",
-    `entering a task is not supported on ${name}, which runs an older version; upgrade it.`,
-    { features: [streamsFeature], nodes: [name] },
-  );
 }
 
 function tooMany(problem: string): BlanketError {

@@ -8,7 +8,6 @@ import {
 } from "../../core/access/file-rights.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { declaredRule, validTypes, assertPoolKnown } from "../../core/pool/membership.ts";
-import { featuresOfKeys } from "../../core/task-type/key-features.ts";
 import {
   authorOf,
   withoutFileParts,
@@ -70,7 +69,7 @@ export async function specOfFile(
   };
   const whole = { ...spec, ...given, files: [...parts, ...spec.files] };
   assertSpecSize(whole);
-  return requiring(whole, ...featuresOfFiles(parts), ...featuresOfKeys(type));
+  return requiring(whole, ...featuresOfFiles(parts));
 }
 
 /** @throws TYPE_INVALID, and the errors of `readSubmittedFile` */

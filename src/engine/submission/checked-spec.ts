@@ -10,16 +10,9 @@ import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
 import { withSealedEnvironment } from "../../core/task/sealed-environment.ts";
 import { type TaskSpec, withOptionsApplied } from "../../core/task/spec.ts";
 import type { CheckContext, PlainSubmission } from "../../core/task/submission.ts";
-import {
-  changeUserFields,
-  featuresOfGpus,
-  mergeLabels,
-  pickUserFields,
-  switchedOff,
-} from "../../core/task/user-fields.ts";
+import { changeUserFields, mergeLabels, pickUserFields } from "../../core/task/user-fields.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { callNode, nodeAway } from "../membership/call-node.ts";
-import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { assertDriverRunsGangs, assertDriverSpelled } from "../membership/known-drivers.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
 import { type CheckFileDeps, specOfFile } from "./check-file.ts";
@@ -63,15 +56,11 @@ export async function specOfType(
     assertNotOnlyOnSleeper(deps, submission.type);
     return localSpec(deps, submission, submittedBy, context, checkStep);
   }
-  // An older node would report a share as an unknown resource, and ignore the GPU options.
-  assertClusterSupports(deps, {
-    requires: featuresOfGpus(changeUserFields(submission, switchedOff(submission))),
-  });
   const request = { kind: "check", submission, submittedBy, ...(context && { context }) } as const;
   const { spec } = await callNode(deps, validator, request, "spec");
   const { unreachable } = await fetchFiles(deps, spec.files.filter(isPlanFile), [validator]);
   if (unreachable.length > 0) throw nodeAway(deps, validator, false);
-  // An older node drops the fields that it does not know, so restore them.
+  // A node drops the options that its release does not know, so restore them.
   return withOptionsApplied({
     ...spec,
     ...pickUserFields(submission),

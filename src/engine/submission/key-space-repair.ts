@@ -1,5 +1,4 @@
 import type { NodeId } from "../../core/ids.ts";
-import { evacuateFeature } from "../../core/membership/removal.ts";
 import { quorum } from "../../core/register/value.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
@@ -130,7 +129,7 @@ function homeVoters(deps: KeySpaceRepairDeps): readonly NodeId[] | undefined {
 
 /**
  * Undefined if no voter is departing or no node could take over, and empty while it is another
- * voter's turn. Version 0.1.0 does not react to a departure, so it gets no turn.
+ * voter's turn.
  */
 function successorsIfDue(state: State, { voters }: KeyVoters): readonly NodeId[] | undefined {
   const { members, ports, options, replica, keySpace } = state.deps;
@@ -140,9 +139,7 @@ function successorsIfDue(state: State, { voters }: KeyVoters): readonly NodeId[]
     ? (state.departingSince ?? now)
     : undefined;
   if (state.departingSince === undefined || record === undefined) return undefined;
-  const before = voters.slice(0, voters.indexOf(options.nodeId)).filter((id) => {
-    return members.isAlive(id) && members.find(id)?.member.features?.includes(evacuateFeature);
-  });
+  const before = voters.slice(0, voters.indexOf(options.nodeId)).filter(members.isAlive);
   if (now - state.departingSince < before.length * rankDelayMs) return [];
   const to = members.successors(record);
   return to.length > 0 ? to : undefined;

@@ -1,7 +1,6 @@
 // Finds out whose disk the directory of `run --here` is on, and who has another copy.
 
 import { runsAs } from "../../core/access/person.ts";
-import { localDirectoriesFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { LocalDirectory } from "../../core/task/file-reference.ts";
@@ -10,7 +9,6 @@ import type { TaskSpec } from "../../core/task/spec.ts";
 import type { QueuedSubmission } from "../../core/task/submission.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { lookAtDirectory } from "../execution/person.ts";
-import { membersLacking } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 
 interface LocalDirectoriesDeps {
@@ -56,7 +54,6 @@ async function survey(
   const request = { kind: "directory", path, ...(account && { account }) } as const;
   async function idOn(node: NodeId): Promise<string | undefined> {
     if (node === options.nodeId) return (await lookAtDirectory(ports, request, path))?.localId;
-    if (!members.find(node)?.member.features?.includes(localDirectoriesFeature)) return undefined;
     const response = await members.rpc.call(node, request, answerMsMax);
     return response?.kind === "directory" ? response.localId : undefined;
   }
@@ -78,22 +75,14 @@ export function directoryWarnings(
   { others }: Survey,
 ): readonly string[] {
   const eligible = eligibleNames(deps, spec);
-  const listed = (names: readonly string[]): string =>
-    names
-      .filter((name) => eligible.includes(name))
-      .toSorted()
-      .join(", ");
-  const [bound, copies] = [directoryNeed(spec, deps.members.find)?.bound, listed(others)];
-  const differs = `${spec.cwd} is a different directory on ${copies}`;
-  if (bound === undefined)
-    return copies ? [`${differs}; if the task runs there, it uses those files, not yours`] : [];
-  const older = listed(membersLacking(deps, localDirectoriesFeature));
+  const copies = others.filter((name) => eligible.includes(name));
+  if (copies.length === 0) return [];
+  const differs = `${spec.cwd} is a different directory on ${copies.toSorted().join(", ")}`;
   return [
-    copies &&
-      `${differs}, so the task will not run there; to use every node, send your files with \`-f .\` instead of --here`,
-    older &&
-      `the task may use another copy of ${spec.cwd} on a node with an older release (${older}); upgrade, or add -t node:${deps.members.nameOf(bound.node)}`,
-  ].filter(Boolean);
+    directoryNeed(spec, deps.members.find)?.bound === undefined
+      ? `${differs}; if the task runs there, it uses those files, not yours`
+      : `${differs}, so the task will not run there; to use every node, send your files with \`-f .\` instead of --here`,
+  ];
 }
 
 function eligibleNames({ members }: LocalDirectoriesDeps, spec: TaskSpec): readonly string[] {

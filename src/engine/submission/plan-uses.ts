@@ -1,7 +1,6 @@
 // What a submission does for the steps that have `uses`.
 
 import { BlanketError } from "../../core/errors.ts";
-import { preciseRetriesFeature } from "../../core/features.ts";
 import { placeholdersIn } from "../../core/group/step-controls.ts";
 import { requireFiles } from "../../core/group/uses.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
@@ -10,15 +9,7 @@ import type { TaskSpec } from "../../core/task/spec.ts";
 import type { BlobDeps } from "../files/require-blob.ts";
 import { readIndex } from "../files/run-files.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
-import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { Run } from "./plan-step.ts";
-
-/** So that a node's own file, such as a shipped example, keeps running during an upgrade. */
-export function ignoresUses(deps: BlobDeps, { name, steps = [] }: TaskType): boolean {
-  if (!steps.some(({ uses }) => uses) || deps.ports.types.lookup(name)?.source === "cluster")
-    return false;
-  return featuresSomeNodeLacks(deps, { requires: [preciseRetriesFeature] }).length > 0;
-}
 
 /**
  * Paths with placeholders, and those of a nested run, are checked when their step is due.
@@ -56,8 +47,6 @@ export function inStep(error: unknown, type: TaskType, { name, uses }: Step): un
 export function usesWarnings(deps: BlobDeps, spec: TaskSpec): readonly string[] {
   const { type, source } = (spec.workflow && entryOfTask(deps.ports, spec)) ?? {};
   if (type?.steps === undefined) return [];
-  if (ignoresUses(deps, type))
-    return ["this run ignores uses, because a node is too old for it; upgrade that node"];
   const defaults = type.variables.filter(({ value }) => value !== undefined);
   const set = [...Object.keys(spec.environment), ...defaults.map(({ name }) => name)];
   const inline = type.steps.flatMap(({ name, uses, work }) =>

@@ -16,33 +16,25 @@ import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { requiring, type TaskSpec } from "../../core/task/spec.ts";
 import { storeText } from "../files/blob-text.ts";
-import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import { pinPlan, type PinPlanDeps, pinsFor } from "./pin-plan.ts";
 import { type CheckStep, planStep, type Run, type StepInRun } from "./plan-step.ts";
-import { ignoresUses, inStep } from "./plan-uses.ts";
+import { inStep } from "./plan-uses.ts";
 
 /**
- * Checks every step as if it were submitted now, and stores the result as the run's plan. While an
- * older node is live, a workflow without new keys is planned as release 0.2.0 would.
+ * Checks every step as if it were submitted now, and stores the result as the run's plan.
  * @throws the errors of `check`, naming the step
  */
 export async function planWorkflow(
   deps: PinPlanDeps,
-  given: Run,
+  run: Run,
   check: CheckStep,
 ): Promise<TaskSpec> {
-  const isLoose = ignoresUses(deps, given.type);
-  const run = isLoose ? withoutUses(given) : given;
   const { type, spec } = run;
   assertPlannable(run);
-  const isPinned =
-    type.hasPipelineKeys === true ||
-    type.steps?.some(({ uses }) => uses) === true ||
-    featuresSomeNodeLacks(deps, { requires: [pipelinesFeature] }).length === 0;
-  const pins = isPinned ? await pinsFor(deps, type) : undefined;
+  const pins = await pinsFor(deps, type);
   const steps = stepsInRun(
     run,
-    (name) => (pins?.get(name)?.entry ?? deps.ports.types.lookup(name))?.type,
+    (name) => (pins.get(name)?.entry ?? deps.ports.types.lookup(name))?.type,
   );
   const numbers = new Map(steps.map(({ step }, number) => [step.name, number]));
   const checked: (readonly [StepInRun, PlanStep])[] = [];
@@ -55,14 +47,9 @@ export async function planWorkflow(
     const links = linksOf(inRun.step, numbers);
     checked.push([inRun, { ...planned, ...links, spec: { ...planned.spec, files: [] } }]);
   }
-  const { plan, kept, workflow } = pins
-    ? await pinPlan(deps, run, pins, checked)
-    : { plan: checked.map(([, step]) => step), kept: [], workflow: {} };
+  const { plan, kept, workflow } = await pinPlan(deps, run, pins, checked);
   assertPackable(plan);
-  const { sha256, sizeBytes } = await storeText(
-    deps.ports,
-    JSON.stringify(isLoose ? plan.map(onNewNodes) : plan),
-  );
+  const { sha256, sizeBytes } = await storeText(deps.ports, JSON.stringify(plan));
   for (const file of [...kept, { path: planPath(sha256), sha256, sizeBytes }])
     nested.set(file.path, file);
   assertNoGroupFile(spec.files.map(({ path }) => path));
@@ -72,19 +59,8 @@ export async function planWorkflow(
     ...featuresOf(plan),
     ...(plan.some(({ pack }) => pack) ? [packsFeature] : []),
     ...(plan.some(({ condition }) => condition === "no_failure") ? [preciseRetriesFeature] : []),
-    ...(isPinned ? [pipelinesFeature] : []),
+    pipelinesFeature,
   );
-}
-
-function withoutUses(run: Run): Run {
-  const steps = (run.type.steps ?? []).map(({ uses: _uses, ...step }) => step);
-  return { ...run, type: { ...run.type, steps } };
-}
-
-/** An older node has another version of the file, if any. It can still advance the run. */
-function onNewNodes(step: PlanStep): PlanStep {
-  const isInline = step.spec.step !== undefined;
-  return isInline ? { ...step, spec: requiring(step.spec, preciseRetriesFeature) } : step;
 }
 
 function featuresOf(plan: Plan): readonly string[] {

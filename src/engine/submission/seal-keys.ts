@@ -8,16 +8,12 @@ interface SealKeysDeps {
   readonly keySpace: KeySpace;
 }
 
-/**
- * Handles a `seal` request. Returns as many drafts with ids above `after` as fit in one frame, or
- * all drafts if `after` is missing, as it is in requests from older nodes.
- */
+/** Handles a `seal` request. Returns as many drafts with ids above `after` as fit in one frame. */
 export async function handleSeal(
   deps: SealKeysDeps,
   { epoch, after }: Extract<TaskRequest, { kind: "seal" }>,
 ): Promise<RpcResponse> {
   const accepted = await sealKeys(deps, epoch);
-  if (after === undefined) return { kind: "sealed", drafts: accepted };
   const remaining = accepted
     .filter(({ record }) => record.id > after)
     .toSorted((a, b) => (a.record.id < b.record.id ? -1 : 1));

@@ -5,7 +5,7 @@ import { driverFor, featuresOfContainer, rootRefusal } from "../../core/driver/a
 import { assertDriverFits } from "../../core/driver/check-choice.ts";
 import { chooseDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { optionKeysFeature, pipelinesFeature, submittedFilesFeature } from "../../core/features.ts";
+import { pipelinesFeature, submittedFilesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { ruleOf, withPool } from "../../core/pool/membership.ts";
@@ -14,7 +14,7 @@ import { mergeResources } from "../../core/resources/resources.ts";
 import { withSealedDriver } from "../../core/stream/options.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
 import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
-import { hasOptionKeys, placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
+import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { noSuchType } from "../../core/task-type/type-name.ts";
 import { undated } from "../../core/task/file-reference.ts";
@@ -67,11 +67,8 @@ export function specOf(
     ...requiredBy(submission),
     ...featuresOfFields(applied),
     ...featuresOfContainer(personal),
-    ...(hasOptionKeys(type) ? [optionKeysFeature] : []),
     ...(applied.cleanup ? ["cleanup"] : []),
-    ...(type.hasPipelineKeys || applied.optionalOutputs || applied.retry.memoryPercent
-      ? [pipelinesFeature]
-      : []),
+    ...(applied.optionalOutputs || applied.retry.memoryPercent ? [pipelinesFeature] : []),
   ];
   const spec = withPool(withRequirements(applied, features), ruleOf(type), ports.types.all);
   assertSpecSize(spec);
@@ -254,12 +251,11 @@ export function isSameSubmission(
 }
 
 /**
- * Hashes the fields that the user supplied, except times. All versions must compute the same hash,
- * and older ones hash files in the submitted order, so files are not sorted.
+ * Hashes the fields that the user supplied, except times. The hash is stored, so every release must
+ * compute the same one. Stored hashes have the files in the submitted order, and no executable bit.
  */
 export function givenHash(hash: EnginePorts["hash"], submission: Submission): string {
   const { files, inherits: _inherits, ...chosen } = withoutTimes(submission);
-  // The executable bit is left out, because older clients send the same file without it.
   const parts = undated(files).map(({ path, sha256, unpack }) => [
     path,
     sha256,

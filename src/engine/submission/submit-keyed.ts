@@ -54,7 +54,7 @@ export interface KeyedSubmitter {
   existing(id: TaskId, keyed: KeyedSubmission): Promise<TaskRecord | undefined>;
   /**
    * Creates the key's task already paused, or returns the existing one, whatever its spec. It is
-   * never stored as pending, because an older version would then create it unpaused.
+   * never stored as pending, because a pending submission is created unpaused.
    * @throws TASK_UNDECIDED
    */
   submitPaused(id: TaskId, spec: TaskSpec, checkpoint?: Checkpoint): Promise<KeyedTask>;

@@ -45,7 +45,6 @@ import { assertDriversRunPerson } from "./check-person.ts";
 import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
-import { olderNodeWarnings } from "./older-nodes.ts";
 import { usesWarnings } from "./plan-uses.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
@@ -151,14 +150,14 @@ async function checkAll(
     publishTo === undefined
       ? linked
       : withRequirements({ ...linked, publishTo }, [...(linked.requires ?? []), "notify"]);
-  const spec = underTimeoutMax(deps, withPerson(underRights(deps, asked, rights), person));
+  const spec = underTimeoutMax(deps, withPerson(underRights(asked, rights), person));
   assertOwnTimeout(deps, spec);
   assertClusterSupports(deps, spec);
   if (spec.account !== undefined) await assertDriversRunPerson(deps.ports, spec);
   assertPoolKnown(spec, (name) => deps.named.get("pool", name));
   assertGangFitsPool(spec, (name) => deps.named.get("pool", name));
   const ofTimeout = spec.timeoutMsMax === undefined ? [] : await timeoutWarnings(deps, spec);
-  return { submission, spec, warnings: [...rightsWarnings(deps, asked, rights), ...ofTimeout] };
+  return { submission, spec, warnings: [...rightsWarnings(asked, rights), ...ofTimeout] };
 }
 
 function keyedId({ ports }: SubmitterDeps, { key, account }: TaskSpec): TaskId | undefined {
@@ -248,9 +247,6 @@ function timesToKeep({ forced, decided }: TaskRecord, now: number): Partial<Task
   return { ...(notBefore > now && { notBefore }), ...(expires > now && { expires }) };
 }
 
-const olderRules =
-  "a node runs a release before 0.3.0, so this run reads each command when it starts, and fills in no placeholders in variables";
-
 function warningsOnNew(deps: SubmitterDeps, spec: TaskSpec, record: TaskRecord): readonly string[] {
   const [first, second] = votersOf(record);
   const needsVoters = record.decided.value.phase !== "CLOSED";
@@ -266,8 +262,6 @@ function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
     ...(isSubmittedType(spec.type) ? joinedPoolWarnings(entryOfTask(deps.ports, spec)?.type) : []),
     ...oomPolicyWarnings(spec),
     ...usesWarnings(deps, spec),
-    ...olderNodeWarnings(deps, spec),
-    ...(spec.workflow && !spec.workflow.given ? [olderRules] : []),
     ...(deps.named.get("pause", spec.type) ? [describePausedType(spec.type)] : []),
     ...recipientWarnings(deps, spec.notify?.to ?? [], spec.account),
     ...unknown.map(

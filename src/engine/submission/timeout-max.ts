@@ -10,7 +10,6 @@ import {
   withTimeoutMax,
 } from "../../core/access/timeout-max.ts";
 import { formatDuration } from "../../core/duration.ts";
-import { timeoutMaxFeature } from "../../core/features.ts";
 import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -18,7 +17,6 @@ import { isSensor, type TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { typeOfTask } from "../execution/wall-time.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
-import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import { type TimeoutMaxDeps, timeoutMaxOf } from "../membership/timeout-max.ts";
 import { neverPreempted } from "./check-gpus.ts";
 import { specsWithin } from "./specs-within.ts";
@@ -31,17 +29,9 @@ function isBound(rights: Rights | undefined): boolean {
   return rights !== undefined && !isAdmin(rights);
 }
 
-function isSupported(deps: Deps): boolean {
-  return featuresSomeNodeLacks(deps, { requires: [timeoutMaxFeature] }).length === 0;
-}
-
-function withLimit(deps: Deps, spec: TaskSpec, limitMs: number | undefined): TaskSpec {
-  return withTimeoutMax(spec, limitMs, limitMs !== undefined && isSupported(deps));
-}
-
 /** For a new task that already has its rights. */
 export function underTimeoutMax(deps: Deps, spec: TaskSpec): TaskSpec {
-  return isBound(spec.rights) ? withLimit(deps, spec, timeoutMaxOf(deps)) : spec;
+  return isBound(spec.rights) ? withTimeoutMax(spec, timeoutMaxOf(deps)) : spec;
 }
 
 /**
@@ -84,7 +74,7 @@ export function editedUnderTimeoutMax(
     if (edit.timeoutMs !== undefined || edit.refiled) assertOwnTimeout(deps, spec, edit, isRunning);
     return spec;
   }
-  const limited = withLimit(deps, spec, keptLimit(deps, spec));
+  const limited = withTimeoutMax(spec, keptLimit(deps, spec));
   assertOwnTimeout(deps, limited, edit, isRunning);
   return limited;
 }
@@ -97,7 +87,7 @@ export function retriedUnderTimeoutMax(
   caller: Rights | undefined,
 ): TaskSpec {
   if (!isBound(caller)) return byAdmin(deps, spec, edit);
-  const limited = withLimit(deps, spec, timeoutMaxOf(deps));
+  const limited = withTimeoutMax(spec, timeoutMaxOf(deps));
   assertOwnTimeout(deps, limited, edit);
   return limited;
 }
@@ -109,10 +99,10 @@ function keptLimit(deps: Deps, { timeoutMsMax = 0 }: TaskSpec): number | undefin
 
 function byAdmin(deps: Deps, spec: TaskSpec, { timeoutMs }: TaskEdit): TaskSpec {
   if (spec.timeoutMsMax === undefined && !isBound(spec.rights)) return spec;
-  if (timeoutMs === undefined) return withLimit(deps, spec, keptLimit(deps, spec));
+  if (timeoutMs === undefined) return withTimeoutMax(spec, keptLimit(deps, spec));
   // A new timeout replaces an earlier extension.
   const limitMs = timeoutMaxOf(deps);
-  return withLimit(deps, spec, limitMs && extendedTo(limitMs, timeoutMs ?? limitMs));
+  return withTimeoutMax(spec, limitMs && extendedTo(limitMs, timeoutMs ?? limitMs));
 }
 
 /** Tells the submitter if the limit lowers the timeout of the task, a step or a cleanup. */
@@ -126,10 +116,7 @@ export async function timeoutWarnings(deps: Deps, spec: TaskSpec): Promise<reado
   });
   const [first, ...more] = new Set(lowered);
   const subject = more.length === 0 ? first : `${first} and ${more.length} more`;
-  return [
-    ...(first ? [`timeout_max limits ${subject} to ${formatDuration(timeoutMsMax)}`] : []),
-    ...(isSupported(deps) ? [] : ["a node runs an older release, so timeout_max may not apply"]),
-  ];
+  return first ? [`timeout_max limits ${subject} to ${formatDuration(timeoutMsMax)}`] : [];
 }
 
 /** A type that this node lacks counts as one without a timeout. */

@@ -1,7 +1,7 @@
 // Edits of a running task. They change only fields that do not decide what this attempt runs.
 
 import { BlanketError } from "../../core/errors.ts";
-import { amendFeature, missingFeatures } from "../../core/features.ts";
+import { missingFeatures } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { noTimeLimit, type Occupant, without } from "../../core/placement/host.ts";
@@ -60,7 +60,6 @@ export function amendedSpec(deps: AmendDeps, record: TaskRecord, edit: TaskEdit)
     throw new BlanketError("TRANSITION_ILLEGAL", message, { id, state: ownState(record) });
   }
   assertNodeSupports(deps, decided.spec);
-  assertClusterSupports(deps, { requires: [amendFeature] }, "editing a running task");
   const spec = editSpec(decided.spec, edit);
   const added = { requires: missingFeatures(spec, decided.spec.requires) };
   assertClusterSupports(deps, added);

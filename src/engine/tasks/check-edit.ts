@@ -5,11 +5,10 @@ import { BlanketError } from "../../core/errors.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import { isGroup, variablePrefix } from "../../core/group/plan.ts";
 import { withPool, ruleOf } from "../../core/pool/membership.ts";
-import { featuresOfKeys } from "../../core/task-type/key-features.ts";
 import { isFilePart, authorOf } from "../../core/task-type/submitted-file.ts";
 import { type TaskEdit, replacesFile, editedFiles } from "../../core/task/edit.ts";
 import { changesKind, withNewDefaults } from "../../core/task/refile.ts";
-import { type TaskSpec, requiring } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import type { PlainSubmission } from "../../core/task/submission.ts";
 import { changeUserFields, pickUserFields } from "../../core/task/user-fields.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
@@ -102,7 +101,7 @@ async function withNewFile(
     defaultSpec(deps, old.type, spec),
     defaultSpec(deps, { ...type, priority }, spec),
   );
-  return requiring(withPool(next, ruleOf(type), deps.ports.types.all), ...featuresOfKeys(type));
+  return withPool(next, ruleOf(type), deps.ports.types.all);
 }
 
 /** Adds the driver that a submission with the edited options would get. */

@@ -39,7 +39,7 @@ export async function saveFiles(
 ): Promise<StoredBlob> {
   const { id } = task;
   const tree = await pack(deps, task, attempt, paths);
-  await requireFeature(deps, task, attempt);
+  await markSpec(deps, task, attempt);
   if (await replicateBlobs(deps, votersOf(task.working), checkpointFiles({ tree }))) return tree;
   const message = `the files could not be copied to a quorum of the voters of ${id}, so the checkpoint was not saved; send it again.`;
   throw new BlanketError("TASK_UNDECIDED", message, { id });
@@ -66,8 +66,8 @@ async function pack(
   throw new BlanketError("FILE_UNKNOWN", message, { path });
 }
 
-/** Keeps the nodes that would ignore the files from claiming a later attempt. */
-async function requireFeature(deps: CheckpointFilesDeps, task: LiveTask, n: number): Promise<void> {
+/** Marks the spec, so that a later attempt looks for the newest files before it starts. */
+async function markSpec(deps: CheckpointFilesDeps, task: LiveTask, n: number): Promise<void> {
   await requireDuring(deps, task, n, (spec) =>
     savesCheckpointFiles(spec)
       ? undefined

@@ -1,5 +1,4 @@
 import { BlanketError } from "../../core/errors.ts";
-import { checkpointFilesFeature } from "../../core/features.ts";
 import { attemptKey } from "../../core/journal.ts";
 import { nextCheckpoint } from "../../core/output/checkpoint.ts";
 import { assertNotPack } from "../../core/pack/refusals.ts";
@@ -14,7 +13,6 @@ import { attemptNotOwned } from "../execution/external-attempt.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import { storeOnVoters } from "../files/seed-voters.ts";
 import { callNode } from "../membership/call-node.ts";
-import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica, LiveTask } from "../replica/replica.ts";
 import type { Merger } from "../replication/merge-records.ts";
@@ -63,9 +61,6 @@ export function createCheckpoints(deps: CheckpointDeps): Checkpoints {
       const { value } = record.decided;
       if (value.phase !== "CLAIMED") throw illegal(record, "given a checkpoint");
       assertNotPack(record, "given a checkpoint", "submit the array without pack");
-      if (parts.files) {
-        assertClusterSupports(deps, { requires: [checkpointFilesFeature] }, "saving files");
-      }
       const request = { kind: "checkpoint", id: record.id, attempt, ...parts } as const;
       if (value.owner === deps.options.nodeId) return store(request);
       const waitMs = parts.files && forwardedMsMax;

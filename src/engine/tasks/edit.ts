@@ -75,7 +75,7 @@ export interface Editor {
   setPaused(id: TaskId, paused: boolean, revisions?: Revisions): Promise<TaskRecord>;
   /** Decides that a group is cancelled. Its voters then cancel the members, and close it. */
   cancelGroup(id: TaskId, revisions: Revisions): Promise<TaskRecord>;
-  /** Decides that a run stops all steps but its `always` steps. @throws FEATURE_UNSUPPORTED */
+  /** Decides that a run stops all steps but its `always` steps. */
   teardown(id: TaskId, revisions: Revisions): Promise<TaskRecord>;
   /** Records the answer to a step's question. @throws TRANSITION_ILLEGAL if it is not open */
   answer(id: TaskId, step: number, answer: NonNullable<Approval["answer"]>): Promise<TaskRecord>;
@@ -130,7 +130,7 @@ export function createEditor(deps: EditorDeps): Editor {
     teardown: async (id, revisions) =>
       apply(
         id,
-        groupChange(deps, "cancelled", revisions, ({ decided }) => tornDown(deps, decided.spec)),
+        groupChange(deps, "cancelled", revisions, ({ decided }) => tornDown(decided.spec)),
       ),
     answer: async (id, step, answer) =>
       apply(
@@ -267,8 +267,7 @@ function groupChange(
   };
 }
 
-function tornDown(deps: EditorDeps, spec: TaskSpec): TaskSpec {
-  assertClusterSupports(deps, { requires: [pipelinesFeature] }, "a teardown");
+function tornDown(spec: TaskSpec): TaskSpec {
   const progress = spec.progress && ({ teardown: "cancelled", ...spec.progress } as const);
   return requiring({ ...spec, ...(progress && { progress }) }, pipelinesFeature);
 }
@@ -282,7 +281,7 @@ function editChange(
   const tooLate = (record: TaskRecord): BlanketError => alreadyClaimed(deps, record);
   function contentOf(edited: TaskSpec): Content {
     const isNewWork = changesWhatRuns(changedFields(edit));
-    const limited = isNewWork ? underRights(deps, edited, rights) : edited;
+    const limited = isNewWork ? underRights(edited, rights) : edited;
     const spec = withEditor(withChanger(limited, by), editor);
     return { hash: specHash(deps.ports.hash, spec), spec };
   }

@@ -20,7 +20,7 @@ test("matching keeps as many items as both lists have, each at an index of its o
   const list = fc.array(fc.constantFrom("a", "b", "c", "d", "e"), { maxLength: 12 });
   fc.assert(
     fc.property(list, list, (before, after) => {
-      const change = matchItems(listOf(before), listOf(after), true);
+      const change = matchItems(listOf(before), listOf(after));
       const places = before.flatMap((_, position) => movedIndex(change, position + 1) ?? []);
       expect(new Set(places).size).toBe(places.length);
       const kept = before.flatMap((item, position) => {
@@ -37,9 +37,9 @@ test("matching keeps as many items as both lists have, each at an index of its o
 
 test("a reversed list of 10,000 items keeps them all, and an insertion is one move", () => {
   const items = Array.from({ length: 10_000 }, (_, number) => `s${number}`);
-  const reversed = matchItems(listOf(items), listOf(items.toReversed()), true);
+  const reversed = matchItems(listOf(items), listOf(items.toReversed()));
   expect(items.every((_, at) => keptIndex(reversed, at + 1) === 10_000 - at)).toBe(true);
-  const inserted = matchItems(listOf(items), listOf(["new", ...items]), true);
+  const inserted = matchItems(listOf(items), listOf(["new", ...items]));
   expect(inserted).toEqual({ ranges: [], moves: [[1, 10_000, 1]] });
 });
 

@@ -6,7 +6,6 @@ import { isLimited, ownerLimitsOf } from "../../../core/access/owner.ts";
 import { personOf } from "../../../core/access/person.ts";
 import type { CreatedToken, TokenView } from "../../../core/access/token-view.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import { ownersFeature } from "../../../core/features.ts";
 import { hexOf } from "../../../core/ids.ts";
 import { limits } from "../../../core/limits.ts";
 import { rfc3339 } from "../../../core/rfc3339.ts";
@@ -19,7 +18,6 @@ import type { EnginePorts, EngineOptions } from "../../base/ports.ts";
 import { assertReady, assertLoaded, type Session } from "../../base/session.ts";
 import { hasAccount } from "../../execution/absent-accounts.ts";
 import type { Runs } from "../../execution/runs.ts";
-import { assertClusterSupports } from "../../membership/feature-gate.ts";
 import type { Members } from "../../membership/members.ts";
 import { createBearerApi, hashOf } from "./bearers.ts";
 import { createLinkApi } from "./sign-in-links.ts";
@@ -81,12 +79,6 @@ async function createToken(
 
 async function assertCanCreate(deps: AccessApiDeps, requested: NewToken): Promise<void> {
   assertReady(deps);
-  if (requested.types !== undefined) {
-    assertClusterSupports(deps, { requires: ["restricted-tokens"] }, "a restricted token");
-  }
-  if ((requested.user ?? requested.own ?? requested.maxPriority) !== undefined) {
-    assertClusterSupports(deps, { requires: [ownersFeature] }, "this token");
-  }
   if (requested.account !== undefined) await assertListed(deps, requested.account);
 }
 

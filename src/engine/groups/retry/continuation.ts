@@ -6,7 +6,6 @@ import { retryViews } from "../../../core/group/rounds.ts";
 import type { StepRetryView } from "../../../core/group/view.ts";
 import { type TaskRecord, withSpec } from "../../../core/task/record.ts";
 import { requiring, type TaskSpec } from "../../../core/task/spec.ts";
-import { featuresSomeNodeLacks } from "../../membership/feature-gate.ts";
 import type { InputsDeps } from "../inputs.ts";
 import { stepChanges } from "../step-changes.ts";
 import { knownProgress, type KnownProgressDeps } from "./known-progress.ts";
@@ -58,9 +57,8 @@ export async function withKeptWork(
   from: readonly string[],
 ): Promise<{ readonly spec: TaskSpec; readonly steps: readonly StepRetryView[] }> {
   const { spec, value } = original.decided;
-  const isMixed = featuresSomeNodeLacks(deps, { requires: [pipelinesFeature] }).length > 0;
   const whole = { spec: copy, steps: [] };
-  if (!spec.progress || original.imported || isGang(spec) || isMixed) return whole;
+  if (!spec.progress || original.imported || isGang(spec)) return whole;
   // Without the old plan, nothing tells which steps are the same.
   if ((await deps.plans.of(spec).catch(undefinedIf("FILES_GONE"))) === undefined) return whole;
   const next = { spec: copy, from, round: value.n + 1 };

@@ -16,7 +16,6 @@ import type { Redo, StepChange } from "../../../core/group/rounds.ts";
 import { limits } from "../../../core/limits.ts";
 import type { TaskRecord } from "../../../core/task/record.ts";
 import { requiring, type TaskSpec } from "../../../core/task/spec.ts";
-import { assertClusterSupports } from "../../membership/feature-gate.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { Row } from "../../replica/rows/row.ts";
 import { lagging } from "../availability.ts";
@@ -105,7 +104,7 @@ export function asRequested(
 
 /**
  * Checks the paths against `last` and against `spec`, with which it continues. Returns that spec
- * with the features that the paths need. @throws FIELD_INVALID, FEATURE_UNSUPPORTED, NODE_SYNCING
+ * with the features that the paths need. @throws FIELD_INVALID, NODE_SYNCING
  */
 export async function withPathsChecked(
   deps: InputsDeps,
@@ -121,7 +120,6 @@ export async function withPathsChecked(
   let isNested = false;
   for (const path of from) isNested = (await checkPath(deps, last, spec, path, "")) || isNested;
   if (!isNested) return spec;
-  assertClusterSupports(deps, { requires: [preciseRetriesFeature] }, "a retry inside a nested run");
   return requiring(spec, preciseRetriesFeature);
 }
 

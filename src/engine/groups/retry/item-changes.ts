@@ -8,12 +8,8 @@ import type { Redo } from "../../../core/group/rounds.ts";
 const movedNamedMax = 3;
 
 /** Undefined if the two arrays are equal. */
-export function compareItems(
-  before: Items,
-  after: Items,
-  mayMove: boolean,
-): Omit<Redo, "kept"> | undefined {
-  const change = matchItems(before, after, mayMove);
+export function compareItems(before: Items, after: Items): Omit<Redo, "kept"> | undefined {
+  const change = matchItems(before, after);
   if (change.ranges.length === 0 && !change.moves && after.count === before.count) return undefined;
   const old = columnsOf(before);
   const current = columnsOf(after);

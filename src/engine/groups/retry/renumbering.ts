@@ -49,10 +49,9 @@ export async function plannedRound(
 function keepersOf({ members, options }: InputsDeps, group: TaskRecord): readonly NodeId[] {
   const successors = members.isDeparting(options.nodeId) ? members.successors(group) : [];
   if (successors.length > 0) return successors;
-  return members.votersFor(group.id, { requires: [preciseRetriesFeature] }, new Set());
+  return members.votersFor(group.id, {}, new Set());
 }
 
-/** An older node would count each member for the item that now has its old index. */
 export function withProgress(spec: TaskSpec, progress: Progress) {
   const next = { ...spec, progress };
   return progress.renumberings ? { ...requiring(next, preciseRetriesFeature), progress } : next;
