@@ -44,23 +44,13 @@ export interface WorldOptions {
   readonly describe?: (id: NodeId, fields: { readonly boot: number }) => Member;
 }
 
-/** One start in three is of a version that cannot compare member lists by digest. */
-function ofMixedVersions(id: NodeId, { boot }: { readonly boot: number }): Member {
-  return memberOf(id, { boot });
-}
-
 /** `size` machines; the first one is the seed of the others. */
 export function createWorld(
   seed: number,
   size: number,
   options: WorldOptions = {},
 ): MembershipWorld {
-  const {
-    step = stepMembership,
-    started = size,
-    idPrefix = "n",
-    describe = ofMixedVersions,
-  } = options;
+  const { step = stepMembership, started = size, idPrefix = "n", describe = memberOf } = options;
   const chance = createChance(seed);
   const timeline = createTimeline();
   const names = Array.from({ length: size }, (_, index) => `${idPrefix}${index + 100}` as NodeId);
