@@ -31,6 +31,8 @@ export const policies = {
   ownNode: { isTransient: isRestarting, pausesMs: [500], patienceMs: 300_000 },
   /** A new cluster refuses changes for a moment while it chooses its voters. */
   newCluster: { isTransient: isUnavailable, pausesMs: [500], patienceMs: 15_000 },
+  /** The node lacks a record, which another node is about to send it. */
+  syncing: { isTransient: isSyncing, pausesMs: [500], patienceMs: 30_000 },
 } satisfies Record<string, Policy>;
 
 /** A node that answers, and then breaks off at the same byte each time, cannot read that far. */
@@ -45,6 +47,10 @@ function mayContinue(error: unknown, earlier: readonly unknown[]): boolean {
   if (hasCode(error, "STORE_UNAVAILABLE")) return false;
   // The node ends a request after 15 minutes.
   return hasCode(error, "BODY_MALFORMED") || isOutage(error);
+}
+
+function isSyncing(error: unknown): boolean {
+  return hasCode(error, "NODE_SYNCING");
 }
 
 function isRestarting(error: unknown, earlier: readonly unknown[]): boolean {

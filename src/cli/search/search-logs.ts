@@ -48,10 +48,10 @@ async function* partsOf(
 ): AsyncGenerator<Searched> {
   if (leaf.task.state === "SUCCESS" && states?.includes("SUCCESS") === false) return;
   for (const part of leaf.task.pack ? await itemsOf(client, leaf) : [leaf]) {
-    const { task, output } = part;
+    const { task } = part;
     if (nodes?.includes(task.node ?? "") === false) continue;
-    // Its report is unavailable, so its items may be in any state, and a match in any of them.
-    if (task.pack && output) yield { ...task, index: null };
+    // Its items are unknown, so they may be in any state, and a match in any of them.
+    if (task.pack) yield { ...task, index: null };
     else if (states?.includes(task.state) !== false) yield { ...task, leaf: part };
   }
 }
@@ -90,13 +90,12 @@ export async function* searchLogs(
 ): AsyncGenerator<Found> {
   const left = new AbortController();
   const ahead: AsyncIterable<Found>[] = [];
-  const find = createFinder(client, text);
   try {
     for await (const task of tasks) {
       options.signal?.throwIfAborted();
       if (!task.group && task.startedAt === null && task.attempts.length === 0) continue;
       const signal = AbortSignal.any([left.signal, options.signal ?? []].flat());
-      ahead.push(started(searchTask(task, find(task, { ...options, signal }))));
+      ahead.push(started(searchTask(task, findingsIn(client, task, text, { ...options, signal }))));
       if (ahead.length === limits.logSearchesAheadMax) yield* ahead.shift() ?? [];
     }
     for (const search of ahead) yield* search;
@@ -116,26 +115,20 @@ function started<T>(source: AsyncGenerator<T>): AsyncIterable<T> {
   })();
 }
 
-/** A 0.3.0 node searches a pack as a whole. Only a log with findings is downloaded and split. */
-function createFinder(client: Client, text: string) {
-  const packs = new Map<string, Promise<boolean>>();
-  async function hasFindings(id: string, options: SearchOptions): Promise<boolean> {
-    for await (const _ of client.searchLog(id, text, options)) return true;
-    return false;
-  }
-  return async function* ({ id, leaf }: Searched, options: SearchOptions) {
-    const { item, output } = leaf ?? {};
-    if (output === undefined || (item && options.attempt !== undefined))
-      return yield* client.searchLog(id, text, { ...options, item: item?.index ?? options.item });
-    if (item === undefined) {
-      if (!packs.has(id)) packs.set(id, hasFindings(id, options));
-      if (!(await packs.get(id))) return;
-    }
-    const pieces = selectOutput(await output(), { stream: options.stream ?? "both" });
-    for (const stream of logStreams)
-      for await (const batch of searchLog(selectOutput(pieces, { stream }), stream, text))
-        yield* batch;
-  };
+/** Searches an item's log here if the list of items included it. */
+async function* findingsIn(
+  client: Client,
+  { id, leaf }: Searched,
+  text: string,
+  options: SearchOptions,
+): AsyncGenerator<LogFinding> {
+  const { item, output } = leaf ?? {};
+  if (output === undefined || options.attempt !== undefined)
+    return yield* client.searchLog(id, text, { ...options, item: item?.index ?? options.item });
+  const pieces = selectOutput(await output(), { stream: options.stream ?? "both" });
+  for (const stream of logStreams)
+    for await (const batch of searchLog(selectOutput(pieces, { stream }), stream, text))
+      yield* batch;
 }
 
 async function* searchTask(

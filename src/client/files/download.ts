@@ -13,7 +13,6 @@ import { countText } from "../../present/count.ts";
 import { escaped } from "../../present/escape.ts";
 import { invalidFlag, refuseFlags } from "../../present/invalid-flag.ts";
 import type { Observer } from "../api/observer.ts";
-import { hasCode } from "../failures.ts";
 import { isAboutMember, leavesOf, type Leaf, type OutputSource } from "../follow/members.ts";
 import { itemsOf } from "../follow/pack-items.ts";
 import { eachAtOnce } from "../follow/requests.ts";
@@ -224,16 +223,15 @@ async function launchedItems(client: FileSource, { group }: TaskView, pack: Leaf
 }
 
 /** The tarball of a pack without inputs has all files of its items. */
-function sharesTarball({ item, output }: Leaf): boolean {
-  return item ? !item.hasInputs : output !== undefined;
+function sharesTarball({ item }: Leaf): boolean {
+  return item?.hasInputs === false;
 }
 
 /** Rethrows an error that concerns other members too. */
 function omitUnavailable(omitted: OmissionList, leaves: readonly Leaf[], error: unknown): void {
-  const isOldHolder = leaves[0]?.item !== undefined && hasCode(error, "FEATURE_UNSUPPORTED");
-  if (!isOldHolder && !isAboutMember(error)) throw error;
+  if (!isAboutMember(error)) throw error;
   for (const { path } of leaves)
-    omitted.add({ path: `${path.join("/")}/`, reason: (error as Error).message, isLoss: true });
+    omitted.add({ path: `${path.join("/")}/`, reason: error.message, isLoss: true });
 }
 
 /** A step may have a name that Windows does not allow, such as `aux`. Its files are then a loss. */
@@ -243,9 +241,8 @@ function hasFolder({ path }: Leaf, omitted: OmissionList): boolean {
   return reason === undefined;
 }
 
-/** A pack without a report has started no item. */
-function hasRun({ task, output }: Leaf): boolean {
-  return task.startedAt !== null && (task.pack === undefined || output !== undefined);
+function hasRun({ task }: Leaf): boolean {
+  return task.startedAt !== null;
 }
 
 const escapes: Readonly<Record<string, string>> = {

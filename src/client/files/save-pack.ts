@@ -67,36 +67,29 @@ export async function savePack(
     }
     await mkdir(join(directory, folder), { recursive: true });
     for (const stream of outputs ? [] : logStreams) {
-      const path = `${folder}/${logName(stream)}`;
-      const { bytes, isCut } = await saveLog(client, leaf, stream, join(directory, path));
-      // A 0.3.0 node limits the whole pack, so even a short log can be cut.
-      if (isCut && !leaf.item) {
-        const reason = "the part that was cut when the pack's log exceeded log_bytes_max";
-        omitted.add({ path, reason, isLoss: false });
-      }
+      saved.bytes += await saveLog(client, leaf, stream, join(directory, folder, logName(stream)));
       saved.files += 1;
-      saved.bytes += bytes;
     }
   }
   const omissions = omitted.result();
   return { ...saved, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
 }
 
+/** Returns the size of the file. */
 async function saveLog(client: OutputSource, leaf: Leaf, stream: LogStream, path: string) {
-  const saved = { bytes: 0, isCut: false };
+  let sizeBytes = 0;
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for await (const piece of outputOf(client, leaf, { stream, follow: false })) {
       if (piece.kind === "end") continue;
       const isCut = piece.kind === "cut";
       // As in the tarball of a task, the marker starts a line.
       const bytes = isCut ? Buffer.concat([Buffer.from("\n"), bytesOf(piece)]) : piece.bytes;
-      saved.isCut ||= isCut;
-      saved.bytes += bytes.length;
+      sizeBytes += bytes.length;
       yield bytes;
     }
   }
   // The item may have left a link of that name.
   await rm(path, { force: true, recursive: true });
   await writeFile(path, chunks());
-  return saved;
+  return sizeBytes;
 }

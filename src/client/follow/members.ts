@@ -6,7 +6,6 @@ import { limits } from "../../core/limits.ts";
 import type { PackItem } from "../../core/pack/item-view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import type { ResultRequests } from "../files/results.ts";
 import type { LogOptions, OutputItem } from "../log.ts";
 import type { TaskQuery } from "../task-query.ts";
 import { patiently } from "./requests.ts";
@@ -17,10 +16,10 @@ export interface MemberSource extends WaitSource {
   tasks(query: TaskQuery): Promise<readonly TaskView[]>;
   countTasks(query: TaskQuery): Promise<number>;
   steps(id: string): Promise<readonly StepView[]>;
-  items?(id: string, options?: { readonly logs?: boolean }): Promise<readonly PackItem[]>;
+  items(id: string, options?: { readonly logs?: boolean }): Promise<readonly PackItem[]>;
 }
 
-export interface OutputSource extends MemberSource, Pick<ResultRequests, "resultFile"> {
+export interface OutputSource extends MemberSource {
   readOutput(id: string, options: LogOptions & { follow: boolean }): AsyncIterable<OutputItem>;
 }
 
@@ -43,9 +42,9 @@ export interface Leaf {
   readonly columns?: readonly string[] | undefined;
   /** It is followed together with the other ranks of its gang. */
   readonly isRank?: true;
-  /** Set for an item of a pack, if the node serves it. */
+  /** Set for an item of a pack. */
   readonly item?: PackItem;
-  /** The log of an item, if it needs no request of its own. */
+  /** The log of an item, if it needs no request of its own. Rejects if a pack's items are unknown. */
   readonly output?: () => Promise<readonly Piece[]>;
 }
 

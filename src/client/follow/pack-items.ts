@@ -1,12 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { BlanketError } from "../../core/errors.ts";
+import { shortIdDigits } from "../../core/ids.ts";
 import { holeText } from "../../core/log/hole.ts";
 import { itemView, type PackItem } from "../../core/pack/item-view.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { hasFailed } from "../../core/task/state.ts";
 import { hasCode } from "../failures.ts";
 import type { LogOptions, OutputItem } from "../log.ts";
-import { cutPack } from "./cut-pack.ts";
+import { policies, withRetries } from "../retry.ts";
 import {
   isAboutMember,
   type Leaf,
@@ -17,21 +19,10 @@ import {
 } from "./members.ts";
 import { patiently } from "./requests.ts";
 
-/**
- * The items of a pack in order, each as if it were a task, with the id of the pack that ran it.
- * Undefined if the node is too old to list them, or cannot read the array's file of items.
- */
-export async function listedItems(
-  client: MemberSource,
-  leaf: Leaf,
-  logs = false,
-): Promise<readonly Leaf[] | undefined> {
+/** The items of a pack in order, each as if it were a task, with the id of the pack that ran it. */
+async function listItems(client: MemberSource, leaf: Leaf, logs: boolean): Promise<Leaf[]> {
   const { task, path } = leaf;
-  const items = await client.items?.(task.id, { logs }).catch((error: unknown) => {
-    const isUnlisted = hasCode(error, "ROUTE_UNKNOWN") || hasCode(error, "NODE_SYNCING");
-    if (!isUnlisted && !isAboutMember(error)) throw error;
-  });
-  if (items === undefined) return undefined;
+  const items = await client.items(task.id, { logs });
   const isStale = task.startedAt === null && items.some(({ attempt }) => attempt > 0);
   const packs = new Map(isStale ? [] : [[task.id, task]]);
   const leaves: Leaf[] = [];
@@ -50,13 +41,40 @@ function isLaunched({ state }: PackItem): boolean {
   return state !== "SKIPPED";
 }
 
-/** Like `listedItems`, with any node. With `isForOutputs`, the logs are not needed. */
+/** Undefined if the node is syncing, or cannot read the array's file of items. */
+export function listedItems(
+  client: MemberSource,
+  leaf: Leaf,
+  logs = false,
+): Promise<readonly Leaf[] | undefined> {
+  return listItems(client, leaf, logs).catch((error: unknown) => {
+    if (!hasCode(error, "NODE_SYNCING") && !isAboutMember(error)) throw error;
+    return undefined;
+  });
+}
+
+/**
+ * Waits for a node that is syncing. If it cannot read the array's file of items, the pack stands
+ * for its items, and its `output` rejects. With `isForOutputs`, the logs are not needed.
+ * @throws NODE_SYNCING
+ */
 export async function itemsOf(
-  client: OutputSource,
+  client: MemberSource,
   leaf: Leaf,
   isForOutputs = false,
 ): Promise<readonly Leaf[]> {
-  return (await listedItems(client, leaf, !isForOutputs)) ?? cutPack(client, leaf, isForOutputs);
+  try {
+    return await withRetries(policies.syncing, () => listItems(client, leaf, !isForOutputs));
+  } catch (error) {
+    if (!isAboutMember(error)) throw error;
+    return [{ ...leaf, output: () => Promise.reject(unlisted(leaf.task.id, error)) }];
+  }
+}
+
+function unlisted(id: string, cause: BlanketError): BlanketError {
+  const pack = id.slice(0, shortIdDigits);
+  const message = `cannot list the items of the pack ${pack}: ${cause.message} To read the pack as a whole, run \`blanket logs ${pack}\` or \`blanket get ${pack}\`.`;
+  return new BlanketError(cause.code, message, cause.details, cause);
 }
 
 const itemsPollMs = 1_000;
