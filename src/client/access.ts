@@ -43,11 +43,11 @@ export interface AccessRequests {
   createSignInLink(): Promise<SignInLink>;
   owners(): Promise<readonly OwnerView[]>;
   hours(query: HoursQuery): Promise<HoursView>;
-  /** By name, id or unique prefix of an id. A node before 0.3.0 does not name the work. */
+  /** By name, id or unique prefix of an id. */
   removeAccessToken(
     nameOrId: string,
     stop?: boolean,
-  ): Promise<TokenView & UnconfirmedNodes & Partial<TokenWork>>;
+  ): Promise<TokenView & UnconfirmedNodes & TokenWork>;
 }
 
 export function accessRequests(http: Http): AccessRequests {

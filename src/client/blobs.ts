@@ -21,10 +21,8 @@ export interface MissingBlobs {
   readonly missing: readonly string[];
   /** The node's size limit for one blob. */
   readonly bytesMax: number;
-  /** The bytes that the node has of broken uploads. Absent if it is too old to continue them. */
-  readonly received?: Readonly<Record<string, number>>;
-  /** Absent if the node is too old for `modifiedAt` and `times`. */
-  readonly keepsTimes?: boolean;
+  /** The bytes that the node has of broken uploads. */
+  readonly received: Readonly<Record<string, number>>;
 }
 
 /** The blobs of a task that is about to be submitted, and what decides where it can run. */
@@ -37,7 +35,7 @@ export interface NewBlob {
   read(start?: number): AsyncIterable<Uint8Array>;
 }
 
-/** These requests are safe to repeat. A 0.1.0 node rejects them with ROUTE_UNKNOWN. */
+/** These requests are safe to repeat. */
 export interface BlobRequests {
   /** Returns the hashes whose content the cluster lacks. The node keeps the others for an hour. */
   missingBlobs(hashes: readonly string[]): Promise<MissingBlobs>;

@@ -30,7 +30,6 @@ import {
   followLog,
   listItems,
   logLines,
-  logOrder,
   watchingTailOnly,
   type LogItem,
   type LogOptions,
@@ -47,13 +46,7 @@ import { scheduleRequests, type ScheduleRequests } from "./schedules.ts";
 import { type StreamRequests, streamRequests } from "./streams/streams.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import type { NewTask } from "./submit.ts";
-import {
-  explainOldNode,
-  ifTooOld,
-  type TaskQuery,
-  withGroupFields,
-  withStepFields,
-} from "./task-query.ts";
+import { type TaskQuery } from "./task-query.ts";
 import { typeRequests, type TypeRequests } from "./task-types.ts";
 import { type UploadRequests, uploadRequests } from "./uploads/requests.ts";
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
@@ -72,9 +65,6 @@ interface CheckpointReport {
   readonly files?: readonly string[];
   readonly attempt?: number;
 }
-
-/** @public Programs may import this file by its path. */
-export type { FetchedArchive } from "./files/results.ts";
 
 /**
  * REST client for a cluster. A unique prefix, name or key works in place of a task id. Every method
@@ -156,6 +146,7 @@ export interface Client
     id: string,
     options: LogOptions & { readonly follow: boolean },
   ): AsyncGenerator<OutputItem>;
+  /** How stdout and stderr interleave. */
   logOrder(id: string, attempt?: number): Promise<LogOrder>;
   /** Returns the current raw contents of one log file. */
   readLog(
@@ -267,21 +258,14 @@ function taskRequests(http: Http) {
   const api = apiOf(http);
   /** Stopping a process can take as long as its task type allows. */
   const change = (action: "cancel" | "retry", id: string, isForced = false) =>
-    api(`PUT /task/:id/${action}`, { id, force: isForced || undefined }, undefined, noTimeout).then(
-      withGroupFields,
-    );
+    api(`PUT /task/:id/${action}`, { id, force: isForced || undefined }, undefined, noTimeout);
   const setPaused = (action: "pause" | "resume", id: string) =>
-    api(`PUT /task/:id/${action}`, { id }, undefined, noTimeout).then(withGroupFields);
+    api(`PUT /task/:id/${action}`, { id }, undefined, noTimeout);
   return {
-    tasks: (query) =>
-      api("GET /task/", query).then((tasks) => tasks.map(withGroupFields), explainOldNode),
-    countTasks: ({ count: _count, ...query }) =>
-      api("GET /task/?count=true", query).catch(explainOldNode),
-    task: (id) => api("GET /task/:id", { id }).then(withGroupFields),
-    async why(id) {
-      const why = await api("GET /task/:id/why", { id });
-      return { ...why, task: withGroupFields(why.task) };
-    },
+    tasks: (query) => api("GET /task/", query),
+    countTasks: ({ count: _count, ...query }) => api("GET /task/?count=true", query),
+    task: (id) => api("GET /task/:id", { id }),
+    why: (id) => api("GET /task/:id/why", { id }),
     removeTask: (id, force) =>
       api("DELETE /task/:id", { id, force: force || undefined }, undefined, noTimeout),
     cancelTask: (id, isForced) => change("cancel", id, isForced),
@@ -294,27 +278,21 @@ function taskRequests(http: Http) {
     saveCheckpoint(id, checkpoint) {
       // The node is silent while it copies the files.
       const timeout = checkpoint.files && noTimeout;
-      return api("PUT /task/:id/checkpoint", { id }, checkpoint, timeout).then(withGroupFields);
+      return api("PUT /task/:id/checkpoint", { id }, checkpoint, timeout);
     },
-    tellProgress: (id, progress) =>
-      api("PUT /task/:id/progress", { id }, progress).then(withGroupFields),
+    tellProgress: (id, progress) => api("PUT /task/:id/progress", { id }, progress),
   } satisfies Partial<Client>;
 }
 
 function groupRequests(http: Http) {
   const api = apiOf(http);
   return {
-    steps: async (id) => (await api("GET /task/:id/steps", { id })).map(withStepFields),
+    steps: (id) => api("GET /task/:id/steps", { id }),
     members: (id, query) => api("GET /task/:id/members", { ...query, id }),
     items: (id, options) => listItems(http, id, options?.logs),
-    teardownTask: (id) =>
-      api("PUT /task/:id/cancel", { id, teardown: true }, undefined, noTimeout).catch(
-        ifTooOld("a teardown"),
-      ),
+    teardownTask: (id) => api("PUT /task/:id/cancel", { id, teardown: true }, undefined, noTimeout),
     answerStep: (id, answer, step) =>
-      api(`PUT /task/:id/${answer}`, { id, step }, undefined, noTimeout).catch(
-        ifTooOld("approvals"),
-      ),
+      api(`PUT /task/:id/${answer}`, { id, step }, undefined, noTimeout),
   } satisfies Partial<Client>;
 }
 
@@ -324,7 +302,7 @@ function logRequests(http: Http) {
     logLines: (id, options) => logLines(watchingTailOnly(http, options.onTailOnly), id, options),
     readOutput: (id, options) =>
       readOutput(watchingTailOnly(http, options.onTailOnly), id, options),
-    logOrder: (id, attempt) => logOrder(http, id, attempt),
+    logOrder: (id, attempt) => apiOf(http)("GET /task/:id/log/order", { id, attempt }),
     readLog: (id, stream, attempt, onTailOnly) =>
       readRawLog(watchingTailOnly(http, onTailOnly), { id, stream, attempt }),
   } satisfies Partial<Client>;

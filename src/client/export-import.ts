@@ -1,12 +1,11 @@
-import { BlanketError } from "../core/errors.ts";
 import { encodedName } from "../core/file-name.ts";
+import type { GroupFieldsView } from "../core/group/view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import { endpoint, type Params } from "./api/endpoint.ts";
-import { hasCode } from "./failures.ts";
 import type { Http } from "./http.ts";
 import { bodyWith, type UploadFile } from "./multipart.ts";
-import { explainOldNode, type TaskQuery, withGroupFields } from "./task-query.ts";
+import { type TaskQuery } from "./task-query.ts";
 
 export interface ExportOptions {
   /** RFC 3339, or unix seconds. */
@@ -45,11 +44,9 @@ export function exportImportRequests(http: Http) {
   const api = apiOf(http);
   return {
     archivedTasks: (query: ArchiveQuery): Promise<readonly TaskView[]> =>
-      api("GET /task/archived", query).then((tasks) => tasks.map(withGroupFields), explainOldNode),
+      api("GET /task/archived", query).then((tasks) => tasks.map(withGroupFields)),
     exportTasks: ({ since, types, all }: ExportOptions) =>
-      http
-        .open(endpoint("GET /task/export", { since, types, all: all || undefined }))
-        .catch(explainMissingAll),
+      http.open(endpoint("GET /task/export", { since, types, all: all || undefined })),
     exportUpload: (id: string, sha256: string) =>
       // The node is silent while it fetches the upload from a peer.
       http.open({ ...endpoint("GET /task/:id/uploads/:sha256", { id, sha256 }), ...noTimeout }),
@@ -60,7 +57,7 @@ export function exportImportRequests(http: Http) {
     importTask: (line: string, archives: readonly UploadFile[]) =>
       postLine(http, {}, line, archives),
     importUnfinished: (line: string, uploads: readonly UploadFile[]) =>
-      postLine(http, { all: true }, line, uploads).catch(explainMissingAll),
+      postLine(http, { all: true }, line, uploads),
   };
 }
 
@@ -73,12 +70,20 @@ async function postLine(
   const body = bodyWith(line, files);
   const request = { ...endpoint("POST /task/import", query), ...noTimeout, ...body };
   const { status, text } = await http.text(request);
-  return { task: withGroupFields(JSON.parse(text) as TaskView), created: status === 201 };
+  return { task: JSON.parse(text) as TaskView, created: status === 201 };
 }
 
-/** Version 0.1.0 rejects the parameter `all` as unknown. */
-function explainMissingAll(error: unknown): never {
-  if (!hasCode(error, "QUERY_INVALID") || error.details["field"] !== "all") throw error;
-  const sentence = "this node is too old to export or import unfinished tasks; upgrade it first.";
-  throw new BlanketError("FEATURE_UNSUPPORTED", sentence, {}, error);
+const ungrouped: GroupFieldsView = {
+  group: null,
+  parent: null,
+  step: null,
+  index: null,
+  item: null,
+  after: [],
+  result: null,
+};
+
+/** A node sends an archived task as it was stored, which may be without the fields of groups. */
+function withGroupFields(task: TaskView): TaskView {
+  return Object.hasOwn(task, "group") ? task : { ...task, ...ungrouped };
 }

@@ -1,6 +1,5 @@
 import type { LogChoice } from "../contract/rest/log-position.ts";
-import { BlanketError, undefinedIf } from "../core/errors.ts";
-import type { LogOrder } from "../core/log/order.ts";
+import { BlanketError } from "../core/errors.ts";
 import type { LogPiece, PackItem } from "../core/pack/item-view.ts";
 import type { LogStream } from "../core/task/results.ts";
 import { isFinal, type TaskState } from "../core/task/state.ts";
@@ -97,37 +96,19 @@ export async function* logLines(
   for await (const event of readStream(http, { path, signal })) yield logItem(event, stream);
 }
 
-/**
- * A task's exact output: with `follow` until the task ends, and otherwise what is there now. A
- * 0.1.0 node can only send lines, so its line ends and invalid bytes are not exact.
- */
+/** A task's exact output: with `follow` until the task ends, and otherwise what is there now. */
 export async function* readOutput(
   http: Http,
   id: string,
   options: LogOptions & { readonly follow: boolean },
 ): AsyncGenerator<OutputItem> {
-  const { follow, signal, tail } = options;
+  const { follow, signal } = options;
   const { path } = logEndpoint("log/bytes", id, options, follow);
-  try {
-    const stream = { path, signal, waitsOut: waitsForNode(http, id, options) };
-    for await (const event of (follow ? followStream : readStream)(http, stream)) {
-      const item = outputItem(event);
-      if (item !== undefined) yield item;
-      if (item?.kind === "end") return;
-    }
-  } catch (error) {
-    if (!(error instanceof BlanketError && error.code === "ROUTE_UNKNOWN")) throw error;
-    if (tail !== undefined) {
-      throw new BlanketError(
-        "COMMAND_INVALID",
-        `the node at ${http.url} is too old to start at the last lines of a log; upgrade it.`,
-      );
-    }
-    for await (const item of (follow ? followLog : logLines)(http, id, options)) {
-      yield item.kind === "end"
-        ? item
-        : { kind: "bytes", stream: item.stream, bytes: Buffer.from(`${item.text}\n`) };
-    }
+  const stream = { path, signal, waitsOut: waitsForNode(http, id, options) };
+  for await (const event of (follow ? followStream : readStream)(http, stream)) {
+    const item = outputItem(event);
+    if (item !== undefined) yield item;
+    if (item?.kind === "end") return;
   }
 }
 
@@ -185,13 +166,6 @@ function outputItem({ name, data }: ServerEvent): OutputItem | undefined {
     : undefined;
 }
 
-/** Returns how stdout and stderr interleave, or [] if the node is too old to report it. */
-export async function logOrder(http: Http, id: string, attempt?: number): Promise<LogOrder> {
-  const order = apiOf(http)("GET /task/:id/log/order", { id, attempt });
-  return (await order.catch(undefinedIf("ROUTE_UNKNOWN"))) ?? [];
-}
-
-/** @throws ROUTE_UNKNOWN if the node has version 0.3.0 or earlier */
 export async function listItems(http: Http, id: string, logs?: boolean): Promise<PackItem[]> {
   const items = await apiOf(http)("GET /task/:id/items", { id, logs });
   return items.map(({ log, ...item }) => {

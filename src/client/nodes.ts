@@ -24,7 +24,7 @@ export interface NodeRequests {
   cordonNode(nameOrId: string, isCordoned: boolean): Promise<NodeView>;
   /** Cordons the node and returns without waiting for its tasks. */
   drainNode(nameOrId: string): Promise<NodeView>;
-  /** Starts to wake a machine that has the setting `wake_on_lan`. It needs version 0.5.0. */
+  /** Starts to wake a machine that has the setting `wake_on_lan`. */
   wakeNode(nameOrId: string): Promise<{ readonly id: string }>;
   /** Starts moving everything off the nodes. Poll `evacuationProgress` until it is safe. */
   evacuateNodes(namesOrIds: readonly string[]): Promise<readonly NodeView[]>;
@@ -33,12 +33,11 @@ export interface NodeRequests {
   previewRemoval(namesOrIds: readonly string[], signal?: AbortSignal): Promise<RemovalPreview>;
   /**
    * Removes the node permanently and moves its votes. Call it again while `remaining` is above 0.
-   * Version 0.1.0 returns only the id.
    */
-  removeNode(nameOrId: string): Promise<Pick<Removal, "id"> & Partial<Removal>>;
+  removeNode(nameOrId: string): Promise<Removal>;
   /**
    * Removes lost nodes, and lets the tasks that depended on them go on or end. Call it again while
-   * `remaining` is above 0. It needs version 0.3.0.
+   * `remaining` is above 0.
    */
   recover(
     namesOrIds: readonly string[],
@@ -46,7 +45,7 @@ export interface NodeRequests {
   ): Promise<Recovery>;
   /** Status of the node that this client is connected to. */
   status(): Promise<StatusView>;
-  /** Runs the checks of `blanket doctor` on the node. It needs version 0.3.0. */
+  /** Runs the checks of `blanket doctor` on the node. */
   healthReport(): Promise<HealthReport>;
   /** The caller's name and permissions. */
   whoami(): Promise<CallerView>;

@@ -1,5 +1,4 @@
 import type { MergePatch } from "../contract/schema/merge-patch.ts";
-import { BlanketError } from "../core/errors.ts";
 import type { PreviewView, UpcomingView } from "../core/schedule/upcoming.ts";
 import type {
   BackfillView,
@@ -9,9 +8,8 @@ import type {
 } from "../core/schedule/view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf } from "./api/call.ts";
-import { hasCode } from "./failures.ts";
-import type { Http, HttpRequest } from "./http.ts";
-import { withGroupFields, ifTooOld, type TaskQuery } from "./task-query.ts";
+import type { Http } from "./http.ts";
+import { type TaskQuery } from "./task-query.ts";
 
 /** A duration in seconds or as a string such as `10m`, or a time in RFC 3339 or unix seconds. */
 type Amount = string | number;
@@ -90,46 +88,19 @@ export interface ScheduleRequests {
   upcomingTicks(options?: UpcomingOptions): Promise<UpcomingView>;
 }
 
-/** A node that has schedules has a route for each of these paths. */
-const routedPath = /^\/schedule\/(?:\w[\w.-]{0,99}(?:[/?].*)?)?$/;
-
 export function scheduleRequests(http: Http): ScheduleRequests {
-  const api = apiOf({
-    ...http,
-    json: <T>(request: HttpRequest) =>
-      http.json<T>(request).catch((error: unknown) => {
-        if (!hasCode(error, "ROUTE_UNKNOWN") || !routedPath.test(request.path)) throw error;
-        const message = "the node is too old for schedules; upgrade every node of the cluster.";
-        throw new BlanketError("FEATURE_UNSUPPORTED", message, { features: ["schedule"] }, error);
-      }),
-  });
+  const api = apiOf(http);
   return {
-    schedules: (filter = {}) => api("GET /schedule/", filter).catch(ifTooOld("owners")),
+    schedules: (filter = {}) => api("GET /schedule/", filter),
     schedule: (name) => api("GET /schedule/:name", { name }),
     setSchedule: (name, schedule, { replace } = {}) =>
-      sendToAnyRelease(schedule, (body) => api("PUT /schedule/:name", { name, replace }, body)),
-    editSchedule: (name, edit) =>
-      sendToAnyRelease(edit, (body) => api("PATCH /schedule/:name", { name }, body)),
+      api("PUT /schedule/:name", { name, replace }, schedule),
+    editSchedule: (name, edit) => api("PATCH /schedule/:name", { name }, edit),
     removeSchedule: (name) => api("DELETE /schedule/:name", { name }),
-    runSchedule: async (name) =>
-      (await api("POST /schedule/:name/run", { name })).map(withGroupFields),
+    runSchedule: (name) => api("POST /schedule/:name/run", { name }),
     backfillSchedule: (name, { dryRun, ...range }) =>
       api("POST /schedule/:name/backfill", { name, dryRun }, range),
     previewSchedule: (options) => api("GET /calendar/preview", options),
     upcomingTicks: (options) => api("GET /calendar/upcoming", options),
   };
-}
-
-/** An older node refuses `keepRunsChosen`, but takes every `keepRuns` as chosen anyway. */
-function sendToAnyRelease<Fields extends Pick<ScheduleEdit, "keepRunsChosen">>(
-  fields: Fields,
-  send: (body: Omit<Fields, "keepRunsChosen">) => Promise<SavedSchedule>,
-): Promise<SavedSchedule> {
-  const { keepRunsChosen, ...rest } = fields;
-  return send(fields).catch((error: unknown) => {
-    const isRefused =
-      hasCode(error, "FIELD_INVALID") && error.details["field"] === "keepRunsChosen";
-    if (isRefused && keepRunsChosen === true) return send(rest);
-    throw error;
-  });
 }

@@ -4,7 +4,6 @@ import { noTimeout, requestOf } from "./api/call.ts";
 import { answeredError, notBlanket } from "./failures.ts";
 import { type Http, parseJson } from "./http.ts";
 import {
-  explainOldFields,
   sendKeyed,
   submittedTask,
   type AnsweredTask,
@@ -39,10 +38,7 @@ export async function submitTasks(
   return answers.map((answer: Answered) => {
     const { status, task } = answer;
     return task === undefined
-      ? {
-          kind: "refused",
-          error: explainOldFields(answeredError(http.url, status, JSON.stringify(answer))),
-        }
+      ? { kind: "refused", error: answeredError(http.url, status, JSON.stringify(answer)) }
       : { kind: "submitted", ...submittedTask(status, task) };
   });
 }

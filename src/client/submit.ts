@@ -2,14 +2,11 @@ import type { UserFieldsBody } from "../contract/rest/user-fields.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { ArrayLimits } from "../core/group/array.ts";
 import type { TaskView } from "../core/task/task-view.ts";
-import { userFieldViewNames } from "../core/task/user-fields.ts";
 import { requestOf } from "./api/call.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
-import { createMultipart, type UploadFile } from "./multipart.ts";
 import { policies, withRetries as withPolicy } from "./retry.ts";
-import { withGroupFields } from "./task-query.ts";
 
 /** The request body of a submission (`SubmitBody` in the contract). */
 export interface NewTask extends UserFieldsBody {
@@ -65,38 +62,15 @@ export function withKey(task: NewTask, { urls }: Pick<Http, "urls">): NewTask {
   return urls.length === 1 ? task : { ...task, key: task.key ?? `auto-${crypto.randomUUID()}` };
 }
 
-/** @throws the node's error, NODE_UNREACHABLE, or UPLOAD_INVALID for an unreadable file */
+/** @throws the node's error, or NODE_UNREACHABLE */
 export async function submitTask(
   http: Http,
   given: NewTask,
-  files: readonly UploadFile[],
   signal?: AbortSignal,
 ): Promise<SubmittedTask> {
   const task = withKey(given, http);
-  const request = { ...requestFor(task, files), signal };
-  const answer = await sendKeyed(http, request, [task]).catch((error: unknown) => {
-    throw error instanceof BlanketError ? explainOldFields(error) : error;
-  });
-  return readAnswer(http.url, answer);
-}
-
-const knownFields: ReadonlySet<string> = new Set<keyof NewTask>([
-  ...userFieldViewNames,
-  "after",
-  "afterAny",
-  "afterFailure",
-  "array",
-  "gang",
-  "sealedEnvironment",
-]);
-
-/** An older node rejects the fields that came after it as unknown. */
-export function explainOldFields(error: BlanketError): BlanketError {
-  // An invalid value has the same code and details. The second wording is that of 0.1.0.
-  const isUnknown = /^(?:unknown|there is no) field /.test(error.message);
-  if (!isUnknown || !knownFields.has(String(error.details["field"]))) return error;
-  const message = `the node is too old for the field ${String(error.details["field"])}; upgrade every node of the cluster.`;
-  return new BlanketError("FEATURE_UNSUPPORTED", message, error.details, error);
+  const request = requestOf("POST /task/", {}, task as WithScalars<NewTask>, timeoutFor(task));
+  return readAnswer(http.url, await sendKeyed(http, { ...request, signal }, [task]));
 }
 
 /** Sends a submission. Retries transient failures only if every task has an idempotency key. */
@@ -127,15 +101,9 @@ async function sendToAny(http: Http, request: HttpRequest, key = "") {
   });
 }
 
-/** @public Programs may import this by its path. `send` must be safe to repeat. */
-export function withRetries<T>(send: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+/** `send` must be safe to repeat. */
+function withRetries<T>(send: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   return withPolicy(policies.submission, send, { signal });
-}
-
-function requestFor(task: NewTask, files: readonly UploadFile[]): HttpRequest {
-  const request = requestOf("POST /task/", {}, task as WithScalars<NewTask>, timeoutFor(task));
-  if (files.length === 0) return request;
-  return { ...request, ...createMultipart(JSON.stringify(task), files) };
 }
 
 function readAnswer(
@@ -158,5 +126,5 @@ export function submittedTask(
 ): SubmittedTask {
   // Only an earlier try of this submission can have used a generated key.
   const created = status !== 200 || ownKey.test(task.key ?? "");
-  return { task: withGroupFields(task), created, warnings };
+  return { task, created, warnings };
 }

@@ -27,12 +27,12 @@ export interface ApplyOptions {
   readonly source?: string | undefined;
   /**
    * Apply it only if the type still has this revision, from `exportDefinitions`, or with null only
-   * if it does not exist. A node before 0.3.0 ignores this.
+   * if it does not exist.
    */
   readonly revision?: number | null;
 }
 
-/** Manages cluster types. A 0.1.0 node has none of these routes. */
+/** Manages cluster types. */
 export interface TypeRequests {
   applyTaskType(name: string, type: NewTaskType, options?: ApplyOptions): Promise<AppliedType>;
   removeTaskType(

@@ -2,7 +2,7 @@ import type { Person } from "../core/access/owner.ts";
 import type { QueuePlace } from "../core/placement/fair-share.ts";
 import { counted, countText } from "./count.ts";
 
-/** A list shows owners only if it has more than one. Nodes before 0.3.0 send none. */
+/** A list shows owners only if it has more than one. */
 export function hasSeveralOwners(
   rows: readonly { readonly owner?: string; readonly private?: true }[],
 ): boolean {

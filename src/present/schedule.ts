@@ -58,7 +58,7 @@ export function conditionOf(schedule: ScheduleView): (typeof conditions)[number]
   }
 }
 
-/** What to do about a HELD schedule. An older node sends no advice. */
+/** What to do about a HELD schedule. A node that does not know every voter sends no advice. */
 export function adviceFor({ state, advice, voters }: ScheduleView): readonly string[] {
   if (state !== "HELD") return [];
   return (

@@ -1,7 +1,6 @@
 // How commands and pages treat a node with the setting `sleeps`.
 // @see docs/clusters.md#machines-that-sleep
 
-import { sleepsFeature } from "../core/features.ts";
 import type { NodeView } from "../core/membership/node-view.ts";
 import { staysOn } from "../core/membership/sleep.ts";
 import { firstNames } from "./count.ts";
@@ -35,18 +34,6 @@ export function quorumText(nodes: readonly NodeView[]): string | undefined {
   // Each record has three voters, so any two machines may be a majority of some record.
   const need = count === 3 ? "two of them must be on" : "only one may go off at a time";
   return `${count} machines vote, so ${need}`;
-}
-
-/** Names the members that ignore the setting of others, if there are any. */
-export function olderNodesText(nodes: readonly NodeView[]): string | undefined {
-  const sleepers = nodes.filter(({ sleeps }) => sleeps);
-  if (sleepers.length === 0) return undefined;
-  // A placeholder for an unknown node has no version.
-  const older = nodes.filter(
-    ({ version, features }) => version !== "" && !features.includes(sleepsFeature),
-  );
-  if (older.length === 0) return undefined;
-  return `the setting sleeps is unknown to ${namesOf(older)}, which may still choose ${namesOf(sleepers)} to vote`;
 }
 
 const namesMax = 5;

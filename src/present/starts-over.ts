@@ -10,9 +10,6 @@ export function lostWorkText(original: TaskView, retry: TaskView): string | unde
   const ranMs = Date.parse(last.finishedAt) - Date.parse(last.startedAt);
   if (!losesLongRun(original, ranMs)) return undefined;
   const loss = `ran for ${shortDuration(ranMs)} and saved no checkpoint`;
-  // An older node sends no paths.
-  const hasPaths = [original, retry].some(
-    (task: Partial<TaskView>) => task.checkpointPaths?.length,
-  );
+  const hasPaths = [original, retry].some((task) => task.checkpointPaths.length > 0);
   return hasPaths ? loss : `${loss}; ${checkpointAdvice}`;
 }

@@ -22,7 +22,6 @@ export function withTypedCommand(line: string, typed: string): string {
 
 /** The task's name, or else its place in a group, or else its `commandText`. Always one line. */
 export function taskName(task: TaskView): string {
-  // A 0.1.0 node sends no name.
   if (task.name) return harmless(task.name);
   if (task.private && !task.parent) return privateName;
   return task.parent ? memberName(task) : commandText(task.type, task.defaultEnv);

@@ -15,37 +15,7 @@ import { needs } from "../support/needs.ts";
 
 needs("git", "tar");
 
-const name = "@blanket-project/blanket";
 const stale = ["dist/client/renamed.js", "dist/client/renamed.d.ts", "dist/removed/file.js"];
-
-/** The exports of each file in dist/client/ in 0.1.0. */
-const released = {
-  access: ["accessRequests"],
-  "base-url": ["defaultUrl", "parseBaseUrl"],
-  carry: ["carryRequests"],
-  client: ["createClient"],
-  edit: ["editTask"],
-  "event-reader": ["readEvents"],
-  "event-stream": ["followStream"],
-  events: ["followEvents"],
-  failures: [
-    "unreachable",
-    "perhapsTaken",
-    "notBlanket",
-    "answeredError",
-    "mayPass",
-    "shortWaitMs",
-  ],
-  http: ["createHttp"],
-  log: ["followLog", "logLines", "logOrder"],
-  multipart: ["createMultipart"],
-  nodes: ["nodeRequests"],
-  "submit-list": ["submitTasks"],
-  submit: ["submitTask", "sendKeyed", "submittedTask"],
-  "task-query": ["taskListPath"],
-  workers: ["attachWorkers"],
-  "../core/errors": ["BlanketError"],
-};
 
 const smoke = { tags: ["smoke"] };
 
@@ -118,14 +88,6 @@ test("the client has types", smoke, async () => {
     stdout: "",
     code: 0,
   });
-});
-
-test("the client's files can be imported by their paths in 0.1.0", smoke, async () => {
-  const imports = Object.entries(released).map(
-    ([file, names]) => `import { ${names.join()} } from "${name}/dist/client/${file}.js";`,
-  );
-  writeFileSync(join(project, "deep.js"), `${imports.join("\n")}\nconsole.log("loaded");`);
-  expect(await site.run(project, "node", "deep.js")).toBe("loaded");
 });
 
 function example() {

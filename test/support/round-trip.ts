@@ -28,7 +28,7 @@ import { readUploads } from "../../src/client/uploads/upload-word.ts";
 import { modifiedAtOf } from "../../src/core/output/file-times.ts";
 import { tempDirectory } from "./temp-directory.ts";
 
-/** Only the task's own node can tell unchanged inputs, and an old one sends no times either. */
+/** Only the task's own node can tell unchanged inputs, and old results have no times either. */
 export type NodeKind = "own" | "copy" | "old";
 
 interface RunOptions {

@@ -1,6 +1,5 @@
 // What `drain` says about the preemptible tasks of its nodes.
 import type { Client } from "../../client/client.ts";
-import { preemptibleFeature } from "../../core/features.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -23,11 +22,7 @@ export async function watchPreemptions(
   namesOrIds: readonly string[],
 ): Promise<PreemptionNews> {
   const watched = new Map<string, readonly TaskView[]>();
-  for (const node of await client.nodes()) {
-    const { id, name } = node;
-    // A 0.1.0 node sends no features.
-    const { features }: Partial<NodeView> = node;
-    if (!features?.includes(preemptibleFeature)) continue;
+  for (const { id, name } of await client.nodes()) {
     if (!namesOrIds.some((given) => given === name || id.startsWith(given))) continue;
     const running = await client.tasks({
       node: name,
@@ -46,7 +41,6 @@ export async function watchPreemptions(
     if (before.length === 0) return [];
     const lines = announced.has(node.id) ? [] : [announcement(node, before.length)];
     announced.add(node.id);
-    if (!node.draining) return lines;
     const tasks = await refreshed(client, before);
     const isHere = (task: TaskView) =>
       task.node === node.name && ["CLAIMED", "RUNNING", "HELD"].includes(task.state);
@@ -66,11 +60,8 @@ async function refreshed(client: Source, tasks: readonly TaskView[]): Promise<re
   return found;
 }
 
-function announcement({ name, draining }: NodeView, count: number): string {
-  const tasks = counted(count, "preemptible task");
-  return draining
-    ? `${name} is preempting ${counted(count, "task")}, which uses no retry`
-    : `warning: ${name} keeps running ${tasks}, because it or the node that you called has an older version; upgrade it, and drain again.`;
+function announcement({ name }: NodeView, count: number): string {
+  return `${name} is preempting ${counted(count, "task")}, which uses no retry`;
 }
 
 function fateLines({ id, state, node, reason, cause }: TaskView): readonly string[] {

@@ -4,7 +4,6 @@ import { until } from "../../client/retry.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { recountDelayMs, type EvacuationProgress } from "../../core/membership/removal.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { progressText } from "../present/removal.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";
@@ -20,7 +19,7 @@ export async function evacuate(
   names: readonly string[],
   news: PreemptionNews,
 ): Promise<readonly NodeView[]> {
-  const nodes = await client.evacuateNodes(names).catch(explainOldNode(client, "evacuate"));
+  const nodes = await client.evacuateNodes(names);
   const progress = createProgress();
   let printed = { text: "", at: 0 };
   let votes = 0;

@@ -1,18 +1,9 @@
 import type { Client } from "../../client/client.ts";
-import { BlanketError, undefinedIf } from "../../core/errors.ts";
-import type { Removal, RemovalPreview } from "../../core/membership/removal.ts";
+import { BlanketError } from "../../core/errors.ts";
+import type { Removal } from "../../core/membership/removal.ts";
 import { counted } from "../../present/count.ts";
 import { removalLosses } from "../present/removal.ts";
 import { confirm, say } from "../terminal/terminal.ts";
-
-/** Undefined if the node is too old to have a preview. */
-export function previewIfSupported(
-  client: Client,
-  names: readonly string[],
-  signal?: AbortSignal,
-): Promise<RemovalPreview | undefined> {
-  return client.previewRemoval(names, signal).catch(undefinedIf("ROUTE_UNKNOWN"));
-}
 
 /** Warns of any losses. Only a terminal is asked, so that scripts need no new flag. */
 export async function confirmRemoval(
@@ -21,8 +12,8 @@ export async function confirmRemoval(
   isConfirmed: boolean,
 ): Promise<void> {
   const names = await removable(client, given);
-  const preview = names.length === 0 ? undefined : await previewIfSupported(client, names);
-  if (preview === undefined) return;
+  if (names.length === 0) return;
+  const preview = await client.previewRemoval(names);
   const losses = removalLosses(preview);
   const list = names.join(", ");
   if (losses.length > 0) say(`warning: without ${list}, ${losses.join(", and ")}.`);
@@ -48,7 +39,7 @@ async function removable(client: Client, names: readonly string[]): Promise<read
 }
 
 function isKnown(client: Client, name: string): Promise<boolean> {
-  return previewIfSupported(client, [name]).then(
+  return client.previewRemoval([name]).then(
     () => true,
     (error: unknown) => {
       if (error instanceof BlanketError && error.code === "NODE_UNKNOWN") return false;
@@ -62,7 +53,7 @@ export async function removeNode(client: Client, name: string): Promise<Pick<Rem
   let before = Number.POSITIVE_INFINITY;
   let target = name;
   for (;;) {
-    const { id, remaining = 0 } = await client.removeNode(target);
+    const { id, remaining } = await client.removeNode(target);
     if (remaining === 0) return { id };
     if (remaining >= before) {
       throw new BlanketError(

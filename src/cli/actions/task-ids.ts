@@ -142,18 +142,10 @@ function looksLikeId(word: string): boolean {
   return isTaskIdPrefix(word.toLowerCase());
 }
 
-/** For `catch`: null if the node is too old for this filter. */
-function ifUnknown(field: keyof TaskQuery): (error: unknown) => null {
-  return (error) => {
-    if (error instanceof BlanketError && error.details["field"] === field) return null;
-    throw error;
-  };
-}
-
 async function lastId(client: Client, use: Use = "change"): Promise<string> {
-  const own = await newest(client, { mine: true }).catch(ifUnknown("mine"));
-  const task = own ?? (await newest(client, {}));
-  if (task && own !== undefined) return task.id;
+  const own = await newest(client, { mine: true });
+  if (own !== undefined) return own.id;
+  const task = await newest(client, {});
   if (task && !task.private && use === "read") {
     if (process.stderr.isTTY)
       say(`you have no task; using the newest, which belongs to ${task.owner}`);
@@ -165,12 +157,10 @@ async function lastId(client: Client, use: Use = "change"): Promise<string> {
   throw new BlanketError("TASK_UNKNOWN", `\`last\` matches nothing because ${reason}.`);
 }
 
-/** A schedule's tick counts only if no user has submitted a task, or if the node is older. */
+/** A schedule's tick counts only if no user has submitted a task. */
 async function newest(client: Client, query: TaskQuery): Promise<TaskView | undefined> {
-  const submitted = await client
-    .tasks({ ...query, automatic: false, limit: 1, reverseSort: true })
-    .catch(ifUnknown("automatic"));
-  if (submitted?.length) return submitted[0];
+  const submitted = await client.tasks({ ...query, automatic: false, limit: 1, reverseSort: true });
+  if (submitted.length > 0) return submitted[0];
   for await (const task of newestFirst(client, query))
     if (!task.cleanupOf && !isNodeSubmitter(task.submittedBy)) return task;
   return undefined;
@@ -268,10 +258,9 @@ async function* candidates(client: Client, all: AllOf, query: TaskQuery) {
 }
 
 async function confirmAll(client: Client, all: AllOf, found: readonly Selected[]): Promise<void> {
-  // A node before 0.3.0 knows no owners.
-  if (all.use !== "read" && found[0]?.owner !== undefined) {
+  if (all.use !== "read" && found.length > 0) {
     const caller = await client.whoami();
-    const mine = namesOf({ owner: caller.owner ?? caller.name, isLocal: caller.name === "local" });
+    const mine = namesOf({ owner: caller.owner, isLocal: caller.name === "local" });
     const others = found.flatMap(({ owner = "" }) => (mine.includes(owner) ? [] : owner));
     const counts = [...Map.groupBy(others, String)].map(([owner, { length }]) => ({
       owner,

@@ -4,7 +4,6 @@ import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 
 import type { Client } from "../../client/client.ts";
-import { hasCode } from "../../client/failures.ts";
 import { saveFile } from "../../client/files/save-archive.ts";
 import { isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { assert, BlanketError, errorKinds } from "../../core/errors.ts";
@@ -52,11 +51,10 @@ export async function exportDefinitions(
 
 /** A caller who may export tasks but not definitions still gets the tasks. */
 function noDefinitions(error: unknown): Definitions {
-  if (error instanceof BlanketError && errorKinds[error.code] === "forbidden") {
-    say(
-      "cluster types and schedules are not exported, because that needs an unrestricted admin token",
-    );
-  } else if (!hasCode(error, "ROUTE_UNKNOWN")) throw error;
+  if (!(error instanceof BlanketError) || errorKinds[error.code] !== "forbidden") throw error;
+  say(
+    "cluster types and schedules are not exported, because that needs an unrestricted admin token",
+  );
   return { types: [], schedules: [] };
 }
 

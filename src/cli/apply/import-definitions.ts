@@ -7,7 +7,6 @@ import { isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { Definitions } from "../../core/task-type/applied.ts";
 import { harmless } from "../../present/harmless.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { say } from "../terminal/terminal.ts";
 import { type DefinitionCounts, definitionsFile } from "./export-definitions.ts";
 import { sendMissing } from "./requests.ts";
@@ -60,7 +59,6 @@ export async function importDefinitions(
 
   const present = await client
     .exportDefinitions()
-    .catch(explainOldNode(client, "type"))
     .catch(refuse("the cluster types and schedules were"));
   const sources = new Map(Object.entries(definitions.typeSources ?? {}));
   for (const { name, ...type } of types) {

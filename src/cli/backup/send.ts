@@ -43,10 +43,6 @@ export async function sendBackup(
       total[name] += counts[name];
     total.isResumed = counts.isResumed;
     total.leftOut.push(...counts.leftOut);
-    if (isLast && source.header.hours?.sha256 !== undefined && !counts.readsHours) {
-      const what = "the owners' hours: this node is too old for them; upgrade it and restore again";
-      total.leftOut.push({ what, isMissing: false });
-    }
     batchBytes = 0;
     reportTransferProgress(progress, tasks, manifest.counts["task"]);
   }

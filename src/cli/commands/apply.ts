@@ -13,7 +13,6 @@ import { changeLines } from "../apply/report.ts";
 import { sendMissing } from "../apply/requests.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -72,12 +71,10 @@ export class Apply extends Command {
     const spared = flags.recursive ? [] : leaveOut(below);
     const types = await readTypes(args.path, flags.recursive ? below : []);
     const client = connect(flags);
-    const steps = await stepsFor(client, types, flags, spared).catch(
-      explainOldNode(client, "type"),
-    );
+    const steps = await stepsFor(client, types, flags, spared);
     // The node checks every file before the first one is stored.
     const planned: Change[] = [];
-    for (const step of steps) planned.push(await step(true).catch(explainRefusal(client, flags)));
+    for (const step of steps) planned.push(await step(true));
     const changes: Change[] = [];
     try {
       for (const [index, step] of steps.entries()) {
@@ -97,13 +94,6 @@ const pruneWarning =
 
 type Change = AppliedType | RemovedType;
 type Step = (dryRun: boolean) => Promise<Change>;
-
-/** An older node refuses the parameters that it does not know. */
-function explainRefusal(client: Client, { source, adopt }: GivenFlags<typeof applyFlags>) {
-  if (source === undefined && !adopt) return explainOldNode(client, "type");
-  const feature = source === undefined ? "adopt" : "type-sources";
-  return explainOldNode(client, feature, ({ code }) => code === "QUERY_INVALID");
-}
 
 async function stepsFor(
   client: Client,

@@ -6,7 +6,6 @@ import { readPassphrase } from "../backup/passphrase.ts";
 import { contentsText, reportLeftOut } from "../backup/report.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
@@ -38,11 +37,10 @@ export class Backup extends Command {
     const { args, flags } = await this.parse(Backup);
     const { file } = args;
     const client = connect(flags);
-    const ifOld = explainOldNode(client, "restore");
-    const hasSecrets = (await client.secrets().catch(ifOld)).length > 0;
+    const hasSecrets = (await client.secrets()).length > 0;
     const passphrase = hasSecrets ? await readPassphrase(true) : undefined;
     const options = { results: flags.results, passphrase, task: process.env["BLANKET_TASK_ID"] };
-    const ask = () => client.backup(options).catch(ifOld);
+    const ask = () => client.backup(options);
     const { header, manifest } = await untilStopped(client, () => saveBackup(ask, file));
     const { counts, leftOut } = manifest;
     await print(

@@ -1,7 +1,5 @@
 import type { Client } from "../../client/client.ts";
 import { until } from "../../client/retry.ts";
-import { undefinedIf } from "../../core/errors.ts";
-import { streamsFeature } from "../../core/features.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import { stopLossText } from "../../present/commands.ts";
@@ -9,7 +7,6 @@ import { scheduleLossTexts } from "../../present/schedule.ts";
 import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-nodes.ts";
 import { type PreemptionNews, watchPreemptions } from "../actions/drain-preemptions.ts";
 import { evacuate } from "../actions/evacuate.ts";
-import { previewIfSupported } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
 import { Command } from "../command.ts";
@@ -77,20 +74,14 @@ function drainedText({ name }: NodeView, loss: string | undefined): string {
 }
 
 /** A forgotten shell may stay open for weeks, so a drain names it and does not wait for it. */
-async function stopLoss(client: Client, node: NodeView) {
-  const { id, name } = node;
-  // A 0.1.0 node sends no features.
-  const { features }: Partial<NodeView> = node;
-  const unreported = { commands: [], missingNodes: [name] };
-  const open = await client.commandsOnNode(id).catch(undefinedIf("ROUTE_UNKNOWN"));
-  if (open === undefined && !features?.includes(streamsFeature)) return undefined;
-  return stopLossText(open ?? unreported, Date.now());
+async function stopLoss(client: Client, { id }: NodeView) {
+  return stopLossText(await client.commandsOnNode(id), Date.now());
 }
 
 async function reportHoldings(client: Client, { id, name }: NodeView): Promise<void> {
   const signal = AbortSignal.timeout(countMsMax);
-  const preview = await previewIfSupported(client, [id], signal).catch(() => "uncounted" as const);
-  const note = preview && holdingsNote(name, preview);
+  const preview = await client.previewRemoval([id], signal).catch(() => "uncounted" as const);
+  const note = holdingsNote(name, preview);
   if (note !== undefined) say(note);
   if (typeof preview === "object") reportSchedules(name, preview);
 }

@@ -13,7 +13,6 @@ import { workerStates } from "../../core/worker.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { filterNames, readFilter, type Filter, readUtcTimes } from "../flags/filter.ts";
 import {
   connectionFlags,
@@ -265,7 +264,7 @@ async function listSchedules(client: Client, filter: ListFilter): Promise<List> 
 }
 
 async function listHooks(client: Client, filter: Filter): Promise<List> {
-  const hooks = await client.hooks().catch(explainOldNode(client, "hooks"));
+  const hooks = await client.hooks();
   const unanswered = hooks[0]?.unanswered ?? [];
   const notes = unanswered.length === 0 ? [] : [describeUnanswered(unanswered)];
   return { ...listOf(hooks, filter, ({ name }) => name, renderHooks), notes };
@@ -273,7 +272,7 @@ async function listHooks(client: Client, filter: Filter): Promise<List> {
 
 async function listPools(client: Client, filter: Filter): Promise<List> {
   const { renderPools } = await import("../pools/render.ts");
-  const pools = await client.pools().catch(explainOldNode(client, "pool"));
+  const pools = await client.pools();
   return listOf(pools, filter, ({ name }) => name, renderPools);
 }
 
@@ -291,7 +290,7 @@ async function listNodes(client: Client, filter: ListFilter): Promise<List> {
 const gpuRequestsMax = 15;
 
 async function listGpus(client: Client, filter: ListFilter): Promise<List> {
-  let view = await client.gpus().catch(explainOldNode(client, "gpus"));
+  let view = await client.gpus();
   for (let count = 1; count < gpuRequestsMax; count += 1) {
     if (!view.gpus.some((gpu) => currentState(gpu) === "unknown")) break;
     view = await client.gpus();
@@ -308,7 +307,7 @@ async function listAllocations(client: Client, filter: Filter): Promise<List> {
 
 async function listOwners(client: Client, filter: ListFilter): Promise<List> {
   if (filter.since ?? filter.until ?? filter.isDaily) return listHours(client, filter);
-  const all = await client.owners().catch(explainOldNode(client, "owners"));
+  const all = await client.owners();
   const owners = await selectedOwners(client, all, filter);
   const hint = "These hours cover only the tasks that are kept. For all, add --since 30d.";
   // Cron would mail it after every run of a script.
@@ -318,7 +317,7 @@ async function listOwners(client: Client, filter: ListFilter): Promise<List> {
 
 async function listHours(client: Client, filter: ListFilter): Promise<List> {
   const { since, until, isDaily } = filter;
-  const view = await client.hours({ since, until }).catch(explainOldNode(client, "hours"));
+  const view = await client.hours({ since, until });
   const owners = await selectedOwners(client, view.owners, filter);
   return {
     ...listOf(owners, filter, ({ name }) => name, isDaily ? renderDailyHours : renderHours),

@@ -1,6 +1,5 @@
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { endWithoutReaders, say } from "../terminal/terminal.ts";
@@ -18,7 +17,7 @@ export class Mcp extends Command {
   async run(): Promise<void> {
     const { flags } = await this.parse(Mcp);
     const client = connect(flags);
-    const { node, name } = await client.whoami().catch(explainOldNode(client, "whoami"));
+    const { node, name } = await client.whoami();
     if (process.stdin.isTTY)
       say(`connected to ${node} as ${name}; waiting for an MCP client on stdin`);
     const { serve } = await import("../mcp/serve.ts");

@@ -5,7 +5,6 @@ import type { PoolView } from "../../core/pool/view.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
@@ -39,7 +38,7 @@ export class Pool extends Command {
     const { args, flags } = await this.parse(Pool);
     const action = readAction(args.words ?? [], flags.json);
     const client = connect(flags);
-    await action(client).catch(explainOldNode(client, "pool"));
+    await action(client);
   }
 }
 

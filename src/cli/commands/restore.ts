@@ -9,7 +9,6 @@ import { contentsText, reportLeftOut } from "../backup/report.ts";
 import { sendBackup } from "../backup/send.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
@@ -40,7 +39,7 @@ export class Restore extends Command {
     }
     const client = connect(flags);
     if (args.file !== undefined) return restore(client, args.file, isJson);
-    const resumed = await client.resumeRestore().catch(explainOldNode(client, "restore"));
+    const resumed = await client.resumeRestore();
     const text = `resumed ${counted(resumed.tasks, "task")} and ${counted(resumed.schedules, "schedule")}\n`;
     await print(isJson ? asJson(resumed) : text);
     if (resumed.schedules > 0)
@@ -53,7 +52,7 @@ export class Restore extends Command {
 async function restore(client: Client, file: string, isJson: boolean): Promise<void> {
   const { header, manifest } = await verifyFile(file);
   const source = { header, passphrase: header.lock && (await readPassphrase(false)) };
-  await client.beginRestore(source, manifest.requires).catch(explainOldNode(client, "restore"));
+  await client.beginRestore(source, manifest.requires);
   const sent = await sendBackup(client, file, source, manifest);
   const { present, interrupted, rerun } = sent;
   const leftOut = [...manifest.leftOut, ...sent.leftOut];

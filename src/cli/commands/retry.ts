@@ -1,7 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { RetryChanges } from "../../client/edit.ts";
 import { hasCode } from "../../client/failures.ts";
-import type { UploadFile } from "../../client/multipart.ts";
 import { withFiles } from "../../client/uploads/with-uploads.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -97,9 +96,9 @@ export class Retry extends Command {
     const fromFile = await createFileRetry(client, args.id, flags.file);
     // One upload serves all tasks.
     const tasks = await withUploads(flags, (given, options) =>
-      withFiles(client, given, options, (fields, files) => {
+      withFiles(client, given, options, (fields) => {
         options.end();
-        return retryAll(fromFile, flags, { ...changes, ...fields }, files);
+        return retryAll(fromFile, flags, { ...changes, ...fields });
       }),
     );
     fromFile.sayIfUnchanged(tasks);
@@ -136,7 +135,6 @@ async function retryAll(
   fromFile: FileRetry,
   flags: GivenFlags<typeof retryFlags>,
   changes: RetryChanges,
-  files: readonly UploadFile[],
 ) {
   const { "dry-run": isDryRun = false, follow = false } = flags;
   const tasks = await changeTasks(fromFile.ids, isDryRun ? { ...flags, yes: true } : flags, {
@@ -148,10 +146,10 @@ async function retryAll(
     risk: flags.force
       ? "A HELD task may still be running on its node, so a retry could run it twice."
       : undefined,
-    preview: previewOf(fromFile, changes, files),
+    preview: previewOf(fromFile, changes),
     async change(client, id) {
       const { task, steps } = await client
-        .retryWith(id, await fromFile.changesFor(id, changes), files)
+        .retryWith(id, await fromFile.changesFor(id, changes))
         .catch(async (error: unknown) => {
           if (!hasCode(error, "TRANSITION_ILLEGAL")) throw error;
           // A misplaced upload or an unsent edit is a likely reason why nothing has changed.
@@ -220,11 +218,11 @@ function sayPlans(
 /**
  * A forced retry may repeat work, so it says beforehand which. Its own request reports any error.
  */
-function previewOf(fromFile: FileRetry, changes: RetryChanges, files: readonly UploadFile[]) {
+function previewOf(fromFile: FileRetry, changes: RetryChanges) {
   if (!changes.force || changes.dryRun) return undefined;
   return async (client: Client, id: string): Promise<void> => {
     const planned = await client
-      .retryWith(id, { ...(await fromFile.changesFor(id, changes)), dryRun: true }, files)
+      .retryWith(id, { ...(await fromFile.changesFor(id, changes)), dryRun: true })
       .catch(() => undefined);
     if (!planned?.task.group) return;
     const task = { ...planned.task, steps: planned.steps };

@@ -9,7 +9,6 @@ import { idsArgument, readAllFilter, resolveBatches, resolveIds } from "../actio
 import { changeLines } from "../apply/report.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { filterNames } from "../flags/filter.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -132,7 +131,7 @@ async function typeRemoval(client: Client, names: readonly string[]): Promise<Re
   return {
     batches: [[...new Set(names)]],
     async remove(name) {
-      const removed = await client.removeTaskType(name).catch(explainOldNode(client, "type"));
+      const removed = await client.removeTaskType(name);
       sayWarnings(removed.warnings);
       return { id: name, line: changeLines(removed) };
     },
@@ -192,9 +191,7 @@ async function accountsRemoval(
   return {
     batches: [words],
     async remove(id) {
-      const { wasIsolated } = await client
-        .liftIsolation()
-        .catch(explainOldNode(client, "accounts"));
+      const { wasIsolated } = await client.liftIsolation();
       if (!wasIsolated) return { id, line: "people were not isolated, so nothing changed" };
       return {
         id,

@@ -1,5 +1,4 @@
 import type { Client } from "../../client/client.ts";
-import { undefinedIf } from "../../core/errors.ts";
 import { isSubmittedType, submittedFilePath } from "../../core/task-type/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -65,10 +64,10 @@ export class Show extends Command {
   }
 }
 
-/** Undefined if the task is private or never had a process, or if the node is too old to know. */
+/** Undefined if the task is private or never had a process. */
 async function fetchCommands(client: Client, task: TaskView) {
   if (task.private || task.group || task.node === null) return undefined;
-  return client.commandsInTask(task.id).catch(undefinedIf("ROUTE_UNKNOWN"));
+  return client.commandsInTask(task.id);
 }
 
 async function printFile(client: Client, task: TaskView): Promise<void> {

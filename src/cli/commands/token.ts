@@ -6,7 +6,6 @@ import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, refuseFlags, readWholeNumber } from "../flags/read-flag.ts";
@@ -136,7 +135,7 @@ async function showJoinToken(client: Client, { json }: Flags): Promise<void> {
 }
 
 async function rotateSecret(client: Client, { json }: Flags): Promise<void> {
-  const rotation = await client.rotateSecret().catch(explainOldNode(client, "rotation"));
+  const rotation = await client.rotateSecret();
   await print(json === true ? asJson(rotation) : `${rotation.token}\n`);
   for (const sentence of rotationSentences(rotation)) say(sentence);
 }
@@ -155,10 +154,16 @@ async function createToken(flags: Flags): Promise<void> {
   }
   const types = flags.types?.split(",").map((type) => type.trim());
   const client = connect(flags);
-  const made = await client
-    .createAccessToken({ scope, types, name, expires, user, account, own, maxPriority })
-    .catch(explainOldNode(client, "owners", refusesOwner))
-    .catch(explainOldNode(client, "restricted-tokens", refusesTypes));
+  const made = await client.createAccessToken({
+    scope,
+    types,
+    name,
+    expires,
+    user,
+    account,
+    own,
+    maxPriority,
+  });
   await print(flags.json === true ? asJson(made) : `${made.token}\n`);
   const restriction = types === undefined ? "" : `, restricted to ${types.join(", ")}`;
   say(
@@ -169,12 +174,6 @@ async function createToken(flags: Flags): Promise<void> {
   if (scope === "submit" && (account ?? types) === undefined) await warnOfNoAccount(client);
   if (types !== undefined) await warnOfUnknownTypes(client, types);
 }
-
-/** A 0.1.0 node rejects the field `types` as unknown. */
-const refusesTypes = ({ message }: Error): boolean => message.includes('no field "types"');
-
-const refusesOwner = ({ message }: Error): boolean =>
-  /field "(?:user|own|maxPriority)"/.test(message);
 
 /** Only a warning, because the type may be installed later. */
 async function warnOfUnknownTypes(client: Client, types: readonly string[]): Promise<void> {
@@ -202,12 +201,10 @@ async function removeTokens(
     );
   }
   await forEachId(names, async (name) => {
-    const removed = await client
-      .removeAccessToken(name, stop)
-      .catch(explainOldNode(client, "token-work", ({ code }) => code === "QUERY_INVALID"));
+    const removed = await client.removeAccessToken(name, stop);
     if (removed.untold.length > 0) say(untoldSentence(removed));
     for (const sentence of workSentences(removed, stop)) say(sentence);
-    if (removed.unstopped?.length) process.exitCode = 1;
+    if (removed.unstopped.length > 0) process.exitCode = 1;
     return json === true ? asJson(removed) : `${removed.name} was revoked\n`;
   });
 }

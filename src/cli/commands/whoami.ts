@@ -6,7 +6,6 @@ import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { clientOptions } from "../connect/client-options.ts";
 import { readConnection } from "../connect/connection.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { renderRows } from "../present/table.ts";
@@ -24,13 +23,12 @@ export class Whoami extends Command {
     const { flags } = await this.parse(Whoami);
     const settings = readConnection(flags, process.env, configuredUrl);
     const client = createClient(clientOptions(settings));
-    const caller = await client.whoami().catch(explainOldNode(client, "whoami"));
+    const caller = await client.whoami();
     const [{ url, urls }, { context = null }] = [client, settings];
     if (flags.json) return print(asJson({ ...caller, url, urls, context }));
     const facts = {
       name: caller.name,
       task: caller.task,
-      // A node before 0.3.0 has no owners.
       owner: caller.owner,
       account: caller.account,
       scope: caller.own ? `${caller.scope}, for this owner's work only` : caller.scope,

@@ -20,7 +20,6 @@ import { readSecret } from "../terminal/read-secret.ts";
 import { say } from "../terminal/terminal.ts";
 import { changeContexts, warnIfOverridden } from "./change-contexts.ts";
 import { clientOptions } from "./client-options.ts";
-import { explainOldNode } from "./failures.ts";
 
 /** Returns a sentence for the user. */
 export async function logIn(
@@ -47,7 +46,7 @@ export async function logIn(
       "blanket: warning: the input was empty, so no token was stored; the nodes accept you without one.",
     );
   warnIfOverridden();
-  const who = harmless(`${caller.owner ?? caller.name}, with scope ${caller.scope}`);
+  const who = harmless(`${caller.owner}, with scope ${caller.scope}`);
   return `Logged in as ${who}. The current context is ${name}.`;
 }
 
@@ -99,7 +98,7 @@ async function check({ urls, ...access }: StoredContext): Promise<CallerView> {
   for (const url of urls) {
     const client = createClient(clientOptions({ url, ...access }));
     try {
-      const caller = await client.whoami().catch(explainOldNode(client, "whoami"));
+      const caller = await client.whoami();
       // A token works in only one cluster anyway, and may be unable to list nodes.
       const nodes = access.token === undefined ? await client.nodes() : [];
       answers.push({ url: client.url, caller, ids: nodes.map(({ id }) => id) });

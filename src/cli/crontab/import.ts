@@ -190,20 +190,20 @@ async function importAll(
 
 async function knownSchedules(client: Client, { to }: Flags) {
   const all = await client.schedules();
-  // The files of a pipe, or of an earlier release, name no crontab. They must get the same names.
+  // Some imported files name no crontab, such as those of a pipe. They must get the same names.
   return all.filter(
     (one) => to === undefined || one.source === null || sourceOf(one) !== undefined,
   );
 }
 
 async function defaultChannelsOf(client: Client): Promise<readonly string[]> {
-  const channels = await client.channels().catch(undefinedIf("ROUTE_UNKNOWN", "SCOPE_EXCEEDED"));
+  const channels = await client.channels().catch(undefinedIf("SCOPE_EXCEEDED"));
   return (channels ?? []).filter(({ isDefault }) => isDefault).map(({ name }) => name);
 }
 
 async function ownAccount(client: Client): Promise<string | undefined> {
-  const caller = await client.whoami().catch(undefinedIf("ROUTE_UNKNOWN"));
-  return caller?.account;
+  const caller = await client.whoami();
+  return caller.account;
 }
 
 function optionsOf(flags: Flags): Omit<ImportOptions, "node" | "origin"> {

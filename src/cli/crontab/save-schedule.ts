@@ -1,7 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { NewSchedule } from "../../client/schedules.ts";
 import { sameData } from "../../core/compare.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { noteLabels } from "../../core/schedule/imported.ts";
 import { type Existing, type ImportOptions, scheduleOf } from "./crontab-schedules.ts";
@@ -59,16 +58,7 @@ export function saveAsSchedule(
     };
   }
 
-  return async (named) => {
-    try {
-      return await save(named);
-    } catch (error) {
-      if (!(error instanceof BlanketError) || error.details["field"] !== "title") throw error;
-      const saved = await save({ ...named, entry: { ...named.entry, title: undefined } });
-      const note = "the node does not take the comment as a title; upgrade it, and import again.";
-      return { ...saved, warnings: [...(saved.warnings ?? []), note] };
-    }
-  };
+  return save;
 }
 
 /** A line with another command may be meant as a new job, which would then never run. */
@@ -104,7 +94,7 @@ function rememberedAlerts(schedules: readonly Existing[]): Alerts | undefined {
   return { channels, events };
 }
 
-/** Older releases did not record the flags, so use what all jobs of the source agree on. */
+/** For jobs without a record of the flags: what all jobs of the source agree on. */
 function sharedAlerts(siblings: readonly Existing[]): Alerts {
   const rules = siblings.map(({ task }) => task.notify);
   const [first] = rules;

@@ -34,7 +34,7 @@ export function saveAsTypeFile(
   };
 }
 
-/** `wrapped` has the command as earlier releases wrote it. */
+/** `wrapped` has the command inside its wrapper, as the file of an earlier import may. */
 function typeFileOf({ name, entry }: NamedEntry, options: ImportOptions, current?: Existing) {
   const parsed = parseSchedule(scheduleOf(entry, options));
   const view = toDefinitionView({ ...parsed.definition, task: { ...parsed.task, files: [] } });
@@ -55,7 +55,7 @@ function typeFileOf({ name, entry }: NamedEntry, options: ImportOptions, current
   return { text: toml, wrapped };
 }
 
-/** Earlier releases wrote the same job in another layout, and without a title and labels. */
+/** An existing file may have the same job in another layout, and without a title and labels. */
 function jobIn(name: string, text: string): unknown {
   const { type } = loadTypeText(name, text);
   return type ? { ...type, schedules: type.schedules?.map(unlabelled) } : text;

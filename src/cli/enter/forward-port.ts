@@ -3,7 +3,6 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError, type ErrorCode, errorKinds } from "../../core/errors.ts";
 import type { ExitFrame } from "../../core/stream/frames.ts";
-import { portNumberOf } from "../../core/stream/ports.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { readWholeNumber } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
@@ -18,7 +17,7 @@ export interface PortChoice {
 
 /** Reads the arguments after the task. @throws COMMAND_INVALID */
 export function choosePort(
-  { id, ports = [] }: Partial<TaskView> & Pick<TaskView, "id">,
+  { id, ports }: Pick<TaskView, "id" | "ports">,
   first: string | undefined,
   second: string | undefined,
 ): PortChoice {
@@ -68,11 +67,6 @@ export async function probePort(
   } catch (error) {
     if (!(error instanceof BlanketError) || isForGood(error)) throw error;
     if (refusals.includes(error.code)) throw error;
-    // An older node admits the caller, ignores `probe`, and then misses the name of a port.
-    if (error.code === "FIELD_INVALID" && portNumberOf(port) !== undefined) {
-      const message = `the node of ${shortId(id)} runs an older version, which forwards only the ports of --expose, by name; upgrade it.`;
-      throw new BlanketError("FEATURE_UNSUPPORTED", message);
-    }
   }
   return undefined;
 }

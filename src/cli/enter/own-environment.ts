@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 
 import type { Client } from "../../client/client.ts";
 import { bytesText } from "../../core/bytes.ts";
-import { BlanketError, orUndefined, undefinedIf } from "../../core/errors.ts";
+import { BlanketError, orUndefined } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { withoutDefaultThreads } from "../../core/resources/cpu-variables.ts";
 import { interpreterOf } from "../../core/task-type/shebang.ts";
@@ -70,15 +70,12 @@ function ownUmask(): number {
   return umask;
 }
 
-/**
- * Lets the command of an account set the umask itself, because `--cwd` sends no `callerVariable`,
- * and a 0.4.0 node ignores it.
- */
+/** Lets the command of an account set the umask itself, because `--cwd` sends no `callerVariable`. */
 export async function withOwnUmask(client: Client, line: string): Promise<string> {
   const umask = ownUmask();
   if (umask === usualUmask || interpreterOf(line)) return line;
-  const caller = await client.whoami().catch(undefinedIf("ROUTE_UNKNOWN"));
-  if (caller?.account === undefined) return line;
+  const caller = await client.whoami();
+  if (caller.account === undefined) return line;
   const typed = commandText("bash_task", { DEFAULT_COMMAND: line });
   return withTypedCommand(`umask 0${umask.toString(8)}; ${line}`, typed);
 }

@@ -85,7 +85,7 @@ function membersOf(root: string, step: string, pattern = ""): readonly Member[] 
       return { index, isSuccess: state === "SUCCESS" };
     });
   }
-  // An older node writes no table, so numbered folders are members, unless the pattern names one.
+  // In a directory without tables, numbered folders are members, unless the pattern names one.
   const directory = join(root, "inputs", step);
   if (!isDirectory(directory)) throw unknownStep(root, step);
   const names = namesIn(directory);

@@ -70,8 +70,7 @@ export async function readParameterNames(
     if (index === null || !result || names.has(step)) continue;
     const query = { ...(step !== null && { step }), limit: 1, items: true };
     const view = await source.members?.(id, query).catch((error: unknown) => {
-      const codes = ["QUERY_INVALID", "ROUTE_UNKNOWN", "NODE_SYNCING"] as const;
-      if (!codes.some((code) => hasCode(error, code)) && !isAboutMember(error)) throw error;
+      if (!hasCode(error, "NODE_SYNCING") && !isAboutMember(error)) throw error;
     });
     names.set(step, Object.keys(view?.members[0]?.variables ?? {}));
   }

@@ -5,7 +5,6 @@ import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson, checkReportFlags, withItems, withLastResolved } from "../actions/submit.ts";
 import { type UploadFlags, withUploads } from "../actions/with-uploads.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { renderTable } from "../present/table.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print, say, sayWarnings } from "../terminal/terminal.ts";
@@ -23,7 +22,7 @@ export async function previewAndReport(
   const task = await withLastResolved(client, given);
   const preview = await withItems(client, task, flags, (whole, extra) =>
     withUploads(flags, (files, options) => client.previewSubmission(whole, files, options), extra),
-  ).catch(explainOldNode(client, "preview"));
+  );
   if (flags.json) return print(asJson(preview));
   const { steps, warnings } = preview;
   const [first] = steps;

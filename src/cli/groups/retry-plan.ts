@@ -76,7 +76,7 @@ async function membersToRerun(source: Pick<Client, "tasks">, { id, group, steps 
   return [...newest.values()].filter((one) => names.includes(one.step ?? ""));
 }
 
-/** `steps` is empty if the group starts from nothing, or if the node is too old to tell. */
+/** `steps` is empty if the group starts from nothing. */
 function share({ group, steps }: Retried): string {
   if (!group) return "";
   if (group.gang) return `its ${sizeText(group)}`;

@@ -5,12 +5,7 @@ import { until } from "../../client/retry.ts";
 import { knowsRecords, knowsKey, type Release } from "../../config/installed.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { harmless } from "../../present/harmless.ts";
-import {
-  isSleepIgnored,
-  olderNodesText,
-  quorumText,
-  sleepIgnoredText,
-} from "../../present/sleep.ts";
+import { isSleepIgnored, quorumText, sleepIgnoredText } from "../../present/sleep.ts";
 import { say } from "../terminal/terminal.ts";
 import type { Archives } from "./archive.ts";
 import { type HostFacts, whyClockWrong, whyUnfit } from "./host-facts.ts";
@@ -94,8 +89,6 @@ export function voterAdvice(
   const lines = after
     .filter(({ id, sleeps }) => sleeps && !before.some((node) => node.id === id && node.sleeps))
     .map(({ name }) => `${name} may now be off at any time.`);
-  const older = olderNodesText(after);
-  if (lines.length > 0 && older !== undefined) return [`Run \`blanket upgrade\`: ${older}.`];
   const quorum = quorumText(after);
   if (quorum === undefined || quorumText(before) !== undefined) return lines;
   return [

@@ -5,7 +5,6 @@ import type { changeFlags } from "../actions/change-tasks.ts";
 import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { filterNames } from "../flags/filter.ts";
 import type { GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -36,7 +35,7 @@ export async function setTypesPaused(
   const unconfirmed = new Set<string>();
   await forEachId(names, async (name) => {
     const request = paused ? client.pauseTaskType(name) : client.resumeTaskType(name);
-    const result = await request.catch(explainOldNode(client, "pause"));
+    const result = await request;
     for (const node of result.unconfirmed) unconfirmed.add(node);
     if (flags.json === true) return asJson(result);
     return `${flags.quiet === true ? name : sentenceOf(result)}\n`;

@@ -43,7 +43,7 @@ export function gpuNotes({ gpus, nodes, missingNodes }: GpusView): readonly stri
   return [
     ...[...slow].map((name) => `${name} is still waiting for nvidia-smi; try again in a moment`),
     ...nodes.flatMap(({ name, problem }) => (problem === null ? [] : `${name}: ${problem}`)),
-    ...missingNodes.map((name) => `${name} did not report its GPUs: it is unreachable or too old`),
+    ...missingNodes.map((name) => `${name} did not report its GPUs: it is unreachable`),
   ];
 }
 

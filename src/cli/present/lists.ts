@@ -106,16 +106,14 @@ function isUnrunnable(
 
 export function renderTypes(types: readonly TaskTypeView[], screen: ListScreen): string {
   // With only files, the column would say nothing, and scripts count on the other columns.
-  const hasSource = types.some(
-    (type) => (type.source ?? "file") !== "file" || type.overridesCluster,
-  );
+  const hasSource = types.some((type) => type.source !== "file" || type.overridesCluster);
   const ifSource = (cell: string) => (hasSource ? [cell] : []);
   const rows = types.map((type) => [
     type.name,
     type.valid ? { text: "yes" } : { text: "no", colour: "red" as const },
     tagText(Array.isArray(type.tags) ? type.tags : []),
     timeoutText(type.timeout),
-    ...ifSource(type.source ?? "file"),
+    ...ifSource(type.source),
     ...ifWide(screen, type.configFile, Object.keys(type.nodes).join(",")),
     typeRemark(type),
   ]);

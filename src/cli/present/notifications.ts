@@ -27,9 +27,8 @@ export function describeNotification(message: NotificationView): string {
   return harmless(`${event} to ${channel}${account ? ` for ${account}` : ""}: ${details[state]}`);
 }
 
-/** The channels that a schedule alerts. An older node reports only the schedule's own rule. */
-export function describeAlerts({ alerts, task }: ScheduleView): string | undefined {
-  if (alerts === undefined) return task.notify && describeNotify(task.notify);
+/** The channels that a schedule alerts. */
+export function describeAlerts({ alerts }: ScheduleView): string {
   if (alerts === null) return "nobody";
   return describeNotify(alerts) + (alerts.isDefault ? " (by default)" : "");
 }

@@ -151,7 +151,7 @@ function dependencyRows({ after }: TaskView): readonly Row[] {
   ]);
 }
 
-function resourceRows({ resources = {}, preemptible, ...task }: Partial<TaskView>): readonly Row[] {
+function resourceRows({ resources, preemptible, ...task }: TaskView): readonly Row[] {
   const text = resourcesText(fromResourcesView(resources));
   const rows: readonly Row[] = [
     ["resources", harmless(text)],
@@ -161,8 +161,7 @@ function resourceRows({ resources = {}, preemptible, ...task }: Partial<TaskView
   return rows.filter(([, value]) => value !== "");
 }
 
-/** A 0.1.0 node sends none of these. */
-function driverRows({ driver, image, driverOptions = {}, job }: Partial<TaskView>): readonly Row[] {
+function driverRows({ driver, image, driverOptions, job }: TaskView): readonly Row[] {
   return [
     ...(driver ? [["driver", driver] as const] : []),
     ...(image ? [["image", harmless(image)] as const] : []),
@@ -171,8 +170,7 @@ function driverRows({ driver, image, driverOptions = {}, job }: Partial<TaskView
   ];
 }
 
-/** A 0.1.0 node sends no size. */
-function checkpointRows({ checkpoint, checkpointBytes }: Partial<TaskView>): readonly Row[] {
+function checkpointRows({ checkpoint, checkpointBytes }: TaskView): readonly Row[] {
   return [
     ...(checkpoint ? [["checkpoint", harmless(checkpoint)] as const] : []),
     ...(checkpointBytes
@@ -181,8 +179,7 @@ function checkpointRows({ checkpoint, checkpointBytes }: Partial<TaskView>): rea
   ];
 }
 
-/** A 0.1.0 node sends neither field. */
-function cleanupRows({ cleanups = [], cleanupOf }: Partial<TaskView>): readonly Row[] {
+function cleanupRows({ cleanups, cleanupOf }: TaskView): readonly Row[] {
   if (cleanupOf) return [["cleanup of", `${cleanupOf.id}, attempt ${cleanupOf.attempt}`]];
   return cleanups.map(({ attempt, id, state }) => [
     "cleanup",
@@ -190,9 +187,9 @@ function cleanupRows({ cleanups = [], cleanupOf }: Partial<TaskView>): readonly 
   ]);
 }
 
-function resultRows({ outputs, result }: Partial<TaskView>): readonly Row[] {
+function resultRows({ outputs, result }: TaskView): readonly Row[] {
   return [
-    ...(outputs?.length ? [["outputs", harmless(outputs.join(", "))] as const] : []),
+    ...(outputs.length > 0 ? [["outputs", harmless(outputs.join(", "))] as const] : []),
     ...Object.entries(result ?? {}).map((pair): Row => ["result", harmless(pair.join("="))]),
   ];
 }
@@ -204,14 +201,7 @@ function placeRows({ node, workerId, pid }: TaskView): readonly Row[] {
   return [["node", `${node}${worker}${process}`]];
 }
 
-/** An older node sends none of these. */
-function streamRows({
-  oomPolicy,
-  tty,
-  here,
-  ports = [],
-  addresses = {},
-}: Partial<TaskView>): readonly Row[] {
+function streamRows({ oomPolicy, tty, here, ports, addresses }: TaskView): readonly Row[] {
   const known = Object.entries(addresses).map((pair) => pair.join(" at "));
   return [
     ...(oomPolicy ? [["OOM policy", oomPolicy] as const] : []),
@@ -221,8 +211,7 @@ function streamRows({
   ];
 }
 
-/** A 0.1.0 node sends neither field. */
-function scheduleRows({ schedule, scheduledAt }: Partial<TaskView>): readonly Row[] {
+function scheduleRows({ schedule, scheduledAt }: TaskView): readonly Row[] {
   if (!schedule || !scheduledAt) return [];
   return [
     ["schedule", schedule],
@@ -232,7 +221,7 @@ function scheduleRows({ schedule, scheduledAt }: Partial<TaskView>): readonly Ro
 
 function timeRows(task: TaskView, now: number): readonly Row[] {
   const { createdAt, startedAt, finishedAt, notBefore, expires, submittedBy } = task;
-  const { owner = submittedBy, actions = [] } = task as Partial<TaskView>;
+  const { owner, actions } = task;
   const account = accountText(task);
   return [
     ["owner", owner],
@@ -274,8 +263,7 @@ function stopRows(task: TaskView): readonly Row[] {
 
 function optionRows(task: TaskView): readonly Row[] {
   const { tags, priority, key, onLost, retryOf } = task;
-  // A 0.1.0 node sends none of these.
-  const { name, labels, retries, cwd, stdin, retriedBy, notify }: Partial<TaskView> = task;
+  const { name, labels, retries, cwd, stdin, retriedBy, notify } = task;
   const pairs = Object.entries(shownLabels(labels)).map(([label, value]) => `${label}=${value}`);
   return [
     ...(name ? [["name", harmless(name)] as const] : []),
@@ -296,15 +284,13 @@ function optionRows(task: TaskView): readonly Row[] {
   ];
 }
 
-/** A 0.1.0 node sends none. */
-function messageRows({ notifications = [] }: Partial<TaskView>): readonly Row[] {
+function messageRows({ notifications }: TaskView): readonly Row[] {
   return notifications.map((message) => ["message", describeNotification(message)]);
 }
 
 /** Omitted if the files are only on the node that ran the task. */
 function copyRows(task: TaskView): readonly Row[] {
-  // A 0.1.0 node does not send this.
-  const { copies }: Partial<TaskView> = task;
+  const { copies } = task;
   if (!copies) return [];
   const names = copies.map(({ node, holds }) =>
     holds === "all" ? node : `${node} (only the end of the log)`,

@@ -32,7 +32,7 @@ type Detail = (task: TaskView, now: number) => string;
 const details: Readonly<Partial<Record<TaskState, Detail>>> = {
   RUNNING: (task) => progressText(task) || reasonOf(task),
   SCHEDULED: startsIn,
-  // The reason says what became of the checkpoint. An older node lacks the field.
+  // The reason says what became of the checkpoint. An archived task may lack the field.
   ERROR: (task) => (task.checkpointPaths?.length && statedReason(task)) || failureText(task),
 };
 

@@ -64,10 +64,10 @@ const tasksNamedMax = 10;
 
 /** Names the work of a revoked token, and says how to stop what is left of it. */
 export function workSentences(
-  revoked: TokenView & Partial<TokenWork>,
+  revoked: TokenView & TokenWork,
   isStopped: boolean,
 ): readonly string[] {
-  const { id, name, schedules = [], tasks = [], taskCount = 0, unstopped = [] } = revoked;
+  const { id, name, schedules, tasks, taskCount, unstopped } = revoked;
   if (schedules.length + taskCount === 0) return [];
   const ids = tasks.slice(0, tasksNamedMax).map(shortId);
   const more = taskCount > ids.length ? ` and ${countText(taskCount - ids.length)} more` : "";

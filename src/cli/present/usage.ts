@@ -1,5 +1,4 @@
 import type { Client } from "../../client/client.ts";
-import { undefinedIf } from "../../core/errors.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -16,19 +15,14 @@ import {
 
 export const noUsage: UsageView = { tasks: [], missingNodes: [] };
 
-/** Sends no request if none of the tasks is running. An older node has no usage to report. */
-export async function fetchLiveUsage(
+/** Sends no request if none of the tasks is running. */
+export function fetchLiveUsage(
   client: Pick<Client, "usage">,
   tasks: readonly TaskView[],
 ): Promise<UsageView> {
   const running = tasks.filter((task) => task.state === "RUNNING" && !task.group && !task.private);
   const ids = running.map(({ id }) => id);
-  return (await client.usage(ids).catch(undefinedIf("ROUTE_UNKNOWN"))) ?? noUsage;
-}
-
-/** A 0.1.0 node sends no resources. */
-export function limitsOf({ resources = {} }: Partial<TaskView>): TaskView["resources"] {
-  return resources;
+  return client.usage(ids);
 }
 
 type Row = readonly [label: string, value: string];
@@ -44,7 +38,7 @@ export function usageRows(task: TaskView, usage: UsageView = noUsage): readonly 
 
 function processRows(task: TaskView, { tasks, missingNodes }: UsageView): readonly Row[] {
   const { usage } = task;
-  const { cpus, memory } = limitsOf(task);
+  const { cpus, memory } = task.resources;
   const live = liveUsageOf(task, tasks);
   if (live !== undefined) {
     const most = memoryText(live.memoryBytesPeak);

@@ -65,8 +65,7 @@ function moreMemory(task: TaskView): string {
   return hint === undefined ? "" : `${hint}.\n`;
 }
 
-/** A 0.1.0 node sends no cleanups. */
-function cleanupLines({ cleanups = [] }: Partial<TaskView>): string {
+function cleanupLines({ cleanups }: TaskView): string {
   return cleanups
     .filter(({ state }) => state !== "SUCCESS")
     .map(({ attempt, id, state }) => {
@@ -76,8 +75,7 @@ function cleanupLines({ cleanups = [] }: Partial<TaskView>): string {
     .join("");
 }
 
-/** A 0.1.0 node sends no messages. */
-function undelivered({ notifications = [] }: Partial<TaskView>): string {
+function undelivered({ notifications }: TaskView): string {
   return notifications
     .filter(({ state, error }) => state !== "withheld" && error !== null)
     .map((message) => `Message about ${describeNotification(message)}\n`)

@@ -147,12 +147,7 @@ export function tableTasks(
     ...source,
     tasks: (query: TaskQuery) => source.tasks({ ...query, folded: true }),
   };
-  // An older node refuses the parameter.
-  return list(folding).catch((error: unknown) =>
-    error instanceof BlanketError && error.details["field"] === "folded"
-      ? list(source)
-      : Promise.reject(error),
-  );
+  return list(folding);
 }
 
 function listOf(source: PsSource, { filter, all }: PsOptions, now: number): TaskList {

@@ -17,7 +17,8 @@ const partsAtTop = new Set(["bin", "conda-meta", "include", "lib", "lib64", "pyv
 
 /**
  * Removes from staging all that would change an environment of the user's. With `isSource`, it also
- * removes the task's own, which an older node sends. Returns the corrected counts.
+ * removes the task's own, which arrive if the node did not filter.
+ * Returns the corrected counts.
  */
 export function dropEnvironments(
   destination: Destination,

@@ -103,7 +103,7 @@ function changedIf(isChanged: boolean): Change {
   return isChanged ? "changed" : "untouched";
 }
 
-/** A node that is too old to send times may also have dropped the executable bit. */
+/** Results that were stored without times may also have lost the executable bit. */
 function hasOtherMode(input: InputFile, { isExecutable: hasBit, modifiedAt }: Arrival): boolean {
   return input.isExecutable ? !hasBit && modifiedAt !== undefined : hasBit === true;
 }
@@ -117,7 +117,7 @@ export function isBelow(path: string, directory: string): boolean {
   return directory === "." || path.startsWith(`${directory}/`);
 }
 
-/** An older node shortens the text of a link, so that `./a` comes back as `a`. */
+/** A task's directory may have the shortened text of a link, so that `./a` comes back as `a`. */
 function isSentLink(path: string, sent: string, target: string): boolean {
   const from = posix.join("/", posix.dirname(path));
   return target === sent || target === (posix.relative(from, posix.resolve(from, sent)) || ".");

@@ -171,12 +171,14 @@ function taskChanges({ task }: ScheduleView, flags: Flags, command: string | und
   return { ...changes, type, environment: { DEFAULT_COMMAND: null, ...environment } };
 }
 
-/** An older node shows an imported job's wrapper, and would run a plain command without it. */
+/** If `toEditableTask` leaves an imported job's wrapper in place, a plain command would replace it. */
 function inWrapper({ environment }: ScheduleView["task"], command: string): string {
   const job = unwrapJob(environment["DEFAULT_COMMAND"]);
   if (job === undefined || startsWithWrapper(command)) return command;
   if (isMasked(job.input ?? ""))
-    throw usage("its input has a hidden password, which this node would lose; upgrade the node.");
+    throw usage(
+      "its input has a hidden password, which a new command would lose; import the job again.",
+    );
   return wrapJob({ ...job, command });
 }
 

@@ -16,13 +16,8 @@ export const runArgument = wordArgument({
     "Task id, or a unique prefix, name or key. `last` is your newest task, and a schedule's name is its newest run.",
 });
 
-/** The node may be too old for schedules, and a restricted token cannot read them. */
-const ifNoSchedule = undefinedIf(
-  "SCHEDULE_UNKNOWN",
-  "FEATURE_UNSUPPORTED",
-  "ROUTE_UNKNOWN",
-  "SCOPE_EXCEEDED",
-);
+/** A very long word matches no route, and a restricted token cannot read schedules. */
+const ifNoSchedule = undefinedIf("SCHEDULE_UNKNOWN", "ROUTE_UNKNOWN", "SCOPE_EXCEEDED");
 
 /** If the word is a title, the error names the schedule. @throws SCHEDULE_UNKNOWN */
 export async function findSchedule(client: Client, word: string): Promise<ScheduleView> {

@@ -38,7 +38,7 @@ export function renderSchedule(schedule: ScheduleView, screen: ListScreen): stri
     ...policyRows(schedule),
     ["voters", schedule.voters.join(", ")],
     ["source", schedule.source],
-    ["owner", schedule.owner ?? schedule.updatedBy],
+    ["owner", schedule.owner],
     ["account", schedule.account],
     ["changed", `${age(updatedAt, now)} ago${byText(schedule.updatedBy, schedule)}`],
     ["last success", lastSuccessAt && `${age(lastSuccessAt, now)} ago (${lastSuccessAt})`],

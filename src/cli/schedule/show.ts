@@ -5,7 +5,6 @@ import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, type FlagTable, type GivenFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -49,7 +48,7 @@ async function showFile(
   name: string,
   { to, json }: GivenFlags<typeof showFlags>,
 ): Promise<void> {
-  const printed = await client.scheduleFile(name).catch(explainOldNode(client, "adopt"));
+  const printed = await client.scheduleFile(name);
   const { file, toml, uploads, omitted, warnings } = printed;
   if (to === undefined) {
     await print(json ? asJson(printed) : toml);

@@ -21,7 +21,6 @@ import { nodeColour, nodeState } from "../present/lists.ts";
 import { reservedText } from "../present/node-resources.ts";
 import { shortId } from "../present/short-id.ts";
 import { taskDetail } from "../present/task-detail.ts";
-import { limitsOf } from "../present/usage.ts";
 import { fit } from "../present/width.ts";
 import { rowName } from "../ps/ps-table.ts";
 import { scheduleCells } from "../schedule/render-list.ts";
@@ -165,7 +164,7 @@ function taskCells(task: TaskView, now: number, usage?: UsageView): Cells {
 /** The current values of a running task, and the CPU time and peak of an ended one. */
 function usageCells(task: TaskView, readings: UsageView | undefined): Cells {
   const { usage } = task;
-  const { memory } = limitsOf(task);
+  const { memory } = task.resources;
   const live = liveUsageOf(task, readings?.tasks);
   if (live === undefined) {
     const texts = usage

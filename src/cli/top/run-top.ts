@@ -20,8 +20,7 @@ const tickMs = 1_000;
  */
 export async function runTop(client: Client, hasColour: boolean): Promise<void> {
   const overview = await loadOverview(client);
-  // An older node lacks the route. Without a caller, questions name every owner.
-  const caller = await client.whoami().catch(() => undefined);
+  const caller = await client.whoami();
   let state: State = { ...initialState(client.url), overview, caller };
   let frame: NodeJS.Immediate | undefined;
   let isQuitting = false;

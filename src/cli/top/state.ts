@@ -169,7 +169,7 @@ function searchable(row: Row): readonly (string | null)[] {
   switch (row.kind) {
     case "task": {
       const { id, name, type, key, tags, labels, defaultEnv } = row.task;
-      const pairs = Object.entries(labels ?? {}).map((pair) => pair.join("="));
+      const pairs = Object.entries(labels).map((pair) => pair.join("="));
       return [
         rowName(row.task),
         id,
@@ -192,7 +192,6 @@ function searchable(row: Row): readonly (string | null)[] {
   }
 }
 
-/** Nodes before 0.3.0 send no owner. */
 export function ownerOf(row: Row | undefined): string | undefined {
   if (row?.kind === "schedule") return row.schedule.owner;
   return row?.kind === "task" ? row.task.owner : undefined;

@@ -16,7 +16,6 @@ import { whyNotAType } from "../../config/task-type/type-format.ts";
 import { readTypeSource, type TypeSource } from "../../config/task-type/type-source.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError, orUndefined } from "../../core/errors.ts";
-import { submittedFilesFeature } from "../../core/features.ts";
 import {
   submittedFilePath,
   submittedIncludesDirectory,
@@ -46,7 +45,7 @@ export function readSource(path: string): TypeSource {
   return readTypeSource(path, timetable, stemFor(path));
 }
 
-/** @throws TYPE_UNKNOWN, TYPE_INVALID, FILE_UNKNOWN, FEATURE_UNSUPPORTED */
+/** @throws TYPE_UNKNOWN, TYPE_INVALID, FILE_UNKNOWN */
 export async function sendTypeFile(client: Client, path: string): Promise<TypeFile> {
   const source = checkedSource(path);
   const { includes, warnings } = await submittedIncludes(source);
@@ -58,9 +57,7 @@ export async function sendTypeFile(client: Client, path: string): Promise<TypeFi
   }));
   const parts = [partOf(source.toml), ...included];
   const explain = (error: unknown) => explained(error, path);
-  await sendMissing(client, parts).catch((error: unknown) => {
-    throw explain(error);
-  });
+  await sendMissing(client, parts);
   const uploads = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
   const type = submittedTypeName(source.name);
   rememberPath(type, path);
@@ -112,12 +109,6 @@ function partOf(toml: string): BundlePart {
 function explained(error: unknown, path: string): unknown {
   if (!(error instanceof BlanketError)) return error;
   const { code, details } = error;
-  const isRefused = code === "FIELD_INVALID" && details["field"] === "type";
-  if (code === "ROUTE_UNKNOWN" || isRefused) {
-    const message = `the node is too old to run a file; upgrade every node, or run \`blanket apply ${shellWord(path)}\` and use the type's name.`;
-    const features = [submittedFilesFeature];
-    return new BlanketError("FEATURE_UNSUPPORTED", message, { features }, error);
-  }
   const sibling = join(dirname(path), `${String(details["type"])}.toml`);
   if (code !== "TYPE_UNKNOWN" || !isLocalFile(sibling)) return error;
   const message = `a step of ${path} has the type ${String(details["type"])}, which is not stored, and a step cannot run another file; copy its keys into the step, or have an admin run \`blanket apply ${shellWord(sibling)}\`.`;

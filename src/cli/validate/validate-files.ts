@@ -60,7 +60,7 @@ export function validateNesting(
   });
 }
 
-/** Nodes load a type with these problems, because earlier releases did. */
+/** Nodes load a type with these problems, so that a type that is already stored keeps working. */
 function withLateProblems(report: TypeReport, places = (): KeyPlaces => new Map()): TypeReport {
   const found = [...skippedDataProblems(report.type), ...scheduleOptionProblems(report.type)];
   if (found.length === 0) return report;

@@ -5,14 +5,13 @@ import { isLoopback } from "../../contract/config/peer-address.ts";
 import { linkFragment } from "../../core/access/sign-in-link.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
-import { explainOldNode } from "../connect/failures.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print, say } from "../terminal/terminal.ts";
 
 const checkMsMax = 3_000;
 
 export async function printLink(client: Client, isJson: boolean): Promise<void> {
-  const link = await client.createSignInLink().catch(explainOldNode(client, "links"));
+  const link = await client.createSignInLink();
   const { owner, scope, expiresAt, tokenExpiresAt } = link;
   if (link.webUrl?.startsWith("https:")) trustMachineCas(process.env);
   const { base, warnings } = await chooseAddress(link, client.url);

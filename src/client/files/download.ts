@@ -65,7 +65,7 @@ export interface Copies {
 
 export interface Wanted extends DownloadOptions {
   readonly copies?: Copies;
-  /** False asks the node to leave out virtual environments. An older one sends them. */
+  /** False asks the node to leave out virtual environments. */
   readonly environments?: boolean;
   readonly onUnstarted?: (leaf: Leaf) => void;
 }
@@ -110,8 +110,7 @@ export async function saveTask(
     refuseFlags({ attempt }, ["attempt"], "applies to one task, not to a group");
     return saveGroup(client, task, directory, wanted);
   }
-  // A 0.1.0 node sends no outputs.
-  if (!task.outputs?.length) {
+  if (task.outputs.length === 0) {
     const why = `finds nothing, because ${task.id.slice(0, shortIdDigits)} declares no outputs; leave it out`;
     refuseFlags({ outputs }, ["outputs"], why);
   }

@@ -5,9 +5,7 @@ import { createGunzip } from "node:zlib";
 import { freeBuffers } from "../../archive/free-buffers.ts";
 import { limits } from "../../core/limits.ts";
 import { fitsInRequest } from "../../core/output/exclude.ts";
-import { isFiltered } from "../../core/task/results.ts";
 import type { Observer } from "../api/observer.ts";
-import { hasCode } from "../failures.ts";
 import { createPatience } from "./patience.ts";
 import type { ArchiveOptions, ResultRequests, FetchedArchive } from "./results.ts";
 
@@ -21,17 +19,7 @@ export async function fetchArchive(
   part: Omit<ArchiveOptions, "offset">,
   observer: Observer,
 ): Promise<Bytes> {
-  const first = await client.archive(id, attempt, part).catch((error: unknown) => {
-    if (!part.have || isFiltered(part) || !hasCode(error, "FEATURE_UNSUPPORTED")) throw error;
-  });
-  if (first === undefined)
-    return fetchArchive(
-      client,
-      id,
-      attempt,
-      { changed: part.changed === true, item: part.item },
-      observer,
-    );
+  const first = await client.archive(id, attempt, part);
   const rest = async (offset: number) =>
     (await client.archive(id, attempt, { ...part, offset })).bytes;
   const bytes = resuming(first.bytes, first.tarBytes ?? 0, rest, observer);
@@ -39,7 +27,7 @@ export async function fetchArchive(
 }
 
 /** For a caller that applies the filter itself if the node cannot. */
-export async function fetchForDirectory(
+export function fetchForDirectory(
   client: ResultRequests,
   id: string,
   attempt: number | undefined,
@@ -48,14 +36,8 @@ export async function fetchForDirectory(
 ): Promise<Bytes> {
   const { exclude = [], environments: _environments, ...unfiltered } = part;
   // The patterns for a pack are longer than those that the user gave.
-  if (isFiltered(part) && !part.outputs && fitsInRequest(exclude)) {
-    try {
-      return await fetchArchive(client, id, attempt, part, observer);
-    } catch (error) {
-      if (!hasCode(error, "FEATURE_UNSUPPORTED")) throw error;
-    }
-  }
-  return fetchArchive(client, id, attempt, unfiltered, observer);
+  const canFilter = !part.outputs && fitsInRequest(exclude);
+  return fetchArchive(client, id, attempt, canFilter ? part : unfiltered, observer);
 }
 
 export async function* resuming(

@@ -59,10 +59,8 @@ export function createItemsTable(): ItemsTable {
         return format(await listRows(client));
       } catch (error) {
         if (!(error instanceof BlanketError)) throw error;
-        const isOldNode = ["QUERY_INVALID", "ROUTE_UNKNOWN"].includes(error.code);
-        const why = isOldNode ? "the node is too old to list them; upgrade it." : error.message;
-        if (!isOldNode && error.code !== "NODE_SYNCING" && !isAboutMember(error)) throw error;
-        const message = `${itemsTableName} lacks any columns and skipped members: ${why}`;
+        if (error.code !== "NODE_SYNCING" && !isAboutMember(error)) throw error;
+        const message = `${itemsTableName} lacks any columns and skipped members: ${error.message}`;
         onNotice?.({ kind: "warning", message });
         return format(seen);
       }

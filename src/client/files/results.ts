@@ -3,7 +3,6 @@ import { encodedName } from "../../core/file-name.ts";
 import type { LogFinding } from "../../core/log/search.ts";
 import type { ArchiveQuery } from "../../core/task/results.ts";
 import { type Answer, endpoint } from "../api/endpoint.ts";
-import { hasCode } from "../failures.ts";
 import type { Http } from "../http.ts";
 import { checkExclude } from "./exclude.ts";
 import { findInLog, type SearchOptions } from "./search-log.ts";
@@ -32,7 +31,6 @@ export type ArchiveOptions = ArchiveQuery & { readonly item?: number | undefined
 
 /** `item` is the index of an item, if the task is a pack. */
 export interface ResultRequests {
-  /** @throws FEATURE_UNSUPPORTED if the node is too old to send a `part` */
   archive(id: string, attempt?: number, part?: ArchiveOptions): Promise<FetchedArchive>;
   /**
    * Streams one file from a task's directory, or with `outputs` from its stored outputs. Returns
@@ -95,20 +93,13 @@ export function resultRequests(http: Http): ResultRequests {
       checkExclude(options.exclude);
       const part = { ...partQuery(options), ...filterQuery(options) };
       const request = endpoint("GET /task/:id/archive.tar.gz", { id, attempt, ...part });
-      const bytes = await http
-        .open({ ...request, ...timeoutFrom(offset) })
-        .catch((error: unknown) => {
-          if (!hasCode(error, "QUERY_INVALID") || Object.keys(part).length === 0) throw error;
-          const message =
-            "the node is too old to send a part of a task's files; upgrade it, or download all of them.";
-          throw new BlanketError("FEATURE_UNSUPPORTED", message, {}, error);
-        });
+      const bytes = await http.open({ ...request, ...timeoutFrom(offset) });
       return { bytes, tarBytes: Number(bytes.headers["x-blanket-tar-bytes"]) || undefined };
     },
   };
 }
 
-/** An older node refuses a parameter that it does not know, so defaults are not sent. */
+/** Leaves out the defaults. */
 function partQuery({ changed, outputs, item, have = [], offset = 0 }: ArchiveOptions) {
   return {
     ...(changed && { changed }),

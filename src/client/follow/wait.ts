@@ -5,7 +5,6 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import type { Api } from "../api/call.ts";
 import { hasCode } from "../failures.ts";
 import { policies, until } from "../retry.ts";
-import { withGroupFields } from "../task-query.ts";
 
 /** The poll interval starts short and backs off, because most awaited tasks are short. */
 const firstPauseMs = 4;
@@ -26,17 +25,14 @@ export interface WaitSource {
 export function createLongPoll(api: Api, timeoutMs = 0): Required<WaitSource>["longPoll"] {
   const waitMsMax = Math.min(longPollMsMax, timeoutMs / 2 || Infinity);
   let open = 0;
-  let isOldNode = false;
   return async (id, waitMs, signal) => {
-    if (isOldNode || open >= longPollsMax || waitMs <= 0) return undefined;
+    if (open >= longPollsMax || waitMs <= 0) return undefined;
     const wait = `${Math.ceil(Math.min(waitMs, waitMsMax))}ms`;
     open += 1;
     try {
-      return withGroupFields(await api("GET /task/:id", { id, wait }, undefined, { signal }));
+      return await api("GET /task/:id", { id, wait }, undefined, { signal });
     } catch (error) {
-      if (!hasCode(error, "QUERY_INVALID", "STREAMS_TOO_MANY")) throw error;
-      // Nodes up to 0.3.0 refuse the parameter.
-      isOldNode ||= error.code === "QUERY_INVALID";
+      if (!hasCode(error, "STREAMS_TOO_MANY")) throw error;
       return undefined;
     } finally {
       open -= 1;

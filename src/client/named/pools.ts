@@ -2,7 +2,7 @@ import type { PoolView, TypePauseView } from "../../core/pool/view.ts";
 import { apiOf } from "../api/call.ts";
 import type { Http } from "../http.ts";
 
-/** Manages cluster-wide limits. A 0.1.0 node has none of these routes. */
+/** Manages cluster-wide limits. */
 export interface PoolRequests {
   pools(): Promise<readonly PoolView[]>;
   pool(name: string): Promise<PoolView>;

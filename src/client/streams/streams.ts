@@ -56,7 +56,7 @@ export function streamRequests(
   onSilence?: (isSilent: boolean) => void,
 ): StreamRequests {
   return {
-    signal: (id, signal) => apiOf(http)("POST /task/:id/signal", { id }, { signal }).catch(tooOld),
+    signal: (id, signal) => apiOf(http)("POST /task/:id/signal", { id }, { signal }),
     async openStream(verb, id, open, signal, { canResume = verb === "attach" } = {}) {
       const { WebSocket, createWebSocketStream } = await import("ws");
       signal?.throwIfAborted();
@@ -76,7 +76,7 @@ export function streamRequests(
         signal?.addEventListener("abort", close);
         socket.once("close", () => signal?.removeEventListener("abort", close));
         const silence = canResume ? impatient() : patient(socket, onSilence);
-        await opened(socket, url).catch(tooOld);
+        await opened(socket, url);
         onSilence?.(false);
         const send = (frame: Frame): Promise<void> =>
           new Promise((resolve) => socket.send(encodeFrame(frame), () => resolve()));
@@ -163,11 +163,4 @@ async function* framesFrom(
   if (signal?.aborted === false) await sleep(signalDelayMs);
   const message = `the stream to the task through ${url} broke off, because a network failed or a node stopped; try again.`;
   throw new BlanketError("NODE_UNREACHABLE", message, { url, reason: "ECONNRESET" });
-}
-
-function tooOld(error: unknown): never {
-  if (!(error instanceof BlanketError) || error.code !== "ROUTE_UNKNOWN") throw error;
-  const message =
-    "entering a task is not supported on this node, which runs an older version; upgrade it.";
-  throw new BlanketError("FEATURE_UNSUPPORTED", message);
 }

@@ -12,7 +12,7 @@ import { settle, thisMachine } from "./settle.ts";
 
 /** Less than this is read as fast as it is looked up. */
 const bytesMin = 256 * 1024;
-/** Entries of Blanket 0.3.0 have no version, and may be wrong about a mapped file. */
+/** The cache may hold entries whose keys have no version. They can be wrong about a mapped file. */
 const keyVersion = 2;
 const keptMs = 30 * 24 * 3_600_000;
 

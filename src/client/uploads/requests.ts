@@ -13,7 +13,6 @@ import {
   retryWith,
 } from "../edit.ts";
 import type { Http } from "../http.ts";
-import type { UploadFile } from "../multipart.ts";
 import {
   type NewSchedule,
   type SavedSchedule,
@@ -27,7 +26,6 @@ import {
   withKey,
   submitTask,
 } from "../submit.ts";
-import { taskPath, withGroupFields } from "../task-query.ts";
 import type { UploadOptions, Send, SendOptions } from "./send-uploads.ts";
 import { type Files, withFiles, mergeUploads } from "./with-uploads.ts";
 
@@ -47,7 +45,7 @@ export interface UploadRequests {
   editTask(
     id: string,
     changes: TaskChanges,
-    options?: FileOptions & Omit<EditOptions, "files">,
+    options?: FileOptions & EditOptions,
   ): Promise<TaskView>;
   /** Like `retryTask`, but takes the changes of an edit, and tells which steps run again. */
   retryWith(
@@ -71,8 +69,6 @@ type Listed = Parameters<Send<unknown>>[0];
 interface Uploaded extends Listed {
   readonly http: Http;
   readonly signal: AbortSignal;
-  /** The files, if the node takes them only in the request itself. */
-  readonly parts: readonly UploadFile[];
 }
 
 export function uploadRequests(run: LongCall): UploadRequests {
@@ -90,8 +86,8 @@ export function uploadRequests(run: LongCall): UploadRequests {
           return http.url;
         },
       };
-      const result = await withFiles(target, files, observer, (fields, parts) =>
-        send({ ...fields, http, parts, signal: observer.signal }),
+      const result = await withFiles(target, files, observer, (fields) =>
+        send({ ...fields, http, signal: observer.signal }),
       );
       const { warnings } = result as Partial<SubmittedTask>;
       return warnings ? { ...result, warnings: [...unheard, ...warnings] } : result;
@@ -106,10 +102,10 @@ export function uploadRequests(run: LongCall): UploadRequests {
       let task = given;
       return upload(
         { ...options, files, key, task: { type, tags, resources } },
-        ({ http, uploads, parts, signal }) => {
+        ({ http, uploads, signal }) => {
           // The key must stay the same if the uploads are sent again.
           task = withKey(task, http);
-          return submitTask(http, adding(task, uploads), parts, signal);
+          return submitTask(http, adding(task, uploads), signal);
         },
       );
     },
@@ -119,12 +115,10 @@ export function uploadRequests(run: LongCall): UploadRequests {
         return apiOf(http)("POST /submission/preview", {}, task, timeoutFor(task));
       }),
     editTask: (id, changes, options = {}) =>
-      upload(options, ({ http, uploads, parts }) =>
-        editTask(http, taskPath(id), adding(changes, uploads), { ...options, files: parts }),
-      ).then(withGroupFields),
+      upload(options, ({ http, uploads }) => editTask(http, id, adding(changes, uploads), options)),
     retryWith: (id, changes, files = [], options) =>
-      upload({ ...options, files }, ({ http, uploads, parts }) =>
-        retryWith(http, id, adding(changes, uploads), parts),
+      upload({ ...options, files }, ({ http, uploads }) =>
+        retryWith(http, id, adding(changes, uploads)),
       ),
     setSchedule: (name, schedule, options = {}) =>
       upload(options, ({ http, uploads }) => {

@@ -27,7 +27,7 @@ export async function sendMissing(
   let done = 0;
   await mapConcurrent(wanted, sendsAtOnce, (blob) => {
     let last = 0;
-    return sendBlob(client, blob, received && (received[blob.sha256] ?? 0), patient, (position) => {
+    return sendBlob(client, blob, received[blob.sha256] ?? 0, patient, (position) => {
       done += position - last;
       last = position;
       observer.onProgress?.({ phase: "sending", done, total });
@@ -83,14 +83,11 @@ async function awaitCopy(client: BlobRequests, plan: CopyPlan, observer: Observe
   }
 }
 
-/**
- * Sends one blob from `offset`, and continues it after a broken connection. Without an offset, the
- * node is too old to continue a blob, and gets all of it again.
- */
+/** Sends one blob from `offset`, and continues it after a broken connection. */
 export async function sendBlob(
   client: BlobRequests,
   blob: NewBlob,
-  offset: number | undefined,
+  offset: number,
   observer: Observer,
   onPosition: (position: number) => void = () => undefined,
 ): Promise<void> {
@@ -104,13 +101,13 @@ export async function sendBlob(
       yield chunk;
     }
   }
-  const isResumable = offset !== undefined && blob.sizeBytes >= limits.largeBytes;
-  for (let start = offset ?? 0, isKnown = true, mayRestart = true; ; isKnown = false) {
+  const isResumable = blob.sizeBytes >= limits.largeBytes;
+  for (let start = offset, isKnown = true, mayRestart = true; ; isKnown = false) {
     try {
       if (!isKnown) {
         const { missing, received } = await client.missingBlobs([sha256]);
         if (missing.length === 0) return;
-        start = received?.[sha256] ?? 0;
+        start = received[sha256] ?? 0;
       }
       return await client.putBlob({ ...blob, read }, isResumable ? start : undefined);
     } catch (error) {

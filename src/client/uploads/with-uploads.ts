@@ -16,7 +16,7 @@ export async function withFiles<T>(
   send: Send<T>,
 ): Promise<T> {
   const given = [files].flat().flatMap(uploadsOf);
-  if (given.length === 0) return send({}, []);
+  if (given.length === 0) return send({});
   const { sendUploads } = await import("./send-uploads.ts");
   return uploadingAgain(client, () => sendUploads(client, given, options, send));
 }

@@ -73,6 +73,6 @@ export interface GpuReport {
 export interface GpusView {
   readonly gpus: readonly GpuView[];
   readonly nodes: readonly GpuNodeView[];
-  /** The nodes with GPUs that are unreachable, or too old to report them. */
+  /** The nodes with GPUs that are unreachable. */
   readonly missingNodes: readonly string[];
 }

@@ -72,15 +72,15 @@ export interface NodeView {
   readonly slots: { readonly total: number; readonly free: number };
   /** Further slots, which only GPU tasks take. */
   readonly gpuSlots?: { readonly total: number; readonly free: number };
-  /** Its capacity, and how much of that its tasks have reserved. Older nodes omit it. */
+  /** Its capacity, and how much of that its tasks have reserved. Absent if it announced none. */
   readonly resources?: { readonly total: ResourcesView; readonly used: ResourcesView };
-  /** Absent until its keeper has started, and for older nodes. */
+  /** Absent until its keeper has started. */
   readonly enforcement?: AnnouncedEnforcement;
   /** Its drivers besides the keeper. Absent if it has none. */
   readonly drivers?: readonly DriverView[];
   readonly addresses: readonly string[];
   readonly version: string;
-  /** Older nodes omit it. */
+  /** Absent if it announced none. */
   readonly build?: Build;
   /** Present if `blanket add` manages it. A restricted token does not see it. */
   readonly installation?: Installation;

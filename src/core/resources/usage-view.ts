@@ -32,7 +32,7 @@ export interface UsageView {
   readonly tasks: readonly TaskUsageView[];
   /** Apart from `tasks`, because a container has cards but no live usage. Absent if empty. */
   readonly gpus?: readonly TaskGpuView[];
-  /** The nodes that run some of the tasks, and are unreachable or too old to report usage. */
+  /** The nodes that run some of the tasks, and are unreachable. */
   readonly missingNodes: readonly string[];
 }
 

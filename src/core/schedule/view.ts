@@ -67,7 +67,7 @@ export interface ScheduleStatus {
   readonly state: (typeof scheduleStates)[number];
   /** Why the next tick will not start a run, or null. */
   readonly reason: string | null;
-  /** The kind of that reason, unless it is paused or finished. Nodes before 0.3.0 leave it out. */
+  /** The kind of that reason, unless it is paused or finished. */
   readonly cause: Trouble["cause"] | null;
   /** What to do about a HELD schedule, in sentences. */
   readonly advice?: readonly string[];
@@ -78,8 +78,8 @@ export interface ScheduleStatus {
   readonly recentRuns: readonly RunSummary[];
   readonly lastSuccessAt: string | null;
   readonly lastFailure: RunSummary | null;
-  /** The rule in effect, if any. Older nodes leave it out. */
-  readonly alerts?: AlertsView | null;
+  /** The rule in effect, if any. */
+  readonly alerts: AlertsView | null;
   /** The messages about missed ticks: each channel's latest, and those still to be sent. */
   readonly notifications: TaskView["notifications"];
   readonly voters: readonly string[];

@@ -7,7 +7,6 @@ export interface OpenCommand {
   readonly task: TaskId;
   /** Empty if the command line does not begin with a plain name. */
   readonly program: string;
-  /** Empty if the caller came through an older node. */
   readonly by: string;
   /** In Unix milliseconds. */
   readonly startedAt: number;
@@ -23,7 +22,7 @@ export interface OpenCommandView extends Omit<OpenCommand, "task" | "startedAt">
 export interface OpenCommandsView {
   /** Oldest first. */
   readonly commands: readonly OpenCommandView[];
-  /** The live nodes that may have more, and are too old to say or did not respond. */
+  /** The live nodes that may have more, and did not respond. */
   readonly missingNodes: readonly string[];
 }
 

@@ -151,7 +151,7 @@ export function movingSchedules(
     .map(({ name }) => name);
 }
 
-/** The types that `--prune` removes. An older node reports no sources, so none matches. */
+/** The types that `--prune` removes. */
 export function prunedTypes(
   { types, typeSources = {} }: Definitions,
   listed: readonly string[],

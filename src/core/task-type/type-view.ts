@@ -4,12 +4,12 @@ import type { TypeProblem } from "./task-type.ts";
 /** A task type as the REST API returns it: the file's metadata, next to its contents. */
 export interface TaskTypeView {
   readonly name: string;
-  /** Where the type is defined. A 0.1.0 node omits it. */
-  readonly source?: "file" | "cluster" | "plugin";
+  /** Where the type is defined. */
+  readonly source: "file" | "cluster" | "plugin";
   /** Whether this file hides a cluster type of the same name. */
   readonly overridesCluster?: boolean;
-  /** Whether `blanket pause type` keeps its tasks from starting. A 0.1.0 node omits it. */
-  readonly paused?: boolean;
+  /** Whether `blanket pause type` keeps its tasks from starting. */
+  readonly paused: boolean;
   /** Absolute path on the responding node, `cluster:NAME` or `plugin:NAME`. */
   readonly configFile: string;
   /** SHA-256 of the file in hexadecimal. */

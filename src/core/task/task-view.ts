@@ -20,7 +20,7 @@ export interface AttemptView {
   readonly signal: string | null;
   readonly usage: Usage | null;
   readonly reason: string | null;
-  /** The code for `reason`. Nodes before 0.4.0 omit it, and later ones may add values. */
+  /** The code for `reason`. Later releases may add values. */
   readonly cause: TaskCause | null;
 }
 
@@ -47,7 +47,7 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly type: string;
   readonly state: TaskState;
   readonly reason: string | null;
-  /** The code for `reason`. Nodes before 0.4.0 omit it, and later ones may add values. */
+  /** The code for `reason`. Later releases may add values. */
   readonly cause: TaskCause | null;
   readonly progress: number;
   readonly progressNote: string | null;

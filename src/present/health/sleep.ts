@@ -4,14 +4,7 @@ import type { Finding } from "../../core/health/finding.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { staysOn } from "../../core/membership/sleep.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
-import {
-  isAsleep,
-  isSleepIgnored,
-  namesOf,
-  olderNodesText,
-  quorumText,
-  sleepIgnoredText,
-} from "../sleep.ts";
+import { isAsleep, isSleepIgnored, namesOf, quorumText, sleepIgnoredText } from "../sleep.ts";
 import { age } from "../times.ts";
 import { findingOn } from "./finding.ts";
 
@@ -21,13 +14,10 @@ const sleepAdvice = "if one is often off, run blanket add --sleeps HOST";
 export function sleepFindings(nodes: readonly NodeView[], now: number): readonly Finding[] {
   if (isSleepIgnored(nodes))
     return [onCluster("warning", "votes", sleepIgnoredText, "blanket add --no-sleeps HOST")];
-  const asleep = nodes.filter(isAsleep).map(({ name, lastSeenAt }) => {
+  return nodes.filter(isAsleep).map(({ name, lastSeenAt }) => {
     const text = `${name}: asleep, last seen ${age(lastSeenAt, now)} ago`;
     return findingOn("node", name)("ok", "peers", text);
   });
-  const older = olderNodesText(nodes);
-  if (older === undefined) return asleep;
-  return [...asleep, onCluster("warning", "votes", older, "blanket upgrade")];
 }
 
 /** With two machines that stay on, each record has one voter, which users cannot guess. */

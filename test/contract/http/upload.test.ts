@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import { createTransport } from "../../../src/client/connect/transport.ts";
-import { submitTask } from "../../../src/client/submit.ts";
+import { createMultipart } from "../../../src/client/multipart.ts";
 import { limits } from "../../../src/core/limits.ts";
 import { eventually } from "../../support/eventually.ts";
 import { multipartBody, startRest, type Rest } from "../../support/rest.ts";
@@ -68,8 +68,12 @@ describe("an upload", () => {
   it("keeps every name that Blanket's client sends", async () => {
     const http = createTransport({ url: rest.url });
     onTestFinished(http.close);
-    const send = (destination: string) =>
-      submitTask(http, { type: "bash_task" }, [{ path: import.meta.filename, destination }]);
+    const send = async (destination: string) =>
+      http.json({
+        method: "POST",
+        path: "/task/",
+        ...createMultipart(data.content, [{ path: import.meta.filename, destination }]),
+      });
     for (const path of ['a"b', "a%22b", "a%0Ab", "__proto__", 'a"; filename="b']) {
       await send(path);
       expect(rest.control.submissions.at(-1)).toMatchObject({ files: [{ path }] });

@@ -35,7 +35,6 @@ test("add says that a machine may be off only if the cluster honours that", () =
   const desk = node("desk", { sleeps: true });
   expect(voterAdvice([], [node("rabbit"), desk])).toEqual(["desk may now be off at any time."]);
   expect(voterAdvice([], [desk]).join()).toMatch(/ignored/);
-  expect(voterAdvice([], [node("old", { features: [] }), desk]).join()).toMatch(/upgrade.*old/);
 });
 
 test("a release that knows only --sleeps refuses --wake-on-lan", () => {

@@ -8,6 +8,7 @@ import { truncateSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createServer as createSocketServer } from "node:net";
 import { join } from "node:path";
+import { json } from "node:stream/consumers";
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 
@@ -123,10 +124,12 @@ describe("tasks", () => {
     truncateSync(path, 64 * 1_024 * 1_024);
     const closed = Promise.withResolvers<number>();
     const asking = await serveWith((request, reply) => {
-      if (request.url === "/blob/missing")
-        return void reply
-          .writeHead(404)
-          .end(JSON.stringify({ error: "no.", code: "ROUTE_UNKNOWN" }));
+      if (request.url === "/blob/copy") return void reply.end(JSON.stringify({ state: "done" }));
+      if (request.url === "/blob/missing") {
+        return void json(request).then(({ blobs }) =>
+          reply.end(JSON.stringify({ missing: blobs, bytesMax: 2 ** 30, received: {} })),
+        );
+      }
       const refusal = { error: "no.", code: "UPLOAD_TOO_LARGE", details: {} };
       reply.writeHead(413).end(JSON.stringify(refusal));
       let bytes = 0;

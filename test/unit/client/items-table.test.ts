@@ -29,14 +29,11 @@ test("the table has every page, and the state in which a member was saved", asyn
   });
 });
 
-test.each(["QUERY_INVALID", "FILES_GONE"])(
-  "after %s it warns, and has no columns",
-  async (code) => {
-    const refuse = () => Promise.reject(new BlanketError(code, "no."));
-    const expected = { lines: ["1,RUNNING,'=a"], notices: [{ kind: "warning" }] };
-    expect(await textWith(refuse)).toMatchObject(expected);
-  },
-);
+test.each(["NODE_SYNCING", "FILES_GONE"])("after %s it warns, and has no columns", async (code) => {
+  const refuse = () => Promise.reject(new BlanketError(code, "no."));
+  const expected = { lines: ["1,RUNNING,'=a"], notices: [{ kind: "warning" }] };
+  expect(await textWith(refuse)).toMatchObject(expected);
+});
 
 test("results without a record are recognized beside their tables", async () => {
   const root = await tempDirectory();

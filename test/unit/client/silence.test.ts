@@ -65,15 +65,13 @@ test("silence in the middle of an answer is given up", async () => {
   await expect(read()).rejects.toThrow("aborted");
 });
 
-test.each([
-  ["blobs", 200, { missing: [], bytesMax: 1 }],
-  ["parts", 404, { error: "no.", code: "ROUTE_UNKNOWN" }],
-])("%s may take other nodes longer to fetch than any answer may take", async (_, status, blobs) => {
+test("blobs may take other nodes longer to fetch than any answer may take", async () => {
+  const blobs = { missing: [], bytesMax: 1, received: {} };
   const path = join(await tempDirectory(), "a");
   writeFileSync(path, "");
   const files = [{ path, destination: "a" }];
   const asking = await serveWith(({ url }, reply) => {
-    if (url === "/blob/missing") reply.writeHead(status).end(JSON.stringify(blobs));
+    if (url === "/blob/missing") reply.end(JSON.stringify(blobs));
     else setTimeout(() => reply.end(JSON.stringify(shownTask())), 300);
   }, 50);
   // The first request for blobs has the short timeout.

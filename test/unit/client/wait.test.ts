@@ -43,7 +43,6 @@ test("a node that ignores the parameter is polled at intervals until the timeout
 });
 
 test.for([
-  { code: "QUERY_INVALID", status: 400, refusals: 1 },
   { code: "STREAMS_TOO_MANY", status: 429, refusals: 3 },
   { code: "NODE_STOPPING", status: 503, refusals: 3 },
 ])("a wait goes on after $code", async ({ code, status, refusals }) => {

@@ -67,12 +67,6 @@ it("says that the setting is ignored if all have it, and then misses an absent n
   ).toMatchObject([saying(/desk has been unreachable/), saying(/ignored/)]);
 });
 
-it("names the members that do not know the setting, if another has it", () => {
-  const old = node("old", { features: [] });
-  expect(problemsOf([rabbit, old])).toEqual([]);
-  expect(problemsOf([rabbit, old, desk])).toMatchObject([saying(/unknown to old.*desk/)]);
-});
-
 it("counts only the machines that stay on, and names the only voter of two", () => {
   const schedules = [
     { name: "backup", state: "ACTIVE", reason: null, recentRuns: [], voters: ["otter"] },

@@ -267,20 +267,18 @@ export const Schedule = Type.Object(
     skipped: Type.Array(SkippedTicks, {
       description: "The latest ticks that did not run, newest first.",
     }),
-    alerts: Type.Optional(
-      Type.Union(
-        [
-          Type.Object({
-            on: Type.Array(Type.String()),
-            to: Type.Array(Type.String()),
-            overdue: Type.Optional(Type.Number()),
-            afterFailures: Type.Optional(Type.Integer()),
-            isDefault: Type.Boolean(),
-          }),
-          Type.Null(),
-        ],
-        { description: "The rule in effect: its own, its type's or that of the default channels." },
-      ),
+    alerts: Type.Union(
+      [
+        Type.Object({
+          on: Type.Array(Type.String()),
+          to: Type.Array(Type.String()),
+          overdue: Type.Optional(Type.Number()),
+          afterFailures: Type.Optional(Type.Integer()),
+          isDefault: Type.Boolean(),
+        }),
+        Type.Null(),
+      ],
+      { description: "The rule in effect: its own, its type's or that of the default channels." },
     ),
     notifications: Task.properties.notifications,
     voters: Type.Array(Type.String(), { description: "The nodes that decide its ticks." }),

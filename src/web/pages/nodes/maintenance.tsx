@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
 
-import { drainPreemptsFeature } from "../../../core/features.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../../core/membership/removal.ts";
 import { stopLossText } from "../../../present/commands.ts";
@@ -78,10 +77,9 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
           ) : (
             <>
               <p class="muted">
-                It takes no new tasks, and its running tasks continue until they end.{" "}
-                {node.features.includes(drainPreemptsFeature) &&
-                  "Preemptible tasks are stopped, and wait until a node can run them. "}
-                The runs of @always schedules are stopped. This page shows when you can stop it.
+                It takes no new tasks, and its running tasks continue until they end. Preemptible
+                tasks are stopped, and wait until a node can run them. The runs of @always schedules
+                are stopped. This page shows when you can stop it.
               </p>
               <label class="check">
                 <input type="checkbox" name="evacuate" />

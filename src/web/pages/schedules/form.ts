@@ -22,7 +22,7 @@ export interface ScheduleForm extends Pick<
   "when" | "timezone" | "overlap" | "catchUp"
 > {
   readonly name: string;
-  /** A draft that an older release saved lacks it. */
+  /** A saved draft may lack it. */
   readonly title?: string;
   readonly runs: "command" | "type";
   readonly command: string;

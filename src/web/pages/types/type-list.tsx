@@ -97,7 +97,7 @@ function Row({ type }: { readonly type: TaskTypeView }) {
         </p>
       </td>
       <td class="muted" title={type.configFile}>
-        {{ file: "File", cluster: "Cluster", plugin: "Plug-in" }[source ?? "file"]}
+        {{ file: "File", cluster: "Cluster", plugin: "Plug-in" }[source]}
       </td>
       <td class="muted wide-only" title={nodes.join(", ")}>
         {nodes.length > nodesNamedMax ? `${nodes.length} nodes` : nodes.join(", ")}

@@ -11,7 +11,6 @@ const screen = { columns: undefined, colour: false, now: 0 };
 
 test.each([
   ["SCHEDULE_UNKNOWN", "TASK_UNKNOWN"],
-  ["FEATURE_UNSUPPORTED", "TASK_UNKNOWN"],
   ["ROUTE_UNKNOWN", "TASK_UNKNOWN"],
   ["SCOPE_EXCEEDED", "TASK_UNKNOWN"],
   ["NODE_UNREACHABLE", "NODE_UNREACHABLE"],

@@ -152,7 +152,7 @@ describe("a task's name in a list", () => {
     expect(taskName(shownTask({ type: "train", defaultEnv, ...place }))).toBe(name);
   });
 
-  test("is the command if the node is too old to send a name", () => {
+  test("is the command if the task was archived without a name", () => {
     expect(taskName({ ...running("make"), name: undefined })).toBe("make");
   });
 

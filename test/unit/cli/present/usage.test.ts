@@ -1,12 +1,11 @@
 import { expect, test } from "vitest";
 
 import { taskDetail } from "../../../../src/cli/present/task-detail.ts";
-import { fetchLiveUsage, noUsage, usageRows } from "../../../../src/cli/present/usage.ts";
+import { noUsage, usageRows } from "../../../../src/cli/present/usage.ts";
 import { renderWhy } from "../../../../src/cli/present/why.ts";
 import { cellsOf, gpuCell } from "../../../../src/cli/top/columns.ts";
 import { taskRow } from "../../../../src/cli/top/load-tasks.ts";
 import { textOf } from "../../../../src/cli/top/styled.ts";
-import { BlanketError } from "../../../../src/core/errors.ts";
 import { shownTask } from "../../../support/shown.ts";
 
 const resources = { cpus: 2, memory: 2e9 };
@@ -63,11 +62,6 @@ test("show and top display a task's cards, also without its other usage", () => 
 
 test("show names a node that did not report", () => {
   expect(usageRows(running, { tasks: [], missingNodes: ["otter"] }).join()).toContain("otter");
-});
-
-test("a node without the route has no live usage", async () => {
-  const old = { usage: () => Promise.reject(new BlanketError("ROUTE_UNKNOWN", "no such route")) };
-  expect(await fetchLiveUsage(old, [running])).toEqual(noUsage);
 });
 
 test.each([{ signal: "SIGKILL" }, { exitCode: 0 }])("lists say out of memory, not %j", (end) => {

@@ -96,12 +96,6 @@ describe("owners", () => {
     top.type("cyjcy");
     expect(top.effects).toMatchObject([{ id: task(0).id }]);
   });
-
-  test("an older node sends none", () => {
-    const top = open(shared.map(({ owner: _owner, ...rest }) => rest as TaskView));
-    top.type("c");
-    expect(top.screen()).not.toMatch(/OWNER|belongs/);
-  });
 });
 
 describe("an action", () => {
