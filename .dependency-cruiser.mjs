@@ -1,6 +1,7 @@
 /** Layers of `src/`: each folder with the folders and packages it may import, and nothing else. */
 const layers = {
-  core: { src: ["core"], packages: [] },
+  // Only packages that compute, and use no platform API.
+  core: { src: ["core"], packages: ["@exodus/bytes", "diff"] },
   contract: { src: ["core", "contract"], packages: ["typebox", "msgpackr"] },
   ports: { src: ["core", "ports"], packages: [] },
   engine: { src: ["core", "ports", "engine"], packages: [] },
@@ -35,7 +36,7 @@ const layers = {
     src: ["core", "contract", "archive", "present", "client"],
     // A program finds the local node and the user's files as the CLI does.
     files: ["config/configured-url.ts", "config/places.ts"],
-    packages: ["ws", "ignore"],
+    packages: ["ws", "ignore", "eventsource-parser"],
     builtins: true,
   },
   present: { src: ["core", "present"], packages: [] },
@@ -66,7 +67,7 @@ const layers = {
       "plugins",
       "cli",
     ],
-    packages: ["@modelcontextprotocol/server", "@oclif/core", "uqr"],
+    packages: ["@modelcontextprotocol/server", "@oclif/core", "string-width-8", "uqr"],
     builtins: true,
   },
 };

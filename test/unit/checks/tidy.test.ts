@@ -65,6 +65,13 @@ test("lines are at most 100 columns wide, not counting string literals", () => {
   expect(linesWhere(files.filter(isCode), isWide)).toEqual([]);
 });
 
+test("pure layers give `new Date` a time", () => {
+  // The linter forbids `Date.now()` and `Date()` there, but has no rule for this form.
+  const pure = files.filter((file) => /^src\/(?:core|contract|ports|engine)\//.test(file));
+  expect(pure).toContain("src/core/rfc3339.ts");
+  expect(linesWhere(pure, (line) => /\bnew Date\(\)/.test(line))).toEqual([]);
+});
+
 test("code files have at most 400 lines", () => {
   const isLong = (file: string) => textOf(file).split("\n").length - 1 > 400;
   const long = files.filter((file) => isCode(file) && isLong(file));

@@ -26,6 +26,11 @@ const faults = [
     report: /no-floating-promises/,
   },
   {
+    script: "lint",
+    files: { "src/core/fault.ts": "export const fault = [Date.now(), Date()];\n" },
+    report: /^(?=.*no-restricted-properties)(?=.*new-for-builtins)/s,
+  },
+  {
     // A type-only import, which the parser must not drop.
     script: "layers",
     files: {
