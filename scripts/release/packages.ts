@@ -8,6 +8,8 @@ import { join } from "node:path";
 import { type Files, listFiles, pathsIn } from "./files.ts";
 
 interface Locked {
+  /** Set if the package is installed under an alias. */
+  readonly name?: string;
   readonly version: string;
   readonly integrity?: string;
   readonly license?: string;
@@ -28,7 +30,7 @@ function lockedPackages(): readonly Package[] {
   };
   return Object.entries(lock.packages)
     .filter(([path, { link }]) => path.startsWith("node_modules/") && link !== true)
-    .map(([path, locked]) => ({ ...locked, path, name: path.replace(/.*node_modules\//, "") }));
+    .map(([path, locked]) => ({ name: path.replace(/.*node_modules\//, ""), ...locked, path }));
 }
 
 /** Without those that only hold another package's binary for one platform. */

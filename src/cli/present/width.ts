@@ -1,32 +1,29 @@
-const plain = /^[\x20-\x7e]*$/;
-/** Combining marks and joiners take no width. */
-const zeroWidth = /[\p{Mn}\p{Me}\p{Cf}]/u;
-/** Blocks whose characters take two columns: CJK, Hangul, full-width forms, and emoji. */
-const doubleWidth =
-  /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]|\p{Emoji_Presentation}/u;
+import stringWidth from "string-width-8";
+
+/**
+ * Latin, Greek and Cyrillic letters, and the symbols that Blanket prints: one column each. Such
+ * text needs no Unicode tables, which take longer to load than the rest of a command.
+ */
+const narrow = /^[ -~\u00A0-\u00AC\u00AE-\u02FF\u0370-\u0482\u2010-\u2027›←-↓─-▟✓✗]*$/;
 
 /** Width in terminal columns. */
 export function displayWidth(text: string): number {
-  if (plain.test(text)) return text.length;
-  let width = 0;
-  for (const character of text) width += characterWidth(character);
-  return width;
+  return narrow.test(text) ? text.length : stringWidth(text);
 }
 
 /** Truncates to `width` columns, ending with `…`. */
 export function fit(text: string, width: number): string {
   if (displayWidth(text) <= width) return text;
-  let left = width - 1;
-  let kept = "";
-  for (const character of text) {
-    left -= characterWidth(character);
-    if (left < 0) break;
-    kept += character;
-  }
-  return width <= 0 ? "" : `${kept.trimEnd()}…`;
+  if (width <= 0) return "";
+  const kept = narrow.test(text) ? text.slice(0, width - 1) : firstColumns(text, width - 1);
+  return `${kept.trimEnd()}…`;
 }
 
-function characterWidth(character: string): number {
-  if (zeroWidth.test(character)) return 0;
-  return doubleWidth.test(character) ? 2 : 1;
+function firstColumns(text: string, width: number): string {
+  let left = width;
+  for (const { segment, index } of new Intl.Segmenter().segment(text)) {
+    left -= displayWidth(segment);
+    if (left < 0) return text.slice(0, index);
+  }
+  return text;
 }

@@ -2,6 +2,7 @@
  * Goal: times, ids and columns are short, and nothing that a task says can move the cursor.
  * Method: single values.
  */
+import stringWidth from "string-width-8";
 import { expect, test } from "vitest";
 
 import { shareBar } from "../../../../src/cli/present/progress-bar.ts";
@@ -58,6 +59,20 @@ test("wide characters take two columns, and marks none", () => {
   expect(displayWidth("e\u0301")).toBe(1);
   expect(fit("日本語", 5)).toBe("日本…");
   expect(fit("abc", 0)).toBe("");
+});
+
+test.each(["👩‍💻", "🇩🇪", "⚠️", "👍🏽", "1️⃣", "日"])(
+  "%s takes two columns, and is never split",
+  (one) => {
+    expect(displayWidth(one)).toBe(2);
+    const cut = [1, 2, 3, 4, 5, 6].map((width) => fit(one.repeat(3), width));
+    expect(cut).toEqual(["…", "…", `${one}…`, `${one}…`, `${one}${one}…`, one.repeat(3)]);
+  },
+);
+
+test("the shortcut for narrow characters agrees with the library", () => {
+  const all = Array.from({ length: 0x2800 }, (_unused, code) => String.fromCodePoint(code));
+  expect(all.filter((one) => displayWidth(one) !== stringWidth(one))).toEqual([]);
 });
 
 test("control characters become spaces", () => {
