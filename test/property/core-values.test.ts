@@ -97,6 +97,13 @@ describe("RFC 3339 times", () => {
       }),
     );
   });
+
+  it("stop at the ends of the range that RFC 3339 has", () => {
+    const last = "9999-12-31T23:59:59.999Z";
+    const first = "0000-01-01T00:00:00.000Z";
+    expect([3e14, 9e15, Infinity, NaN].map(rfc3339)).toEqual([last, last, last, last]);
+    expect([-9e15, -Infinity].map(rfc3339)).toEqual([first, first]);
+  });
 });
 
 describe("suggestions", () => {
