@@ -1,3 +1,5 @@
+import { diffArrays } from "diff";
+
 import { isTable } from "../input/is-table.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import { maskTypeDocument } from "./mask.ts";
@@ -64,20 +66,22 @@ function isMultiline(value: unknown): boolean {
   return typeof value === "string" && value.includes("\n");
 }
 
-function linesOf(value: unknown): readonly string[] {
+function linesOf(value: unknown): string[] {
   return typeof value === "string" ? value.replace(/\n$/, "").split("\n") : [];
 }
 
-/** Shows everything between the first and the last line that differ. */
-function diffLines(before: readonly string[], after: readonly string[]): readonly string[] {
-  const shorter = Math.min(before.length, after.length);
-  let [head, tail] = [0, 0];
-  while (head < shorter && before[head] === after[head]) head += 1;
-  while (head + tail < shorter && before.at(-1 - tail) === after.at(-1 - tail)) tail += 1;
-  return [
-    ...before.slice(head, before.length - tail).map((line) => `-   ${line}`),
-    ...after.slice(head, after.length - tail).map((line) => `+   ${line}`),
+/** The search takes quadratic time, on the node's event loop. */
+const changedLinesMax = 200;
+
+/** Shows the lines that differ, or both texts whole if there are too many. */
+function diffLines(before: string[], after: string[]): readonly string[] {
+  const changes = diffArrays(before, after, { maxEditLength: changedLinesMax }) ?? [
+    { value: before, added: false, removed: true },
+    { value: after, added: true, removed: false },
   ];
+  return changes
+    .filter(({ added, removed }) => added || removed)
+    .flatMap(({ value, added }) => value.map((line) => `${added ? "+" : "-"}   ${line}`));
 }
 
 function diffFiles(before: TypeContent, after: TypeContent): readonly string[] {
