@@ -34,6 +34,12 @@ const node = "dist/node/start.js";
 const unusedByFastify =
   /^(@fastify\/(ajv|fast-json-stringify)-compiler|ajv-formats|light-my-request)$/;
 
+/**
+ * Every command that reads a config file runs this module. The image would load all of its library,
+ * 22 kB, for one function.
+ */
+await bundle("dist/core/decode-text.js", { minify: false });
+
 await writeImage(image, "dist/cli/start.js", [resolve(node), resolve(mcp)]);
 
 /** The loader of that image. Node.js starts CommonJS faster than an ES module. */

@@ -17,7 +17,7 @@ export type TomlReading =
  */
 export function parseToml(bytes: Uint8Array): TomlReading {
   const { text: raw, problem } = decodeText(bytes);
-  if (problem !== undefined) return failed({ ...problem, message: `it ${problem.message}` });
+  if (problem !== undefined) return failed({ message: `it ${problem}` });
   const text = raw.replaceAll(raw.includes("\n") ? "\r\n" : "\r", "\n");
   try {
     const table = parse(text, { unsafeKeyBehaviour: "throw", maxDepth: limits.tomlDepthMax });

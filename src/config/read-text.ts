@@ -12,9 +12,8 @@ type Details = Readonly<Record<string, string>>;
 export function readText(path: string, sentence: Sentence, details: Details = {}): string {
   const { text, problem } = decodeText(readBytes(path, sentence, details));
   if (problem === undefined) return text;
-  const { line, message } = problem;
-  const why = message.replace(/:.*/, ` (line ${line})`);
-  throw new BlanketError("CONFIG_INVALID", sentence(why), { ...details, file: path, line });
+  const why = problem.replace(/:.*/, "");
+  throw new BlanketError("CONFIG_INVALID", sentence(why), { ...details, file: path });
 }
 
 /** The path may also be a pipe or a device that never ends. @throws CONFIG_INVALID */

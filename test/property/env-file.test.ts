@@ -83,7 +83,6 @@ test.each([
   "B=`hunter2`",
   "B=“hunter2”",
   "export B=hunter2 C=1",
-  "B=hunter2\0",
   'B={"key": "hunter2 #1"}',
   "B=--title='hunter2 #1'",
   "B=$'hunter2\\n'",
@@ -92,4 +91,8 @@ test.each([
 ])("%j is refused without its value", (line) => {
   const read = () => parse(`A="1\n2"\n${line}\n`);
   expect(read).toThrow(/^line 3 of a\.env (?!.*hunter2)/s);
+});
+
+test("a file with a NUL is refused without its values", () => {
+  expect(() => parse("B=hunter2\0")).toThrow(/^a\.env has NUL (?!.*hunter2)/s);
 });

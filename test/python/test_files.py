@@ -16,6 +16,13 @@ from blanket_client._uploads import Scan, uploads_of
 from support import BLANKET, write
 
 
+def test_patterns_in_utf16_need_a_byte_order_mark(tmp_path):
+    (tmp_path / ".blanketignore").write_text(".env\n", "utf-16-le")
+    with pytest.raises(BlanketError) as refusal:
+        Scan(str(tmp_path), ".").run([])
+    assert refusal.value.code == "UPLOAD_INVALID"
+
+
 def test_an_upload_equals_that_of_the_cli(client, caplog):
     names = ["run", "secret", "a.log", "sub/b.log", "sub/c", "caf\udce9", "é" * 99, "blanket.order"]
     write(

@@ -94,5 +94,5 @@ export function readJsonBody(request: FastifyRequest, example: string): unknown 
 export function decodeBody(bytes: Uint8Array): string {
   const { text, problem } = decodeText(bytes);
   if (problem === undefined) return text;
-  throw new BlanketError("BODY_MALFORMED", `line ${problem.line} of the body ${problem.message}`);
+  throw new BlanketError("BODY_MALFORMED", `the body ${problem}`);
 }

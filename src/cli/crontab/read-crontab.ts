@@ -26,5 +26,5 @@ export async function readCrontab(file: string): Promise<string> {
   }
   const { text, problem } = decodeText(Buffer.concat(chunks));
   if (problem === undefined) return text;
-  throw new BlanketError("COMMAND_INVALID", `${name}:${problem.line}: the file ${problem.message}`);
+  throw new BlanketError("COMMAND_INVALID", `${name} ${problem}`);
 }

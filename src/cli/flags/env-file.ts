@@ -31,7 +31,9 @@ export function parseEnvFile(bytes: Uint8Array, file: string): Variables {
   const invalid = (line: number, message: string) =>
     new BlanketError("COMMAND_INVALID", `line ${line} of ${file} ${message}`, { file, line });
   const decoded = decodeText(bytes);
-  if (decoded.problem) throw invalid(decoded.problem.line, decoded.problem.message);
+  if (decoded.problem !== undefined) {
+    throw new BlanketError("COMMAND_INVALID", `${file} ${decoded.problem}`, { file });
+  }
   const text = decoded.text.replaceAll(/\r\n?/g, "\n");
   const variables: Record<string, string> = {};
   // A blank line, a comment or an assignment. Only a quoted value continues past its line.
@@ -48,7 +50,6 @@ export function parseEnvFile(bytes: Uint8Array, file: string): Variables {
     const key = name?.trimEnd() ?? "";
     if (!isVariableName(key)) refuse(`has an invalid name; ${nameAdvice}`);
     const value = valueOf(groups, refuse);
-    if (value.includes("\0")) refuse("has a NUL character, which no variable can hold; remove it");
     variables[key] = value;
   }
   return variables;

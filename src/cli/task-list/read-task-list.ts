@@ -20,11 +20,14 @@ export async function* readTaskList(from: string): AsyncGenerator<readonly JsonP
   await checkEncoding(from);
   const splitter = createJsonSplitter();
   const rest = "Nothing from there on was submitted.";
+  let line = 1;
   for await (const { text, problem } of decodeInput(from)) {
     yield splitter.push(text);
-    if (problem !== undefined)
-      throw invalid(from, problem.line, `the input ${problem.message} ${rest}`);
+    line += text.split("\n").length - 1;
     const pending = splitter.pending();
+    if (problem !== undefined) {
+      throw invalid(from, pending?.line ?? line, `the rest of the input ${problem} ${rest}`);
+    }
     if (pending !== undefined && pending.text.length > limits.bodyBytesMax) {
       throw invalid(from, pending.line, `${tooLarge} ${rest}`);
     }
@@ -62,7 +65,8 @@ async function checkEncoding(from: string): Promise<void> {
   if (!(await isRegularFile(from))) return;
   for await (const { problem } of decodeInput(from)) {
     if (problem === undefined) continue;
-    throw invalid(from, problem.line, `the file ${problem.message} Nothing was submitted.`);
+    const sentence = `${from} ${problem} Nothing was submitted.`;
+    throw new BlanketError("COMMAND_INVALID", sentence, { file: from });
   }
 }
 

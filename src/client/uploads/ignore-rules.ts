@@ -4,7 +4,8 @@ import { isAbsolute, join, relative, sep } from "node:path";
 import createIgnore, { type Ignore } from "ignore";
 
 import { bytesOf } from "../../archive/name-bytes.ts";
-import { orUndefined } from "../../core/errors.ts";
+import { nulProblem } from "../../core/decode-text.ts";
+import { BlanketError, orUndefined } from "../../core/errors.ts";
 
 export const ignoreFile = ".blanketignore";
 
@@ -19,8 +20,11 @@ export interface Rules {
 export function readRules(file: string, pathOf: Rules["pathOf"]): Rules {
   const patterns = createIgnore({ ignorecase: false, allowRelativePaths: true });
   const text = decode(readFileSync(bytesOf(file)));
+  const isOwn = file.endsWith(ignoreFile);
+  if (isOwn && text.includes("\0"))
+    throw new BlanketError("UPLOAD_INVALID", `${file} ${nulProblem}`);
   // Git would read a file whose lines all end in CR as one pattern that matches nothing.
-  const hasOnlyCr = file.endsWith(ignoreFile) && !text.includes("\n");
+  const hasOnlyCr = isOwn && !text.includes("\n");
   return { file, pathOf, patterns: patterns.add(hasOnlyCr ? text.split("\r") : text) };
 }
 

@@ -33,9 +33,7 @@ const literals = new Map([
 /** `JSON.parse` keeps no positions, and silently takes the last of two equal keys. */
 export function parseJsonType(bytes: Uint8Array): DocumentReading {
   const { text, problem } = decodeText(bytes);
-  if (problem !== undefined) {
-    return { kind: "problem", problem: { ...problem, message: `it ${problem.message}` } };
-  }
+  if (problem !== undefined) return { kind: "problem", problem: { message: `it ${problem}` } };
   const tokens = tokensOf(text);
   const cursor: Cursor = { next: () => tokens.next().value, places: new Map() };
   return readDocument(cursor.places, () => {
@@ -52,7 +50,8 @@ export function parseJsonType(bytes: Uint8Array): DocumentReading {
 export function isJsonType(bytes: Uint8Array): boolean {
   // Latin-1 never fails, so a type in the wrong encoding is still recognized and then reported.
   const { text, problem } = decodeText(bytes);
-  const whole = problem === undefined ? text : Buffer.from(bytes).toString("latin1");
+  const whole =
+    problem === undefined ? text : Buffer.from(bytes).toString("latin1").replaceAll("\0", "");
   if (!/command|steps/.test(whole)) return false;
   let [depth, recent] = [0, ""];
   for (const { text: token } of tokensOf(whole)) {

@@ -1,5 +1,6 @@
 import { orUndefined } from "../errors.ts";
 import { limits } from "../limits.ts";
+import { itemsWithUtf16Mark } from "../older-data/unmarked-utf16.ts";
 import type { ItemFormat } from "./array.ts";
 import { numbered, plainItem } from "./inline-items.ts";
 import { readTable } from "./item-table.ts";
@@ -28,7 +29,21 @@ export function mayBeTable(path: string): boolean {
  * @throws FIELD_INVALID
  */
 export function readItemFile(bytes: Uint8Array, format: ItemFormat, fileName: string): Items {
-  const source = decodeItemText(bytes, fileName);
+  return itemsIn(decodeItemText(bytes, fileName), format);
+}
+
+/**
+ * Reads a file that the cluster already holds. Every node must find the same items in it, so this
+ * accepts all that the previous release does.
+ * @throws FIELD_INVALID
+ */
+export function readStoredItems(bytes: Uint8Array, format: ItemFormat, fileName: string): Items {
+  // UTF-32 starts with the mark of UTF-16 and a NUL.
+  const forbiddenNul = bytes[0] === 0xff ? /^\0/ : /(?!)/;
+  return itemsIn(decodeItemText(itemsWithUtf16Mark(bytes), fileName, forbiddenNul), format);
+}
+
+function itemsIn(source: ItemText, format: ItemFormat): Items {
   if (format === "table") return readTable(source);
   const { starts, lineFrom } = readLines(source);
   return numbered(starts.count, (position) => plainItem(lineFrom(starts.at(position))));

@@ -1,6 +1,6 @@
 // What the readers of item files share. They keep a file's text and one offset for each item,
 // because a million strings or objects would take several times the memory.
-import { decodeList } from "../decode-text.ts";
+import { decodeText } from "../decode-text.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
 
@@ -10,15 +10,20 @@ export interface ItemText {
   errorAt(offset: number, message: string): BlanketError;
 }
 
+/** NUL may separate names. At the start or beside a newline, it is a sign of UTF-16 or UTF-32. */
+const misplacedNul = /^\0|\0\n|\n\0/;
+
 /** @throws FIELD_INVALID */
-export function decodeItemText(bytes: Uint8Array, fileName: string): ItemText {
+export function decodeItemText(
+  bytes: Uint8Array,
+  fileName: string,
+  forbiddenNul = misplacedNul,
+): ItemText {
   if (bytes.length > limits.itemsBytesMax) {
     throw invalidArray(`${fileName} is larger than ${limits.itemsBytesMax} bytes: split it.`);
   }
-  const { text, problem } = decodeList(bytes);
-  if (problem !== undefined) {
-    throw invalidArray(`line ${problem.line} of ${fileName} ${problem.message}`);
-  }
+  const { text, problem } = decodeText(bytes, forbiddenNul);
+  if (problem !== undefined) throw invalidArray(`${fileName} ${problem}`);
   return {
     text,
     errorAt: (offset, message) =>

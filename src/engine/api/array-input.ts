@@ -3,7 +3,7 @@ import type { ArrayRequest, Axis } from "../../core/group/array.ts";
 import {
   formatOfPath,
   readChecksums,
-  readItemFile,
+  readStoredItems,
   type Checksum,
 } from "../../core/group/item-file.ts";
 import { itemsPath } from "../../core/group/plan.ts";
@@ -74,7 +74,7 @@ function matrixVariables(axes: readonly Axis[]): Readonly<Record<string, string>
 
 /** Every row sets all variables of the header. */
 function tableVariables(bytes: Uint8Array, path: string): Readonly<Record<string, string>> {
-  const table = readItemFile(bytes, "table", path);
+  const table = readStoredItems(bytes, "table", path);
   return table.count === 0 ? {} : table.at(0).variables;
 }
 

@@ -3,6 +3,7 @@
 import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { withUtf16Mark } from "../../core/older-data/unmarked-utf16.ts";
 import {
   typeVersionOf,
   type TaskFiles,
@@ -72,9 +73,9 @@ async function parsed(
     throw new BlanketError("SPEC_TOO_LARGE", message, { bytes, bytesMax });
   }
   await requireBlob(deps, file, name);
-  const { text, problem } = decodeText(await readWholeBlob(deps.ports, sha256));
+  const { text, problem } = decodeText(withUtf16Mark(await readWholeBlob(deps.ports, sha256)));
   const loaded = problem
-    ? { name, document: null, problems: [{ ...problem, message: `the file ${problem.message}` }] }
+    ? { name, document: null, problems: [{ message: `the file ${problem}` }] }
     : deps.ports.types.parse(name, text);
   return {
     ...loaded,

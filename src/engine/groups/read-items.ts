@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { StepItems } from "../../core/group/array.ts";
 import { inlineItems, numbered, plainItem } from "../../core/group/inline-items.ts";
-import { formatOfPath, isJsonArray, readItemFile } from "../../core/group/item-file.ts";
+import { formatOfPath, isJsonArray, readStoredItems } from "../../core/group/item-file.ts";
 import type { Item, Items } from "../../core/group/items.ts";
 import { stepVariables } from "../../core/group/member-records.ts";
 import { inputsDirectory, isGroupFile, itemsPath, type Plan } from "../../core/group/plan.ts";
@@ -59,7 +59,7 @@ async function itemsOf(deps: PlansDeps, of: StepOf, plan: Plan): Promise<Items |
         return { ...plainItem(node), node };
       });
     case "file":
-      return readItemFile(await read(), items.format, "the file of items");
+      return readStoredItems(await read(), items.format, "the file of items");
     case "uploads": {
       const files = parseFileList(new TextDecoder().decode(await read()));
       return numbered(files.length, (position) => {
@@ -121,7 +121,7 @@ async function readFound(found: TreeFile, path: string): Promise<Items> {
     const message = `${path} is larger than ${limits.itemsBytesMax / 2 ** 20} MiB.`;
     throw new BlanketError("FIELD_INVALID", message);
   }
-  return readItemFile(await readWhole(found.read(), found.sizeBytes), formatOfPath(path), path);
+  return readStoredItems(await readWhole(found.read(), found.sizeBytes), formatOfPath(path), path);
 }
 
 async function splitOutputs(

@@ -108,5 +108,5 @@ function bodyOf(task: unknown): unknown {
   if (!(task instanceof Uint8Array)) return task;
   const { text, problem } = decodeText(task);
   if (problem === undefined) return parseJson(text, example);
-  throw new BlanketError("BODY_MALFORMED", `the message ${problem.message}`);
+  throw new BlanketError("BODY_MALFORMED", `the message ${problem}`);
 }

@@ -71,7 +71,7 @@ describe("submit --from", () => {
     ).toMatchObject({
       code: 2,
       out: "",
-      err: expect.stringMatching(/tasks\.jsonl:2: .*Latin-1/),
+      err: expect.stringMatching(/tasks\.jsonl .*Latin-1/),
     });
   });
 

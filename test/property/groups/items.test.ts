@@ -83,7 +83,8 @@ it("refuses a file at once, or can build all of its items", () => {
       try {
         items = readItemFile(bytes, format, "f");
       } catch (error) {
-        if (error instanceof BlanketError && /^line \d+ of f /.test(error.message)) return;
+        if (error instanceof BlanketError && /^(?:line \d+ of f |f .*UTF-8)/.test(error.message))
+          return;
         throw error;
       }
       expect(all(items).filter(({ text }) => text.includes("\0"))).toEqual([]);

@@ -98,10 +98,18 @@ def proxy_for(address: SplitResult) -> SplitResult | None:
     return proxy if proxy.port else proxy._replace(netloc=f"{proxy.netloc}:80")
 
 
-def decode(content: bytes) -> str:
-    """Windows PowerShell writes UTF-16, and some editors add a BOM."""
+def read_text(path: Path, code: str) -> str:
+    """UTF-8, or UTF-16 with a byte order mark. Follows `core/decode-text.ts`."""
+    content = path.read_bytes()
     is_wide = content[:2] in (b"\xff\xfe", b"\xfe\xff")
-    return content.decode("utf-16" if is_wide else "utf-8-sig", "surrogateescape")
+    text = content.decode("utf-16" if is_wide else "utf-8-sig", "surrogateescape")
+    if "\0" in text:
+        raise BlanketError(
+            f"{path} has NUL bytes, and may be UTF-32, or UTF-16 without a byte order mark: "
+            "save it as UTF-8.",
+            code,
+        )
+    return text
 
 
 def _user_directory() -> Path:
@@ -115,7 +123,7 @@ def _context(name: str | None) -> Json:
         return {}
     path = Path(os.getenv("BLANKET_CONTEXTS_FILE") or _user_directory() / "contexts.json")
     try:
-        text = decode(path.read_bytes()).strip() if path.exists() else ""
+        text = read_text(path, "CONFIG_INVALID").strip() if path.exists() else ""
         file: Json = json.loads(text) if text else {"version": 1}
         if file.get("version") != 1:
             raise ValueError("its version is not 1")
@@ -164,7 +172,7 @@ def _node_config() -> tuple[Json, bool]:
             is_trusted = path.is_absolute()
             if os.path.isfile(path) and (is_trusted or _is_ours(path)):
                 return _read_toml(path), is_trusted
-    except (OSError, ValueError) as error:
+    except (OSError, ValueError, BlanketError) as error:
         if named:
             raise BlanketError(f"cannot read {named}: {error}", "CONFIG_INVALID") from error
     return {}, True
@@ -177,7 +185,7 @@ def _is_ours(path: Path) -> bool:
 
 
 def _read_toml(path: Path) -> Json:
-    text = decode(path.read_bytes())
+    text = read_text(path, "CONFIG_INVALID")
     if sys.version_info >= (3, 11):
         import tomllib
 

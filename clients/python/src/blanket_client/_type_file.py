@@ -14,7 +14,7 @@ from typing import Any
 from ._blobs import blob_of
 from ._errors import BlanketError, Json, log
 from ._ignore import Rule, is_ignored, parse_rules
-from ._settings import decode
+from ._settings import read_text
 from ._uploads import LocalPath, Upload, bundle
 from ._windows import with_slashes
 
@@ -35,7 +35,7 @@ def read_type_file(path: LocalPath) -> tuple[str, list[Upload]]:
     file = Path(path)
     if file.suffix.lower() != ".toml":
         raise _invalid(file, f"it is not a .toml file; pass one, {USE_CLI}")
-    text = decode(file.read_bytes())
+    text = read_text(file, "TYPE_INVALID")
     included: dict[str, str] = {}
     for pair in _includes(file, text):
         included.update(_matches(file, *pair))
@@ -68,7 +68,7 @@ def check_related(path: LocalPath, steps: list[Json]) -> None:
     """Many projects have a flow.toml, and the wrong one would drop all of the run's steps."""
     file = Path(path)
     try:
-        own = _parse(file, decode(file.read_bytes())).get("steps", {})
+        own = _parse(file, read_text(file, "TYPE_INVALID")).get("steps", {})
     except BlanketError:
         # The node reports bad syntax, and Python 3.10 may have no parser.
         return
@@ -163,7 +163,8 @@ def _filter(file: Path, pattern: str) -> Callable[[Path], bool]:
         outer = [] if directory == root else rules_for(directory.parent)
         own = directory / ".blanketignore"
         prefix = "".join(f"{name}/" for name in directory.relative_to(root).parts)
-        return outer + parse_rules(decode(own.read_bytes()), prefix) if own.exists() else outer
+        text = read_text(own, "UPLOAD_INVALID") if own.exists() else ""
+        return outer + parse_rules(text, prefix)
 
     @cache
     def leaves_out(path: Path) -> bool:

@@ -20,7 +20,7 @@ from ._errors import BlanketError, Json, log
 from ._hash_cache import cached
 from ._ignore import Rule, is_ignored, parse_rules
 from ._links import inner_text, read_link, stays_inside
-from ._settings import decode
+from ._settings import read_text
 from ._settle import Disks
 from ._windows import mode_of, warn_of_crlf, with_slashes
 
@@ -235,7 +235,7 @@ class Scan:
     def _directory(self, prefix: str, rules: Sequence[Rule]) -> None:
         directory = Path(self.root, prefix)
         if (file := directory / ".blanketignore").exists():
-            rules = [*rules, *parse_rules(decode(file.read_bytes()), prefix)]
+            rules = [*rules, *parse_rules(read_text(file, "UPLOAD_INVALID"), prefix)]
         for found in sorted(os.scandir(directory), key=lambda found: found.name):
             path = prefix + found.name
             try:

@@ -58,6 +58,11 @@ describe("scanning", () => {
     expect(pathsIn(root)).toEqual(["b"]);
   });
 
+  it("refuses patterns in UTF-16 without a byte order mark", async () => {
+    const root = await tree({ ".blanketignore": Buffer.from(".env\n", "utf16le"), ".env": "" });
+    expect(() => pathsIn(root)).toThrow(expect.objectContaining({ code: "UPLOAD_INVALID" }));
+  });
+
   it("names everything that cannot be sent, unless it is ignored", async () => {
     const root = await tree({ ok: "" });
     symlinkSync("../outside", join(root, "link"));

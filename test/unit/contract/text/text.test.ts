@@ -28,19 +28,20 @@ describe.each([decodeText, decodeBytewise])("decoding %#", (decode) => {
     ["UTF-8 with a BOM", Buffer.from(`\uFEFF${text}`)],
     ["UTF-16LE", utf16(`\uFEFF${text}`)],
     ["UTF-16BE", utf16(`\uFEFF${text}`).swap16()],
-    ["UTF-16LE without a BOM", utf16(text)],
-    ["UTF-16BE without a BOM", utf16(text).swap16()],
   ])("reads %s", (_name, bytes) => {
     expect(decode(bytes)).toEqual({ text });
   });
 
   it.each([
-    ["Latin-1", 3, Buffer.from("one\n\ncafé\nfour\n", "latin1")],
-    ["UTF-8", 2, Buffer.from("one\né").subarray(0, -1)],
-    ["UTF-16", 2, utf16("\uFEFFone\ntwo").subarray(0, -1)],
-    ["UTF-32", 1, Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0])],
-  ])("names %s and line %i", (name, line, bytes) => {
-    expect(decode(bytes).problem).toEqual({ line, message: expect.stringContaining(name) });
+    ["Latin-1", Buffer.from("one\n\ncafé\nfour\n", "latin1")],
+    ["UTF-8", Buffer.from("one\né").subarray(0, -1)],
+    ["UTF-16", utf16("\uFEFFone\ntwo").subarray(0, -1)],
+    ["UTF-32", Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0])],
+    ["without a byte order mark", utf16("one\n")],
+    ["without a byte order mark", utf16("one\n").swap16()],
+    ["without a byte order mark", utf16("да\n")],
+  ])("refuses case %#, and names %s", (name, bytes) => {
+    expect(decode(bytes).problem).toContain(name);
   });
 });
 

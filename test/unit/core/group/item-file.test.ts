@@ -1,7 +1,12 @@
 import { describe, expect, it } from "vitest";
 
 import type { ItemFormat } from "../../../../src/core/group/array.ts";
-import { formatOfPath, readChecksums, readItemFile } from "../../../../src/core/group/item-file.ts";
+import {
+  formatOfPath,
+  readChecksums,
+  readItemFile,
+  readStoredItems,
+} from "../../../../src/core/group/item-file.ts";
 import { limits } from "../../../../src/core/limits.ts";
 
 function read(content: string | Buffer, format: ItemFormat) {
@@ -26,17 +31,34 @@ describe("lines", () => {
     ["blank lines", "\n a \n \t\r\n\nb\n", [" a ", "b"]],
     ["lone CRs", "a\rb\r", ["a", "b"]],
     ["UTF-16", Buffer.from("\uFEFFé\r\nb", "utf16le"), ["é", "b"]],
-    ["unmarked UTF-16", Buffer.from("ab\ncd\n", "utf16le"), ["ab", "cd"]],
     ["find -print0", "./a\nb\0./c\r\0", ["./a\nb", "./c\r"]],
     ["one-letter names between NULs", "a\0b\0", ["a", "b"]],
   ])("reads %s", (_name, content, expected) => {
     expect(read(content, "lines").map(({ text }) => text)).toEqual(expected);
   });
 
-  it("names the line that is not UTF-8, or too long", () => {
-    expect(() => read(Buffer.from("a\ncafé\n", "latin1"), "lines")).toThrow(
-      refusal("line 2 of in.txt"),
-    );
+  it.each([
+    ["Latin-1", Buffer.from("a\ncafé\n", "latin1")],
+    ["byte order mark", Buffer.from("ab\ncd\n", "utf16le")],
+    ["byte order mark", Buffer.from("ab", "utf16le").swap16()],
+    ["byte order mark", Buffer.from("да\nнет", "utf16le")],
+    ["UTF-32", Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0])],
+  ])("refuses encoding %#, and names %s", (name, bytes) => {
+    expect(() => read(bytes, "lines")).toThrow(refusal(name));
+  });
+
+  it.each([
+    [Buffer.from("ab\ncd\n", "utf16le"), ["ab", "cd"]],
+    [Buffer.from("ab\ncd\n", "utf16le").swap16(), ["ab", "cd"]],
+    [Buffer.from("a\0b\0"), ["a", "b"]],
+    [Buffer.from("\0\0ab\n\0cd\0"), ["ab\n", "cd"]],
+  ])("finds the items that 0.5.0 found in stored file %#", (bytes, expected) => {
+    const items = readStoredItems(bytes, "lines", "in.txt");
+    const texts = Array.from({ length: items.count }, (_unused, at) => items.at(at).text);
+    expect(texts).toEqual(expected);
+  });
+
+  it("names the line that is too long", () => {
     const longest = "é".repeat(limits.itemBytesMax / 2);
     expect(() => read(`${longest}\r\n\n${longest}x`, "lines")).toThrow(refusal("line 3 of"));
   });

@@ -52,7 +52,8 @@ describe("blanket.toml", () => {
   });
 
   test.each([
-    [Buffer.from('\ndata = "café"\n', "latin1"), /blanket\.toml:2: .*Latin-1/],
+    [Buffer.from('\ndata = "café"\n', "latin1"), /blanket\.toml: .*Latin-1/],
+    [Buffer.from("slots = 3\n", "utf16le"), /blanket\.toml: .*byte order mark/],
     ["# one\n\nslots = -1", /blanket\.toml:3:1: slots/],
     ['\nhttp = "what"', /http in .*blanket\.toml:2 is "what"/],
     ['[retention]\n\nsuccess = "1 month"', /blanket\.toml:3:1: .*use days/],
