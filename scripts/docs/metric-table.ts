@@ -11,7 +11,7 @@ import {
 
 /**
  * Renders the table in docs/metrics.md. It reads a scrape, because the adapter adds the prefix, the
- * labels of gauges, the deprecated names and the metrics of the process.
+ * labels of gauges and the metrics of the process.
  */
 export async function renderMetricTable(): Promise<string> {
   const scrape = await scrapeOfAll();

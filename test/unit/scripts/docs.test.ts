@@ -25,7 +25,7 @@ test("docs/metrics.md has the type and the labels of each kind of metric", () =>
     "| `blanket_notifications_total` | counter | `channel`, `result` |",
     "| `blanket_store_batch_seconds` | histogram |  |",
     "| `blanket_tasks_queued` | gauge |  |",
-    "| `blanket_peer_gaps` | gauge | `node` |",
+    "| `blanket_peer_missed_frames` | gauge | `node` |",
     "| `blanket_pool_limit` | gauge | `pool` |",
     "| `blanket_gpu_info` | gauge | `gpu`, `model`, `state` |",
     "| `process_cpu_seconds_total` | counter |  |",
