@@ -10,8 +10,8 @@ export const beginning = 1_795_514_400_000;
 export interface HostClock extends Pick<Clock, "now" | "monotonic"> {
   /** From now on the wall clock is so far ahead of the truth, or behind it. */
   set(aheadMs: number): void;
-  /** How often the wall clock was moved by more than 2 ms. */
-  jumps(): number;
+  /** The sum of the sizes of all jumps of the wall clock, whichever way they went. */
+  jumpedMs(): number;
   /** The greatest time that the wall clock has shown. */
   latest(): number;
   /** The Clock port, whose timers are the process's own. */
@@ -21,7 +21,7 @@ export interface HostClock extends Pick<Clock, "now" | "monotonic"> {
 /** `rate`: milliseconds that the steady clock counts in a true one. */
 export function createHostClock(timeline: Timeline, aheadMs: number, rate: number): HostClock {
   let ahead = aheadMs;
-  let jumps = 0;
+  let jumpedMs = 0;
   let latestBefore = 0;
 
   const now = (): number => Math.floor(beginning + timeline.now() + ahead);
@@ -31,9 +31,9 @@ export function createHostClock(timeline: Timeline, aheadMs: number, rate: numbe
     now,
     monotonic,
     latest: () => Math.max(latestBefore, now()),
-    jumps: () => jumps,
+    jumpedMs: () => jumpedMs,
     set(aheadNow) {
-      if (Math.abs(aheadNow - ahead) > 2) jumps += 1;
+      jumpedMs += Math.abs(aheadNow - ahead);
       latestBefore = Math.max(latestBefore, now());
       ahead = aheadNow;
     },

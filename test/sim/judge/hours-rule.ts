@@ -8,8 +8,8 @@ import type { Machine } from "../host/machine.ts";
 
 interface Attempt {
   readonly entry: JournalStarting;
-  /** In true time, with the number of jumps that the machine's wall clock had made by then. */
-  start?: { readonly at: number; readonly jumps: number };
+  /** In true time, with how far the machine's wall clock had jumped by then. */
+  start?: { readonly at: number; readonly jumpedMs: number };
   ranMs?: number;
 }
 
@@ -34,10 +34,11 @@ export function createHoursRule({ timeline }: Cluster) {
   function boundsOf(machine: Machine, { entry, start, ranMs }: Attempt): [number, number] {
     if (entry.external !== undefined || entry.driver !== undefined) return [0, Infinity];
     if (start === undefined) return [0, 0];
-    if (machine.clock.jumps() !== start.jumps) return [0, Infinity];
+    // A node cannot remove a jump that it did not see between the reports of the start and the end.
+    const errorMs = toleranceMs + machine.clock.jumpedMs() - start.jumpedMs;
     const { cpus } = entry.charge;
-    if (ranMs === undefined) return [0, (timeline.now() - start.at + toleranceMs) * cpus];
-    return [(ranMs - toleranceMs) * cpus, (ranMs + toleranceMs) * cpus];
+    if (ranMs === undefined) return [0, (timeline.now() - start.at + errorMs) * cpus];
+    return [Math.max(0, ranMs - errorMs) * cpus, (ranMs + errorMs) * cpus];
   }
 
   function followJournal(machine: Machine, operations: readonly StoreOperation[]) {
@@ -56,7 +57,7 @@ export function createHoursRule({ timeline }: Cluster) {
   return {
     started(machine: Machine, request: RunRequest): void {
       const attempt = find(machine, request);
-      if (attempt) attempt.start = { at: timeline.now(), jumps: machine.clock.jumps() };
+      if (attempt) attempt.start = { at: timeline.now(), jumpedMs: machine.clock.jumpedMs() };
     },
     ended(machine: Machine, request: RunRequest, end: RunEnd | undefined): void {
       const attempt = find(machine, request);
