@@ -21,6 +21,7 @@ import { chunksOf } from "../base/chunks.ts";
 import { assertReady, errorMessage, type Session } from "../base/session.ts";
 import { everyNode } from "../files/fetch-blobs.ts";
 import { fetchFiles } from "../files/file-lists.ts";
+import { namedHolders } from "../files/possible-holders.ts";
 import { createResultFiles } from "../files/result-files.ts";
 import { lagging } from "../groups/availability.ts";
 import type { HoursDeps } from "../hours/sync.ts";
@@ -153,7 +154,8 @@ async function* taskItems(run: Run, records: readonly TaskRecord[]): AsyncGenera
 async function* blobItems({ deps, blobs }: Run, record: TaskRecord): AsyncGenerator<BackupItem> {
   const { ports, members } = deps;
   const wanted = referencedFiles(record).filter(({ sha256 }) => !blobs.has(sha256));
-  const { expanded, unreachable } = await fetchFiles(deps, wanted, everyNode(deps));
+  const holders = [...everyNode(deps), ...namedHolders(record)];
+  const { expanded, unreachable } = await fetchFiles(deps, wanted, holders);
   const { named } = record.decided.spec;
   for (const { path, sha256 } of [...wanted, ...expanded]) {
     if (blobs.has(sha256)) continue;

@@ -4,13 +4,10 @@ import { isSubmittedType, runTypeName } from "../../core/task-type/submitted-fil
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { readWholeBlob } from "../files/blob-text.ts";
-import { everyNode, fetchBlobs, type FetchBlobsDeps } from "../files/fetch-blobs.ts";
-import { readSubmittedFile } from "../files/submitted-files.ts";
-import type { TypeVersions } from "../replica/type-versions.ts";
+import { everyNode, fetchBlobs } from "../files/fetch-blobs.ts";
+import { readSubmittedFile, type SubmittedFileDeps } from "../files/submitted-files.ts";
 
-export interface FetchTypeDeps extends FetchBlobsDeps {
-  readonly typeVersions: TypeVersions;
-}
+export type FetchTypeDeps = SubmittedFileDeps;
 
 /** In JSON, a character of the type's text takes at most six bytes. */
 const definitionBytesMax = 6 * limits.specBytesMax;

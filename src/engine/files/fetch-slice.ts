@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
-import { askInTurn, everyNode, type FetchBlobsDeps } from "./fetch-blobs.ts";
+import { askInTurn, everyNode } from "./fetch-blobs.ts";
+import { type PossibleHoldersDeps, unaskedHolders } from "./possible-holders.ts";
 
 /** A tar file ends with two blocks of zeros. */
 export const tarEndBytes = 1_024;
@@ -11,7 +12,7 @@ export const tarEndBytes = 1_024;
  * @throws FILE_UNKNOWN, STORE_UNAVAILABLE
  */
 export async function fetchSlice(
-  deps: FetchBlobsDeps,
+  deps: PossibleHoldersDeps,
   { slice, ...whole }: FileReference,
 ): Promise<FileReference | undefined> {
   const { ports, options } = deps;
@@ -33,6 +34,7 @@ export async function fetchSlice(
     return stored === undefined ? "unknown" : "stored";
   });
   if (stored !== undefined || unreachable.length > 0) return stored;
+  if ((await unaskedHolders(deps, sha256, others)).length > 0) return undefined;
   const message = `no node has the files for ${path} any more; submit the task again.`;
   throw new BlanketError("FILE_UNKNOWN", message, { path });
 }

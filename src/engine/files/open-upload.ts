@@ -2,18 +2,18 @@ import { skipBytes } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isInputFile } from "../../core/group/plan.ts";
 import { uploadsOf } from "../../core/group/plan.ts";
-import type { NodeId } from "../../core/ids.ts";
 import { isShortened } from "../../core/task/chain.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import { environmentGone } from "../../core/task/sealed-environment.ts";
 import { pathBelow } from "../../core/task/spec.ts";
 import type { ResultNode, TreeFile } from "../../ports/files.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
-import { fetchBlobs } from "./fetch-blobs.ts";
+import { everyNode, fetchBlobs } from "./fetch-blobs.ts";
 import { expandLists } from "./file-lists.ts";
+import { namedHolders } from "./possible-holders.ts";
 
 interface OpenUploadDeps {
   readonly ports: EnginePorts;
@@ -81,12 +81,14 @@ export async function fetchUploads(
   record: TaskRecord,
   uploads: readonly FileReference[],
 ): Promise<void> {
-  const unreachable = await fetchBlobs(deps, uploads, votersOf(record));
+  const earlier = record.imported ? [] : record.chain.flatMap(({ voters }) => voters);
+  const holders = [...namedHolders(record), ...earlier, ...everyNode(deps)];
+  const unreachable = await fetchBlobs(deps, uploads, holders);
   for (const upload of uploads) {
     const { path, sha256 } = upload;
     if (await deps.ports.files.hasBlob(sha256)) continue;
     if (unreachable.length === 0 && upload.isEnvironment) throw environmentGone();
-    if (unreachable.length === 0 && isGoneForGood(deps, record)) {
+    if (unreachable.length === 0 && wasHolderRemoved(deps, record)) {
       throw new BlanketError(
         "FILES_GONE",
         record.decided.spec.after && isInputFile(upload)
@@ -103,16 +105,11 @@ export async function fetchUploads(
   }
 }
 
-/** Whether a node that had the uploads was removed, and no unreachable node could have them. */
-function isGoneForGood({ members }: OpenUploadDeps, record: TaskRecord): boolean {
+function wasHolderRemoved({ members }: OpenUploadDeps, record: TaskRecord): boolean {
   const hadThem = [record.origin, ...record.chain.flatMap(({ voters }) => voters)];
   if (isShortened(record.chain)) {
     // Any permanent node may have been one of the voters that the chain no longer lists.
     hadThem.push(...members.all().flatMap(({ member }) => (member.temporary ? [] : member.id)));
   }
-  const isAccountedFor = (node: NodeId) => members.isAlive(node) || members.isRetired(node);
-  return (
-    hadThem.some(members.isRetired) &&
-    members.all().every(({ member }) => isAccountedFor(member.id))
-  );
+  return hadThem.some(members.isRetired);
 }

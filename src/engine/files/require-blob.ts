@@ -1,15 +1,10 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
-import type { EngineOptions, EnginePorts } from "../base/ports.ts";
-import type { Members } from "../membership/members.ts";
 import { everyNode, fetchBlobs } from "./fetch-blobs.ts";
+import { type PossibleHoldersDeps, unaskedHolders } from "./possible-holders.ts";
 import { holdersAway } from "./result-files.ts";
 
-export interface BlobDeps {
-  readonly ports: EnginePorts;
-  readonly options: EngineOptions;
-  readonly members: Members;
-}
+export type BlobDeps = PossibleHoldersDeps;
 
 /** Fetches a blob unless it is here. @throws NODE_AWAY, FILES_GONE */
 export async function requireBlob(
@@ -18,8 +13,11 @@ export async function requireBlob(
   what: string,
 ): Promise<void> {
   if (await deps.ports.files.hasBlob(blob.sha256)) return;
-  const unreachable = await fetchBlobs(deps, [blob], everyNode(deps));
+  const asked = everyNode(deps);
+  const unreachable = await fetchBlobs(deps, [blob], asked);
   if (unreachable.length > 0) throw holdersAway(deps, unreachable);
   if (await deps.ports.files.hasBlob(blob.sha256)) return;
+  const unasked = await unaskedHolders(deps, blob.sha256, asked);
+  if (unasked.length > 0) throw holdersAway(deps, unasked);
   throw new BlanketError("FILES_GONE", `no node has ${what} any longer.`);
 }

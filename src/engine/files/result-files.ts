@@ -1,11 +1,18 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { logName } from "../../core/log/live.ts";
-import { hasHoldings, holderOf, holdersOf, newestAttemptOf } from "../../core/task/holder.ts";
+import {
+  hasHoldings,
+  holderOf,
+  holdersOf,
+  newestAttemptOf,
+  tailHoldersOf,
+} from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { nodeAway, wakeDetail } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
+import { fetchRecords } from "../membership/record-rpc.ts";
 import type { Replica } from "../replica/replica.ts";
 import { remoteFiles, type ResultFiles } from "./remote-files.ts";
 import { searchFile } from "./search-log.ts";
@@ -27,7 +34,7 @@ export type Substitute = (
 /**
  * Reads from local disk, or from any node that has the files. Create one for each request: it stays
  * with the holder that it has chosen, because times and offsets can differ between copies.
- * Any call may throw NODE_AWAY or FILES_GONE.
+ * Any call may throw NODE_AWAY, NODE_SYNCING or FILES_GONE.
  */
 export function createResultFiles(
   deps: ResultFilesDeps,
@@ -75,7 +82,7 @@ export function createResultFiles(
   };
 }
 
-/** Finds a node that has the attempt's directory. @throws NODE_AWAY, FILES_GONE */
+/** Finds a node that has the attempt's directory. @throws NODE_AWAY, NODE_SYNCING, FILES_GONE */
 async function findFiles(
   deps: ResultFilesDeps,
   record: TaskRecord,
@@ -103,8 +110,39 @@ async function findFiles(
     }
   }
   if (away.length > 0) throw holdersAway(deps, away);
-  if (members.isRetired(original)) throw filesGone(record.id, members.nameOf(original));
-  return original === self ? ports.files : remoteFiles(deps, original);
+  if (!members.isRetired(original))
+    return original === self ? ports.files : remoteFiles(deps, original);
+  await assertKnowsCopies(deps, record, attempt);
+  throw filesGone(record.id, members.nameOf(original));
+}
+
+/** A copy is stated to all nodes, so a few of them are enough. */
+const peersAskedMax = 3;
+
+/**
+ * A node that was away hears of a removal before it hears of the copies that preceded it.
+ * @throws NODE_SYNCING if a peer knows of another copy, NODE_AWAY if none responds
+ */
+async function assertKnowsCopies(
+  deps: ResultFilesDeps,
+  record: TaskRecord,
+  attempt: number,
+): Promise<void> {
+  const { members } = deps;
+  const copiesIn = (copy: TaskRecord) => [
+    ...holdersOf(copy, attempt),
+    ...tailHoldersOf(copy, attempt),
+  ];
+  const peers = members.quickestFirst(members.others()).slice(0, peersAskedMax);
+  const answers = await Promise.all(
+    peers.map((peer) => fetchRecords(members.rpc, peer, [record.id])),
+  );
+  if (peers.length > 0 && !answers.some(({ isWhole }) => isWhole)) throw holdersAway(deps, peers);
+  const known = copiesIn(record);
+  const stated = answers.flatMap(({ records }) => records.flatMap(copiesIn));
+  if (stated.every((node) => known.includes(node) || members.isRetired(node))) return;
+  const message = `this node has yet to learn where the files of ${record.id} are; try again in a moment.`;
+  throw new BlanketError("NODE_SYNCING", message, { id: record.id });
 }
 
 /** Whether this node has the attempt's directory from its previous identity, as after a restore. */
@@ -125,7 +163,7 @@ export async function isInherited(
 function successorsOf(members: Members, node: NodeId): readonly NodeId[] {
   if (members.isAlive(node)) return [];
   const name = members.nameOf(node);
-  return members.others().filter((other) => members.nameOf(other) === name);
+  return members.all().flatMap(({ member }) => (member.name === name ? member.id : []));
 }
 
 export function holdersAway(

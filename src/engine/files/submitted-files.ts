@@ -20,10 +20,9 @@ import type { EnginePorts } from "../base/ports.ts";
 import type { Replica } from "../replica/replica.ts";
 import { type TypeVersions, fileKey } from "../replica/type-versions.ts";
 import { readWholeBlob } from "./blob-text.ts";
-import type { FetchBlobsDeps } from "./fetch-blobs.ts";
-import { requireBlob } from "./require-blob.ts";
+import { type BlobDeps, requireBlob } from "./require-blob.ts";
 
-export interface SubmittedFileDeps extends FetchBlobsDeps {
+export interface SubmittedFileDeps extends BlobDeps {
   readonly typeVersions: TypeVersions;
 }
 

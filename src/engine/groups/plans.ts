@@ -4,12 +4,9 @@ import { arrayPlan, type Plan, planPath } from "../../core/group/plan.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { readWhole, readWholeBlob } from "../files/blob-text.ts";
-import type { Replica } from "../replica/replica.ts";
 import { type BlobDeps, requireBlob } from "./availability.ts";
 
-export interface PlansDeps extends BlobDeps {
-  readonly replica: Replica;
-}
+export type PlansDeps = BlobDeps;
 
 /** Reads the plans of groups. Runs of the same workflow share one. */
 export interface Plans {

@@ -52,6 +52,11 @@ export interface TaskIndex {
   blobs(): ReadonlySet<string>;
   /** Those of `blobs` that are file lists. */
   fileLists(): ReadonlySet<string>;
+  /**
+   * The tasks that refer to the blob, in no particular order. If none does, those with a file list,
+   * which may name it. It looks at every task.
+   */
+  referringTo(sha256: string): readonly Row[];
   /** The closed tasks whose retention ended before `now`. Do not change the index meanwhile. */
   leaving(now: number): Iterable<TaskId>;
   size(): number;
@@ -126,6 +131,7 @@ export function createTaskIndex(): TaskIndex {
     buckets: () => [...state.buckets.keys()],
     blobs: () => new Set(state.blobs.keys()),
     fileLists: () => new Set(state.fileLists.keys()),
+    referringTo: (sha256) => referringTo(state, sha256),
     leaving: (now) => leaving(state, now),
     size: () => state.columns.ids.size(),
     clear() {
@@ -235,6 +241,17 @@ function byPrefix({ columns: { ids } }: State, prefix: string, limit: number): r
     if (found.push(ids.idAt(slot)) >= limit) break;
   }
   return found.toSorted();
+}
+
+function referringTo({ columns, buckets, blobs }: State, sha256: string): readonly Row[] {
+  const isDirect = blobs.has(sha256);
+  function refers(slot: number): boolean {
+    const shape = columns.shapeAt(slot);
+    return isDirect ? shape.blobs.includes(sha256) : shape.lists.length > 0;
+  }
+  return [...buckets.values()].flatMap((list) =>
+    Array.from(list.slots().filter(refers), (slot) => columns.rowAt(slot)),
+  );
 }
 
 function* leaving({ columns, buckets }: State, now: number): Generator<TaskId> {

@@ -18,6 +18,7 @@ import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { storeText } from "../files/blob-text.ts";
 import { callNode } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { Pin, TypeVersions } from "../replica/type-versions.ts";
 import { optionsForSteps, type Run, type StepInRun } from "./plan-step.ts";
 import { assertUsedFiles } from "./plan-uses.ts";
@@ -26,6 +27,7 @@ export interface PinPlanDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly members: Members;
+  readonly replica: Replica;
   readonly typeVersions: TypeVersions;
 }
 

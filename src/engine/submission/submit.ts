@@ -33,6 +33,7 @@ import { clusterTypeFault, withSleepers, workerGroups } from "../execution/worke
 import type { Workers } from "../execution/workers.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { fetchUploads } from "../files/open-upload.ts";
+import { namedHolders } from "../files/possible-holders.ts";
 import { storeOnVoters } from "../files/seed-voters.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import { channelNodes, recipientWarnings } from "../membership/channel-nodes.ts";
@@ -192,7 +193,7 @@ async function checkpointToResume(
   const { id, checkpoint } = original;
   if (checkpoint === undefined || ownState(original) === "SUCCESS") return undefined;
   const files = checkpointFiles(checkpoint);
-  const away = await fetchBlobs(deps, files, votersOf(original));
+  const away = await fetchBlobs(deps, files, namedHolders(original));
   const found = await Promise.all(files.map(({ sha256 }) => deps.ports.files.hasBlob(sha256)));
   if (found.every(Boolean)) return passedOn(checkpoint);
   if (away.length === 0) return undefined;

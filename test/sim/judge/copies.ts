@@ -1,8 +1,8 @@
 import { quorum } from "../../../src/core/register/value.ts";
 import { epochOf } from "../../../src/core/task/chain.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
-import { type Cluster, hasMet, keySpace, votersOf } from "../cluster.ts";
-import type { Machine } from "../host/machine.ts";
+import { type Cluster, keySpace, votersOf } from "../cluster.ts";
+
 /**
  * What is left of a record on the disks at this moment. Every excuse for damage is one of these
  * facts, and docs/protocol.md lists them under "Exceptions".
@@ -40,13 +40,6 @@ export function lacksQuorum(cluster: Cluster, id: string): boolean {
   const vote = voteKey(cluster, id);
   const sound = voters.filter((voter) => voter && !voter.disk().isDamaged("register", vote));
   return sound.length < quorum(voters.length);
-}
-
-/** Whether the machine has the record, but has yet to learn that one of its voters is a member. */
-export function lacksVoter(cluster: Cluster, machine: Machine, id: string): boolean {
-  const record = machine.disk().get("task", id);
-  const voters = record === undefined ? [] : votersOf(cluster, record);
-  return voters.some((voter) => voter && voter !== machine && !hasMet(machine, voter));
 }
 
 /** Whether damage keeps the cluster from ever deciding anything about the record again. */

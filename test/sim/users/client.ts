@@ -1,7 +1,7 @@
 import { BlanketError } from "../../../src/core/errors.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
 import type { Machine } from "../host/machine.ts";
-import { lacksQuorum, lacksVoter } from "../judge/copies.ts";
+import { lacksQuorum } from "../judge/copies.ts";
 import { Finding } from "../judge/finding.ts";
 import type { World } from "../world.ts";
 
@@ -63,7 +63,6 @@ export function createClient(world: World): Client {
     if (code !== undefined && refusals.has(code)) return;
     // A task's uploads are only on a majority of its voters. A takeover does not restore them.
     if (code === "FILES_GONE" && (lacksQuorum(world, about) || judge.hasLostQuorum(about))) return;
-    if (code === "FILES_GONE" && lacksVoter(world, machine, about)) return;
     judge.find(new Finding("crash", `${machine.name} answers ${String(error)}`, error));
   }
 
