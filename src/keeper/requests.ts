@@ -80,20 +80,13 @@ function acknowledge(state: KeeperState, run: Run | undefined): void {
   else if (run !== undefined) run.isAcknowledged = true;
 }
 
-function greet(state: KeeperState, { enforcement, liveLogs }: DaemonHello): void {
+function greet(state: KeeperState, { enforcement }: DaemonHello): void {
   if (enforcement !== undefined) state.limiter.configure(enforcement);
-  placeLogs(state, liveLogs === true);
 }
 
 function measure({ monitor, report }: KeeperState, { id, attempt }: RunName, run?: Run): void {
   const usage = run?.phase === "running" && !run.control ? { usage: monitor.measure(run) } : {};
   report({ kind: "usage", id, attempt, ...usage });
-}
-
-/** After a rollback to 0.1.0, the daemon looks for logs only in the task's directory. */
-function placeLogs({ outputs, table }: KeeperState, isLive: boolean): void {
-  outputs.setLive(isLive);
-  if (!isLive) for (const run of table.liveByNonce.values()) run.output?.reveal();
 }
 
 /** Journals the lease, so that a later keeper does not kill the run too early. */

@@ -55,7 +55,7 @@ export interface DaemonHello {
   readonly kind: "hello";
   readonly protocol: number;
   readonly version: string;
-  /** The daemon finds a running attempt's logs outside its directory. Version 0.1.0 does not. */
+  /** Without it, a keeper of 0.5.0 or earlier moves the logs into the attempts' directories. */
   readonly liveLogs?: true;
   /** The node's setting. A keeper that knows it responds with `enforcement`. */
   readonly enforcement?: EnforcementMode;
@@ -182,7 +182,6 @@ export function parseDaemonLine(line: string): DaemonLine | IgnoredLine {
           kind,
           protocol: countOf(fields, "protocol"),
           version: textOf(fields, "version"),
-          ...(fields["liveLogs"] === true ? { liveLogs: true } : {}),
           ...modeOf(fields),
         };
       case "start":

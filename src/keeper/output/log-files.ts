@@ -70,29 +70,23 @@ export function recoverLogs(directory: string): void {
 }
 
 /**
- * Moves the live logs into the directory, which is created again if the task removed it. A log that
- * cannot be moved stays where it is, and the daemon reads it there. Returns whether both moved.
+ * Moves a live log into the directory, which is created again if the task removed it. A log that
+ * cannot be moved stays where it is, and the daemon reads it there.
  */
-export function moveLogsIn(directory: string): boolean {
-  return logNames.map((name) => moveIn(directory, name)).every(Boolean);
-}
-
-function moveIn(directory: string, name: string): boolean {
+function moveIn(directory: string, name: string): void {
   const [from, to] = [livePath(directory, name), `${directory}/${name}`];
   const move = (): void => {
     // Keep a file of the same name that the task made itself.
     if (exists(to) && exists(from)) renameSync(to, freeName(to));
     renameSync(from, to);
   };
-  const failure = codeOf(move);
-  if (failure !== "ENOENT") return failure === undefined;
+  if (codeOf(move) !== "ENOENT") return;
   // If the log is missing too, it was moved before or the task was deleted.
-  const again = codeOf(() => {
+  codeOf(() => {
     lstatSync(from);
     mkdirSync(directory, { recursive: true });
     move();
   });
-  return again === undefined;
 }
 
 function exists(path: string): boolean {

@@ -16,8 +16,8 @@ export function writeLine(pipe: number, line: string, isReleased: () => boolean)
 }
 
 /** For a log that the command or a standby appends to. */
-export function appendLine(directory: string, isLive: boolean, line: string): void {
-  const [, stderr = ""] = logPaths(directory, isLive);
+export function appendLine(directory: string, line: string): void {
+  const [, stderr = ""] = logPaths(directory, true);
   put(() => openLog(stderr, true), line);
 }
 

@@ -11,8 +11,6 @@ export interface Output {
   readonly tap?: Tap;
   /** Creates the logs now. Otherwise each is created for its first byte, or at the end. */
   createLogs(): void;
-  /** Moves the logs into the directory now, for a daemon that looks nowhere else. */
-  reveal(): void;
   /** Adds a line of Blanket's own to stderr, or to the terminal. It must hold no secret. */
   notify(line: string): void;
   /** Whether some process may still write to it. */

@@ -8,14 +8,7 @@ import { codeOf, errorCode } from "../error-code.ts";
 import { isStill } from "../process/processes.ts";
 import { openTap, type TapOpening } from "../streams/tap.ts";
 import type { Loss } from "./disk.ts";
-import {
-  checkRoomForLogs,
-  completeLogs,
-  logPaths,
-  moveLogsIn,
-  openLog,
-  recoverLogs,
-} from "./log-files.ts";
+import { checkRoomForLogs, completeLogs, logPaths, openLog, recoverLogs } from "./log-files.ts";
 import { appendLine, writeLine } from "./notices.ts";
 import type { Output } from "./output.ts";
 import type { PipeCalls } from "./pipe-calls.ts";
@@ -29,8 +22,6 @@ export interface Outputs {
   open(opening: Opening): Output;
   /** The output of a run that an earlier keeper started, which its standby now writes. */
   inherit(directory: string): Output;
-  /** Whether the daemon finds logs outside the directory. Version 0.1.0 does not. */
-  setLive(isLive: boolean): void;
 }
 
 /** Without these, commands write directly to their log files. */
@@ -40,14 +31,13 @@ export interface Pipes {
 }
 
 export function createOutputs(pipes: Pipes | undefined): Outputs {
-  let isLive = false;
   let standbys: ReturnType<typeof findStandbys> | undefined;
   return {
     canMask: pipes !== undefined,
     open(opening) {
       const { tap } = opening;
-      if (tap === undefined || pipes === undefined) return open(pipes, opening, isLive);
-      const log = tap.hasLog ? open(pipes, { ...opening, secrets: [] }, isLive) : undefined;
+      if (tap === undefined || pipes === undefined) return open(pipes, opening);
+      const log = tap.hasLog ? open(pipes, { ...opening, secrets: [] }) : undefined;
       try {
         return openTap(pipes.calls, { ...opening, ...tap }, log);
       } catch (error) {
@@ -57,6 +47,7 @@ export function createOutputs(pipes: Pipes | undefined): Outputs {
     },
     inherit(directory) {
       standbys ??= findStandbys();
+      // An earlier keeper may have written the logs inside the directory.
       const notes = [true, false].flatMap((live) =>
         [true, false].map((isMasked) => standbyNote(logPaths(directory, live), isMasked)),
       );
@@ -64,9 +55,6 @@ export function createOutputs(pipes: Pipes | undefined): Outputs {
         directory,
         notes.flatMap((note) => standbys?.get(note) ?? []),
       );
-    },
-    setLive(value) {
-      isLive = value;
     },
   };
 }
@@ -79,10 +67,10 @@ interface Opening {
   readonly tap?: (Pick<TapOpening, "io" | "hangUp"> & { readonly hasLog: boolean }) | undefined;
 }
 
-function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Output {
+function open(pipes: Pipes | undefined, opening: Opening): Output {
   const { directory, isHurried, secrets, user } = opening;
   const isMasked = secrets.length > 0;
-  const paths = logPaths(directory, isLive);
+  const paths = logPaths(directory, true);
   const pair = pipes?.pool.take(user);
   const files: (number | undefined)[] = paths.map(() => undefined);
   const openers = paths.map((path, index) => (): number => {
@@ -95,12 +83,12 @@ function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Outp
   let opened: readonly number[] = [];
   try {
     pair?.note(paths, isMasked);
-    if (mayCreateLate(pair, opening, isLive)) checkRoomForLogs(directory);
+    if (mayCreateLate(pair, opening)) checkRoomForLogs(directory);
     else opened = openers.map((opener) => opener());
   } catch (error) {
     closeAll(files);
     pair?.release();
-    if (isLive && errorCode(error) !== "ENOENT") remove(paths);
+    if (errorCode(error) !== "ENOENT") remove(paths);
     throw error;
   }
   if (user !== undefined) handOver(opened, pair, user);
@@ -127,29 +115,23 @@ function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Outp
     ends: pair?.pipes.map(({ writeEnd }) => writeEnd ?? -1) ?? opened,
     createLogs,
     notify(line) {
-      if (pair?.pipes[1] === undefined) appendLine(directory, isLive, line);
+      if (pair?.pipes[1] === undefined) appendLine(directory, line);
       else writeLine(pair.pipes[1].readEnd, line, () => isReleased);
     },
     isHeld: () => pair?.isHeld() === true,
-    reveal() {
-      createLogs();
-      // A standby is root, and would follow a link that a person put in the place of a log.
-      if (isLive && !user?.isPerson && moveLogsIn(directory))
-        codeOf(() => pair?.note(logPaths(directory, false), isMasked));
-    },
     close: (done) =>
       release((loss) => {
         const wasOpened = files.map((file) => file !== undefined);
-        const code = isLive ? completeLogs(directory, wasOpened) : undefined;
+        const code = completeLogs(directory, wasOpened);
         done(loss ?? lossOf(code));
       }),
-    discard: () => release(() => isLive && remove(paths)),
+    discard: () => release(() => remove(paths)),
   };
 }
 
-/** Otherwise the command, a 0.1.0 daemon or the change of owner needs the files at the start. */
-function mayCreateLate(pair: PipePair | undefined, { user }: Opening, isLive: boolean): boolean {
-  return pair !== undefined && isLive && user === undefined;
+/** Otherwise the command or the change of owner needs the files at the start. */
+function mayCreateLate(pair: PipePair | undefined, { user }: Opening): boolean {
+  return pair !== undefined && user === undefined;
 }
 
 /** Returns the errno name of the first failure. */
@@ -190,9 +172,8 @@ function inherited(directory: string, standbys: readonly ProcessStat[]): Output 
   return {
     ends: [],
     createLogs: () => undefined,
-    notify: (line) => appendLine(directory, true, line),
+    notify: (line) => appendLine(directory, line),
     isHeld: () => standbys.some(isStill),
-    reveal: () => void moveLogsIn(directory),
     close(done) {
       const untilMs = performance.now() + limits.keeperStandbyWaitMs;
       (function check(): void {

@@ -72,7 +72,6 @@ export function openTap(calls: PipeCalls, opening: TapOpening, log: Output | und
     ends: ends.child.output,
     tap: tapOf(calls, state, opening, canReturn),
     createLogs: log?.createLogs ?? nothing,
-    reveal: log?.reveal ?? nothing,
     notify: (line) => notify(state, io.terminal ? `\r\n${line}\r\n` : `${line}\n`),
     isHeld: () => false,
     close: (done) => close(state, opening, () => (log ? log.close(done) : done(undefined))),

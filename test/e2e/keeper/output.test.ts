@@ -7,14 +7,11 @@
  */
 
 import { execFileSync } from "node:child_process";
-import { once } from "node:events";
 import * as fs from "node:fs";
-import { connect } from "node:net";
 import { join } from "node:path";
 
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { encodeLine } from "../../../src/contract/keeper/protocol.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
 import { eventually } from "../../support/eventually.ts";
 import {
@@ -255,22 +252,6 @@ describe("a command that prints nothing has two empty logs", () => {
     expect(logs("early")).toEqual(["", ""]);
     expect(results()).toEqual(["early"]);
   });
-});
-
-it("a daemon of version 0.1.0 finds the logs of running commands in their directories", async () => {
-  await open();
-  await launchUntilReady("before", "true");
-  await daemon.runner.disconnect();
-  const old = connect(join(keeper.dataDirectory, "keeper", "socket")).resume();
-  onTestFinished(() => void old.destroy());
-  await once(old, "connect");
-  old.write(encodeLine({ kind: "hello", protocol: 1, version: "0.1.0" }));
-  old.write(encodeLine({ kind: "start", ...keeper.request("after", "echo ready; exec sleep 60") }));
-  for (const id of ["before", "after"]) {
-    const path = join(keeper.directoryOf(id), "blanket.stdout.log");
-    await eventually(`${id} has its log`, () => fs.readFileSync(path, "utf8") === "ready\n");
-  }
-  expect(results()).toEqual(["after", "before"]);
 });
 
 it("a cancellation does not wait for leftover processes, and keeps the exit code", async () => {

@@ -13,7 +13,7 @@ import { createDiskFiles } from "../../../../src/adapters/files-disk/files-disk.
 import type { TaskId } from "../../../../src/core/ids.ts";
 import { livePath, logName } from "../../../../src/core/log/live.ts";
 import type { LogStream } from "../../../../src/core/task/results.ts";
-import { moveLogsIn } from "../../../../src/keeper/output/log-files.ts";
+import { completeLogs } from "../../../../src/keeper/output/log-files.ts";
 import type { ResultFile } from "../../../../src/ports/files.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
 import { createSilentLog } from "../../../doubles/silent-log.ts";
@@ -53,7 +53,7 @@ it("they are listed, packed, counted and removed, even without the directory", a
 it("a download that began during the run survives the move", async () => {
   const { files, directory } = await running();
   const file = (await files.open(id, "./blanket.stdout.log")) as ResultFile;
-  moveLogsIn(directory);
+  completeLogs(directory, [true, true]);
   expect(await text(file.read())).toBe("out\n");
 });
 
@@ -81,7 +81,7 @@ it("the order and the hole are noted outside the directory, and follow the logs"
   expect(readdirSync(directory)).toEqual([]);
   expect(await files.open(id, "blanket.order")).toMatchObject({ kind: "file" });
   expect(await packed()).toContain("[cut: ");
-  moveLogsIn(directory);
+  completeLogs(directory, [true, true]);
   stop();
   expect(results()).toEqual([id]);
   expect(await files.logHole(id, "stdout")).toEqual(hole);
