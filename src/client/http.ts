@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { BlanketError } from "../core/errors.ts";
 import { isTaskId } from "../core/ids.ts";
+import { version } from "../core/version.ts";
 import { throughProxy } from "./connect/proxy-tunnel.ts";
 import { createTunnel } from "./connect/ssh.ts";
 import { answeredError, notBlanket, proxyError, shortWaitMs, unreachable } from "./failures.ts";
@@ -277,6 +278,7 @@ function headersOf(
 ): OutgoingHttpHeaders {
   return {
     accept: "application/json, text/event-stream, */*",
+    "user-agent": `blanket/${version}`,
     ...(isTaskId(task) && { "blanket-task": task }),
     ...(authorization === undefined ? {} : { authorization }),
     ...(body?.kind === "text"

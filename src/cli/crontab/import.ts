@@ -6,6 +6,7 @@ import { parseCrontab, type Crontab } from "../../calendar/crontab.ts";
 import type { Client } from "../../client/client.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { notifyEvents } from "../../core/notify/rule.ts";
+import { toWrappedTask } from "../../core/schedule/cron-wrapper.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
@@ -191,9 +192,11 @@ async function importAll(
 async function knownSchedules(client: Client, { to }: Flags) {
   const all = await client.schedules();
   // Some imported files name no crontab, such as those of a pipe. They must get the same names.
-  return all.filter(
+  const known = all.filter(
     (one) => to === undefined || one.source === null || sourceOf(one) !== undefined,
   );
+  // Lines are compared with schedules in the stored form.
+  return known.map((one) => ({ ...one, task: toWrappedTask(one.task) }));
 }
 
 async function defaultChannelsOf(client: Client): Promise<readonly string[]> {

@@ -170,6 +170,12 @@ export function toEditableTask<T extends Task>(task: T): T & CronFields {
   };
 }
 
+/** The inverse of `toEditableTask`. Returns a task without `cron` unchanged. */
+export function toWrappedTask<T extends Task & CronFields>(task: T): T {
+  const { cron, cronInput: _input, cronUser: _user, ...rest } = task;
+  return cron ? ({ ...rest, environment: storedEnvironment(task) } as T) : task;
+}
+
 /** The variables to store for a task with `cron`. */
 export function storedEnvironment(task: Task & CronFields): Variables {
   const { DEFAULT_COMMAND: command = "", ...variables } = task.environment;

@@ -249,3 +249,31 @@ test("a title leads to the schedule's name", async ({ expect }) => {
   const refused = await createCli(node.url).blanket("schedule", "run", "sync photos");
   expect(refused).toMatchObject({ code: 4, err: expect.stringContaining(name) });
 });
+
+test.concurrent("the list shows a job without its wrapper, and a new import keeps its parts", async ({
+  expect,
+}) => {
+  const lines = ["PATH=/usr/bin:/bin", `@yearly ${userInfo().username} cat > listed%one%two`];
+  const [entry] = (await imported(lines, "--system")).entries;
+  const taskIn = (all) => all.find(({ name }) => name === entry.name).task;
+  const { task } = await scheduleOf(entry);
+  expect(task).toMatchObject({
+    environment: { DEFAULT_COMMAND: "cat > listed", PATH: "/usr/bin:/bin" },
+    cronInput: "one\ntwo",
+    cronUser: userInfo().username,
+  });
+  expect(taskIn(await json("GET", "/schedule/"))).toEqual(task);
+  expect(taskIn(JSON.parse(await createCli(node.url).output("schedule", "ls", "--json")))).toEqual(
+    task,
+  );
+
+  const edit = { task: { cwd: home, environment: { DEFAULT_COMMAND: "cat >> listed" } } };
+  const edited = await (await node.request("PATCH", `/schedule/${entry.name}`, edit)).json();
+  expect((await imported(lines, "--system")).entries).toMatchObject([{ result: "unchanged" }]);
+  expect((await scheduleOf(entry)).task).toEqual(edited.task);
+
+  // The import of 0.5.0 reads the input and the user from the wrapper, and would delete them.
+  const headers = { accept: "application/json, text/event-stream, */*" };
+  const stored = taskIn(await (await fetch(`${node.url}/schedule/`, { headers })).json());
+  expect(stored.environment.DEFAULT_COMMAND).toContain("&& exec");
+});

@@ -8,7 +8,7 @@ import { importEntries } from "../../../src/cli/crontab/import-entries.ts";
 import { nameEntries } from "../../../src/cli/crontab/name-entries.ts";
 import { saveAsSchedule } from "../../../src/cli/crontab/save-schedule.ts";
 import { parseSchedule, patchSchedule } from "../../../src/contract/rest/schedule.ts";
-import { toEditableTask } from "../../../src/core/schedule/cron-wrapper.ts";
+import { toEditableTask, toWrappedTask } from "../../../src/core/schedule/cron-wrapper.ts";
 import { toDefinitionView } from "../../../src/core/schedule/view.ts";
 import { maskSecrets } from "../../../src/core/task-type/mask.ts";
 
@@ -26,7 +26,7 @@ function start(state = {}) {
       name,
       ...rest,
       ...state,
-      task: { ...task, environment: maskSecrets(task.environment) },
+      task: toWrappedTask(toEditableTask({ ...task, environment: maskSecrets(task.environment) })),
     }));
     const entries = parseCrontab(text, "user").entries.map((one) => ({
       ...one,

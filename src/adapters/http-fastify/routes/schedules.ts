@@ -49,10 +49,10 @@ type Deps = RouteDeps<ScheduleControl & Pick<SubmitControl, "findUploads">>;
 const example = '{"when": "30 2 * * *", "task": {"type": "backup"}}';
 
 export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
-  // The list keeps the wrappers, by which the imports of older releases recognize their jobs.
-  serve(app, listSchedules, (request) =>
-    controlFor(request, control).schedules(parseOwners(request.query)),
-  );
+  serve(app, listSchedules, async (request) => {
+    const all = await controlFor(request, control).schedules(parseOwners(request.query));
+    return needsWrappers(request) ? all : all.map(editable);
+  });
   serve(app, getSchedule, (request) =>
     controlFor(request, control).schedule(request.params.name).then(editable),
   );
@@ -126,6 +126,15 @@ async function settingsOf(
   );
   const files = sealed ? [...uploads, sealed] : uploads;
   return { definition: { ...definition, task: { ...task, files } }, ...paused };
+}
+
+/**
+ * Whether the caller is the client of 0.5.0, which has this `accept` and does not name itself. Its
+ * `schedule import` reads a job's input and user from the wrapper, and would otherwise delete them.
+ */
+function needsWrappers({ headers }: FastifyRequest): boolean {
+  const isNamed = headers["user-agent"]?.startsWith("blanket/") === true;
+  return headers.accept === "application/json, text/event-stream, */*" && !isNamed;
 }
 
 function editable(schedule: ScheduleView): ScheduleView {
