@@ -106,10 +106,10 @@ async function newestCreated(
   return newest().map(([, { view }]) => view);
 }
 
-function viewOf({ record: _record, nodes: _nodes, plan: _plan, ...task }: ExportedTask): TaskView {
+function viewOf({ record, nodes: _nodes, plan: _plan, ...task }: ExportedTask): TaskView {
   const cause = task.reason === null ? null : causeOf(task);
   // All copies left with the task.
-  return { ...withLaterFields(task), cause, copies: null };
+  return { ...withLaterFields(task, record.decided.spec), cause, copies: null };
 }
 
 /** The id alone is not unique: all tasks that one idempotency key creates share it. */
