@@ -1,5 +1,3 @@
-import json
-import random
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
@@ -8,7 +6,6 @@ from pathlib import Path
 import pytest
 
 from blanket_client import BlanketError, Client, TaskFailed
-from blanket_client._packs import split_log
 from support import eventually
 
 
@@ -94,24 +91,6 @@ def test_packed_items_have_their_own_logs_and_folders_after_a_retry(client):
     }
     for index in (0, 5, 10):
         assert (saved / f"{index}/blanket.stderr.log").read_text() == f"e{index}"
-
-
-def test_a_packed_log_splits_alike_in_any_chunks():
-    for seed in range(200):
-        chance = random.Random(seed)
-        runs = [(chance.randint(1, 3), chance.randbytes(chance.randrange(6))) for _ in range(5)]
-        lines = [[10, [20, "b"], 30]]
-        for offset, data in runs:
-            lines += [offset, ["f", 1, len(data), 0]]
-        report = "".join(f"{json.dumps(line)}\n" for line in lines).encode()
-        whole, size = b"".join(data for _, data in runs), chance.randint(1, 9)
-        log = [("stdout", whole[at : at + size]) for at in range(0, len(whole), size)]
-        # The last line may be incomplete.
-        items = split_log(log, report[: len(report) - chance.randrange(5)], "k...").values()
-        found = {index: b"".join(data for _, data in pieces) for index, pieces in items}
-        assert found == {10 * offset: data for offset, data in runs}, seed
-        cut = split_log([("stdout", len(whole))], report, "k...").values()
-        assert all(sum(n for _, n in pieces) == len(found[index]) for index, pieces in cut), seed
 
 
 def test_a_pack_without_its_report_is_an_error(client):

@@ -2,8 +2,6 @@ from pathlib import Path
 
 import pytest
 
-from blanket_client import BlanketError
-
 # Item 0 prints too much for the list of items, and item 2 leaves nothing.
 LINE = """case $BLANKET_INDEX in
 0) seq 60000; [ ! -d data ] || ln -s data/a best;;
@@ -18,30 +16,28 @@ def tree(root):
     }
 
 
-@pytest.mark.parametrize("case", ["uploads", "no uploads", "old node"])
-def test_packs_change_neither_logs_nor_downloads(client, monkeypatch, case):
+@pytest.mark.parametrize("case", ["uploads", "no uploads"])
+def test_packs_change_neither_logs_nor_downloads(client, case):
     Path("data").mkdir()
     for name in "ab":
         Path("data", name).write_text(name)
-    request = client.request
-
-    def without_items(method, path, *rest, **options):
-        if "/items" in path:
-            raise BlanketError("no such route", "ROUTE_UNKNOWN")
-        return request(method, path, *rest, **options)
-
     files = ["data"] if case == "uploads" else []
     plain = client.run(LINE, files=files, array={"range": "0-2"})
     packed = client.run(LINE, files=files, array={"range": "0-2", "pack": 3}).wait(check=False)
     plain.wait(check=False)
-    if case == "old node":
-        monkeypatch.setattr(client, "request", without_items)
     assert len(packed.members()) == 1
     for stream in ("both", "stdout", "stderr"):
         assert packed.logs(stream) == plain.logs(stream)
     for changed in (False, True):
         expected = tree(plain.download(f"plain-{changed}", changed=changed))
         assert tree(packed.download(f"packed-{changed}", changed=changed)) == expected
+
+
+def test_patterns_that_grow_too_long_for_a_pack_still_apply(client):
+    packed = client.run("touch kept dropped", array={"range": "1-2", "pack": 2}).wait()
+    exclude = ["dropped", *(f"p{number}" for number in range(250))]
+    saved = packed.download("out", exclude=exclude)
+    assert (saved / "1/kept").exists() and not (saved / "1/dropped").exists()
 
 
 def test_a_download_has_the_results_of_nested_and_packed_arrays(client):

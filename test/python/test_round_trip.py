@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from blanket_client import BlanketError, Executor, _blobs, _client
+from blanket_client import BlanketError, Executor, _client
 from blanket_client._download import report, unpack
 from blanket_client._merge import Merge
 from blanket_client._uploads import Scan
@@ -84,44 +84,6 @@ def test_touching_a_file_sends_no_content_and_keeps_the_key(relay):
         date(path, 5000)
     assert client.run("true", files=["tree", "single"], key="touched").id == first.id
     assert relay.sent.count(b"unique content") == 2
-
-
-@pytest.mark.parametrize("older", ["this node", "another node"])
-def test_an_older_node_gets_no_times(client, monkeypatch, caplog, older):
-    real = _client.ask
-    refusal = {
-        "error": "old",
-        "code": "FEATURE_UNSUPPORTED",
-        "details": {"features": ["file-times"]},
-    }
-
-    def has_times(body):
-        return any(one.keys() & {"times", "modifiedAt"} for one in body.get("uploads", ()))
-
-    def ask(node, method, path, body=None, *rest):
-        if path == "/blob/missing" and older == "this node":
-            return real(node, method, path, body) | {"keepsTimes": None}
-        if path == "/task/" and isinstance(body, list):
-            return [
-                refusal if has_times(b) else {"task": real(node, method, path, b)} for b in body
-            ]
-        if path == "/task/" and has_times(body):
-            assert older == "another node"
-            raise _client.refusal(refusal)
-        return real(node, method, path, body, *rest)
-
-    monkeypatch.setattr(_client, "ask", ask)
-    monkeypatch.setattr(_blobs, "ask", ask)
-    write({"tree/a": "x", "single": "y", "own_module.py": ""})
-    monkeypatch.syspath_prepend(".")
-    with Executor(client=client, modules=["own_module"]) as pool:
-        assert pool.submit(abs, -1).result() == 1
-    assert "times" not in caplog.text
-    assert client.run("cat tree/a single", files=["tree", "single"]).wait().logs() == "xy"
-    with Executor(client=client, files=["tree"]) as pool:
-        futures = [pool.submit(os.listdir, "tree") for _ in range(3)]
-    assert [future.result() for future in futures] == [["a"]] * 3
-    assert caplog.text.count("older version") == 1
 
 
 def test_times_that_do_not_fit_are_dropped(client, caplog):
@@ -206,7 +168,7 @@ def test_a_downloaded_link_stays_inside_with_later_and_local_links():
     assert os.readlink("out/fine") == "./late/a" and not os.path.islink("out/d")
 
 
-def test_times_from_the_future_keep_their_order_and_old_nodes_have_none():
+def test_times_from_the_future_keep_their_order_and_undated_entries_have_none():
     write({"before": ""})
     future = int(time.time()) + 1000
     saved({"b": future + 1, "a": future, "zero": 0, "undated": 315_532_800, "old": 7})
@@ -257,7 +219,7 @@ def texts():
 
 @pytest.fixture(params=["with times", "without times"])
 def either_node(request, client, monkeypatch):
-    """Beside an older node, inputs get the time of their arrival."""
+    """Without their times, inputs get the time of their arrival."""
     if request.param == "without times":
         monkeypatch.setattr(_client, "UPLOADS_MAX", 0)
     return client

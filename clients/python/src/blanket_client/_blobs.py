@@ -76,11 +76,9 @@ def timeout_for(blobs: Iterable[Blob]) -> float:
     return TIMEOUT_SECONDS + sum({blob.sha256: blob.size for blob in blobs}.values()) / 1e6
 
 
-def send_missing(node: Node, blobs: Iterable[Blob]) -> bool:
-    """Returns whether the node accepts modification times in uploads."""
+def send_missing(node: Node, blobs: Iterable[Blob]) -> None:
     by_hash = {blob.sha256: blob for blob in blobs}
     hashes = list(by_hash)
-    answer = {}
     for start in range(0, len(hashes), HASHES_PER_REQUEST):
         some = hashes[start : start + HASHES_PER_REQUEST]
         answer = ask(node, "POST", "/blob/missing", {"blobs": some})
@@ -89,13 +87,12 @@ def send_missing(node: Node, blobs: Iterable[Blob]) -> bool:
             if blob.size > limit:
                 message = f"an upload has {blob.size} bytes, but upload_bytes_max is {limit}."
                 raise BlanketError(message, "UPLOAD_TOO_LARGE")
-            _send(node, blob, answer.get("received"))
-    return bool(answer.get("keepsTimes"))
+            _send(node, blob, answer["received"])
 
 
-def _send(node: Node, blob: Blob, received: dict[str, int] | None) -> None:
+def _send(node: Node, blob: Blob, received: dict[str, int]) -> None:
     path, offset = f"/blob/{blob.sha256}", 0
-    if received is not None and blob.size >= RESUMABLE_BYTES:
+    if blob.size >= RESUMABLE_BYTES:
         offset = received.get(blob.sha256, 0)
         path += f"?offset={offset}"
 

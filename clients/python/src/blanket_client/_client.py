@@ -20,7 +20,7 @@ from ._http import NODE_FAILURES, PATIENCE_SECONDS, Cluster, ask, request, with_
 from ._options import TaskOptions, camel_case, fields_of, with_caller, word_of
 from ._settings import resolve
 from ._task import Task
-from ._type_file import explain_bare_name, explain_old_node, is_path, read_type_file
+from ._type_file import explain_bare_name, is_path, read_type_file
 from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, earlier_results, sources_of, uploads_of
 from ._versions import NOTHING_SENT, sent_of
 
@@ -32,8 +32,6 @@ IDS_PER_REQUEST = 200
 # A cancel is answered once the processes have exited, which a grace can delay by 10 minutes.
 CANCEL_TIMEOUT_SECONDS = 900
 WARNINGS_REMEMBERED_MAX = 100
-SEALED_FEATURE = "sealed-environment"
-OLDER_NODE = "a node runs an older version; upgrade it"
 
 
 @dataclass(frozen=True)
@@ -119,7 +117,7 @@ class Client:
         sent = self._last_sent = sent_of(uploads, started_at, self._last_sent)
         [result] = self._submit([Submission(fields, [*own, *uploads])])
         if isinstance(result, BlanketError):
-            raise explain_old_node(result) if own else explain_bare_name(result, name)
+            raise result if own else explain_bare_name(result, name)
         task = Task(self, result)
         task._sent = sent
         return task
@@ -181,50 +179,17 @@ class Client:
             query.pop("offset", None)
 
     def _submit(self, submissions: Sequence[Submission]) -> list[Json | BlanketError]:
-        """Warns, and leaves out modification times or environments that the cluster cannot keep."""
-        crowded = f"they need more than a task's {UPLOADS_MAX} uploads; pass fewer paths in files="
-        fitting = [
-            self._undated(one, crowded)
-            if len(one.uploads) + len(one.time_lists()) > UPLOADS_MAX
-            else one
-            for one in submissions
-        ]
-        results = self._post(fitting)
-        simpler = {
-            at: fallback
-            for at, (one, result) in enumerate(zip(fitting, results, strict=True))
-            if (fallback := self._for_older_node(one, result)) != one
-        }
-        if simpler:
-            for at, result in zip(simpler, self._submit(list(simpler.values())), strict=True):
-                results[at] = result
-        return results
+        return self._post([self._fitted(one) for one in submissions])
 
-    def _for_older_node(self, submission: Submission, result: Json | BlanketError) -> Submission:
-        if not isinstance(result, BlanketError):
+    def _fitted(self, submission: Submission) -> Submission:
+        """Warns, and leaves out the modification times if a task cannot have that many uploads."""
+        if len(submission.uploads) + len(submission.time_lists()) <= UPLOADS_MAX:
             return submission
-        lacking = result.details.get("features", ())
-        if "file-times" in lacking:
-            return self._undated(submission, OLDER_NODE)
-        # A 0.3.0 node refuses the field as unknown.
-        if SEALED_FEATURE in lacking or (
-            result.details.get("field") == "sealedEnvironment"
-            and not all(SEALED_FEATURE in node["features"] for node in self._live_nodes())
-        ):
-            self._warn_once(f"tasks get the node's environment, not yours, because {OLDER_NODE}.")
-            fields = {k: v for k, v in submission.fields.items() if k != "sealedEnvironment"}
-            return replace(submission, fields={"timeout": 0} | fields)
-        return submission
-
-    def _live_nodes(self) -> list[Json]:
-        # A busy node is often suspect for a moment.
-        return [
-            one for one in self.request("GET", "/node/") if one["state"] in ("alive", "suspect")
-        ]
-
-    def _undated(self, submission: Submission, cause: str) -> Submission:
         if any(upload.is_dated for upload in submission.uploads):
-            self._warn_once(f"the files' modification times are not kept, because {cause}.")
+            self._warn_once(
+                "the files' modification times are not kept, because they need more than "
+                f"a task's {UPLOADS_MAX} uploads; pass fewer paths in files=."
+            )
         return replace(submission, uploads=[upload.undated() for upload in submission.uploads])
 
     def _warn_once(self, warning: str, prefix: str = "", key: str = "") -> None:
@@ -241,9 +206,7 @@ class Client:
         blobs = [blob for submission in submissions for blob in submission.blobs()]
 
         def upload(node: Node) -> Node:
-            nonlocal submissions
-            if not send_missing(node, blobs):
-                submissions = [self._undated(one, OLDER_NODE) for one in submissions]
+            send_missing(node, blobs)
             return node
 
         holder = self._cluster.through(upload) if blobs else None

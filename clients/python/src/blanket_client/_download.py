@@ -37,7 +37,7 @@ from ._merge import Merge, replace
 
 # The block size of common file systems. A smaller hole would save nothing.
 ZEROS = bytes(4096)
-# Older nodes put one of these into every header.
+# A header has one of these if its entry has no time.
 UNDATED_SECONDS = (0, 315_532_800)
 NAMED_MAX = 20
 # GIT~1 is the short name of .git.
@@ -95,7 +95,7 @@ class Stage:
         self._times: dict[str, int | None] = {}
 
     def read(self, stream: Any, exclude: Sequence[str]) -> None:
-        # Only an older node sends what is excluded.
+        # The node sends what is excluded if the patterns did not fit into the request.
         excluded: Counter[str] = Counter()
         end = 0
         with (

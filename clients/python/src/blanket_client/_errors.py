@@ -1,5 +1,4 @@
 import logging
-import re
 from typing import Any
 
 Json = dict[str, Any]
@@ -44,14 +43,6 @@ def refusal(body: Json) -> BlanketError:
     return BlanketError(body["error"], body["code"], body.get("details"))
 
 
-def _is_out_of_memory(task: Json) -> bool:
-    if "cause" in task:
-        return task["cause"] in ("out-of-memory", "node-out-of-memory")
-    # A node before 0.4.0 sends only these sentences.
-    older = r"Killed: (the node ran )?out of memory|Slurm job \S+ ended as OUT_OF_MEMORY"
-    return re.search(older, task["reason"] or "") is not None
-
-
 def failure_of(task: Json, stderr: str) -> TaskFailed:
     state, reason = task["state"], task["reason"] or f"exit code {task['exitCode']}"
     if task.get("private"):
@@ -61,7 +52,7 @@ def failure_of(task: Json, stderr: str) -> TaskFailed:
         kind, advice = TaskTimedOut, "Raise timeout=, or set it to 0 for no limit."
     elif state == "LOST" or (state == "SKIPPED" and task["attempt"] > 0):
         kind, advice = NodeLost, 'If it is safe to run twice, pass on_lost="rerun".'
-    elif _is_out_of_memory(task):
+    elif task["cause"] in ("out-of-memory", "node-out-of-memory"):
         kind, advice = OutOfMemory, "Reserve more with memory=."
     place = f" on {task['node']}" if task["node"] else ""
     lines = [f"task {task['id']} ended as {state}{place}: {reason}", advice, stderr.rstrip()]

@@ -28,10 +28,14 @@ def read_patterns(given: str | Iterable[str]) -> list[str]:
             raise TypeError(f"exclude has {pattern!r}; pass strings")
         if advice := _problem_of(pattern):
             raise ValueError(f"exclude has {pattern!r}; {advice}")
-    text = json.dumps(patterns, ensure_ascii=False, separators=(",", ":"))
-    if len(text.encode()) > PATTERNS_BYTES_MAX:
+    if not fits_in_request(patterns):
         raise ValueError(f"exclude has more than {PATTERNS_BYTES_MAX} bytes; use wildcards")
     return patterns
+
+
+def fits_in_request(patterns: Sequence[str]) -> bool:
+    text = json.dumps(patterns, ensure_ascii=False, separators=(",", ":"))
+    return len(text.encode()) <= PATTERNS_BYTES_MAX
 
 
 def _problem_of(pattern: str) -> str | None:

@@ -44,8 +44,7 @@ def save_items_table(group: Task, root: Path) -> None:
                 rows[own] = row | {"variables": variables}
     except BlanketError as error:
         # The members' files are saved by now.
-        is_old_node = error.code in ("QUERY_INVALID", "ROUTE_UNKNOWN")
-        log.warning("left out %s: %s", NAME, "the node is too old" if is_old_node else error)
+        log.warning("left out %s: %s", NAME, error)
         return
     save(root / NAME, "".join(_lines(rows, results)).encode(errors="replace"))
 

@@ -112,7 +112,7 @@ def results_of(group: Task, trust: Trust, return_exceptions: bool) -> Iterator[A
 
 
 def _shape_of(task: Task) -> tuple[int, int]:
-    """A map's number of items and its chunk size. Zeros for a single call, and from 0.3.0."""
+    """A map's number of items and its chunk size. Zeros for a call, or a map stored without them."""
     count, chunksize, *_ = task.fields["defaultEnv"].get("PICKLED_MAP", "0 0").split()
     return int(count), int(chunksize)
 
@@ -148,7 +148,8 @@ def check_trust(tasks: list[Task], trust: Trust) -> None:
 def _authors_of(task: Task) -> Iterator[str]:
     yield task.fields["owner"]
     yield from task.fields.get("editors", ())
-    # Older nodes record only the last action of each kind, and a retry only in its original.
+    # A stored task may lack `editors`. Its actions are only the last of each kind, and a retry is
+    # recorded only in its original.
     is_original = False
     while True:
         for one in task.fields["actions"]:

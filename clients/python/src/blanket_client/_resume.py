@@ -16,8 +16,6 @@ Chunks = Generator[bytes, None, None]
 READ_BYTES = 64 << 10
 # To continue a tarball, the node packs its beginning again.
 PACKED_BYTES_PER_SECOND = 10e6
-# The pieces of a tarball do not fit together, or the node is too old for an offset.
-NOT_CONTINUED = ("DOWNLOAD_FAILED", "QUERY_INVALID", "FEATURE_UNSUPPORTED")
 
 
 def fetch_file(cluster: Cluster, path: str) -> bytes:
@@ -51,7 +49,8 @@ def fetch_tarball(cluster: Cluster, path: str, query: Json, unpack: Callable[[An
         try:
             return unpack(tarball)
         except BlanketError as error:
-            if not (tarball.was_broken and error.code in NOT_CONTINUED):
+            # The pieces of a continued tarball may not fit together.
+            if not (tarball.was_broken and error.code == "DOWNLOAD_FAILED"):
                 raise
 
     def in_one_piece(node: Node) -> T:

@@ -22,7 +22,7 @@ from ._blobs import send_missing, timeout_for
 from ._connection import Node
 from ._download import report, unpack
 from ._errors import BlanketError, Json, TaskFailed, failure_of, log
-from ._exclude import in_each_folder, read_patterns, warn_of_environments
+from ._exclude import fits_in_request, in_each_folder, read_patterns, warn_of_environments
 from ._http import PAUSE_SECONDS, ask, is_outage, patience, with_query
 from ._items_table import save_items_table
 from ._merge import Download, Merge, make_directory
@@ -83,18 +83,15 @@ class Task:
         """Waits for the end. Raises TaskFailed unless the task succeeded or `check` is false."""
         start = time.monotonic()
         limit = math.inf if timeout is None else timeout
-        is_old_node = False
         while not self._refresh_within(start + limit - time.monotonic()).ended:
             self._warn_of_deadlock()
             waited = time.monotonic() - start
             if waited >= limit:
                 raise TimeoutError(f"task {self.id} is still {self.state} after {timeout} s")
-            try:
-                if not is_old_node and self._long_poll(limit - waited).ended:
+            # `refresh` deals with any error.
+            with suppress(BlanketError):
+                if self._long_poll(limit - waited).ended:
                     break
-            except BlanketError as error:
-                # Nodes up to 0.3.0 refuse the parameter. `refresh` deals with any other error.
-                is_old_node = error.code == "QUERY_INVALID"
             # The time of a long poll counts towards the pause.
             pause = min(0.02 + waited / 10, 1, limit - waited)
             time.sleep(max(start + waited + pause - time.monotonic(), 0))
@@ -132,7 +129,7 @@ class Task:
             raise
 
     def _warn_of_deadlock(self) -> None:
-        if (cause := self.fields.get("cause")) == "held-by-submitters":
+        if (cause := self.fields["cause"]) == "held-by-submitters":
             self._client._warn_once(self.fields["reason"], f"task {self.id[:8]}: ", cause)
 
     def _long_poll(self, seconds: float) -> Task:
@@ -187,7 +184,7 @@ class Task:
 
     def logs(self, stream: Stream = "both") -> str:
         """The output so far. For a group, that of its members in order."""
-        if self.fields.get("group"):
+        if self.fields["group"]:
             return "".join(member._member_logs(stream) for member in self._started_members())
         return "".join(_decode(self._log(stream, follow=False)))
 
@@ -216,11 +213,11 @@ class Task:
             is_partial=changed,
             exclude=read_patterns(exclude),
             created_at=None if self._sent else round(created.timestamp() * 1000),
-            has_uploads=bool(self.fields.get("files")),
-            has_times="file-times" in self.fields.get("requires", ()),
+            has_uploads=bool(self.fields["files"]),
+            has_times="file-times" in self.fields["requires"],
         )
         omissions = list(self._download(root, download))
-        if self.fields.get("group"):
+        if self.fields["group"]:
             save_items_table(self, root)
         if download.returned:
             message = "left out %d of the task's files, which it got from %s and did not change"
@@ -231,7 +228,7 @@ class Task:
 
     def _download(self, root: Path, download: Download) -> Iterator[Json]:
         """Yields what was left out of each archive."""
-        if not self.fields.get("group"):
+        if not self.fields["group"]:
             yield self._unpack(root, download)
             return
         root.mkdir(parents=True, exist_ok=True)
@@ -255,15 +252,10 @@ class Task:
         path = f"/task/{self.id}/archive.tar.gz"
         exclude = [one if folders is None else in_each_folder(one) for one in download.exclude]
         use = partial(unpack, merge=Merge(root, download), folders=folders, exclude=exclude)
-        query = {"changed": download.is_partial or None, "item": item}
-        if exclude or download.is_source:
-            filters: Json = {"exclude": exclude, "environments": not download.is_source}
-            try:
-                return fetch_tarball(self._cluster, path, query | filters, use)
-            except BlanketError as error:
-                # An older node sends everything, and `unpack` leaves it out.
-                if error.code not in ("QUERY_INVALID", "FEATURE_UNSUPPORTED"):
-                    raise
+        query: Json = {"changed": download.is_partial or None, "item": item}
+        # The patterns for a pack are longer than the user's. `unpack` applies them in any case.
+        if (exclude or download.is_source) and fits_in_request(exclude):
+            query |= {"exclude": exclude, "environments": not download.is_source}
         return fetch_tarball(self._cluster, path, query, use)
 
     def _started_members(self) -> list[Task]:

@@ -76,13 +76,6 @@ def check_related(path: LocalPath, steps: list[Json]) -> None:
         raise _invalid(file, "it shares no step with this run; use submit() to start a new run")
 
 
-def explain_old_node(error: BlanketError) -> BlanketError:
-    if error.code != "FIELD_INVALID" or error.details.get("field") != "type":
-        return error
-    message = "the node is too old to run a file; upgrade every node, or use `blanket apply`."
-    return BlanketError(message, "FEATURE_UNSUPPORTED", {"features": ["submitted-files"]})
-
-
 def explain_bare_name(error: BlanketError, name: str) -> BlanketError:
     if error.code != "TYPE_UNKNOWN" or not name.lower().endswith(".toml"):
         return error
