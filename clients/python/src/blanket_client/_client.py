@@ -3,21 +3,19 @@
 from __future__ import annotations
 
 import os
-import re
 import shlex
 import time
 import uuid
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
 from typing import TYPE_CHECKING, Any
-from urllib.parse import quote, unquote
 
 from ._blobs import Blob, send_missing, timeout_for
 from ._connection import Node
-from ._errors import BlanketError, Json, log, refusal
-from ._http import NODE_FAILURES, PATIENCE_SECONDS, Cluster, ask, request, with_query
-from ._options import TaskOptions, camel_case, fields_of, with_caller, word_of
+from ._errors import BlanketError, Json, refusal
+from ._http import NODE_FAILURES, PATIENCE_SECONDS, Cluster, ask
+from ._options import TaskOptions, fields_of, with_caller, word_of
+from ._session import Session
 from ._settings import resolve
 from ._task import Task
 from ._type_file import explain_bare_name, is_path, read_type_file
@@ -26,12 +24,6 @@ from ._versions import NOTHING_SENT, sent_of
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
-
-# That many fit into the 8 KiB that proxies allow for a request line.
-IDS_PER_REQUEST = 200
-# A cancel is answered once the processes have exited, which a grace can delay by 10 minutes.
-CANCEL_TIMEOUT_SECONDS = 900
-WARNINGS_REMEMBERED_MAX = 100
 
 
 @dataclass(frozen=True)
@@ -60,7 +52,7 @@ class Submission:
         return replace(self, fields=fields, uploads=[*self.uploads, *uploads])
 
 
-class Client:
+class Client(Session):
     """A cluster, found as the `blanket` command finds it. Threads can share one client.
 
     patience: for how many seconds a request is repeated if no node answers. It can be `math.inf`.
@@ -79,8 +71,7 @@ class Client:
             raise ValueError(f"patience must be a number of seconds, or math.inf, not {patience!r}")
         text = url if url is None or isinstance(url, str) else ",".join(url)
         settings = resolve(text, token, os.fspath(ca) if ca else None, context)
-        self._cluster = Cluster(settings, patience)
-        self._warnings: set[str] = set()
+        super().__init__(Cluster(settings, patience))
         self._last_sent = NOTHING_SENT
 
     @property
@@ -127,7 +118,7 @@ class Client:
         if not reference:
             raise ValueError("the task's id or name is empty")
         try:
-            return Task(self, self.request("GET", f"/task/{quote(reference, safe='')}"))
+            return Task(self, self._find(reference))
         except BlanketError as error:
             if error.code == "ID_AMBIGUOUS" and "newest" in error.details:
                 error.args = (f"{error} tasks(name={reference!r}) lists them, oldest first.",)
@@ -135,48 +126,8 @@ class Client:
 
     def tasks(self, *, ids: Sequence[str] | None = None, **filters: Any) -> Iterator[Task]:
         """All tasks that match these filters of `GET /task/`, or the first `limit` of them."""
-        query = camel_case(filters)
-        if ids is None:
-            yield from self._list(query)
-            return
-        for start in range(0, len(ids), IDS_PER_REQUEST):
-            yield from self._list(query | {"ids": ids[start : start + IDS_PER_REQUEST]})
-
-    def cancel(self, **filters: Any) -> None:
-        """Cancels the unfinished tasks that match these filters, and waits for them to stop."""
-        body = {"action": "cancel", "filter": camel_case(filters)}
-        if not filters or None in filters.values():
-            raise ValueError("cancel needs a filter, such as label= or ids=, and none may be None")
-        while True:
-            answer = self._cluster.through(
-                lambda node: ask(node, "POST", "/task/bulk", body, CANCEL_TIMEOUT_SECONDS)
-            )
-            failures = {failure["id"]: failure for failure in answer["failures"]}
-            for task in self.tasks(ids=list(failures)):
-                if not task.ended:
-                    raise refusal(failures[task.id])
-            if "limit" in filters or answer["matched"] <= answer["done"] + len(failures):
-                return
-
-    def request(self, method: str, path: str, body: Any = None, **query: Any) -> Any:
-        """Calls any route that answers in JSON. Only a GET is repeated if it may have arrived."""
-        target = with_query(path, camel_case(query))
-        return self._cluster.through(lambda node: ask(node, method, target, body), method == "GET")
-
-    def _list(self, query: Json) -> Iterator[Task]:
-        def page(cursor: str | None, node: Node) -> tuple[list[Json], str]:
-            path = with_query("/task/", {"limit": 1000, **query, "cursor": cursor})
-            with request(node, "GET", path) as response:
-                return response.json(), response.headers.get("Link", "")
-
-        cursor = None
-        while True:
-            found, link = self._cluster.through(partial(page, cursor))
-            yield from (Task(self, fields) for fields in found)
-            if "limit" in query or not (match := re.search("[?&]cursor=([^&>]+)", link)):
-                return
-            cursor = unquote(match[1])
-            query.pop("offset", None)
+        for fields in self._list(ids, **filters):
+            yield Task(self, fields)
 
     def _submit(self, submissions: Sequence[Submission]) -> list[Json | BlanketError]:
         return self._post([self._fitted(one) for one in submissions])
@@ -191,13 +142,6 @@ class Client:
                 f"a task's {UPLOADS_MAX} uploads; pass fewer paths in files=."
             )
         return replace(submission, uploads=[upload.undated() for upload in submission.uploads])
-
-    def _warn_once(self, warning: str, prefix: str = "", key: str = "") -> None:
-        if len(self._warnings) > WARNINGS_REMEMBERED_MAX:
-            self._warnings.clear()
-        if (key or warning) not in self._warnings:
-            self._warnings.add(key or warning)
-            log.warning("%s%s", prefix, warning)
 
     def _post(self, submissions: Sequence[Submission]) -> list[Json | BlanketError]:
         if len(self._cluster.nodes) > 1 or self._cluster.patience > PATIENCE_SECONDS:

@@ -356,7 +356,7 @@ class Dispatcher:
             self._resolve(job, index, error=CancelledError())
             return
         try:
-            result = fetch_result(task)
+            result = fetch_result(self._client, task.fields)
         except BlanketError as error:
             if is_outage(error):
                 raise
@@ -372,7 +372,7 @@ class Dispatcher:
             del self._echoes[task.id]
         try:
             # A chunk lists failed items only if its map has `return_exceptions`.
-            value = value_of(task, result, return_exceptions=True)
+            value = value_of(self._client, task.fields, result, return_exceptions=True)
         except BaseException as error:
             self._resolve(job, index, error=error)
         else:
@@ -425,7 +425,7 @@ class Dispatcher:
             _cancel_unstarted(self._client, ids=singles[start : start + CANCELS_PER_REQUEST])
         for group in self._client.tasks(ids=[job.id for job in jobs if job.only]):
             if not group.ended and (group.state == "PAUSED" or group.fields["group"]["waiting"]):
-                _wind_down(group)
+                _wind_down(self._client, group)
 
     def _cancel_unwanted(self) -> None:
         unwanted, self._unwanted = self._unwanted, set()
@@ -499,9 +499,8 @@ def _cancel_unstarted(client: Client, **filters: Any) -> None:
     client.cancel(**filters, states="PAUSED")
 
 
-def _wind_down(group: Task) -> None:
+def _wind_down(client: Client, group: Task) -> None:
     """Lets an array start no further member, and cancels it once the others have ended."""
-    client = group._client
     if group.state != "PAUSED":
         _pause(client, ids=[group.id], states=[*UNSTARTED, "RUNNING"])
     _cancel_unstarted(client, parent=group.id)

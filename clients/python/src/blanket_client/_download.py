@@ -16,6 +16,7 @@ from collections import Counter
 from collections.abc import Container, Iterable, Sequence
 from contextlib import suppress
 from decimal import Decimal
+from functools import partial
 from pathlib import Path
 from typing import IO, Any, cast
 
@@ -25,15 +26,18 @@ from ._exclude import (
     EXCLUDED,
     PARTS_AT_TOP,
     PROTECTED,
+    fits_in_request,
+    in_each_folder,
     is_environment,
     is_excludable,
     outermost_match,
     size_of,
     size_text,
 )
-from ._http import CHUNK_BYTES
+from ._http import CHUNK_BYTES, Cluster
 from ._links import inner_text, names_of, read_link, stays_inside
-from ._merge import Merge, replace
+from ._merge import Download, Merge, replace
+from ._resume import fetch_tarball
 
 # The block size of common file systems. A smaller hole would save nothing.
 ZEROS = bytes(4096)
@@ -57,6 +61,25 @@ NAME_PROBLEMS = {
 WINDOWS_LACKS_PRIVILEGE = 1314
 # The checksum comes last, so damage can also show as a number or JSON that does not parse.
 DAMAGE = (EOFError, ValueError, tarfile.TarError, gzip.BadGzipFile, zlib.error)
+
+
+def download_tarball(
+    cluster: Cluster,
+    id: str,
+    root: Path,
+    download: Download,
+    folders: Container[str] | None = None,
+    item: int | None = None,
+) -> Json:
+    """Merges a task's directory into `root`. Returns what was left out."""
+    path = f"/task/{id}/archive.tar.gz"
+    exclude = [one if folders is None else in_each_folder(one) for one in download.exclude]
+    use = partial(unpack, merge=Merge(root, download), folders=folders, exclude=exclude)
+    query: Json = {"changed": download.is_partial or None, "item": item}
+    # The patterns for a pack are longer than the user's. `unpack` applies them in any case.
+    if (exclude or download.is_source) and fits_in_request(exclude):
+        query |= {"exclude": exclude, "environments": not download.is_source}
+    return fetch_tarball(cluster, path, query, use)
 
 
 def unpack(
@@ -297,12 +320,12 @@ def _write(path: Path, mode: int, content: IO[bytes]) -> None:
 
 
 def save(path: Path, content: bytes) -> None:
-    partial = _temporary_name(path.parent)
+    temporary = _temporary_name(path.parent)
     try:
-        _write(partial, 0o666, io.BytesIO(content))
-        replace(partial, path)
+        _write(temporary, 0o666, io.BytesIO(content))
+        replace(temporary, path)
     finally:
-        partial.unlink(missing_ok=True)
+        temporary.unlink(missing_ok=True)
 
 
 def _sum(lists: Sequence[Json]) -> Json:

@@ -5,8 +5,8 @@ from collections import defaultdict
 
 from ._errors import BlanketError, log
 from ._http import is_outage
-from ._packs import bytes_of
-from ._task import Cursor, Task
+from ._logs import Cursor, bytes_of, read_log
+from ._task import Task
 
 LINE_BYTES_MAX = 1 << 16
 
@@ -19,8 +19,9 @@ class Echo:
         self._unfinished: dict[str, bytes] = defaultdict(bytes)
 
     def print_news(self, is_last: bool = False) -> None:
+        pieces = read_log(self._task._cluster, self._task.id, "both", False, self._cursor)
         try:
-            for stream, data in self._task._log("both", False, self._cursor):
+            for stream, data in pieces:
                 attempt = self._cursor.position.partition("@")[2]
                 if attempt != self._attempt:
                     self._attempt = attempt

@@ -1,18 +1,13 @@
 """The table of a sweep's parameters and results. It equals the one that `blanket get` writes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from ._download import save
 from ._errors import BlanketError, Json, log
 from ._http import with_query
-
-if TYPE_CHECKING:
-    from ._task import Task
+from ._session import Session
 
 NAME = "blanket.items.csv"
 # Spreadsheets in East Asian locales also take the full-width forms.
@@ -22,14 +17,14 @@ SIGNED_NUMBER = re.compile(r"\s*[+-](?:(?:\d[\d.,]*|\.\d+)(?:[eE][+-]?\d+)?%?)?\
 Folder = tuple[str, ...]
 
 
-def save_items_table(group: Task, root: Path) -> None:
+def save_items_table(session: Session, group: str, root: Path) -> None:
     """Does nothing unless a member of an array has a result."""
     try:
-        arrays: dict[Folder, tuple[Task, str | None]] = {}
+        arrays: dict[Folder, tuple[str, str | None]] = {}
         results: dict[Folder, Json] = {}
-        for parent, member, folder in _array_members(group, ()):
-            arrays[folder] = parent, member.fields["step"]
-            for one in _items_of(member):
+        for parent, member, folder in _array_members(session, group, ()):
+            arrays[folder] = parent, member["step"]
+            for one in _items_of(session, member):
                 if one.get("result"):
                     own = (*folder, str(one["index"]))
                     results[own] = one["result"]
@@ -38,7 +33,7 @@ def save_items_table(group: Task, root: Path) -> None:
         rows: dict[Folder, Json] = {}
         for folder, (parent, step) in arrays.items():
             outer = _outer_columns(rows, folder)
-            for row in _listed(parent, step):
+            for row in _listed(session, parent, step):
                 variables = outer | row.get("variables", {})
                 own = (*folder, str(row["index"]))
                 rows[own] = row | {"variables": variables}
@@ -49,29 +44,31 @@ def save_items_table(group: Task, root: Path) -> None:
     save(root / NAME, "".join(_lines(rows, results)).encode(errors="replace"))
 
 
-def _array_members(group: Task, above: Folder) -> Iterator[tuple[Task, Task, Folder]]:
-    """Each member of an array at any depth, between its group and the folder of its array."""
-    for member in group.members():
-        step, index = member.fields["step"], member.fields["index"]
+def _array_members(
+    session: Session, group: str, above: Folder
+) -> Iterator[tuple[str, Json, Folder]]:
+    """Each member of an array at any depth, between its group's id and the folder of its array."""
+    for member in session._members(group):
+        step, index = member["step"], member["index"]
         folder = (*above, step) if step else above
         if index is not None:
             yield group, member, folder
             folder = (*folder, str(index))
-        if member.fields.get("group"):
-            yield from _array_members(member, folder)
+        if member["group"]:
+            yield from _array_members(session, member["id"], folder)
 
 
-def _items_of(member: Task) -> list[Json]:
-    if "pack" not in member.fields:
-        return [member.fields]
-    return list(member._client.request("GET", f"/task/{member.id}/items"))
+def _items_of(session: Session, member: Json) -> list[Json]:
+    if "pack" not in member:
+        return [member]
+    return list(session.request("GET", f"/task/{member['id']}/items"))
 
 
-def _listed(group: Task, step: str | None) -> Iterator[Json]:
+def _listed(session: Session, group: str, step: str | None) -> Iterator[Json]:
     offset = 0
     while True:
         query = {"step": step, "offset": offset, "items": True}
-        page = group._client.request("GET", with_query(f"/task/{group.id}/members", query))
+        page = session.request("GET", with_query(f"/task/{group}/members", query))
         yield from page["members"]
         offset += len(page["members"])
         if not page["members"] or offset >= page["total"]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import difflib
-import json
 import numbers
 import os
 import re
@@ -12,10 +11,10 @@ import threading
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta
-from decimal import Decimal
 from typing import Any, Literal, TypedDict
 
 from ._errors import BlanketError, Json, log
+from ._plain import camel, camel_case
 from ._task import Task
 from ._uploads import LocalPath
 from ._windows import with_slashes
@@ -81,11 +80,7 @@ class TaskOptions(CallOptions, total=False):
     uploads: Sequence[Mapping[str, Any]] | None
 
 
-def _camel(name: str) -> str:
-    return re.sub("_(.)", lambda match: match[1].upper(), name)
-
-
-KNOWN_FIELDS = {"type", *map(_camel, TaskOptions.__annotations__)}
+KNOWN_FIELDS = {"type", *map(camel, TaskOptions.__annotations__)}
 
 
 def with_caller(fields: Json) -> Json:
@@ -157,11 +152,11 @@ def fields_of(options: Mapping[str, Any]) -> Json:
     """Turns keyword arguments into the fields of a submission. The node checks their values."""
     fields = camel_case(options)
     for name in options:
-        if _camel(name) in fields and _camel(name) not in KNOWN_FIELDS:
+        if camel(name) in fields and camel(name) not in KNOWN_FIELDS:
             close = difflib.get_close_matches(name, TaskOptions.__annotations__, 1, 0.5)
             advice = f"did you mean {close[0]}=?" if close else "see blanket_client.TaskOptions."
             raise BlanketError(
-                f"unknown option {name}=; {advice}", "FIELD_INVALID", {"field": _camel(name)}
+                f"unknown option {name}=; {advice}", "FIELD_INVALID", {"field": camel(name)}
             )
     if "env" in fields:
         fields["environment"] = fields.get("environment", {}) | fields.pop("env")
@@ -173,30 +168,3 @@ def fields_of(options: Mapping[str, Any]) -> Json:
     if isinstance(fields.get("array"), dict):
         fields["array"] = camel_case(fields["array"])
     return fields
-
-
-def camel_case(options: Mapping[str, Any]) -> Json:
-    plain = json.loads(json.dumps(options, default=_plain, allow_nan=False))
-    return {_camel(name): value for name, value in plain.items() if value is not None}
-
-
-def _plain(value: Any) -> Any:
-    match value:
-        case Task():
-            return value.id
-        case timedelta():
-            return value.total_seconds()
-        case datetime():
-            return value.astimezone().isoformat(timespec="milliseconds")
-        case os.PathLike():
-            return with_slashes(value)
-        case Mapping():
-            return dict(value)
-        case set() | range():
-            return sorted(value)
-        case _ if hasattr(value, "tolist"):
-            # NumPy's scalars and arrays.
-            return value.tolist()
-        case numbers.Real() | Decimal():
-            return float(value)
-    raise TypeError(f"a task option cannot be {value!r}; pass a string or a number")

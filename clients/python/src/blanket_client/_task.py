@@ -2,59 +2,43 @@
 
 from __future__ import annotations
 
-import base64
-import codecs
-import json
 import math
-import os
 import re
 import time
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
 from datetime import datetime
-from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal
-from urllib.parse import quote
+from typing import Any, Literal
 
 from ._blobs import send_missing, timeout_for
 from ._connection import Node
-from ._download import report, unpack
-from ._errors import BlanketError, Json, TaskFailed, failure_of, log
-from ._exclude import fits_in_request, in_each_folder, read_patterns, warn_of_environments
-from ._http import PAUSE_SECONDS, ask, is_outage, patience, with_query
+from ._download import download_tarball, report
+from ._errors import BlanketError, Json, TaskFailed, log
+from ._exclude import read_patterns, warn_of_environments
+from ._http import ask, is_outage, patience
 from ._items_table import save_items_table
-from ._merge import Download, Merge, make_directory
-from ._packs import STREAMS, Piece, bytes_of, download_items, items_of
+from ._logs import read_log, text_of
+from ._merge import Download, make_directory
+from ._packs import download_items, items_of
+from ._plain import Identified
 from ._results import Trust, check_kind, result_of, results_of
-from ._resume import fetch_file, fetch_tarball
+from ._session import Session, has_ended
 from ._type_file import check_related, is_path, is_workflow, read_type_file, warn_of_unsent
 from ._uploads import LocalPath
 from ._versions import NOTHING_SENT, Sent
-
-if TYPE_CHECKING:
-    from ._client import Client
 
 Stream = Literal["both", "stdout", "stderr"]
 
 # Half of the timeout of a request.
 LONG_POLL_SECONDS = 15
-FINAL_STATES = {"SUCCESS", "ERROR", "TIMEDOUT", "STOPPED", "EXPIRED", "SKIPPED", "LOST"}
 
 
-@dataclass
-class Cursor:
-    """How far a log has been read."""
-
-    position: str = ""
-
-
-class Task:
+class Task(Identified):
     """A task or a group. `fields` is what REST returned at the last `wait` or `refresh`."""
 
-    def __init__(self, client: Client, fields: Json) -> None:
-        self.id: str = fields["id"]
+    def __init__(self, client: Session, fields: Json) -> None:
+        self.id = fields["id"]
         self.fields = fields
         self._client = client
         self._cluster = client._cluster
@@ -70,7 +54,7 @@ class Task:
 
     @property
     def ended(self) -> bool:
-        return self.state in FINAL_STATES
+        return has_ended(self.fields)
 
     def refresh(self) -> Task:
         try:
@@ -105,17 +89,18 @@ class Task:
         Loading a result can run code. So if other owners have submitted, edited or retried the
         task, `trust` must have their names, or be True for everyone.
         """
-        check_kind(self, is_map=False)
+        check_kind(self.fields, is_map=False)
         with patience(math.inf if timeout is None else timeout):
-            return result_of(self.wait(timeout, check=False), trust)
+            return result_of(self._client, self.wait(timeout, check=False).fields, trust)
 
     def results(
         self, timeout: float | None = None, *, trust: Trust = False, return_exceptions: bool = False
     ) -> list[Any]:
         """Like `result`, for a `map`: waits for all calls, and returns their values in order."""
-        check_kind(self, is_map=True)
+        check_kind(self.fields, is_map=True)
         with patience(math.inf if timeout is None else timeout):
-            return list(results_of(self.wait(timeout, check=False), trust, return_exceptions))
+            group = self.wait(timeout, check=False).fields
+            return list(results_of(self._client, group, trust, return_exceptions))
 
     def _refresh_within(self, seconds: float) -> Task:
         if seconds > self._cluster.patience:
@@ -142,11 +127,7 @@ class Task:
 
     def failure(self) -> TaskFailed:
         """The exception for a task that did not succeed, with the end of its stderr."""
-        stderr = b""
-        if self.state in ("ERROR", "TIMEDOUT"):
-            with suppress(BlanketError):
-                stderr = self._cluster.read(f"/task/{self.id}/log/tail?stream=stderr&n=20")
-        return failure_of(self.fields, stderr[-4000:].decode(errors="replace"))
+        return self._client._failure(self.fields)
 
     def cancel(self) -> None:
         self._client.cancel(ids=[self.id])
@@ -178,23 +159,21 @@ class Task:
 
     def members(self) -> list[Task]:
         """The members that a group has launched, by step and index."""
-        found = list(self._client.tasks(parent=self.id, retried=False))
-        steps = list(dict.fromkeys(task.fields["step"] for task in found))
-        return sorted(found, key=lambda t: (steps.index(t.fields["step"]), t.fields["index"] or 0))
+        return [Task(self._client, fields) for fields in self._client._members(self.id)]
 
     def logs(self, stream: Stream = "both") -> str:
         """The output so far. For a group, that of its members in order."""
         if self.fields["group"]:
             return "".join(member._member_logs(stream) for member in self._started_members())
-        return "".join(_decode(self._log(stream, follow=False)))
+        return "".join(text_of(read_log(self._cluster, self.id, stream, follow=False)))
 
     def follow(self, stream: Stream = "both") -> Iterator[str]:
         """Yields the output as it is written, until the task ends. Not for a group."""
-        return _decode(self._log(stream, follow=True))
+        return text_of(read_log(self._cluster, self.id, stream, follow=True))
 
     def read(self, path: str) -> bytes:
         """The content of one file in the task's directory."""
-        return fetch_file(self._cluster, f"/results/{self.id}/{quote(os.fsencode(path))}")
+        return self._client._read(self.id, path)
 
     def download(
         self, directory: LocalPath, *, changed: bool = False, exclude: str | Iterable[str] = ()
@@ -218,7 +197,7 @@ class Task:
         )
         omissions = list(self._download(root, download))
         if self.fields["group"]:
-            save_items_table(self, root)
+            save_items_table(self._client, self.id, root)
         if download.returned:
             message = "left out %d of the task's files, which it got from %s and did not change"
             log.warning(message, download.returned, root)
@@ -229,7 +208,7 @@ class Task:
     def _download(self, root: Path, download: Download) -> Iterator[Json]:
         """Yields what was left out of each archive."""
         if not self.fields["group"]:
-            yield self._unpack(root, download)
+            yield download_tarball(self._cluster, self.id, root, download)
             return
         root.mkdir(parents=True, exist_ok=True)
         for member in self._started_members():
@@ -238,25 +217,9 @@ class Task:
                 if part not in (None, ""):
                     folder = make_directory(folder / re.sub(r"^\.|/", "_", str(part)))
             if is_pack:
-                yield from download_items(member, folder, download)
+                yield from download_items(self._client, member.id, folder, download)
             else:
                 yield from member._download(folder, download)
-
-    def _unpack(
-        self,
-        root: Path,
-        download: Download,
-        folders: Container[str] | None = None,
-        item: int | None = None,
-    ) -> Json:
-        path = f"/task/{self.id}/archive.tar.gz"
-        exclude = [one if folders is None else in_each_folder(one) for one in download.exclude]
-        use = partial(unpack, merge=Merge(root, download), folders=folders, exclude=exclude)
-        query: Json = {"changed": download.is_partial or None, "item": item}
-        # The patterns for a pack are longer than the user's. `unpack` applies them in any case.
-        if (exclude or download.is_source) and fits_in_request(exclude):
-            query |= {"exclude": exclude, "environments": not download.is_source}
-        return fetch_tarball(self._cluster, path, query, use)
 
     def _started_members(self) -> list[Task]:
         # A pack that has not started may have kept items.
@@ -266,34 +229,5 @@ class Task:
     def _member_logs(self, stream: Stream) -> str:
         if "pack" not in self.fields:
             return self.logs(stream)
-        return "".join(text for item in items_of(self) for text in _decode(item.pieces(stream)))
-
-    def _log(
-        self, stream: str, follow: bool, cursor: Cursor | None = None, item: int | None = None
-    ) -> Iterator[Piece]:
-        query = {"stream": stream, "follow": follow, "item": item}
-        path = with_query(f"/task/{self.id}/log/bytes", query)
-        cursor = cursor or Cursor()
-        while True:
-            with self._cluster.stream(path, cursor.position) as response:
-                for event in response.events():
-                    name, data = event.get("event", ""), event["data"]
-                    cursor.position = event.get("id", cursor.position)
-                    if name in STREAMS:
-                        yield name, base64.b64decode(data)
-                    elif name == "cut":
-                        cut = json.loads(data)
-                        yield cut["stream"], cut["sizeBytes"]
-                    elif name == "end":
-                        follow = False
-                # The log of an unfinished task has no `end` event.
-                if not follow:
-                    return
-            time.sleep(PAUSE_SECONDS)
-
-
-def _decode(pieces: Iterable[Piece]) -> Iterator[str]:
-    decoders = {name: codecs.getincrementaldecoder("utf-8")("replace") for name in STREAMS}
-    for name, data in pieces:
-        yield decoders[name].decode(bytes_of(data))
-    yield from filter(None, (one.decode(b"", True) for one in decoders.values()))
+        items = items_of(self._client, self.id)
+        return "".join(text for one in items for text in text_of(one.pieces(self._cluster, stream)))
