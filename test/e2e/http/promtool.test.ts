@@ -1,6 +1,6 @@
 /**
- * Prometheus's own linter accepts the metrics, except for one name that 0.1.0 already had. The
- * shipped alert rules and dashboard are valid, and use only metrics that a real node exports.
+ * Prometheus's own linter accepts the metrics. The shipped alert rules and dashboard are valid,
+ * and use only metrics that a real node exports.
  *
  * @module-tag smoke
  */
@@ -62,13 +62,13 @@ test("the dashboard's queries are valid PromQL", { timeout: 300_000 }, async () 
 });
 
 test(
-  "a node exports every metric that they use, with one finding",
+  "a node exports every metric that they use, and promtool accepts them all",
   { timeout: 300_000 },
   async () => {
     const promtool = join(await testTool("promtool"), "promtool");
-    const findings = (input: string) =>
-      spawnSync(promtool, ["check", "metrics"], { input, encoding: "utf8" }).stderr.trim();
-    const only = 'blanket_slots_total non-counter metrics should not have "_total" suffix';
+    const check = (input: string) =>
+      spawnSync(promtool, ["check", "metrics"], { input, encoding: "utf8" });
+    const accepted = { status: 0, stdout: "", stderr: "" };
     const config = join(await tempDirectory(), "blanket.toml");
     const plugin = JSON.stringify(["python3", resolve("docs/examples/plugins/local_driver.py")]);
     writeFileSync(
@@ -83,9 +83,9 @@ test(
     const scrape = async () => (await node.request("GET", "/metrics")).text();
 
     const alone = await scrape();
-    expect(findings(alone)).toBe(only);
+    expect(check(alone)).toMatchObject(accepted);
     expect(alone).toContain("# TYPE process_cpu_seconds_total counter");
-    expect(alone).toContain(`\nblanket_slots ${/^blanket_slots_total (\d+)$/m.exec(alone)?.[1]}\n`);
+    expect(alone).toMatch(/^blanket_slots \d+$/m);
 
     await node.request("PUT", "/task_type/job", { toml: `command = "true"${hookTable()}` });
     await node.request("POST", "/hook/push", {});
@@ -106,7 +106,7 @@ test(
       },
       60_000,
     );
-    expect(findings(complete)).toBe(only);
+    expect(check(complete)).toMatchObject(accepted);
 
     const exported = matches(complete, /^\w+/gm);
     for (const text of [rules, dashboard]) {

@@ -73,26 +73,6 @@ it("reports the depths of all work queues in one gauge", async () => {
   ]);
 });
 
-it.each([
-  ["blanket_news_missed_total", "blanket_broadcast_frames_missed_total", " 3"],
-  ["blanket_peer_equal_seconds", "blanket_peer_last_in_sync_seconds", '{node="otter"} 1'],
-  ["blanket_peer_gaps", "blanket_peer_missed_frames", '{node="otter"} 2'],
-])("exports %s as a deprecated alias of %s", async (alias, name, sample) => {
-  const metrics = createPrometheusMetrics();
-  let seconds = 0;
-  metrics.count("broadcast_frames_missed_total", [], 3);
-  // Like the real gauge, this one returns a larger value each time it is read.
-  metrics.peerGauge("peer_last_in_sync_seconds", () => new Map([["otter", (seconds += 1)]]));
-  metrics.peerGauge("peer_missed_frames", () => new Map([["otter", 2]]));
-  expect(await linesOf(metrics)).toEqual(
-    expect.arrayContaining([
-      name + sample,
-      alias + sample,
-      `# HELP ${alias} Deprecated: use ${name}.`,
-    ]),
-  );
-});
-
 it("explains every metric and knows its kind", async () => {
   const metrics = createPrometheusMetrics();
   metrics.gauge("slots_free", () => 0);
