@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 
 import { pack } from "../../../../src/contract/records/message-pack.ts";
-import { shortChainsFeature, supportedFeatures } from "../../../../src/core/features.ts";
+import { supportedFeatures } from "../../../../src/core/features.ts";
 import { limits } from "../../../../src/core/limits.ts";
 import { namedId } from "../../../../src/core/named/named.ts";
 import { epochOf, isShortened } from "../../../../src/core/task/chain.ts";
@@ -14,13 +14,14 @@ import { recordFindings } from "../../../../src/present/health/records.ts";
 import { keySpace } from "../../../sim/cluster.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { definitionOf } from "../../../sim/users/schedules.ts";
+import { storeFeatures } from "../../../support/address-book.ts";
 import { range } from "../../../support/group-cluster.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const names = ["rabbit", "otter", "badger", "heron"];
 const schedule = namedId(sha256, "schedule", "backup");
 const secret = namedId(sha256, "secret", "KEY");
-const olderFeatures = supportedFeatures.filter((feature) => feature !== shortChainsFeature);
+const olderFeatures = supportedFeatures.filter((feature) => feature !== "short-chains");
 const tooLarge = { code: "RECORD_TOO_LARGE" };
 
 async function startSite() {
@@ -40,21 +41,15 @@ async function startSite() {
       cluster.until("all are short", async () =>
         ids.flatMap(copies).every(({ chain }) => isShortened(chain)),
       ),
-    async installOnHeron(features: readonly string[]) {
-      cluster.machines.heron.killDaemon();
-      cluster.machines.heron.install(features);
-      await cluster.start("heron");
-      await cluster.pass(5_000);
-    },
-    /** Restarts all nodes with records of nearly this size, as after many changes of voters. */
-    async wear(ids: readonly string[], bytes: number) {
+    /** Restarts the nodes with records of nearly this size, as after many changes of voters. */
+    async wear(ids: readonly string[], bytes: number, restarted = names) {
       for (const machine of machines) machine.killDaemon();
       for (const id of ids) {
         const [record] = copies(id);
         const count = Math.floor((bytes - pack(record).length) / pack(record.chain.at(-1)).length);
         for (const { disk } of machines) addEpochs(disk(), id, count);
       }
-      await cluster.start(...names);
+      await cluster.start(...restarted);
       await cluster.pass(5_000);
     },
     /** Returns whether the record got other voters. */
@@ -83,29 +78,18 @@ function addEpochs(disk, id: string, count: number): void {
   ]);
 }
 
-test("a worn-out schedule says so, and runs again once the last node is upgraded", async () => {
+test("a schedule that is stored worn out runs again, and can be removed", async () => {
   const site = await startSite();
   const definition = definitionOf("a", { when: "@every 30s" });
   await site.at((control) => control.setSchedule("backup", { definition }, "local"));
-  await site.installOnHeron(olderFeatures);
+  await site.pass(2_000);
   await site.wear([schedule], limits.recordBytesMax);
-  await site.until("it is stuck", async () => !(await site.changeVoter(schedule)));
-  const remove = () => site.at((control) => control.removeSchedule("backup"));
-  await expect(remove()).rejects.toMatchObject(tooLarge);
-  expect(await site.findings()).toMatchObject([
-    { severity: "bad", text: expect.stringMatching(/schedule backup.*heron/) },
-  ]);
-
   const starts = site.allStarts();
-  await site.installOnHeron(supportedFeatures);
   await site.until("it runs", async () => site.allStarts() > starts);
   await site.untilShort(schedule);
   expect(site.schemas()).toEqual([3, 3, 3, 3]);
   expect(await site.findings()).toEqual([]);
-  await remove();
-
-  await site.installOnHeron(olderFeatures);
-  expect(await site.findings()).toMatchObject([{ severity: "bad", subject: { name: "heron" } }]);
+  await site.at((control) => control.removeSchedule("backup"));
 });
 
 test("an upgrade repairs a secret, a task and the key space that exceed a frame", async () => {
@@ -121,21 +105,28 @@ test("an upgrade repairs a secret, a task and the key space that exceed a frame"
   await site.reaches("otter", (await site.submit("otter", 10, { key: "once" })).id, "SUCCESS");
 });
 
-test("an older member blocks shortening while it is off, until it is removed", async () => {
+test("a member that is off and too old does not delay shortening, and syncs after its upgrade", async () => {
   const site = await startSite();
-  await site.installOnHeron(olderFeatures);
-  await site.wear([secret], 110_000);
-  site.machines.heron.stopDaemon(false);
-  await site.pass(15_000);
-  expect(site.schemas()).not.toContain(3);
-  expect(await site.findings()).toMatchObject([
-    { severity: "warning", text: expect.stringMatching(/secret KEY.*heron/) },
+  const { heron, ...others } = site.machines;
+  await site.pass(2_000);
+  for (const machine of Object.values(site.machines)) machine.killDaemon();
+  for (const machine of Object.values(others)) storeFeatures(machine, heron, olderFeatures);
+  await site.wear([secret], 110_000, Object.keys(others));
+  expect((await site.at((control) => control.node("heron"))).features).toEqual(olderFeatures);
+  expect(site.copies(secret).map(({ chain }) => isShortened(chain))).toEqual([
+    true,
+    true,
+    true,
+    false,
   ]);
-  const enlarge = () => site.at((control) => control.setSecret("KEY", "x".repeat(30_000), "local"));
-  await expect(enlarge()).rejects.toMatchObject(tooLarge);
-  await site.at((control) => control.removeNode("heron"));
-  await site.until("it is short", async () => (await site.findings()).length === 0);
-  await enlarge();
+  expect(await site.findings()).toEqual([]);
+  await site.at((control) => control.setSecret("KEY", "x".repeat(30_000), "local"));
+
+  await site.start("heron");
+  await site.sees("rabbit", "heron", "alive");
+  await site.untilShort(secret);
+  await site.pass(15_000);
+  expect(heron.disk().get("task", secret).decided).toEqual(site.copies(secret)[0].decided);
 });
 
 test("doctor names a record that an unknown field has made large", async () => {
@@ -146,6 +137,20 @@ test("doctor names a record that an unknown field has made large", async () => {
   await site.start("otter");
   const finding = await site.until("it is named", async () => (await site.findings())[0]);
   expect(finding).toMatchObject({ severity: "warning", text: expect.stringContaining("KEY") });
+});
+
+test("a change that would make a record too large to send is refused", async () => {
+  const site = await startSite();
+  await site.pass(2_000);
+  const value = { ...site.copies(secret)[0], later: "x".repeat(110_000) };
+  for (const machine of Object.values(site.machines)) {
+    machine.killDaemon();
+    machine.disk().apply([{ kind: "put", table: "task", key: secret, value }]);
+  }
+  await site.start(...names);
+  await site.pass(5_000);
+  const enlarged = site.at((control) => control.setSecret("KEY", "x".repeat(30_000), "local"));
+  await expect(enlarged).rejects.toMatchObject(tooLarge);
 });
 
 test("a group that is often retried stays short, and is exported without a summary", async () => {
