@@ -146,7 +146,7 @@ const questions: readonly RpcRequest[] = [
   { kind: "hours", after: 2 },
   { kind: "draft", id },
   { kind: "find", prefix: "0f" },
-  { kind: "seal", epoch: 2 },
+  { kind: "seal", epoch: 2, after: "" },
   { kind: "log", id, stream: "stdout", attempt: 1, offset: 7, bytesMax: 9 },
   { kind: "results", id, path: "a/b", attempt: 1 },
   { kind: "results", id, path: "", isMeasured: true },

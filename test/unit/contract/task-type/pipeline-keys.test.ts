@@ -37,10 +37,10 @@ test.each([
     'retry = { attempts = 2, memory_growth = 1.5 }\nresources.memory = "1GB"',
     inline({ retry: { memoryPercent: 150 } }),
   ],
-])("a step takes %j, which needs release 0.3.0", (keys, expected) => {
+])("a step takes %j", (keys, expected) => {
   const { type, problems } = load(withStep(keys));
   expect(problems).toEqual([]);
-  expect(type).toMatchObject({ hasPipelineKeys: true, steps: [{}, {}, expected] });
+  expect(type).toMatchObject({ steps: [{}, {}, expected] });
 });
 
 test("a workflow takes limits for its runs, and a step can opt out of strict_shell", () => {
@@ -50,11 +50,6 @@ test("a workflow takes limits for its runs, and a step can opt out of strict_she
     maxRuns: 1,
     steps: [true, true, false].map((isStrictShell) => inline({ isStrictShell })),
   });
-});
-
-test("the keys of 0.2.0 do not need a later release", () => {
-  const { type } = load(withStep('each = { step = "one", file = "a" }\ncreates = "/a"'));
-  expect(type).not.toHaveProperty("hasPipelineKeys");
 });
 
 test.each([

@@ -5,14 +5,11 @@
  */
 import { expect, it } from "vitest";
 
-import { compactProbesFeature } from "../../../../src/core/features.ts";
 import { createLoneMember, memberOf, type LoneMember } from "../../../support/lone-member.ts";
 
-const modern = (id: string) => memberOf(id, { features: [compactProbesFeature] });
-
 function meeting(self: string, ...others: readonly string[]): LoneMember {
-  const node = createLoneMember(modern(self));
-  for (const other of others) node.meet(modern(other));
+  const node = createLoneMember(memberOf(self));
+  for (const other of others) node.meet(memberOf(other));
   return node;
 }
 
@@ -34,7 +31,7 @@ it("the digest depends on the entries, not on their order, and is the same in al
     ["alive", { incarnation: 1 }],
     ["alive", { boot: 2 }],
   ] as const) {
-    const member = { ...modern("cyd"), ...fields };
+    const member = { ...memberOf("cyd"), ...fields };
     ada.hear("ben", { kind: "rumours", rumours: [{ status, member }] });
     digests.add(ada.state().digest);
   }
@@ -52,7 +49,7 @@ it("pongs describe each member in turn, but only while the digests differ", () =
 
 it("a peer that sends a digest gets one back, even if its hello was lost", () => {
   const ada = meeting("ada");
-  ada.give({ kind: "connected", peer: modern("ben").id });
+  ada.give({ kind: "connected", peer: memberOf("ben").id });
   ada.hear("ben", { kind: "ping", number: 1, rumours: [], digest: 1 });
   expect(ada.sent("pong")).toMatchObject([{ message: { digest: ada.state().digest } }]);
 });

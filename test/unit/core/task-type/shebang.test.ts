@@ -13,7 +13,6 @@ import { readCommand } from "../../../../src/contract/task-type/command.ts";
 import { parseTaskType } from "../../../../src/contract/task-type/file.ts";
 import { evalCommand, withInterpreter } from "../../../../src/core/task-type/shebang.ts";
 import { planCommand } from "../../../../src/engine/execution/run-plan.ts";
-import { olderNodeWarnings } from "../../../../src/engine/submission/older-nodes.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";
 
 function run(script, { shell = "bash", command = script, isStrict = false } = {}) {
@@ -99,25 +98,6 @@ it.for([
   const { argv } = planCommand({}, type.steps[0].work.type, { environment: {}, files: [] });
   const options = { cwd: await tempDirectory(), encoding: "utf8" };
   expect(spawnSync(argv[0], argv.slice(1), options).stdout).toBe(output);
-});
-
-it("warns of the nodes that would ignore the line", () => {
-  const ports = { types: { lookup: () => parseTaskType("bash_task", { command: evalCommand }) } };
-  const features = { rabbit: ["shebang"], otter: [] };
-  const find = (id) => ({ member: { features: features[id] } });
-  const members = {
-    all: () => Object.keys(features).map(find),
-    eligible: () => Object.keys(features),
-    find,
-    nameOf: String,
-  };
-  const warnings = (DEFAULT_COMMAND) =>
-    olderNodeWarnings(
-      { ports, members },
-      { tags: [], files: [], environment: { DEFAULT_COMMAND } },
-    );
-  expect(warnings("#!/bin/bash -e\ntrue")).toEqual([expect.stringMatching(/^otter would ignore/)]);
-  expect(warnings("#!/bin/bash\ntrue")).toEqual([]);
 });
 
 it("refuses words after a script, which would all be taken for a program and its arguments", () => {

@@ -101,14 +101,4 @@ describe("in a cluster", () => {
       expect(JSON.stringify(shown)).not.toContain("ada@");
     }
   });
-
-  it("a restricted token needs every live node to support it", async () => {
-    const { rabbit, outcome } = await startPair({ features: [] });
-    expect(
-      await outcome(rabbit.createAccessToken({ scope: "read", types: ["fixed"] }, "local")),
-    ).toMatchObject({
-      code: "FEATURE_UNSUPPORTED",
-      details: { nodes: ["otter"] },
-    });
-  });
 });

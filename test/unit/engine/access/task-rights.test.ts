@@ -5,7 +5,6 @@
 import { expect, it } from "vitest";
 
 import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
-import { supportedFeatures } from "../../../../src/core/features.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const limits = { own: true, maxPriority: 0 };
@@ -169,18 +168,10 @@ it("lets a confined task submit its own work, unless its token has types", async
   expect(await at(async (control) => control.status().unconfined)).toBeUndefined();
 });
 
-it("warns beside an older node, which still runs the task", async () => {
-  const { as, create, machines, at, ended, pass, ...cluster } = await start(["rabbit", "otter"]);
-  machines.otter.killDaemon();
-  machines.otter.install(supportedFeatures.filter((feature) => feature !== "rights"));
-  await cluster.start("otter");
-  await pass(5_000);
+it("names the unconfined nodes once a token has limits", async () => {
+  const { create, at } = await start(["rabbit", "otter"]);
   const unconfined = () => at(async (control) => control.status().unconfined);
   expect(await unconfined()).toBeUndefined();
-  const token = await create("student");
+  await create("student");
   expect(await unconfined()).toEqual(["otter", "rabbit"]);
-  const submission = task("a", { tags: ["otter"], ...range(1) });
-  const result = await as(token, (api, by) => api.submit(submission, by));
-  expect(result.warnings).toContainEqual(expect.stringContaining("older release"));
-  expect((await ended(result.task)).state).toBe("SUCCESS");
 });

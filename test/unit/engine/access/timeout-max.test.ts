@@ -5,9 +5,9 @@
 import { expect, it } from "vitest";
 
 import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
-import { supportedFeatures, timeoutMaxFeature } from "../../../../src/core/features.ts";
 import { reportName } from "../../../../src/core/pack/report.ts";
 import { submittedFilePath } from "../../../../src/core/task-type/submitted-file.ts";
+import { storeFeatures } from "../../../support/address-book.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const limit = { timeoutMsMax: 3_000 };
@@ -141,13 +141,11 @@ it("binds earlier schedules and retries, from the setting of another node", asyn
   expect(timeoutMax).toEqual({ seconds: 3, differing: ["rabbit"], older: [] });
 });
 
-it("accepts work beside an older node, and warns", async () => {
-  const { ada, machines, at, ...cluster } = await start({ rabbit: limit, otter: {} });
-  machines.otter.killDaemon();
-  machines.otter.install(supportedFeatures.filter((feature) => feature !== timeoutMaxFeature));
-  await cluster.start("otter");
-  await cluster.pass(5_000);
-  expect((await ada.ask()).warnings).toContainEqual(expect.stringContaining("older release"));
+it("names a member that last ran a release which is too old", async () => {
+  const { machines, at, ...cluster } = await start({ rabbit: limit, otter: limit });
+  for (const machine of Object.values(machines)) machine.killDaemon();
+  storeFeatures(machines.rabbit, machines.otter, []);
+  await cluster.start("rabbit");
   const { timeoutMax } = await at((control) => control.status());
   expect(timeoutMax).toMatchObject({ differing: [], older: ["otter"] });
 });

@@ -1,7 +1,6 @@
 /** Whole engines in virtual time, of which some are temporary. */
 import { expect, test } from "vitest";
 
-import { supportedFeatures } from "../../../../src/core/features.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";
 
@@ -169,18 +168,6 @@ test("it reports what it could not hand over", async () => {
   cluster.machines.rabbit.killDaemon();
   await cluster.ask("spot", async () => cluster.machines.spot.temporary().terminate());
   expect((await departs()).unsent).toMatch(/running tasks: 1/);
-});
-
-test("it leaves a cluster with a node that would choose it as a voter", async () => {
-  const cluster = await startVirtualCluster({
-    rabbit: login,
-    old: { isLate: true },
-    spot: temporary(),
-  });
-  cluster.machines.old.install(supportedFeatures.filter((name) => name !== "temporary"));
-  await cluster.start("old");
-  const departs = await join(cluster, "spot");
-  expect(await departs()).toMatchObject({ refusal: "FEATURE_UNSUPPORTED" });
 });
 
 test("it is not idle while a task that it could run waits for its turn", async () => {

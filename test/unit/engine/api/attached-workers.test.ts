@@ -144,11 +144,12 @@ describe("a worker of another node", () => {
     expect(await attach("rabbit")).toHaveLength(1);
   });
 
-  it("can't be had from a node of an earlier version, which is said", async () => {
+  it("fails with NODE_AWAY if that node does not serve the request", async () => {
     bulk = async () => ({ head: "absent", body: Readable.from([]) });
-    await expect(attach("otter")).rejects.toThrow(
-      "otter runs an older version of Blanket that cannot attach workers through another node; upgrade it, or connect to otter directly.",
-    );
+    await expect(attach("otter")).rejects.toMatchObject({
+      code: "NODE_AWAY",
+      details: { node: "otter" },
+    });
   });
 
   it("can't be had while that node is away", async () => {

@@ -4,7 +4,6 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { supportedFeatures } from "../../../../src/core/features.ts";
 import { longLog, names, others, startCopyCluster } from "../../../support/copy-cluster.ts";
 
 const cutLine = "[cut: 11808 bytes, because only the end of the log is available]";
@@ -64,22 +63,6 @@ describe("the tail of a failed task's log", () => {
     await cluster.copies(via, id, 2, "tail");
     await cluster.remove(first, via);
     expect(await cluster.log(via, id)).toEqual(tailOnly);
-  });
-
-  it("is not offered to a node without the feature, but is after its upgrade", async () => {
-    const cluster = await startCopyCluster();
-    const install = async (name, features) => {
-      cluster.machines[name].killDaemon();
-      cluster.machines[name].install(features);
-      await cluster.start(name);
-    };
-    for (const name of others("badger")) await install(name, []);
-    await cluster.pass(5_000);
-    const id = await cluster.run("badger", [3]);
-    await cluster.pass(5_000);
-    expect(await cluster.onDisk(id)).toEqual(["badger"]);
-    await install("otter", supportedFeatures);
-    expect(await cluster.copies("badger", id, 1, "tail")).toEqual(["otter"]);
   });
 });
 

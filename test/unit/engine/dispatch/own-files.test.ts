@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 
-import { supportedFeatures } from "../../../../src/core/features.ts";
 /** Goal: a task avoids nodes with another copy of its directory, or without its person's home. */
 import { directoryNeed } from "../../../../src/core/task/local-directory.ts";
 import { createFakeAccounts } from "../../../doubles/accounts.ts";
@@ -128,17 +127,6 @@ describe("a local directory", () => {
     const cluster = await start(copies);
     const { warnings } = await cluster.submit({ here: true, sealedEnvironment: undefined });
     expect(warnings).toEqual(warns("badger, otter"));
-  });
-
-  it("is not safe from an older node, and the submission says so", async () => {
-    const features = supportedFeatures.filter((name) => name !== "local-directories");
-    const cluster = await start({ rabbit: copies.rabbit });
-    cluster.machines.otter.killDaemon();
-    cluster.machines.otter.install(features);
-    await cluster.start("otter");
-    await cluster.pass(5_000);
-    const { warnings } = await cluster.submit({});
-    expect(warnings).toEqual([expect.stringContaining("with an older release (otter)")]);
   });
 });
 

@@ -194,10 +194,8 @@ describe("an evacuation", () => {
     await refused("NODE_UNKNOWN", "otter", "hare");
     await kill(cluster, "badger");
     await refused("NODE_AWAY", "otter", "badger");
-    cluster.machines.badger.install([]);
     await cluster.start("badger");
     await cluster.sees("rabbit", "badger", "alive");
-    await refused("FEATURE_UNSUPPORTED", "otter");
     const nodes = await cluster.ask("rabbit", (control) => control.nodes());
     expect(nodes.filter(({ cordoned }) => cordoned)).toEqual([]);
   });

@@ -114,24 +114,32 @@ test("a group is HELD without a quorum, and goes on afterwards", async () => {
   expect(runs).toHaveLength(4);
 });
 
-describe("with a node of an older version", () => {
+describe("with a node that lacks a required feature", () => {
+  const requires = ["teleport"];
+
+  /** badger lacks the feature, and is off. */
   async function startMixed() {
     const cluster = await startGroupCluster();
-    const { badger } = cluster.machines;
+    const { rabbit, otter, badger } = cluster.machines;
     await cluster.apply("flow", fan);
+    for (const machine of [rabbit, otter]) {
+      machine.killDaemon();
+      machine.install([...machine.features(), ...requires]);
+      await cluster.start(machine.name);
+      await cluster.pass(10_000);
+    }
     badger.stopDaemon(false);
     await cluster.sees("rabbit", "badger", "left");
-    badger.install(badger.features().filter((name) => !["groups", "after"].includes(name)));
     return cluster;
   }
 
-  test("arrays, workflows and dependencies are refused, naming the node", async () => {
+  test("arrays, workflows and dependents are refused, naming the node", async () => {
     const { start, pass, job, submit, list } = await startMixed();
     await start("badger");
     await pass(10_000);
     const plain = await job("plain");
     for (const fields of [range(2), { type: "flow" }, after("success", plain)]) {
-      await expect(submit(fields)).rejects.toMatchObject({
+      await expect(submit({ ...fields, requires })).rejects.toMatchObject({
         code: "FEATURE_UNSUPPORTED",
         details: { nodes: ["badger"] },
       });
@@ -142,7 +150,8 @@ describe("with a node of an older version", () => {
   test("work that was accepted while it was down ends without it", async () => {
     const { script, start, job, ended, runs } = await startMixed();
     script.work = { runMs: 3_000 };
-    const next = await job("next", after("success", await job("work", range(20))));
+    const work = await job("work", { ...range(20), requires });
+    const next = await job("next", { ...after("success", work), requires });
     await start("badger");
     expect((await ended(next)).state).toBe("SUCCESS");
     expect(runs.filter(({ node }) => node !== "badger")).toHaveLength(21);

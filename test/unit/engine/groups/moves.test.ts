@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 
-import { preciseRetriesFeature, supportedFeatures } from "../../../../src/core/features.ts";
+import { preciseRetriesFeature } from "../../../../src/core/features.ts";
 import { itemLines } from "../../../../src/present/item-notes.ts";
 import { startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
@@ -153,13 +153,4 @@ test("the copy of a run that is given up keeps its moved members", async () => {
     ["a/r", "b/r", "join"],
     ["r", "p", "q"],
   ]);
-});
-
-test("beside an older node, members are matched by their index", async () => {
-  const { run, retryOn, machines, restartAll } = await start();
-  machines.rabbit.killDaemon();
-  machines.rabbit.install(supportedFeatures.filter((name) => name !== preciseRetriesFeature));
-  await restartAll();
-  const { ran } = await retryOn(await run(flow(), "id p q r"), "id p r");
-  expect(ran).toEqual(["a/r", "b/r", "join"]);
 });

@@ -74,15 +74,8 @@ afterRejection = { ${join}, needs = ["ask"] }`);
   expect((await step(run, "unmet")).reason).toMatch(/only if MODE/);
 });
 
-test("it is refused while a node lacks the feature", async () => {
-  const { machines, apply, submit, start, pass } = await startGroupCluster(["rabbit", "otter"]);
+test("a run with it requires its feature", async () => {
+  const { apply, submit } = await startGroupCluster(["rabbit"]);
   await apply("flow", release);
-  const { otter } = machines;
-  otter.killDaemon();
-  otter.install(otter.features().filter((name) => name !== "precise-retries"));
-  await start("otter");
-  await pass(5_000);
-  const refusal = { code: "FEATURE_UNSUPPORTED" };
-  await expect(apply("other", release)).rejects.toMatchObject(refusal);
-  await expect(submit({ type: "flow" })).rejects.toMatchObject(refusal);
+  expect((await submit({ type: "flow" })).requires).toContain("precise-retries");
 });

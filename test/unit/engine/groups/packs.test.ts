@@ -51,15 +51,9 @@ test("what works only by task is refused in a file, at submission, and in a retr
   await expect(retryWith(group, { edit: { tty: true } })).rejects.toMatchObject(refusal);
 });
 
-test("packs are refused beside a node without the feature", async () => {
-  const { machines, start, pass, apply, job } = await startGroupCluster(["rabbit", "otter"]);
-  machines.otter.killDaemon();
-  machines.otter.install(machines.otter.features().filter((name) => name !== "packs"));
-  await start("otter");
-  await pass(10_000);
-  const unsupported = { code: "FEATURE_UNSUPPORTED", details: { nodes: ["otter"] } };
-  await expect(apply("flow", packed)).rejects.toMatchObject(unsupported);
-  await expect(job("work", range(3, { pack: 2 }))).rejects.toMatchObject(unsupported);
+test("a packed array requires its feature", async () => {
+  const { job } = await startGroupCluster(["rabbit"]);
+  expect((await job("work", range(3, { pack: 2 }))).requires).toContain("packs");
 });
 
 test("a step whose items have changed repeats its successes only on request", async () => {

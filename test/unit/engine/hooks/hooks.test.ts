@@ -157,20 +157,13 @@ test("doctor reports a failed event on any node, until it is delivered again", a
   expect(await reported()).toEqual([]);
 });
 
-test("`not` leaves out a deleted tag, and every node must know it", async () => {
-  const { cluster, apply, deliver } = await start("otter");
+test("`not` leaves out a deleted tag", async () => {
+  const { apply, deliver } = await start();
   const toml = `${plain}${hookTable()}match = { "/after" = { not = ["000", "0000"] } }`;
   await apply(toml);
   expect((await deliver(push("000"))).outcome).toBe("ignored");
   expect((await deliver(push("a"))).outcome).toBe("started");
   expect((await deliver(push())).outcome).toBe("started");
-  const { otter } = cluster.machines;
-  otter.killDaemon();
-  otter.install(otter.features().filter((name) => name !== "precise-retries"));
-  await cluster.start("otter");
-  await cluster.pass(10_000);
-  await apply(build);
-  await expect(apply(toml)).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED" });
 });
 
 test("a missing secret refuses every delivery, and apply and doctor say so", async () => {
@@ -183,18 +176,12 @@ test("a missing secret refuses every delivery, and apply and doctor say so", asy
   expect(examine(facts, 0)).toContainEqual(expect.objectContaining({ severity: "bad", text }));
 });
 
-test("a name is taken until its type is removed, and every node must know hooks", async () => {
-  const { cluster, at, apply, deliver } = await start("otter");
+test("a name is taken until its type is removed", async () => {
+  const { at, apply, deliver } = await start();
   await expect(apply(build, "other")).rejects.toThrow("job already has a hook named push");
   await at((api) => api.removeType("job"));
   await expect(deliver(push("a"))).rejects.toMatchObject({ code: "HOOK_UNKNOWN" });
   await apply(build, "other");
-  const { otter } = cluster.machines;
-  otter.killDaemon();
-  otter.install(otter.features().filter((name) => name !== "hooks"));
-  await cluster.start("otter");
-  await cluster.pass(10_000);
-  await expect(apply(build, "other")).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED" });
 });
 
 test("a workflow run in a pool stays the event's task after a retry", async () => {

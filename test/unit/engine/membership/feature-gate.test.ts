@@ -94,7 +94,7 @@ describe("an older node that returns", () => {
   });
 });
 
-it("a reserved tag keeps 0.1.0 away, survives edits, and is hidden from users", async () => {
+it("a feature's reserved tag survives edits, and is hidden from users", async () => {
   const { id } = await submitWithoutBadger({ tags: ["nowhere"] });
   const edited = await cluster.ask("rabbit", (control) => control.edit(id, { tags: ["gpu"] }));
   expect(edited).toMatchObject({ tags: ["gpu"], requires });

@@ -25,26 +25,3 @@ it.each([3, 10])("each of %i idle nodes sends under 220 B/s", async (size) => {
   expect(bytes / size / 30).toBeGreaterThan(150);
   expect(bytes / size / 30).toBeLessThan(220);
 });
-
-it("a node without the feature gets no compact probes, and stays a member", async () => {
-  const digests = { rabbit: 0, otter: 0 };
-  const counting =
-    (name: keyof typeof digests): Voice =>
-    (frame) => {
-      if (frame.kind === "member" && "digest" in frame.message) digests[name] += 1;
-      return frame;
-    };
-  const cluster = await startVirtualCluster({
-    rabbit: { voice: counting("rabbit") },
-    otter: { voice: counting("otter") },
-  });
-  expect(digests.rabbit).toBeGreaterThan(0);
-  cluster.machines.otter.killDaemon();
-  await cluster.sees("rabbit", "otter", "dead");
-  cluster.machines.otter.install([]);
-  digests.rabbit = 0;
-  await cluster.start("otter");
-  await cluster.pass(10_000);
-  await cluster.sees("rabbit", "otter", "alive");
-  expect(digests.rabbit).toBe(0);
-});

@@ -4,7 +4,6 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { sleepsFeature, supportedFeatures } from "../../../../src/core/features.ts";
 import { after, range } from "../../../support/group-cluster.ts";
 import { serverWithDesktops, startHomeCluster, waysOff } from "../../../support/home-cluster.ts";
 
@@ -160,15 +159,6 @@ describe("the votes", () => {
     });
     await home.turnOff("server");
     expect(await home.ticksIn("backup", 10_000)).toHaveLength(5);
-  });
-
-  it("do not go to an older node, which would give them back", async () => {
-    const home = await startHomeCluster();
-    await home.stop("server");
-    home.machines.server.install(supportedFeatures.filter((name) => name !== sleepsFeature));
-    await home.start("server");
-    await home.pass(5_000);
-    expect((await home.job("job", { tags: ["nowhere"] }, "desk1")).voters).toEqual(["desk1"]);
   });
 
   it("are recovered on a desktop, once every desktop is on", async () => {

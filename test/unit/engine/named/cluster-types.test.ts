@@ -138,26 +138,6 @@ async function* chunksOf(text: string) {
   yield Buffer.from(text);
 }
 
-test.each([
-  '[notify]\nto = ["ops"]\nafter_failures = 3',
-  `${table("a")}notify = { to = ["ops"], after_failures = 3 }`,
-  '[notify]\nto = ["ops"]\non = ["output"]',
-  '[container]\nimage = "a"\nshm_size = "1GB"',
-  "[resources]\ngpus = 0.5",
-  `${table("a")}resources = { gpus = 0.5 }`,
-])("%j is refused while a node would not know it", async (keys) => {
-  const { cluster, apply } = await start("rabbit", "otter");
-  await apply(plain + keys, { isDryRun: true });
-  const { otter } = cluster.machines;
-  otter.killDaemon();
-  otter.install(
-    otter.features().filter((name) => !["alerts", "shm-size", "gpu-shares"].includes(name)),
-  );
-  await cluster.start("otter");
-  await cluster.pass(10_000);
-  await expect(apply(plain + keys)).rejects.toMatchObject({ details: { nodes: ["otter"] } });
-});
-
 test("of two changes to one revision, one is refused and leaves the schedules alone", async () => {
   const { cluster, at, apply, schedules } = await start("rabbit", "otter", "badger");
   const race = async (condition: object) => {

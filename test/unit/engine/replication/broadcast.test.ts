@@ -4,7 +4,6 @@
  */
 import { expect, it } from "vitest";
 
-import { batchesFeature, supportedFeatures } from "../../../../src/core/features.ts";
 import { createCrontabDriver } from "../../../../src/engine/drivers/crontab-driver.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
@@ -214,16 +213,4 @@ it("progress that arrives in one frame with its task is kept", async () => {
   await cluster.pass(100);
   for (const name of names)
     expect(await cluster.ask(name, (control) => control.find(id))).toMatchObject({ progress: 40 });
-});
-
-it("nothing is held back while a node of an older version is alive", async () => {
-  const { cluster, frames, names, aware } = await startNine();
-  cluster.machines.i.killDaemon();
-  cluster.machines.i.install(supportedFeatures.filter((name) => name !== batchesFeature));
-  await cluster.start("i");
-  await cluster.pass(10_000);
-  const { id } = await cluster.submit("a", 0);
-  await cluster.pass(300);
-  expect(aware(id)).toEqual(names);
-  expect(frames.filter(({ pace }) => pace !== undefined)).toEqual([]);
 });

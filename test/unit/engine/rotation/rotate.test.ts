@@ -14,19 +14,6 @@ async function start() {
   return { ...cluster, rotate };
 }
 
-test("is refused while a live node lacks the feature", async () => {
-  const { machines, rotate, start: restart, pass } = await start();
-  machines.otter.killDaemon();
-  machines.otter.install([]);
-  await restart("otter");
-  await pass(2_000);
-  await expect(rotate()).rejects.toMatchObject({
-    code: "FEATURE_UNSUPPORTED",
-    details: { nodes: ["otter"] },
-  });
-  expect(machines.rabbit.disk().keyring).toEqual(foundingKeyring);
-});
-
 test("is refused on the small side of a partition", async () => {
   const { machines, rotate, sees } = await start();
   machines.otter.suspend();

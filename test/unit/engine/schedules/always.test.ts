@@ -7,7 +7,6 @@ import { Readable } from "node:stream";
 import { expect, test } from "vitest";
 
 import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
-import { supportedFeatures } from "../../../../src/core/features.ts";
 import { namedId } from "../../../../src/core/named/named.ts";
 import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import { sha256 } from "../../../../src/node/sha256.ts";
@@ -149,7 +148,7 @@ test.each(["rerun", "skip"])("on-lost %s leaves one run when the node is back", 
   expect(running().filter(Boolean)).toEqual([1]);
 });
 
-test("nothing else starts a run, and an older node sees no schedule", async () => {
+test("nothing else starts a run, and the record keeps its stored form", async () => {
   const { at, runs, retry, cancel, ended, machines } = await start(["rabbit"]);
   await cancel(runs[0]);
   await ended(runs[0]);
@@ -170,20 +169,6 @@ test("a restored schedule starts when the restore is resumed", async () => {
   await resume(target);
   await target.pass(10 * second);
   expect(target.labels()).toEqual(["job"]);
-});
-
-test("it is refused while a node lacks the feature", async () => {
-  const { machines, start: restart, sees, set, at, apply, pass } = await start(trio);
-  await at((control) => control.removeSchedule("job"));
-  machines.badger.killDaemon();
-  machines.badger.install(supportedFeatures.filter((feature) => feature !== "always"));
-  await restart("badger");
-  await sees("rabbit", "badger", "alive");
-  await pass(5 * second);
-  const refusal = { code: "FEATURE_UNSUPPORTED", details: { features: ["always"] } };
-  await expect(set()).rejects.toMatchObject(refusal);
-  const toml = 'command = "serve"\n[[schedule]]\nwhen = "@always"';
-  await expect(apply("web", toml)).rejects.toMatchObject(refusal);
 });
 
 test("a type file can carry one", async () => {

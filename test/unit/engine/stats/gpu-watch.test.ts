@@ -4,7 +4,6 @@
  */
 import { expect, it } from "vitest";
 
-import { gpuCardsFeature, supportedFeatures } from "../../../../src/core/features.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
 import { limits } from "../../../../src/core/limits.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
@@ -206,7 +205,7 @@ it("hides the GPUs from a task that declares none", async () => {
   expect(placed()).toEqual(["", "0"]);
 });
 
-it("asks the nodes with GPUs, and names one that is down or too old", async () => {
+it("asks the nodes with GPUs, and names one that is down", async () => {
   const cluster = await startVirtualCluster({
     rabbit: { capacity: { amounts: {}, gpus: [] } },
     otter: { capacity: configured },
@@ -215,10 +214,6 @@ it("asks the nodes with GPUs, and names one that is down or too old", async () =
   expect(await view()).toMatchObject({ gpus: [{ node: "otter", model: null }], missingNodes: [] });
   const missing = { gpus: [], nodes: [], missingNodes: ["otter"] };
   cluster.machines.otter.killDaemon();
-  expect(await view()).toEqual(missing);
-  cluster.machines.otter.install(supportedFeatures.filter((each) => each !== gpuCardsFeature));
-  await cluster.start("otter");
-  await cluster.pass(10_000);
   expect(await view()).toEqual(missing);
 });
 

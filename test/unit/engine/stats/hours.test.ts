@@ -1,7 +1,6 @@
 /** Goal: hours are counted once, and outlast tasks and nodes. Method: clusters in virtual time. */
 import { expect, it } from "vitest";
 
-import { supportedFeatures } from "../../../../src/core/features.ts";
 import { readResources } from "../../../../src/core/resources/parse-resources.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 import { backUp, restore } from "../backup/steps.ts";
@@ -233,16 +232,12 @@ it("keeps the totals if a node returns with an old disk, or with a damaged sheet
   expect(await used("otter")).not.toHaveProperty("damaged");
 });
 
-it("names an older node, also after its upgrade", async () => {
+it("names a node whose data is from a release that counted no hours", async () => {
   const { machines, used, restartAll } = await start(pair);
-  const { otter } = machines;
-  for (const features of [supportedFeatures.filter((f) => f !== "hours"), supportedFeatures]) {
-    otter.killDaemon();
-    otter.install(features);
-    otter.disk().apply([{ kind: "delete", table: "meta", key: "hoursBoot" }]);
-    await restartAll();
-    expect(await used()).toEqual({ older: ["otter"] });
-  }
+  machines.otter.killDaemon();
+  machines.otter.disk().apply([{ kind: "delete", table: "meta", key: "hoursBoot" }]);
+  await restartAll();
+  expect(await used()).toEqual({ older: ["otter"] });
 });
 
 it("restores ended and running attempts from a backup, once", async () => {

@@ -4,7 +4,6 @@
  */
 import { expect, test } from "vitest";
 
-import { supportedFeatures } from "../../../../src/core/features.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
@@ -59,17 +58,11 @@ test("another node reports the cards of its tasks", async () => {
   expect((await usage(id as TaskId)).gpus).toEqual([{ task: id, attempt: 1, id: "3" }]);
 });
 
-test("an owner that is down or too old is named, and the other tasks are measured", async () => {
+test("an owner that is down is named, and the other tasks are measured", async () => {
   const cluster = await start();
   const { run, usage, machines } = cluster;
   const [here, there] = [await run("rabbit"), await run("otter")];
   const expected = { tasks: [{ id: here }], missingNodes: ["otter"] };
   machines.otter.killDaemon();
-  expect(await usage(here, there)).toMatchObject(expected);
-
-  machines.otter.install(supportedFeatures.filter((feature) => feature !== "usage"));
-  await cluster.start("otter");
-  await cluster.pass(10_000);
-  await cluster.sees("rabbit", "otter", "alive");
   expect(await usage(here, there)).toMatchObject(expected);
 });

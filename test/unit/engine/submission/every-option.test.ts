@@ -239,30 +239,4 @@ d = { type = "job", cwd = "/step", labels.team = "b" }`;
   ])("are checked in %j", (toml, key) => {
     expect(loadType("job", Buffer.from(toml)).problems).toMatchObject([{ key }]);
   });
-
-  it("are refused beside a node without the feature", async () => {
-    const { machines, pass, apply, submit, ...cluster } = await start(["rabbit", "otter"]);
-    await apply("job", job);
-    machines.otter.killDaemon();
-    machines.otter.install(machines.otter.features().filter((name) => name !== "option-keys"));
-    await cluster.start("otter");
-    await pass(10_000);
-    const refusal = { code: "FEATURE_UNSUPPORTED" };
-    await expect(submit({ type: "job" })).rejects.toMatchObject(refusal);
-    const lines = [
-      "tty = false",
-      "ports = []",
-      "outputs = []",
-      "start_paused = false",
-      'task_name = "a"',
-      'oom_policy = "kill"',
-    ];
-    for (const toml of [
-      job,
-      'steps.a = { type = "plain", labels = {} }',
-      ...lines.map((line) => scheduled + line),
-    ])
-      await expect(apply("other", toml)).rejects.toMatchObject(refusal);
-    await apply("other", scheduled + keys);
-  });
 });

@@ -177,20 +177,10 @@ it("lets a restricted token retry a task with its type's GPUs, but not change th
     );
 });
 
-it("refuses them beside a node without the features", async () => {
-  const { machines, pass, apply, submit, ...cluster } = await start({}, ["rabbit", "otter"]);
-  machines.otter.killDaemon();
-  machines.otter.install(
-    machines.otter.features().filter((name) => !/gpu-cards|preempt/.test(name)),
-  );
-  await cluster.start("otter");
-  await pass(10_000);
-  for (const act of [
-    () => submit({ type: "train" }),
-    () => apply("a", 'command = "a"\npreemptible = false'),
-    () => apply("a", '[steps.a]\ntype = "plain"\ngpu_model = []'),
-    () => apply("a", `command = "a"\n[[schedule]]\nwhen = "@daily"\n${keys}`),
-  ])
-    await expect(act()).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED" });
-  await submit(off);
+it("requires their features, unless they are switched off", async () => {
+  const { submit } = await start({}, ["rabbit", "otter"]);
+  const features = ["gpu-cards", "preemptible"];
+  expect((await submit({ type: "train" })).requires).toEqual(expect.arrayContaining(features));
+  const { requires } = await submit(off);
+  expect(requires.filter((name) => features.includes(name))).toEqual([]);
 });

@@ -185,32 +185,8 @@ it("lets a restricted token retry a type with the keys, but not change them", as
   await expect(retried({}, { checkpointPaths: [] })).rejects.toMatchObject(refusal);
 });
 
-it("refuses both beside a node without the features", async () => {
-  const { machines, pass, apply, submit, script, job, started, edit, ...cluster } = await start([
-    "rabbit",
-    "badger",
-    "otter",
-  ]);
-  const added = new Set(["kill-grace", "checkpoint-paths"]);
-  machines.otter.killDaemon();
-  machines.otter.install(machines.otter.features().filter((name) => !added.has(name)));
-  await cluster.start("otter");
-  await pass(10_000);
-  script["long"] = { runMs: 600_000 };
-  const running = await job("long", { tags: ["otter"] });
-  await started("long");
-  for (const request of [
-    () => submit(saving),
-    () => submit({ killGraceMs: 0 }),
-    () => edit(running, saving),
-    () => apply("job", `${command}checkpoint_paths = []`),
-    () => apply("job", `[steps.a]\n${command}${key}`),
-    () => apply("job", `${command}${schedule}kill_grace = 0`),
-  ])
-    await expect(request()).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED" });
-  await apply("job", `${command}kill_grace = "1m"`);
-
-  machines.otter.killDaemon();
-  await pass(60_000);
-  await expect(edit(running, saving)).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED" });
+it("each requires its feature", async () => {
+  const { submit } = await start(["rabbit"]);
+  expect((await submit(saving)).requires).toContain("checkpoint-paths");
+  expect((await submit({ killGraceMs: 0 })).requires).toContain("kill-grace");
 });

@@ -4,7 +4,6 @@
  */
 import { expect, it } from "vitest";
 
-import { supportedFeatures } from "../../../../src/core/features.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
 import { textOf } from "../../../support/copy-cluster.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
@@ -68,27 +67,6 @@ it("keeps the earlier checkpoint if a file is missing or no quorum has it", asyn
   for (const other of names.slice(1)) cluster.weather.cut("rabbit", other);
   await expect(save("rabbit", "third", ["a"])).rejects.toMatchObject({ code: "TASK_UNDECIDED" });
   expect((await cluster.ask("rabbit", (control) => control.find(id))).checkpoint).toBe("first");
-});
-
-it("is refused beside an older node, which never runs a later attempt either", async () => {
-  const { cluster, id, files, save } = await startTask();
-  const downgrade = (name: Name) => {
-    cluster.machines[name].killDaemon();
-    cluster.machines[name].install(supportedFeatures.filter((one) => one !== "checkpoint-files"));
-    return cluster.start(name);
-  };
-  files("rabbit").write(id, "a", "1");
-  await save("rabbit", undefined, ["a"]);
-  const { voters } = await cluster.ask("rabbit", (control) => control.find(id));
-  const older = names.find((name) => !voters.includes(name)) ?? "stoat";
-  await downgrade(older);
-  await cluster.pass(5_000);
-  await expect(save("rabbit", "x", ["a"])).rejects.toMatchObject({ code: "FEATURE_UNSUPPORTED" });
-  for (const name of voters.slice(1)) await cluster.submit(name as Name, 600_000);
-  cluster.machines.rabbit.cutPower();
-  await cluster.reaches(older, id, "WAITING");
-  await cluster.pass(20_000);
-  expect(cluster.starts(older)).toBe(0);
 });
 
 it("waits for files that only an unreachable node has", async () => {
