@@ -31,7 +31,7 @@ it.each([
 
 /**
  * One each for votes, leases, edits, keys, the journal, membership, schedules, groups, pools,
- * gangs, packs, fair share, transfers and features, and two for kept room.
+ * gangs, packs, fair share, transfers and releases, and two for kept room.
  */
 const flaws = [
   "vote-unsynced",
@@ -47,7 +47,7 @@ const flaws = [
   "packs-overlap",
   "busiest-first",
   "resumed-at-wrong-byte",
-  "older-node-batched",
+  "old-release-admitted",
   "all-keep-room",
   "no-room-kept",
 ];
@@ -56,8 +56,8 @@ const flaws = [
 const firstSeeds: Readonly<Record<string, string>> = {
   // A single machine.
   "busiest-first": "97",
-  // A machine that lacks the feature.
-  "older-node-batched": "8",
+  // A machine that runs an old release.
+  "old-release-admitted": "8",
   // A contest on two machines, and on one.
   "all-keep-room": "103",
   "no-room-kept": "33",

@@ -8,11 +8,7 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
   safety: [
     "command starts",
     "crontab job starts",
-    "machine lacks batches",
-    "machine lacks transfers",
-    "machine lacks repeated-hold",
-    "message that needs batches",
-    "message that needs transfers",
+    "old release",
     "machine sleeps",
     "sleeps changed",
     "large upload",

@@ -1,8 +1,6 @@
-import { repeatedHoldFeature } from "../../src/core/features.ts";
 import { limits } from "../../src/core/limits.ts";
 import { isFinal, taskStates } from "../../src/core/task/state.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
-import { transferMsMax } from "../../src/engine/files/replicate-blobs.ts";
 import { calm } from "./faults/calm.ts";
 import type { Machine } from "./host/machine.ts";
 import { isBeyondRepair } from "./judge/copies.ts";
@@ -31,7 +29,7 @@ export async function comeToRest(
 ): Promise<void> {
   const { timeline, judge, trace } = world;
   calm(world);
-  let end = timeline.now() + restMs + unrepeatedHoldMs(world);
+  let end = timeline.now() + restMs;
   let wasTicking = schedules !== undefined;
   let fault: string | undefined;
   do {
@@ -51,12 +49,6 @@ export async function comeToRest(
   } while (fault !== undefined && !isOver() && timeline.now() < end);
   if (fault === undefined) trace.count("", "came to rest");
   else judge.find(new Finding("liveness", `after ${restMs / 1_000} s without faults, ${fault}`));
-}
-
-/** A node without `repeated-hold` is asked only once, so a lost request costs a minute. */
-function unrepeatedHoldMs({ machines }: World): number {
-  const canAllRepeat = machines.every(({ features }) => features().includes(repeatedHoldFeature));
-  return canAllRepeat ? 0 : transferMsMax([]);
 }
 
 type Lists = ReadonlyMap<Machine, readonly TaskView[]>;

@@ -1,6 +1,5 @@
-import { batchesFeature, repeatedHoldFeature, transfersFeature } from "../../src/core/features.ts";
+import { isTooOld } from "../../src/core/features.ts";
 import type { NodeId } from "../../src/core/ids.ts";
-import type { PeerMessage } from "../../src/core/peer/message.ts";
 import { permitRule } from "../../src/core/pool/membership.ts";
 import { isAlwaysRun } from "../../src/core/schedule/always.ts";
 import { isShortened } from "../../src/core/task/chain.ts";
@@ -19,9 +18,10 @@ import { throughBytes } from "./host/through-bytes.ts";
 import { Finding } from "./judge/finding.ts";
 import { createJudge, type Judge } from "./judge/judge.ts";
 import { wasPreempted } from "./judge/preemption-rules.ts";
-import { featureOf, messageFault, transferFault } from "./judge/transfer-rules.ts";
+import { transferFault } from "./judge/transfer-rules.ts";
 import { createPacketWatch } from "./judge/wake-rule.ts";
 import { createSimNetwork, type SimNetwork } from "./network/sim-network.ts";
+import type { StreamEnd } from "./network/station.ts";
 import { createVoices, plainVoices } from "./network/voice.ts";
 import { createWeather, type Weather } from "./network/weather.ts";
 import { createTrace, type Trace } from "./trace.ts";
@@ -57,6 +57,8 @@ export interface World extends Cluster {
   readonly hasApprovals: boolean;
   /** Whether users add an `@always` schedule. */
   readonly hasAlways: boolean;
+  /** Whether a machine may run a release that is too old for a while. */
+  readonly hasOldReleases: boolean;
   /** Faults are over, and nobody asks for anything new. */
   isCalm: boolean;
   /** A contest has begun. Its time limits leave no room for anti-entropy to repair lost news. */
@@ -112,7 +114,7 @@ export function createWorld(
   };
   const addressOf = (machine: string): string => network.addressOf(machine);
   const judge = createJudge({ timeline, machines, addressOf, history });
-  const sent = messageWatchOf(judge, trace, machines);
+  const sent = refusalWatchOf(judge);
   const network = createSimNetwork({ timeline, chance, weather, trace, voices, sent });
   const ground = { timeline, chance, weather, network, trace };
   const size = plan?.machines ?? chance.pick([1, 2, 3, 3, 3, 4, 5, 5, 7, 9]);
@@ -151,7 +153,6 @@ export function createWorld(
         chainEpochsMax: (plan ?? additions).chainEpochsMax,
       },
     );
-    installLacking(machine, additions.optionalFeatures, chance, trace);
     machines.push(machine);
   }
   const world: World = {
@@ -175,14 +176,12 @@ export function createWorld(
     hasPacks: seed % 7 < 5,
     hasApprovals: seed % 11 < 7,
     hasAlways: seed % 7 < 5,
+    hasOldReleases: additions.hasOldReleases,
     isCalm: false,
     isContested: false,
   };
   return world;
 }
-
-/** These only change how nodes talk to each other, so no task requires them. */
-const peerFeatures = [batchesFeature, transfersFeature, repeatedHoldFeature];
 
 /** Only the random modes have these, because some scenes rely on the world of their seed. */
 export function additionsOf(seed: number | undefined) {
@@ -196,7 +195,7 @@ export function additionsOf(seed: number | undefined) {
     chainEpochsMax: isRandom && seed % 19 < 10 ? 2 : undefined,
     hasLargeUploads: isRandom && seed % 5 < 2,
     types: isRandom && seed % 5 === 3 ? ["hooked" as const] : [],
-    optionalFeatures: isRandom && seed % 7 < 2 ? peerFeatures : [],
+    hasOldReleases: isRandom && seed % 7 < 2,
   };
 }
 
@@ -215,24 +214,13 @@ function equipmentOf(
   return { types, tags, slots };
 }
 
-function installLacking(
-  machine: Machine,
-  optional: readonly string[],
-  chance: Chance,
-  trace: Trace,
-) {
-  const lacked = optional.filter(() => chance.holds(0.3));
-  for (const feature of lacked) trace.count(machine.name, `machine lacks ${feature}`);
-  machine.install(machine.features().filter((feature) => !lacked.includes(feature)));
-}
-
-function messageWatchOf(judge: Judge, trace: Trace, machines: readonly Machine[]) {
-  return (to: string, message: PeerMessage): void => {
-    const feature = featureOf(message);
-    const receiver = feature && machines.find(({ name }) => name === to);
-    if (!receiver) return;
-    trace.count(to, `message that needs ${feature}`);
-    judge.hold(`${to} is sent a message`, () => messageFault(receiver, message));
+function refusalWatchOf(judge: Judge) {
+  return ({ station, peer, hello }: StreamEnd): void => {
+    if (hello === undefined || !isTooOld(hello.features)) return;
+    judge.hold(
+      station.machine,
+      () => `it talks to ${peer.machine}, whose release is too old (I57)`,
+    );
   };
 }
 

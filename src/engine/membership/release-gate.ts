@@ -15,11 +15,11 @@ type Ports = Pick<EnginePorts, "network" | "log">;
 export interface ReleaseGate {
   /** The network for the rest of the engine. */
   readonly network: Network;
-  /** The refused peers that are connected, and so are running. Some may not be members. */
+  /** The peers that are running and refused. Some may not be members. */
   refused(): readonly Member[];
 }
 
-/** The description in each refused peer's last hello. */
+/** The description in the hello of each refused peer that is connected. */
 type Refused = Map<NodeId, Member>;
 
 export function createReleaseGate(ports: Ports): ReleaseGate {
@@ -39,39 +39,33 @@ export function createReleaseGate(ports: Ports): ReleaseGate {
           refused.has(from) ? refuse(from) : bulk(from, ...rest),
         ),
     },
-    refused() {
-      if (refused.size === 0) return [];
-      return network.status().connected.flatMap((id) => refused.get(id) ?? []);
-    },
+    refused: () => [...refused.values()],
   };
 }
 
 /** The connection stays open, so that the peer does not redial without end. */
 function gatedListener({ log }: Ports, refused: Refused, engine: NetworkListener): NetworkListener {
-  function judge(peer: NodeId, member: Member): void {
-    if (!isTooOld(member.features)) {
-      if (refused.delete(peer)) engine.connected(peer);
-      return;
-    }
-    const isNew = !refused.has(peer);
+  const logged = new Set<NodeId>();
+
+  function shutOut(peer: NodeId, member: Member): void {
     refused.set(peer, member);
-    if (!isNew) return;
+    engine.disconnected(peer, false);
+    if (logged.has(peer)) return;
+    logged.add(peer);
     const { name: node, version } = member;
     log.warn("refused a node whose release is too old; run `blanket doctor`", { node, version });
-    engine.disconnected(peer, false);
   }
 
   return {
-    connected(peer) {
-      if (!refused.has(peer)) engine.connected(peer);
-    },
+    connected: (peer) => engine.connected(peer),
     disconnected(peer, isRefused) {
-      if (!refused.has(peer)) engine.disconnected(peer, isRefused);
+      if (!refused.delete(peer)) engine.disconnected(peer, isRefused);
     },
     message(from, frame) {
-      if (frame.kind === "member" && frame.message.kind === "hello")
-        judge(from, frame.message.member);
-      if (!refused.has(from)) engine.message(from, frame);
+      if (refused.has(from)) return;
+      const hello = frame.kind === "member" && frame.message.kind === "hello" && frame.message;
+      if (hello && isTooOld(hello.member.features)) shutOut(from, hello.member);
+      else engine.message(from, frame);
     },
   };
 }

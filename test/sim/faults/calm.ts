@@ -2,6 +2,7 @@ import type { TaskId } from "../../../src/core/ids.ts";
 import { canFind, keySpace } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import type { World } from "../world.ts";
+import { upgrade } from "./old-release.ts";
 
 /** How often a daemon that is not there is started, as its supervisor would. */
 const supervisedMs = 500;
@@ -22,6 +23,7 @@ export function calm(world: World): void {
     machine.resume();
     machine.thawDaemon();
     machine.clock.set((chance.float() * 2 - 1) * 100);
+    upgrade(machine);
     const disk = machine.disk();
     disk.fault = undefined;
     disk.slowness = 1;

@@ -1,6 +1,7 @@
 import type { World } from "../world.ts";
 import { machineFaults } from "./machine-faults.ts";
 import { networkFaults } from "./network-faults.ts";
+import { oldRelease } from "./old-release.ts";
 
 /** What a seed's cluster has to live with. */
 export interface Faults {
@@ -18,7 +19,9 @@ export function createFaults(world: World): Faults {
   const share = chance.pick([0, 0.2, 0.5, 0.5, 1]);
   const isKnown = (): boolean => chance.holds(share);
   const ofMachines = machineFaults.filter(isKnown);
-  const ofNetwork = networkFaults.filter(isKnown);
+  const ofNetwork = [...networkFaults, ...(world.hasOldReleases ? [oldRelease] : [])].filter(
+    isKnown,
+  );
   const kinds = [...ofMachines, ...ofNetwork];
   const weights = kinds.reduce((sum, { weight }) => sum + weight, 0);
 

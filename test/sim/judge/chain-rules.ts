@@ -1,9 +1,7 @@
 import { sameData } from "../../../src/core/compare.ts";
-import { shortChainsFeature } from "../../../src/core/features.ts";
 import { shortChainsSchema } from "../../../src/core/stored-tables.ts";
 import { type Epoch, isShortened } from "../../../src/core/task/chain.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
-import type { Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 
 /** Remembers every epoch that reached a disk, and checks shortened chains against them (I47). */
@@ -13,10 +11,9 @@ export interface ChainJudge {
   whole(record: TaskRecord): TaskRecord;
 }
 
-export function createChainJudge({ machines }: Cluster): ChainJudge {
+export function createChainJudge(): ChainJudge {
   /** Every whole chain of each record. They can fork after a lost quorum. */
   const histories = new Map<string, (readonly Epoch[])[]>();
-  let isAnyShortened = false;
 
   function expanded({ id, chain }: TaskRecord): readonly Epoch[] | undefined {
     if (!isShortened(chain)) return chain;
@@ -32,14 +29,6 @@ export function createChainJudge({ machines }: Cluster): ChainJudge {
     return source && [...source.slice(0, summary.epochs), ...listed];
   }
 
-  function gateFault({ disk }: Machine): string | undefined {
-    const older = machines.find((other) => {
-      const { status = "retired" } = disk().get("member", other.nodeId()) ?? {};
-      return status !== "retired" && !other.features().includes(shortChainsFeature);
-    });
-    return older && `it shortens a chain, which the member ${older.name} cannot read (I47)`;
-  }
-
   return {
     whole: (record) =>
       isShortened(record.chain) ? { ...record, chain: expanded(record) } : record,
@@ -49,12 +38,8 @@ export function createChainJudge({ machines }: Cluster): ChainJudge {
       const known = histories.get(record.id) ?? [];
       if (!known.some((each) => sameData(each, chain))) histories.set(record.id, [chain, ...known]);
       if (!isShortened(record.chain)) return undefined;
-      if (machine.disk().get("meta", "schema") !== shortChainsSchema) {
-        return `an older release would open its store, and skip ${record.id} (I47)`;
-      }
-      const isFirst = !isAnyShortened;
-      isAnyShortened = true;
-      return isFirst ? gateFault(machine) : undefined;
+      if (machine.disk().get("meta", "schema") === shortChainsSchema) return undefined;
+      return `an older release would open its store, and skip ${record.id} (I47)`;
     },
   };
 }

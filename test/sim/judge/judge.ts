@@ -93,7 +93,7 @@ export function createJudge(cluster: Cluster): Judge {
   const isOver = (id: TaskId): boolean =>
     votes.isClosed(id) || votes.isForgotten(id) || tasks.of(id).isForceAsked;
   const schedules = createScheduleBook(cluster, votes.isForgotten, isOver);
-  const chains = createChainJudge(cluster);
+  const chains = createChainJudge();
   const witnesses = createWitnesses(cluster);
   const shareFault = createShareRule(cluster);
   const hours = createHoursRule(cluster);

@@ -1,5 +1,3 @@
-import { batchesFeature, transfersFeature } from "../../../src/core/features.ts";
-import type { PeerMessage } from "../../../src/core/peer/message.ts";
 import { quorum } from "../../../src/core/register/value.ts";
 import type { ExpectedBlob, StoredBlob } from "../../../src/ports/files.ts";
 import { type Cluster, holderOf } from "../cluster.ts";
@@ -31,17 +29,4 @@ export function uploadsFault(
 export function transferFault(expected: ExpectedBlob, blob: StoredBlob): string | undefined {
   if (blob.sha256 === expected.sha256) return undefined;
   return `it began at byte ${expected.offset}, and has the hash ${blob.sha256}`;
-}
-
-/** A simulated older node runs the current engine, and reads what a real one could not. */
-export function messageFault(receiver: Machine, message: PeerMessage): string | undefined {
-  const feature = featureOf(message);
-  if (feature === undefined || receiver.features().includes(feature)) return undefined;
-  return `it needs the feature ${feature}, which that node lacks`;
-}
-
-export function featureOf(message: PeerMessage): string | undefined {
-  if (message.kind === "news" && message.pace === "early") return batchesFeature;
-  if (message.kind === "question" && message.question.kind === "holding") return transfersFeature;
-  return undefined;
 }

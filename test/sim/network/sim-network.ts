@@ -9,7 +9,7 @@ import type { Trace } from "../trace.ts";
 import { requestBulk } from "./bulk.ts";
 import { dial, type DialDeps } from "./dial.ts";
 import { createRoutes } from "./routes.ts";
-import type { Seek, Station } from "./station.ts";
+import type { Seek, Station, StreamEnd } from "./station.ts";
 import { createStreams, type Streams } from "./streams.ts";
 import { plainVoices, type Voices } from "./voice.ts";
 import type { Weather } from "./weather.ts";
@@ -33,8 +33,8 @@ export interface SimNetworkDeps {
   readonly weather: Weather;
   readonly trace: Trace;
   readonly voices?: Voices;
-  /** Hears of each message for a connected machine. */
-  readonly sent?: (machine: string, message: PeerMessage) => void;
+  /** Hears of each message on an open stream. */
+  readonly sent?: (end: StreamEnd) => void;
   /** Whether a frame can hold that; unless given nothing is measured, which takes its time. */
   readonly fits?: (message: PeerMessage) => boolean;
 }
@@ -172,7 +172,7 @@ function portOf(state: State, station: Station, address: () => string): Network 
     send(to, message) {
       if (!state.fits(message)) return false;
       const end = station.ends.get(to);
-      if (end !== undefined) state.sent?.(end.peer.machine, message);
+      if (end !== undefined) state.sent?.(end);
       const heard = end && station.voice(message);
       return heard === undefined ? end !== undefined : (end?.lane.send(heard) ?? false);
     },

@@ -1,4 +1,5 @@
 import type { NodeId } from "../../../src/core/ids.ts";
+import type { Member } from "../../../src/core/membership/member.ts";
 import type { BulkHandler, NetworkListener } from "../../../src/ports/network.ts";
 import type { SimProcess } from "../host/sim-process.ts";
 import type { Lane } from "./lane.ts";
@@ -34,6 +35,8 @@ export interface StreamEnd {
   /** The stream ends when either side loses this station. */
   readonly relay: Station | undefined;
   isOpen: boolean;
+  /** The description in the hello that has arrived at this end. */
+  hello?: Member;
 }
 
 /** A peer, or whoever answers there, that is to be reached. */

@@ -36,7 +36,9 @@ export function createStreams(
           if (!isSameStream(end, far)) return carryLoss(peer, end);
           trace.count(station.machine, "message", () => `to ${peer.machine}, ${labelOf(message)}`);
           peer.process.enter(() => {
-            if (far.isOpen) peer.listener?.message(station.id, message);
+            if (!far.isOpen) return;
+            if (message.message?.kind === "hello") far.hello = message.message.member;
+            peer.listener?.message(station.id, message);
           });
         },
         broken: () => lose(end),

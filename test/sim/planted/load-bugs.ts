@@ -24,16 +24,6 @@ export const loadBugs: Bugs = {
       },
     ],
   },
-  "older-node-batched": {
-    what: "changes are batched although a live node lacks the feature batches",
-    changes: [
-      {
-        file: "src/engine/replication/publisher.ts",
-        text: "members.find(peer)?.member.features?.includes(batchesFeature)",
-        fault: "members.find(peer)",
-      },
-    ],
-  },
   "lag-ignored": {
     story: "starved",
     what: "a node blames its own delays on its peers (F77)",

@@ -309,6 +309,16 @@ export const taskBugs: Bugs = {
       },
     ],
   },
+  "old-release-admitted": {
+    what: "a node works with a peer whose release is too old (I57)",
+    changes: [
+      {
+        file: "src/engine/membership/release-gate.ts",
+        text: "hello && isTooOld(hello.member.features)",
+        fault: "false",
+      },
+    ],
+  },
   "shutdown-stops-all": {
     what: "a node that stops with its tasks also cancels those of other nodes",
     changes: [

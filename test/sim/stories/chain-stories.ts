@@ -1,4 +1,3 @@
-import { shortChainsFeature, supportedFeatures } from "../../../src/core/features.ts";
 import { namedId, valueIn } from "../../../src/core/named/named.ts";
 import { isShortened } from "../../../src/core/task/chain.ts";
 import { votersOf } from "../../../src/core/task/record.ts";
@@ -52,26 +51,24 @@ const rebootsInTurn: Story = {
   },
 };
 
-/** The key space changes its voters while the only node of an older release is off. */
-const olderNodeOff: Story = {
+/** The key space changes its voters while a node is off. That node must read the short chain. */
+const nodeOff: Story = {
   machines: 4,
   chainEpochsMax,
   async tell(scene) {
     const { world, ask, pass } = scene;
-    const [first, , , older] = world.machines;
-    older.install(supportedFeatures.filter((feature) => feature !== shortChainsFeature));
+    const [first, , , absent] = world.machines;
     await begin(scene);
-    await stop(scene, older);
+    await stop(scene, absent);
     await ask(first, (control) => control.evacuate([first.name]));
     await pass(30_000, () => epochsOf(first, keySpace) > chainEpochsMax);
     await pass(10_000);
-    older.install(supportedFeatures);
-    older.startDaemon();
+    absent.startDaemon();
     await expectShort(scene, keySpace);
   },
 };
 
 export const chainStories = {
   "reboots-in-turn": rebootsInTurn,
-  "older-node-off": olderNodeOff,
+  "node-off": nodeOff,
 };
