@@ -70,7 +70,9 @@ function fetchFromAny(
   nodes: readonly NodeId[],
 ): Promise<readonly NodeId[]> {
   return askInTurn(deps, nodes, file, async (ask) => {
-    const offset = deps.ports.files.heldBytes(file.sha256);
+    // A transfer can break off after its last byte, and a slice cannot be empty.
+    const lastByte = Math.max(0, (file.sizeBytes ?? deps.options.uploadBytesMax) - 1);
+    const offset = Math.min(deps.ports.files.heldBytes(file.sha256), lastByte);
     const result = await fetchFrom(deps, ask, file, offset);
     // The damage may be in the part that was already here.
     return result === "damaged" && offset > 0 ? fetchFrom(deps, ask, file, 0) : result;

@@ -27,3 +27,21 @@ it.each(["otter", "badger"] as const)("later tasks prefer %s, which has the file
   const other = name === "otter" ? "badger" : "otter";
   expect(await cluster.ask(other, async (control) => control.receivedBytes(blob.sha256))).toBe(0);
 });
+
+it("a transfer that broke off after its last byte is completed", async () => {
+  const transfers = createTransfers(createChance(7), { received() {}, forwarded() {} });
+  const cluster = await startVirtualCluster({
+    rabbit: { transfers },
+    otter: { tags: ["far"], transfers },
+  });
+  const bytes = Buffer.alloc(largeBytes + 1);
+  const blob = await cluster.ask("rabbit", (control) =>
+    control.upload(ReadableStream.from([bytes])),
+  );
+  cluster.machines.otter.disk().incoming.set(blob.sha256, bytes);
+  const files = [{ ...blob, path: "big" }];
+  const { id } = await cluster.submit("rabbit", 10, { tags: ["far"], files });
+  expect(await cluster.reaches("rabbit", id, "SUCCESS", "ERROR")).toMatchObject({
+    state: "SUCCESS",
+  });
+});
