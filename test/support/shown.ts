@@ -1,3 +1,4 @@
+import { supportedFeatures } from "../../src/core/features.ts";
 import type { NodeView } from "../../src/core/membership/node-view.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { WorkerView } from "../../src/core/worker.ts";
@@ -113,7 +114,7 @@ export function shownNode(fields: Partial<NodeView> = {}): NodeView {
     name: "rabbit",
     state: "alive",
     evidence: "self",
-    features: [],
+    features: supportedFeatures,
     syncing: false,
     cordoned: false,
     lag: 0,

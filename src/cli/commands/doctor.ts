@@ -1,4 +1,7 @@
+import type { Client } from "../../client/client.ts";
+import { isTooOld } from "../../core/features.ts";
 import type { Finding } from "../../core/health/finding.ts";
+import { tooOldFindings } from "../../present/health/builds.ts";
 import { examine, readFacts } from "../../present/health/examine.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
@@ -54,11 +57,19 @@ async function findingsFor(flags: GivenFlags<typeof doctorFlags>): Promise<reado
   const { driver } = flags;
   if (driver === undefined) {
     refuseFlags(flags, ["driver-option", "image"], "needs --driver NAME");
-    return examine(await readFacts(connect(flags)), Date.now());
+    return examineNode(connect(flags));
   }
   const { tryDriver } = await import("../doctor/try-driver.ts");
   const interrupt = new AbortController();
   process.once("SIGINT", () => interrupt.abort());
   const choice = { ...readUserFields(flags, Date.now()), driver };
   return tryDriver(connect(flags), choice, interrupt.signal);
+}
+
+/** A node that is too old cannot give the facts for the other checks. */
+async function examineNode(client: Client): Promise<readonly Finding[]> {
+  const nodes = await client.nodes();
+  const own = nodes.find(({ evidence }) => evidence === "self");
+  if (own !== undefined && isTooOld(own.features)) return tooOldFindings(nodes);
+  return examine(await readFacts(client), Date.now());
 }

@@ -1,3 +1,4 @@
+import { isTooOld } from "../../core/features.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import { buildName, isSameBuild } from "../../core/membership/build.ts";
 import type { NodeView, RefusedNode } from "../../core/membership/node-view.ts";
@@ -27,9 +28,17 @@ export function buildFindings(nodes: readonly NodeView[]): readonly Finding[] {
   });
 }
 
-export function tooOldFinding({ name, version }: RefusedNode): Finding {
-  const text = `${name} runs ${version}, which is too old to work with this release; ${upgradeRemedy}`;
-  return findingOn("node", name)("bad", "node", harmless(text));
+/** Names the running nodes that this release refuses, or would refuse after an upgrade. */
+export function tooOldFindings(
+  nodes: readonly NodeView[],
+  refused: readonly RefusedNode[] = [],
+): readonly Finding[] {
+  const admitted = nodes.filter(({ state, isRefused }) => state === "alive" && !isRefused);
+  const old = [...refused, ...admitted.filter(({ features }) => isTooOld(features))];
+  return old.map(({ name, version }) => {
+    const text = `${name} runs ${version}, which is too old to work with this release; ${upgradeRemedy}`;
+    return findingOn("node", name)("bad", "node", harmless(text));
+  });
 }
 
 const numeric = { numeric: true };

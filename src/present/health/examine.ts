@@ -15,7 +15,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { unfinishedStates } from "../approvals.ts";
 import { counted } from "../count.ts";
 import { isAsleep, withEffectiveSleep } from "../sleep.ts";
-import { buildFindings, tooOldFinding } from "./builds.ts";
+import { buildFindings, tooOldFindings } from "./builds.ts";
 import {
   approvalFindings,
   channelFindings,
@@ -78,7 +78,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...others.flatMap((node) => nodeFindings(node, status.node, now)),
     // A machine cannot be upgraded while it is off.
     ...buildFindings(nodes.filter((node) => !isAsleep(node))),
-    ...(status.refusedNodes ?? []).map(tooOldFinding),
+    ...tooOldFindings(nodes, status.refusedNodes),
     ...gpuFindings(facts.gpus),
     ...live.map((node) => peerFinding(node, now)),
     ...nodes.flatMap((node) => stoppedFindings(node, now)),

@@ -34,7 +34,7 @@ it("a node that lacks one feature of the baseline is unreachable until its upgra
   await install(cluster, "badger", supportedFeatures);
   expect(await badgerIn(cluster)).toMatchObject({ state: "alive" });
   expect(await statusOf(cluster)).not.toHaveProperty("refusedNodes");
-  expect(await cluster.ask("rabbit", (control) => control.get(id))).toMatchObject({
+  expect(await cluster.ask("rabbit", (control) => control.find(id))).toMatchObject({
     state: "SUCCESS",
     node: "badger",
   });
