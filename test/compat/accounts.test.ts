@@ -16,7 +16,7 @@ import { accountSettings, userIds, withUsers } from "../support/systems/shared-n
 import { tempDirectory } from "../support/temp-directory.ts";
 import {
   current,
-  liveReleases,
+  release,
   releasesSince,
   runCliJson,
   withinMs,
@@ -132,43 +132,41 @@ async function storeWork(source: TestNode, tags: readonly string[]) {
   };
 }
 
-describe.each(liveReleases({ since: "0.4.0" }))("$version", (release) => {
-  test("accounts survive a node-by-node upgrade", async () => {
-    const { directory, args, programOf } = await createSite();
-    const { nodes, replace } = await startReleaseCluster(release, args, programOf);
-    const [rabbit] = nodes as [TestNode];
-    const work = await storeWork(
-      rabbit,
-      names.map((name) => `for-${name}`),
+test("accounts survive a node-by-node upgrade", async () => {
+  const { directory, args, programOf } = await createSite();
+  const { nodes, replace } = await startReleaseCluster(release, args, programOf);
+  const [rabbit] = nodes as [TestNode];
+  const work = await storeWork(
+    rabbit,
+    names.map((name) => `for-${name}`),
+  );
+  const submitToEach = (through: TestNode, command: string) =>
+    Promise.all(
+      names.map((name) => work.submit(through, script(command, { tags: [`node:${name}`] }))),
     );
-    const submitToEach = (through: TestNode, command: string) =>
-      Promise.all(
-        names.map((name) => work.submit(through, script(command, { tags: [`node:${name}`] }))),
-      );
-    const gate = join(directory, "gate");
-    const running = await submitToEach(rabbit, `${waitForFile(gate)}; id -un > file; cat file`);
-    for (const { id } of running) await rabbit.reaches(id, "RUNNING");
+  const gate = join(directory, "gate");
+  const running = await submitToEach(rabbit, `${waitForFile(gate)}; id -un > file; cat file`);
+  for (const { id } of running) await rabbit.reaches(id, "RUNNING");
 
-    for (const [index, name] of names.entries()) {
-      await replace(index, current, index === 1 ? "SIGKILL" : "SIGTERM");
-      for (const node of nodes) await work.expectPrivate(node);
-      await work.runOn(nodes[index] as TestNode, `for-${name}`);
-      // Otter runs the release in the first round, and this version beside it in the second.
-      for (const { id } of await submitToEach(nodes[1] as TestNode, "id -un"))
-        expect(await outputOf(rabbit, id)).toBe("alice\n");
-    }
-
-    writeFileSync(gate, "");
-    for (const { id } of running) {
+  for (const [index, name] of names.entries()) {
+    await replace(index, current, index === 1 ? "SIGKILL" : "SIGTERM");
+    for (const node of nodes) await work.expectPrivate(node);
+    await work.runOn(nodes[index] as TestNode, `for-${name}`);
+    // Otter runs the release in the first round, and this version beside it in the second.
+    for (const { id } of await submitToEach(nodes[1] as TestNode, "id -un"))
       expect(await outputOf(rabbit, id)).toBe("alice\n");
-      expect(await rabbit.task(id)).toMatchObject({ attempt: 1 });
-    }
-    await work.expectPrivateOnDisk(rabbit);
-    for (const node of nodes) await expectNoRejectedData(node);
-  });
+  }
+
+  writeFileSync(gate, "");
+  for (const { id } of running) {
+    expect(await outputOf(rabbit, id)).toBe("alice\n");
+    expect(await rabbit.task(id)).toMatchObject({ attempt: 1 });
+  }
+  await work.expectPrivateOnDisk(rabbit);
+  for (const node of nodes) await expectNoRejectedData(node);
 });
 
-describe.each(releasesSince("0.4.0"))("$version", (release) => {
+describe.each(releasesSince("0.4.0"))("$version", (maker) => {
   test("a backup restores each person's work", async () => {
     const { directory, args, programOf } = await createSite();
     async function start(build: Build): Promise<TestNode> {
@@ -179,12 +177,12 @@ describe.each(releasesSince("0.4.0"))("$version", (release) => {
       onTestFinished(() => node.dispose());
       return node;
     }
-    const [source, target] = await Promise.all([start(release), start(current)]);
+    const [source, target] = await Promise.all([start(maker), start(current)]);
     const work = await storeWork(source, ["later"]);
 
     const file = join(directory, "cluster.backup");
     const passphrase = { BLANKET_BACKUP_PASSPHRASE: "correct horse" };
-    await runCliJson(release, ["backup", "--results", file, "--url", source.url], passphrase);
+    await runCliJson(maker, ["backup", "--results", file, "--url", source.url], passphrase);
     for (const argument of [file, "--resume"])
       await runCliJson(current, ["restore", argument, "--url", target.url], passphrase);
 

@@ -5,8 +5,17 @@ import type { NodeView } from "../../src/core/membership/node-view.ts";
 import type { WorkerView } from "../../src/core/worker.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort, type TestNode } from "../support/node.ts";
-import { current, releases, startNode, withinMs } from "./support/builds.ts";
-import { call, getText, listTasks, sameTask, script, submitWithFiles } from "./support/requests.ts";
+import { current, isAtLeast, releases, runCliJson, startNode, withinMs } from "./support/builds.ts";
+import {
+  call,
+  callAs,
+  createToken,
+  getText,
+  listTasks,
+  sameTask,
+  script,
+  submitWithFiles,
+} from "./support/requests.ts";
 
 const keyedTask = script("echo keyed", { key: "nightly", priority: 3, timeout: "10m" });
 const nextYear = new Date(Date.now() + 365 * 86_400_000).toISOString();
@@ -15,6 +24,8 @@ describe.each(releases)("$version", (release) => {
   let node: TestNode;
   let ids: Awaited<ReturnType<typeof submitTasks>>;
   let secrets: Awaited<ReturnType<typeof createTokens>>;
+  let limited: Awaited<ReturnType<typeof createLimitedTokens>>;
+  let hours: unknown;
   let before: Awaited<ReturnType<typeof readState>>;
   let after: typeof before;
 
@@ -23,6 +34,8 @@ describe.each(releases)("$version", (release) => {
     node = await startNode(release, { args: ["--listen", `127.0.0.1:${await freePort()}`] });
     ids = await submitTasks();
     secrets = await createTokens();
+    limited = await createLimitedTokens();
+    if (isAtLeast(release, "0.5.0")) hours = await readHours(release);
     await call(node, "POST", "/worker/", { tags: ["gpu"], count: 2 });
     before = await readState();
     await node.kill("SIGTERM");
@@ -67,6 +80,18 @@ describe.each(releases)("$version", (release) => {
     return tokens;
   }
 
+  async function createLimitedTokens() {
+    const since = async (version: string, fields: object) =>
+      isAtLeast(release, version) ? createToken(node, { scope: "submit", ...fields }) : undefined;
+    return {
+      kiosk: await since("0.2.0", { name: "kiosk", types: ["echo_task"] }),
+      student: await since("0.3.0", { name: "course", user: "student", own: true }),
+    };
+  }
+
+  const readHours = (build) =>
+    runCliJson(build, ["ls", "owners", "--since", "1d", "--url", node.url]);
+
   async function readState() {
     const workers = await call<WorkerView[]>(node, "GET", "/worker/");
     const nodes = await call<NodeView[]>(node, "GET", "/node/");
@@ -93,6 +118,11 @@ describe.each(releases)("$version", (release) => {
       sameTask(task.attempt === 0 ? { ...task, typeDigest: expect.any(String) } : task),
     );
     expect(after.tasks).toMatchObject(expected);
+  });
+
+  test.runIf(isAtLeast(release, "0.5.0"))("the owners' hours are unchanged", async () => {
+    expect(hours).toHaveLength(1);
+    expect(await readHours(current)).toEqual(hours);
   });
 
   test("ended tasks keep their logs, results and uploads", async () => {
@@ -134,12 +164,24 @@ describe.each(releases)("$version", (release) => {
       fetch(`${node.url}/task/`, { ...init, headers: { authorization: `Bearer ${token}` } });
     const submission = { method: "POST", body: JSON.stringify(script("true")) };
 
-    expect(before.tokens).toHaveLength(2);
+    expect(before.tokens).toHaveLength(2 + Object.values(limited).filter(Boolean).length);
     expect(after.tokens).toMatchObject(before.tokens);
     expect((await send(secrets.reader)).status).toBe(200);
     expect((await send(secrets.reader, submission)).status).toBe(403);
     expect(await (await send(secrets.ci, submission)).json()).toMatchObject({ submittedBy: "ci" });
     expect((await send(secrets.revoked)).status).toBe(401);
+  });
+
+  test.runIf(isAtLeast(release, "0.2.0"))("a restricted token keeps its types", async () => {
+    const submit = (task: object) => callAs(limited.kiosk, node, "POST", "/task/", task);
+    expect((await submit({ type: "echo_task" })).status).toBe(201);
+    expect((await submit(script("true"))).status).toBe(403);
+  });
+
+  test.runIf(isAtLeast(release, "0.3.0"))("a token keeps its owner and its limits", async () => {
+    const own = await callAs(limited.student, node, "POST", "/task/", script("true"));
+    expect(own.body).toMatchObject({ owner: "student" });
+    expect((await callAs(limited.student, node, "DELETE", `/task/${ids.error}`)).status).toBe(403);
   });
 
   test("a new node joins with the old join token", async ({ onTestFinished }) => {

@@ -6,10 +6,9 @@ import type { TestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 import {
   current,
-  firstRelease,
   isAtLeast,
+  release,
   releases,
-  runCli,
   runCliJson,
   startNode,
   type Build,
@@ -72,36 +71,9 @@ async function expectOutputs({ build, node: source }: Side, target: TestNode): P
   expect(await getText(target, `/task/${dependent.id}/log/raw`)).toBe("frogs\n");
 }
 
-test.each(releases)("$version and this version import each other's exports", async (release) => {
-  const [older, newer] = await Promise.all([exportFrom(release), exportFrom(current)]);
+test.each(releases)("this version imports an export of $version", async (maker) => {
+  const [older, newer] = await Promise.all([exportFrom(maker), exportFrom(current)]);
   await expectImport(older, newer);
-  if (isAtLeast(release, "0.2.0")) await expectOutputs(older, newer.node);
-  await expectImport(newer, older);
-});
-
-test("0.1.0 refuses unfinished tasks, as a CLI and as a node", async () => {
-  const [source, oldNode, newNode] = await Promise.all([current, firstRelease, current].map(start));
-  const ended = await source.submit(script("mkfifo pipe; echo kept > kept"));
-  await source.reaches(ended.id, "SUCCESS");
-  await source.submit(script("true", { tags: ["nobody"] }));
-  const directory = await tempDirectory();
-  const backup = join(directory, "backup");
-  await runCli(current, ["export", "--all", backup, "--url", source.url]);
-
-  for (const [cli, node, message] of [
-    [firstRelease, oldNode, /no ended task of an export/],
-    [firstRelease, newNode, /has not ended/],
-    [current, oldNode, /too old/],
-  ] as const) {
-    const { code, err } = await runCli(cli, ["import", backup, "--url", node.url]);
-    expect([code === 0, err]).toEqual([false, expect.stringMatching(message)]);
-    expect(JSON.parse(await getText(node, "/task/"))).toMatchObject([{ id: ended.id }]);
-    expect(await getText(node, `/results/${ended.id}/kept`)).toBe("kept\n");
-  }
-
-  const all = await runCli(current, ["export", "--all", "-", "--url", oldNode.url]);
-  expect(all.err).toContain("too old");
-  // This tarball has a list of omissions after its end.
-  const get = ["get", ended.id, join(directory, "files"), "--url", source.url];
-  expect(await runCliJson(firstRelease, get)).toMatchObject({ leftOut: 0 });
+  if (isAtLeast(maker, "0.2.0")) await expectOutputs(older, newer.node);
+  if (maker === release) await expectImport(newer, older);
 });

@@ -1,24 +1,14 @@
-/** A release's command line and TypeScript client against a node of this version. */
+/** The release's command line and TypeScript client against a node of this version. */
 import { readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
-import type { createClient } from "../../src/client/index.ts";
+import { createClient } from "../../src/client/index.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { TestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import {
-  current,
-  firstRelease,
-  importFrom,
-  isAtLeast,
-  liveReleases,
-  releasesSince,
-  runCli,
-  runCliJson,
-  startNode,
-} from "./support/builds.ts";
+import { current, importFrom, release, runCli, runCliJson, startNode } from "./support/builds.ts";
 import { outputOf, script } from "./support/requests.ts";
 import { storeUploads } from "./support/stored-work.ts";
 
@@ -31,137 +21,130 @@ beforeAll(async () => {
 });
 afterAll(() => node?.dispose());
 
-describe.each(liveReleases())("$version", (release) => {
-  const blanket = (...args: string[]) => runCli(release, args, { BLANKET_URL: node.url });
-  const json = <T>(...args: string[]) => runCliJson<T>(release, args, { BLANKET_URL: node.url });
+const blanket = (...args: string[]) => runCli(release, args, { BLANKET_URL: node.url });
+const json = <T>(...args: string[]) => runCliJson<T>(release, args, { BLANKET_URL: node.url });
 
-  test("run streams the output and returns the exit code", async () => {
-    const failed = await blanket(
-      "run",
-      "--follow",
-      "--exit-code",
-      "--",
-      "echo a; echo b >&2; exit 7",
-    );
-    expect(failed).toMatchObject({ code: 7, out: "a\n", err: expect.stringMatching(/^b$/m) });
-    expect(await blanket("run", "--wait", "--", "false")).toMatchObject({ code: 1 });
-  });
-
-  test("submit, wait, show, logs, get, ps and rm", async () => {
-    const directory = await tempDirectory();
-    writeFileSync(join(directory, "in.txt"), "uploaded\n");
-    const args = ["-e", "DEFAULT_COMMAND=tee out.txt < in.txt", "-f", `${directory}/in.txt:in.txt`];
-    const submit = () => json<TaskView>("submit", "bash_task", "--key", release.version, ...args);
-    const { id } = await submit();
-    expect(await submit()).toMatchObject({ id });
-
-    expect(await blanket("wait", id)).toMatchObject({ code: 0 });
-    expect(await json("show", id.slice(0, 8))).toMatchObject({ id, state: "SUCCESS", exitCode: 0 });
-    expect(await blanket("logs", id)).toMatchObject({ code: 0, out: "uploaded\n" });
-    expect(await json("get", id, join(directory, "got"))).toMatchObject({ id, leftOut: 0 });
-    expect(readFileSync(join(directory, "got/out.txt"), "utf8")).toBe("uploaded\n");
-    expect(await json("ps")).toEqual(containing({ id, state: "SUCCESS" }));
-
-    // The text views read fields that `--json` only passes through.
-    for (const command of [["show", id], ["ps"], ["top"]]) {
-      expect(await blanket(...command)).toMatchObject({ code: 0, err: "" });
-    }
-    expect(await blanket("rm", id)).toMatchObject({ code: 0 });
-    expect((await node.request("GET", `/task/${id}`)).status).toBe(404);
-  });
-
-  test("why, edit, pause, resume, cancel and retry", async () => {
-    const { id } = await node.submit(script("true", { tags: ["nobody"] }));
-    expect(await json("why", id)).toMatchObject({ nodes: [{ node: "rabbit" }] });
-    expect(await json("edit", id, "--priority", "5")).toMatchObject({ id, priority: 5 });
-    for (const [command, state] of [
-      ["pause", "PAUSED"],
-      ["resume", "WAITING"],
-      ["cancel", "STOPPED"],
-    ] as const) {
-      expect(await json(command, id)).toMatchObject({ id, state });
-    }
-    expect(await json("retry", id)).toMatchObject({ retryOf: id });
-  });
-
-  test("submit --from sends a list", async () => {
-    const file = join(await tempDirectory(), "tasks.jsonl");
-    writeFileSync(file, `${JSON.stringify(script("true"))}\n`.repeat(2));
-    const { code, out } = await blanket("submit", "--from", file, "-q");
-    expect({ code, ids: out.trim().split("\n").length }).toEqual({ code: 0, ids: 2 });
-  });
-
-  test("ls, worker, cordon, token and doctor", async () => {
-    expect(await json("ls", "types")).toEqual(containing({ name: "bash_task", valid: true }));
-    expect(await json("ls", "nodes")).toMatchObject([{ name: "rabbit", version: current.version }]);
-    const tags = [`gpu-${release.version}`];
-    expect(await json("worker", "-d", "-t", ...tags)).toMatchObject([{ tags }]);
-    expect(await json("ls", "workers")).toEqual(containing({ tags }));
-    expect(await json("cordon", "rabbit")).toMatchObject({ cordoned: true });
-    expect(await json("uncordon", "rabbit")).toMatchObject({ cordoned: false });
-    expect(await json("token")).toMatchObject({ token: expect.any(String) });
-
-    const { token } = await json<{ token: string }>("token", "create", "--scope", "read");
-    expect(await blanket("ps", "--token", token)).toMatchObject({ code: 0 });
-
-    // The exit code of doctor depends on this machine's disk and load.
-    const { out } = await blanket("doctor", "--json");
-    expect(out).toContain(current.version);
-  });
+test("run streams the output and returns the exit code", async () => {
+  const failed = await blanket(
+    "run",
+    "--follow",
+    "--exit-code",
+    "--",
+    "echo a; echo b >&2; exit 7",
+  );
+  expect(failed).toMatchObject({ code: 7, out: "a\n", err: expect.stringMatching(/^b$/m) });
+  expect(await blanket("run", "--wait", "--", "false")).toMatchObject({ code: 1 });
 });
 
-describe.each(releasesSince("0.4.0"))("$version", (release) => {
-  test("run seals an environment, and sends file times", async () => {
-    const uploads = await storeUploads(release, node, `for-${release.version}`);
-    await uploads.runOn(node);
-  });
-});
+test("submit, wait, show, logs, get, ps and rm", async () => {
+  const directory = await tempDirectory();
+  writeFileSync(join(directory, "in.txt"), "uploaded\n");
+  const args = ["-e", "DEFAULT_COMMAND=tee out.txt < in.txt", "-f", `${directory}/in.txt:in.txt`];
+  const submit = () => json<TaskView>("submit", "bash_task", "--key", release.version, ...args);
+  const { id } = await submit();
+  expect(await submit()).toMatchObject({ id });
 
-describe.each(releasesSince("0.3.0"))("$version", (release) => {
-  test("the client uploads, edits, follows, downloads and reports errors", async () => {
-    const create = await importFrom<typeof createClient>(release, "createClient");
-    const client = create({ url: node.url });
-    onTestFinished(() => client.close());
-    const directory = await tempDirectory();
-    const path = join(directory, "in.txt");
-    writeFileSync(path, "uploaded\n");
-    utimesSync(path, 1_000, 1_000);
-    const environment = { DEFAULT_COMMAND: "cp -p in.txt out.txt; cat out.txt" };
-    const fields = { type: "bash_task", key: `client-${release.version}`, environment };
-    const files = [{ path, destination: "in.txt" }];
+  expect(await blanket("wait", id)).toMatchObject({ code: 0 });
+  expect(await json("show", id.slice(0, 8))).toMatchObject({ id, state: "SUCCESS", exitCode: 0 });
+  expect(await blanket("logs", id)).toMatchObject({ code: 0, out: "uploaded\n" });
+  expect(await json("get", id, join(directory, "got"))).toMatchObject({ id, leftOut: 0 });
+  expect(readFileSync(join(directory, "got/out.txt"), "utf8")).toBe("uploaded\n");
+  expect(await json("ps")).toEqual(containing({ id, state: "SUCCESS" }));
 
-    const { id } = (await client.submit({ ...fields, notBefore: "2100-01-01T00:00Z" }, files)).task;
-    await expect(client.submit(fields)).rejects.toMatchObject({ code: "KEY_REUSED" });
-    await client.editTask(id, { notBefore: null });
-    let output = "";
-    await client.follow(id, ({ bytes }) => (output += String(bytes)));
-    expect([output, (await client.wait(id)).state]).toEqual(["uploaded\n", "SUCCESS"]);
-    await client.download(id, join(directory, "got"));
-    expect(readFileSync(join(directory, "got/out.txt"), "utf8")).toBe("uploaded\n");
-
-    if (!isAtLeast(release, "0.4.0")) return;
-    expect(statSync(join(directory, "got/out.txt")).mtime.getTime()).toBe(1_000_000);
-    const { task } = await client.submit({
-      type: "bash_task",
-      environment: { DEFAULT_COMMAND: "echo $CREDENTIAL" },
-      cwd: "/",
-      sealedEnvironment: { CREDENTIAL: "carrot" },
-      preemptible: true,
-    });
-    expect(task).toMatchObject({ preemptible: true });
-    expect(await outputOf(node, task.id)).toBe("carrot\n");
-  });
-});
-
-test("this version's CLI lists the tasks of a 0.1.0 node, and never drops a filter", async () => {
-  const old = await startNode(firstRelease, { args: ["--slots", "0"] });
-  onTestFinished(() => old.dispose());
-  const { id } = await old.submit({ type: "bash_task", environment: { DEFAULT_COMMAND: "make" } });
-  const run = (...args: string[]) => runCli(current, args, { BLANKET_URL: old.url });
-  expect((await run("ps", "--search", "make")).out).toMatch(/ make$/m);
-  for (const flag of ["--name", "--label", "--since", "--until"]) {
-    const refused = await run("rm", "all", "-y", flag, "1h");
-    expect(refused).toMatchObject({ code: 2, err: expect.stringContaining("too old") });
+  // The text views read fields that `--json` only passes through.
+  for (const command of [["show", id], ["ps"], ["top"]]) {
+    expect(await blanket(...command)).toMatchObject({ code: 0, err: "" });
   }
-  expect((await old.task(id)).state).toBe("WAITING");
+  expect(await blanket("rm", id)).toMatchObject({ code: 0 });
+  expect((await node.request("GET", `/task/${id}`)).status).toBe(404);
+});
+
+test("why, edit, pause, resume, cancel and retry", async () => {
+  const { id } = await node.submit(script("true", { tags: ["nobody"] }));
+  expect(await json("why", id)).toMatchObject({ nodes: [{ node: "rabbit" }] });
+  expect(await json("edit", id, "--priority", "5")).toMatchObject({ id, priority: 5 });
+  for (const [command, state] of [
+    ["pause", "PAUSED"],
+    ["resume", "WAITING"],
+    ["cancel", "STOPPED"],
+  ] as const) {
+    expect(await json(command, id)).toMatchObject({ id, state });
+  }
+  expect(await json("retry", id)).toMatchObject({ retryOf: id });
+});
+
+test("submit --from sends a list", async () => {
+  const file = join(await tempDirectory(), "tasks.jsonl");
+  writeFileSync(file, `${JSON.stringify(script("true"))}\n`.repeat(2));
+  const { code, out } = await blanket("submit", "--from", file, "-q");
+  expect({ code, ids: out.trim().split("\n").length }).toEqual({ code: 0, ids: 2 });
+});
+
+test("ls, worker, cordon, token and doctor", async () => {
+  expect(await json("ls", "types")).toEqual(containing({ name: "bash_task", valid: true }));
+  expect(await json("ls", "nodes")).toMatchObject([{ name: "rabbit", version: current.version }]);
+  const tags = [`gpu-${release.version}`];
+  expect(await json("worker", "-d", "-t", ...tags)).toMatchObject([{ tags }]);
+  expect(await json("ls", "workers")).toEqual(containing({ tags }));
+  expect(await json("cordon", "rabbit")).toMatchObject({ cordoned: true });
+  expect(await json("uncordon", "rabbit")).toMatchObject({ cordoned: false });
+  expect(await json("token")).toMatchObject({ token: expect.any(String) });
+
+  const { token } = await json<{ token: string }>("token", "create", "--scope", "read");
+  expect(await blanket("ps", "--token", token)).toMatchObject({ code: 0 });
+
+  // The exit code of doctor depends on this machine's disk and load.
+  const { out } = await blanket("doctor", "--json");
+  expect(out).toContain(current.version);
+});
+
+test("run seals an environment, and sends file times", async () => {
+  const uploads = await storeUploads(release, node, `for-${release.version}`);
+  await uploads.runOn(node);
+});
+
+test("the client uploads, edits, follows, downloads and reports errors", async () => {
+  const create = await importFrom<typeof createClient>(release, "createClient");
+  const client = create({ url: node.url });
+  onTestFinished(() => client.close());
+  const directory = await tempDirectory();
+  const path = join(directory, "in.txt");
+  writeFileSync(path, "uploaded\n");
+  utimesSync(path, 1_000, 1_000);
+  const environment = { DEFAULT_COMMAND: "cp -p in.txt out.txt; cat out.txt" };
+  const fields = { type: "bash_task", key: `client-${release.version}`, environment };
+  const files = [{ path, destination: "in.txt" }];
+
+  const { id } = (await client.submit({ ...fields, notBefore: "2100-01-01T00:00Z" }, files)).task;
+  await expect(client.submit(fields)).rejects.toMatchObject({ code: "KEY_REUSED" });
+  await client.editTask(id, { notBefore: null });
+  let output = "";
+  await client.follow(id, ({ bytes }) => (output += String(bytes)));
+  expect([output, (await client.wait(id)).state]).toEqual(["uploaded\n", "SUCCESS"]);
+  await client.download(id, join(directory, "got"));
+  expect(readFileSync(join(directory, "got/out.txt"), "utf8")).toBe("uploaded\n");
+
+  expect(statSync(join(directory, "got/out.txt")).mtime.getTime()).toBe(1_000_000);
+  const { task } = await client.submit({
+    type: "bash_task",
+    environment: { DEFAULT_COMMAND: "echo $CREDENTIAL" },
+    cwd: "/",
+    sealedEnvironment: { CREDENTIAL: "carrot" },
+    preemptible: true,
+  });
+  expect(task).toMatchObject({ preemptible: true });
+  expect(await outputOf(node, task.id)).toBe("carrot\n");
+});
+
+test("this version's client repeats a key that the release's client has used", async () => {
+  const createBefore = await importFrom<typeof createClient>(release, "createClient");
+  const [before, client] = [createBefore({ url: node.url }), createClient({ url: node.url })];
+  onTestFinished(() => [before, client].forEach(({ close }) => close()));
+  const path = join(await tempDirectory(), "hello.sh");
+  writeFileSync(path, "echo hello\n", { mode: 0o700 });
+  const files = ["z.sh", "in/a.sh"].map((destination) => ({ path, destination }));
+  const fields = script("sh z.sh", { key: "once" });
+
+  const { id } = (await before.submit(fields, files)).task;
+  expect(await client.submit(fields, files)).toMatchObject({ created: false, task: { id } });
 });

@@ -1,4 +1,4 @@
-/** Three real nodes with four GPUs each and a small one. Later one dies, and returns as 0.4.0. */
+/** Three real nodes with four GPUs each and a small one. Later one dies, and returns as the release. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -7,11 +7,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import { releasesSince, withinMs } from "./support/builds.ts";
+import { release, withinMs } from "./support/builds.ts";
 import { script } from "./support/requests.ts";
 
 const names = ["rabbit", "otter", "badger"];
-const [release] = releasesSince("0.4.0");
 const gpus = (count, more = {}) => ({ resources: { gpus: count }, ...more });
 
 async function startLab() {

@@ -5,17 +5,11 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 
 import { version } from "../../src/core/version.ts";
+import { createCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { keeperPid, killKeeper, type TestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import {
-  current,
-  firstRelease,
-  liveReleases,
-  releases,
-  startNode,
-  type Build,
-} from "./support/builds.ts";
+import { current, release, releaseAt, releases, startNode, type Build } from "./support/builds.ts";
 import { getText, sameTask, script, waitForFile } from "./support/requests.ts";
 
 /** Starts a task that prints a line, blocks until `finish()`, prints another line and exits. */
@@ -52,8 +46,8 @@ async function untilJournaled({ dataDirectory }: TestNode, exitCode: number): Pr
   );
 }
 
-async function startRelease(release: Build): Promise<TestNode> {
-  const node = await startNode(release, { args: ["--slots", "3"] });
+async function startRelease(build: Build): Promise<TestNode> {
+  const node = await startNode(build, { args: ["--slots", "3"] });
   onTestFinished(() => node.dispose());
   return node;
 }
@@ -64,43 +58,41 @@ async function upgrade(node: TestNode): Promise<TestNode> {
   return upgraded;
 }
 
-describe.each(liveReleases())("$version", (release) => {
-  test.each(["SIGTERM", "SIGKILL"] as const)("the old keeper outlives a %s", async (signal) => {
-    const old = await startRelease(release);
-    const [endsDuring, succeeds, fails] = await Promise.all([
-      startTask(old, 7),
-      startTask(old, 0),
-      startTask(old, 9),
-    ]);
-    const keeper = keeperPid(old.dataDirectory);
-    await old.kill(signal);
-    endsDuring.finish();
-    await untilJournaled(old, 7);
+test.each(["SIGTERM", "SIGKILL"] as const)("the old keeper outlives a %s", async (signal) => {
+  const old = await startRelease(release);
+  const [endsDuring, succeeds, fails] = await Promise.all([
+    startTask(old, 7),
+    startTask(old, 0),
+    startTask(old, 9),
+  ]);
+  const keeper = keeperPid(old.dataDirectory);
+  await old.kill(signal);
+  endsDuring.finish();
+  await untilJournaled(old, 7);
 
-    const node = await upgrade(old);
-    await endsDuring.expectEnded(node);
-    for (const { view } of [succeeds, fails]) {
-      expect(await node.reaches(view.id, "RUNNING")).toMatchObject(sameTask(view));
-    }
-    const startedAfter = await startTask(node, 5);
-    expect(keeperPid(node.dataDirectory)).toBe(keeper);
-    const { runner } = JSON.parse(await getText(node, "/ops/status/"));
-    expect(runner).toMatchObject({ keeperVersion: version, finishing: 1 });
+  const node = await upgrade(old);
+  await endsDuring.expectEnded(node);
+  for (const { view } of [succeeds, fails]) {
+    expect(await node.reaches(view.id, "RUNNING")).toMatchObject(sameTask(view));
+  }
+  const startedAfter = await startTask(node, 5);
+  expect(keeperPid(node.dataDirectory)).toBe(keeper);
+  const { runner } = JSON.parse(await getText(node, "/ops/status/"));
+  expect(runner).toMatchObject({ keeperVersion: version, finishing: 1 });
 
-    for (const task of [succeeds, fails, startedAfter]) {
-      task.finish();
-      await task.expectEnded(node);
-    }
-    await eventually("only a new keeper is left", () => {
-      const isAlone = !existsSync(join(node.dataDirectory, "keeper.2"));
-      return isAlone && keeperPid(node.dataDirectory) !== keeper;
-    });
+  for (const task of [succeeds, fails, startedAfter]) {
+    task.finish();
+    await task.expectEnded(node);
+  }
+  await eventually("only a new keeper is left", () => {
+    const isAlone = !existsSync(join(node.dataDirectory, "keeper.2"));
+    return isAlone && keeperPid(node.dataDirectory) !== keeper;
   });
 });
 
-describe.each(releases)("$version", (release) => {
+describe.each(releases)("$version", (build) => {
   test("a new keeper reads the old keeper's journal", async () => {
-    const old = await startRelease(release);
+    const old = await startRelease(build);
     const task = await startTask(old, 7);
     await old.kill("SIGTERM");
     task.finish();
@@ -111,23 +103,57 @@ describe.each(releases)("$version", (release) => {
   });
 });
 
-describe.each(liveReleases({ always: ["0.1.0"] }))("$version", (release) => {
-  test("a rollback does not start a task of the second keeper again", async () => {
-    const old = await startRelease(release);
-    const first = await startTask(old, 0);
-    await old.kill("SIGTERM");
-    const node = await upgrade(old);
-    const second = await startTask(node, 0);
-    await node.kill("SIGKILL");
+test("a rollback does not start a task of the second keeper again", async () => {
+  const old = await startRelease(release);
+  const first = await startTask(old, 0);
+  await old.kill("SIGTERM");
+  const node = await upgrade(old);
+  const second = await startTask(node, 0);
+  await node.kill("SIGKILL");
 
-    const rolledBack = await node.restart(undefined, [release.launcher]);
-    onTestFinished(() => rolledBack.dispose());
-    first.finish();
-    second.finish();
-    await first.expectEnded(rolledBack);
-    const { state } = await rolledBack.reaches(second.view.id, "SUCCESS", "LOST");
-    // Version 0.1.0 sees only the first keeper.
-    const expected = release === firstRelease ? "LOST" : "SUCCESS";
-    expect([state, second.starts()]).toEqual([expected, "start\n"]);
-  });
+  const rolledBack = await node.restart(undefined, [release.launcher]);
+  onTestFinished(() => rolledBack.dispose());
+  first.finish();
+  second.finish();
+  await first.expectEnded(rolledBack);
+  const { state } = await rolledBack.reaches(second.view.id, "SUCCESS", "LOST");
+  expect([state, second.starts()]).toEqual(["SUCCESS", "start\n"]);
+});
+
+test("a task under a keeper of 0.4.0 runs through two upgrades", async () => {
+  const old = await startRelease(releaseAt("0.4.0"));
+  const task = await startTask(old, 3);
+  const keeper = keeperPid(old.dataDirectory);
+  await old.kill("SIGTERM");
+  const between = await old.restart(undefined, [release.launcher]);
+  onTestFinished(() => between.dispose());
+  await between.kill("SIGTERM");
+
+  const node = await upgrade(between);
+  await node.reaches(task.view.id, "RUNNING");
+  expect(keeperPid(node.dataDirectory)).toBe(keeper);
+  task.finish();
+  await task.expectEnded(node);
+});
+
+test("a keeper of 0.2.0 refuses a new timeout, but exec and signal work", async () => {
+  const old = await startRelease(releaseAt("0.2.0"));
+  const command = "trap 'echo signalled' USR1; echo ready; while :; do sleep 0.2; done";
+  const { id } = await old.submit(script(command));
+  const prints = (node: TestNode, word: string) =>
+    eventually(`the task prints ${word}`, async () =>
+      (await getText(node, `/task/${id}/log/raw`)).includes(word),
+    );
+  await prints(old, "ready");
+  await old.kill("SIGTERM");
+
+  const node = await upgrade(old);
+  await node.reaches(id, "RUNNING");
+  const edited = await node.request("PATCH", `/task/${id}`, { timeout: "1h" });
+  expect(await edited.json()).toMatchObject({ code: "FEATURE_UNSUPPORTED", details: { id } });
+  const { blanket } = createCli(node.url);
+  const entered = await blanket("exec", id, "--", "echo $BLANKET_TASK_ID");
+  expect(entered).toMatchObject({ code: 0, out: `${id}\n` });
+  expect(await blanket("signal", id, "USR1")).toMatchObject({ code: 0 });
+  await prints(node, "signalled");
 });

@@ -1,8 +1,8 @@
 /**
- * A cluster of a release is upgraded node by node while a schedule ticks, a pool is full, and
+ * A cluster of the release is upgraded node by node while a schedule ticks, a pool is full, and
  * arrays and a workflow are under way. One wave of each is held across every restart, and the next
- * wave starts after it. So work passes through each mix of the two versions. The features that
- * came after 0.2.0 share this upgrade; see support/later-features.ts.
+ * wave starts after it. So work passes through each mix of the two versions. More features
+ * share this upgrade; see support/features-in-flight.ts.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,10 +18,9 @@ import { eventually } from "../support/eventually.ts";
 import type { TestNode } from "../support/node.ts";
 import { witnessed } from "../support/schedule-witness.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
-import { current, liveReleases, runCliJson, withinMs, type Build } from "./support/builds.ts";
+import { current, release, runCliJson, withinMs, type Build } from "./support/builds.ts";
 import { readDefinitions } from "./support/definitions.ts";
 import { createGates, type Gates } from "./support/gates.ts";
-import { startLaterFeatures } from "./support/later-features.ts";
 import { withLicense } from "./support/preemption.ts";
 import { usePython } from "./support/python.ts";
 import { call, getText, script, succeeds } from "./support/requests.ts";
@@ -93,9 +92,7 @@ function writeTypes(directory: string, gates: Gates): string {
   return jobs;
 }
 
-const upgraded = liveReleases({ since: "0.2.0" });
-
-test.each(upgraded)("the work of $version survives an upgrade", async (release) => {
+test("the work of the release survives an upgrade", async () => {
   const directory = await tempDirectory();
   const gates = createGates(directory);
   const jobs = writeTypes(directory, gates);
@@ -112,7 +109,7 @@ test.each(upgraded)("the work of $version survives an upgrade", async (release) 
   await cli(release, ["pool", "set", "db", String(poolLimit)]);
   const paused = { when: "@every 1s", paused: true, task: { type: "beat" } };
   await call(rabbit, "PUT", "/schedule/dormant", paused);
-  const features = await startLaterFeatures({ release, nodes, gates, directory });
+  const features = await startFeatures({ nodes, gates, directory });
   const definitions = await readDefinitions(rabbit);
   await expectLogins(nodes, "HUNTER2");
 

@@ -19,8 +19,6 @@ export interface Build {
 export const releases = releaseCommits.map(({ commit }) =>
   buildAt(join(inject("releasesDirectory"), commit)),
 );
-/** Version 0.1.0, for the tests of what happens if a node lacks a later feature. */
-export const firstRelease = releases[0] as Build;
 /** The only release whose programs and nodes must work beside this version. */
 export const release = releases.at(-1) as Build;
 export const current = buildAt(fileURLToPath(new URL("../../..", import.meta.url)));
@@ -34,23 +32,11 @@ export function isAtLeast(build: Build, version: string): boolean {
 
 /** The releases that have a feature which came with `version`. */
 export function releasesSince(version: string): readonly Build[] {
-  return releases.filter((release) => isAtLeast(release, version));
+  return releases.filter((one) => isAtLeast(one, version));
 }
 
-/**
- * The releases for tests that run two versions together: the newest, or all with
- * BLANKET_SUITES=all. `always` names those for which the test checks a behaviour of their own.
- * Tests of interfaces and stored data take every release instead.
- */
-export function liveReleases({ since = "0.1.0", always = [] }: LiveChoice = {}): readonly Build[] {
-  const all = releasesSince(since);
-  if (process.env["BLANKET_SUITES"] === "all") return all;
-  return all.filter((release) => release === all.at(-1) || always.includes(release.version));
-}
-
-interface LiveChoice {
-  readonly since?: string;
-  readonly always?: readonly string[];
+export function releaseAt(version: string): Build {
+  return releases.find((one) => one.version === version) as Build;
 }
 
 function buildAt(directory: string): Build {

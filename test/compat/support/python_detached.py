@@ -1,4 +1,4 @@
-"""A program written against release 0.4.0. One run makes calls, and later ones fetch results."""
+"""A program that every release from 0.4.0 on can run. One run makes calls, and later ones fetch results."""
 
 import json
 import os

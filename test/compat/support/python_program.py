@@ -1,4 +1,4 @@
-"""A program written against release 0.3.0. It prints its results for python.test.ts."""
+"""A program written against the release. It prints its results for python.test.ts."""
 
 import json
 import sys

@@ -1,4 +1,4 @@
-/** Every release, oldest first. To cover a new one, add its row. */
+/** Every release, oldest first. The last one is the only one that may run beside this version. */
 export const releaseCommits = [
   { version: "0.1.0", commit: "4ffa9b78b4bd79d92e3ec99e29ae7cc962f7dd2f" },
   { version: "0.2.0", commit: "7d8854ba9f7dd81f8485aa150f33032151c5e758" },

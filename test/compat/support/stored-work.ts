@@ -1,5 +1,5 @@
 /**
- * Sealed environments, file times and detached Python calls, which came with 0.4.0. One version
+ * Sealed environments, file times and detached Python calls. One version
  * stores the work. A test then upgrades or restores the cluster, and checks it on another version.
  */
 import { statSync, utimesSync, writeFileSync } from "node:fs";
@@ -10,7 +10,7 @@ import { expect } from "vitest";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { TestNode } from "../../support/node.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
-import { current, runCli, runCliJson, type Build } from "./builds.ts";
+import { current, release, runCli, runCliJson, type Build } from "./builds.ts";
 import { runPython } from "./python.ts";
 import { addWorker, getText, outputOf, script, succeeds } from "./requests.ts";
 
@@ -43,7 +43,7 @@ export async function storeUploads(cli: Build, { url }: TestNode, tag: string) {
 }
 
 /** Runs a task whose output is an old file. */
-export async function storeOutput(release: Build, source: TestNode, tags: readonly string[] = []) {
+export async function storeOutput(source: TestNode, tags: readonly string[] = []) {
   const fields = { name: "dated", outputs: ["old"], tags };
   const { id } = await source.submit(script("touch -d @2000.5 old", fields));
   await succeeds(source, id);
@@ -69,7 +69,7 @@ export async function storePythonCalls(client: Build, source: TestNode) {
   const run = (build: Build, { url }: TestNode, step: string) =>
     runPython("python_detached.py", build, url, step);
   await run(client, source, "submit");
-  const readers = new Set([client, current]);
+  const readers = [release, current];
 
   return {
     async expectResults(node: TestNode) {

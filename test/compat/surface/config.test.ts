@@ -1,32 +1,30 @@
-/** Sets every config key of each release, and checks that both versions resolve it the same way. */
+/** Sets every config key of the release, and checks that both versions resolve it the same way. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { stringify } from "smol-toml";
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 
 import type { ConfigView } from "../../../src/contract/config/config.ts";
 import { isTable } from "../../../src/core/input/is-table.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
-import {
-  current,
-  importFrom,
-  isAtLeast,
-  releases,
-  runCliJson,
-  type Build,
-} from "../support/builds.ts";
+import { current, importFrom, release, runCliJson, type Build } from "../support/builds.ts";
 import type { Schema } from "./json-schema.ts";
 
 const secret = "ab".repeat(32);
 
 /** `blanket config` only prints these values. It does not connect to or listen on any address. */
-async function sampleSettings(release: Build) {
+async function sampleSettings() {
   const directory = await tempDirectory();
   const file = (name: string, content: string) => {
     writeFileSync(join(directory, name), content);
     return join(directory, name);
   };
+  // No exported schema has the keys of channels, plug-ins and allocations, so each is set here.
+  const batch = { max_jobs: 3, poll_interval: "5s", account: "lab", options: ["--quiet"] };
+  const headers = { "X-Team": "lab" };
+  const folding = { fold: true, remind: "2h" };
+  const tls = { url: "https://127.0.0.1:9009", ca: file("ca.pem", "") };
   const settings = {
     name: "rabbit",
     data: join(directory, "data"),
@@ -44,36 +42,38 @@ async function sampleSettings(release: Build) {
     pass_environment: ["AWS_*"],
     upload_bytes_max: 1_000_000,
     log_bytes_max: 8_000_000,
-    retention: { success: "2d", error: "3d", keep: "archive", max_bytes: 5, archive_max_bytes: 6 },
+    retention: {
+      success: "2d",
+      error: "3d",
+      keep: "archive",
+      max_bytes: 5,
+      archive_max_bytes: 6,
+      copies: 2,
+    },
     insecure: true,
     read_only: true,
     requests_per_second_max: 12,
     tls_cert: file("cert.pem", ""),
     tls_key: file("key.pem", ""),
     stop_tasks: true,
-  };
-  if (!isAtLeast(release, "0.2.0")) return { settings, file };
-
-  // No exported schema has the keys of channels, plug-ins and allocations, so each is set here.
-  const batch = { max_jobs: 3, poll_interval: "5s", account: "lab", options: ["--quiet"] };
-  const since020 = {
     fencing: false,
-    retention: { ...settings.retention, copies: 2 },
     resources: { cpus: 3, memory: "2GB", gpus: 1, license: 2 },
     channels: {
-      chat: { kind: "webhook", url: "http://127.0.0.1:9005", secret: "c2VjcmV0", format: "slack" },
+      chat: { kind: "webhook", secret: "c2VjcmV0", format: "ntfy", headers, ...tls, ...folding },
       mail: {
         kind: "mail",
         host: "127.0.0.1",
         port: 9006,
         tls: "starttls",
-        ca: file("ca.pem", ""),
+        ca: tls.ca,
         user: "rabbit",
         password: "carrot",
         from: "rabbit@example.org",
         to: ["otter@example.org"],
+        ...folding,
       },
-      pager: { kind: "task", type: "echo_task" },
+      pager: { kind: "task", type: "echo_task", ...folding },
+      monitor: { kind: "heartbeat", headers, ...tls },
     },
     container: { runtime: "docker", mounts: [directory] },
     slurm: { ...batch, partition: "long" },
@@ -101,6 +101,7 @@ async function sampleSettings(release: Build) {
         slots: 2,
         tags: ["borrowed"],
         max_nodes: 3,
+        grace: "20s",
         command: ["blanket"],
       },
     },
@@ -112,29 +113,9 @@ async function sampleSettings(release: Build) {
     strict_environment: true,
     accept_cluster_types: false,
     apply: directory,
-  };
-  if (!isAtLeast(release, "0.3.0")) return { settings: { ...settings, ...since020 }, file };
-
-  const { channels, allocations } = since020;
-  const headers = { "X-Team": "lab" };
-  const folding = { fold: true, remind: "2h" };
-  const since030 = {
     hook_listen: "127.0.0.1:9007",
     allow_exec: false,
     fair_share: false,
-    channels: {
-      chat: { ...channels.chat, ...folding, headers, format: "ntfy" },
-      mail: { ...channels.mail, ...folding },
-      pager: { ...channels.pager, ...folding },
-      monitor: { kind: "heartbeat", url: "http://127.0.0.1:9008", headers },
-    },
-    allocations: { night: { ...allocations.night, grace: "20s" } },
-  };
-  const upTo030 = { ...settings, ...since020, ...since030 };
-  if (!isAtLeast(release, "0.4.0")) return { settings: upTo030, file };
-
-  const tls = { url: "https://127.0.0.1:9009", ca: channels.mail.ca };
-  const since040 = {
     accounts: ["ada", "@lab"],
     visible_gpus: [0, 2],
     gpu_busy_memory: "1GB",
@@ -142,20 +123,16 @@ async function sampleSettings(release: Build) {
     gpus_per_owner: 2,
     proxy: "http://127.0.0.1:9010",
     no_proxy: ["lab.example"],
-    channels: {
-      ...since030.channels,
-      chat: { ...since030.channels.chat, ...tls },
-      monitor: { ...since030.channels.monitor, ...tls },
-    },
+    sleeps: true,
+    wake_on_lan: true,
+    timeout_max: "2d",
+    web_url: "https://rabbit.example",
   };
-  return { settings: { ...upTo030, ...since040 }, file };
+  return { settings, file };
 }
 
 /** Returns the keys that kept their default value. */
-async function expectSameConfig(
-  release: Build,
-  environment: Readonly<Record<string, string>>,
-): Promise<string[]> {
+async function expectSameConfig(environment: Readonly<Record<string, string>>): Promise<string[]> {
   const resolve = async (build: Build) => {
     const config = await runCliJson<ConfigView>(build, ["config"], environment);
     // The two default directories depend on where the build is and where it runs.
@@ -164,45 +141,35 @@ async function expectSameConfig(
     return { ...config, typeDirectories };
   };
   const [before, after] = await Promise.all([resolve(release), resolve(current)]);
-  // Version 0.3.0 raised this default, as the changelog says.
-  const isRaised = before.sources["uploadBytesMax"] === "default" && !isAtLeast(release, "0.3.0");
-  // Version 0.4.0 added IPv6 to this one.
-  const isWidened = before.sources["listen"] === "default" && !isAtLeast(release, "0.4.0");
-  expect(after).toMatchObject({
-    ...before,
-    ...(isRaised && { uploadBytesMax: 1024 ** 4 }),
-    ...(isWidened && { listen: ["/ip4/0.0.0.0/tcp/8774", "/ip6/::/tcp/8774"] }),
-  });
+  expect(after).toMatchObject(before);
   return Object.keys(before.sources).filter((key) => before.sources[key] === "default");
 }
 
-describe.each(releases)("$version", (release) => {
-  test("the sample settings cover every key of the release", async () => {
-    const { properties = {} } = await importFrom<Schema>(release, "configFileSchema");
-    const { settings } = await sampleSettings(release);
-    expect(Object.keys(settings).toSorted()).toEqual(Object.keys(properties).toSorted());
-  });
+test("the sample settings cover every key of the release", async () => {
+  const { properties = {} } = await importFrom<Schema>(release, "configFileSchema");
+  const { settings } = await sampleSettings();
+  expect(Object.keys(settings).toSorted()).toEqual(Object.keys(properties).toSorted());
+});
 
-  test("every key in a config file", async () => {
-    const { settings, file } = await sampleSettings(release);
-    const BLANKET_CONFIG = file("node.toml", stringify(settings));
-    const unset = await expectSameConfig(release, { BLANKET_CONFIG, BLANKET_LISTEN: "" });
-    expect(unset).toEqual([]);
-  });
+test("every key in a config file", async () => {
+  const { settings, file } = await sampleSettings();
+  const BLANKET_CONFIG = file("node.toml", stringify(settings));
+  const unset = await expectSameConfig({ BLANKET_CONFIG, BLANKET_LISTEN: "" });
+  expect(unset).toEqual([]);
+});
 
-  test("every key as an environment variable", async () => {
-    const entries = Object.entries<unknown>((await sampleSettings(release)).settings);
-    // Tables have no variable.
-    const tables = entries.filter(([, value]) => isTable(value)).map(([key]) => key);
-    const variables = entries
-      .filter(([key]) => !tables.includes(key))
-      .map(([key, value]) => [`BLANKET_${key.toUpperCase()}`, String(value)]);
-    const unset = await expectSameConfig(release, Object.fromEntries(variables));
-    expect(unset.toSorted()).toEqual(tables.toSorted());
-  });
+test("every key as an environment variable", async () => {
+  const entries = Object.entries<unknown>((await sampleSettings()).settings);
+  // Tables have no variable.
+  const tables = entries.filter(([, value]) => isTable(value)).map(([key]) => key);
+  const variables = entries
+    .filter(([key]) => !tables.includes(key))
+    .map(([key, value]) => [`BLANKET_${key.toUpperCase()}`, String(value)]);
+  const unset = await expectSameConfig(Object.fromEntries(variables));
+  expect(unset.toSorted()).toEqual(tables.toSorted());
+});
 
-  test("BLANKET_SECRET, and the defaults of all other keys", async () => {
-    const unset = await expectSameConfig(release, { BLANKET_SECRET: secret, BLANKET_LISTEN: "" });
-    expect(unset).not.toContain("secret");
-  });
+test("BLANKET_SECRET, and the defaults of all other keys", async () => {
+  const unset = await expectSameConfig({ BLANKET_SECRET: secret, BLANKET_LISTEN: "" });
+  expect(unset).not.toContain("secret");
 });

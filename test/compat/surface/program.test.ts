@@ -2,105 +2,47 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 
 import type { exitCode } from "../../../src/cli/terminal/exit-codes.ts";
 import type { createClient } from "../../../src/client/client.ts";
 import type { errorKinds, ErrorCode } from "../../../src/core/errors.ts";
-import { current, importFrom, isAtLeast, releases, type Build } from "../support/builds.ts";
+import {
+  baselineFeatures,
+  baselineRelease,
+  supportedFeatures,
+} from "../../../src/core/features.ts";
+import { current, importFrom, release, type Build } from "../support/builds.ts";
 import { describeCommands, readOutlines } from "./commands.ts";
 import { breakingChanges, offer, type Interface } from "./compare.ts";
 import { describeSchema } from "./json-schema.ts";
 
-/**
- * The examples are lines by the version that added them. That release must have the line, so that
- * an empty list cannot pass. An interface is compared from its first example on.
- */
-const interfaces: [string, (build: Build) => Promise<Interface>, Record<string, string>][] = [
-  [
-    "commands, arguments and flags",
-    commands,
-    {
-      "0.1.0": "ps -a is --all",
-      "0.2.0": "schedule add --overlap VALUE",
-      "0.3.0": "run --pack VALUE",
-      "0.4.0": "run --preemptible",
-    },
-  ],
-  ["command aliases", table("aliases"), { "0.1.0": "task-validate: validate" }],
-  [
-    "error codes and their kinds",
-    table("errorKinds"),
-    {
-      "0.1.0": "KEY_REUSED: conflict",
-      "0.2.0": "SCHEDULE_EXISTS: conflict",
-      "0.3.0": "HOOK_UNKNOWN: unknown",
-      "0.4.0": "NODE_REMOVED: conflict",
-    },
-  ],
-  ["exit codes of errors", exitCodes, { "0.1.0": "KEY_REUSED: 5", "0.2.0": "SCHEDULE_EXISTS: 5" }],
-  [
-    "config file keys",
-    schema("configFileSchema"),
-    {
-      "0.1.0": "$.retention.archive_max_bytes",
-      "0.2.0": "$.slurm.max_jobs",
-      "0.3.0": "$.hook_listen",
-      "0.4.0": "$.accounts",
-    },
-  ],
-  [
-    "task type keys",
-    schema("taskTypeSchema"),
-    {
-      "0.1.0": '$.retry.backoff = "linear"',
-      "0.2.0": '$.schedule[].catch_up = "all"',
-      "0.3.0": '$.hook[].verify = "github"',
-      "0.4.0": "$.preemptible",
-    },
-  ],
-  [
-    "workflow step keys",
-    schema("stepSchema"),
-    { "0.2.0": "$.each.file", "0.3.0": "$.approve", "0.4.0": "$.uses" },
-  ],
-  [
-    "shipped task types",
-    shippedTypes,
-    { "0.1.0": "bash_task.toml", "0.2.0": "workflow_example.toml", "0.3.0": "deploy_example.toml" },
-  ],
-  [
-    "client methods",
-    clientMethods,
-    {
-      "0.1.0": "cancelTask: function",
-      "0.2.0": "setSecret: function",
-      "0.3.0": "download: function",
-      "0.4.0": "usageHistory: function",
-    },
-  ],
-  [
-    "exports of the client's files",
-    clientExports,
-    { "0.1.0": "client.js createClient", "0.2.0": "index.js BlanketError" },
-  ],
-  [
-    "types that the package exports",
-    packageTypes,
-    { "0.2.0": "NewArray", "0.3.0": "WaitOptions", "0.4.0": "TaskCause" },
-  ],
+/** The release must have each example line, so that an empty list cannot pass. */
+const interfaces: [string, (build: Build) => Promise<Interface>, string][] = [
+  ["commands, arguments and flags", commands, "schedule add --overlap VALUE"],
+  ["command aliases", table("aliases"), "task-validate: validate"],
+  ["error codes and their kinds", table("errorKinds"), "KEY_REUSED: conflict"],
+  ["exit codes of errors", exitCodes, "KEY_REUSED: 5"],
+  ["config file keys", schema("configFileSchema"), "$.retention.archive_max_bytes"],
+  ["task type keys", schema("taskTypeSchema"), '$.schedule[].catch_up = "all"'],
+  ["workflow step keys", schema("stepSchema"), "$.each.file"],
+  ["shipped task types", shippedTypes, "bash_task.toml"],
+  ["client methods", clientMethods, "cancelTask: function"],
+  ["exports of the client", clientExports, "BlanketError"],
+  ["types that the package exports", packageTypes, "NewArray"],
 ];
 
-describe.each(releases)("$version", (release) => {
-  for (const [title, read, byVersion] of interfaces) {
-    const examples = Object.entries(byVersion).filter(([version]) => isAtLeast(release, version));
-    if (examples.length === 0) continue;
-    test(title, async () => {
-      const before = await read(release);
-      for (const [, line] of examples) expect(before.offered).toContain(line);
-      expect(breakingChanges(before, await read(current))).toEqual([]);
-    });
-  }
+test.each(interfaces)("%s", async (_title, read, example) => {
+  const before = await read(release);
+  expect(before.offered).toContain(example);
+  expect(breakingChanges(before, await read(current))).toEqual([]);
+});
+
+test("the baseline is what the release announces, and this version announces it too", async () => {
+  const announced = await importFrom<readonly string[]>(release, "supportedFeatures");
+  expect(baselineFeatures).toEqual(announced);
+  expect(supportedFeatures).toEqual(expect.arrayContaining([...announced]));
+  expect(baselineRelease.version).toBe(release.version);
 });
 
 async function commands(build: Build): Promise<Interface> {
@@ -137,13 +79,8 @@ async function clientMethods(build: Build): Promise<Interface> {
   return offer(...Object.entries(client).map(([name, value]) => `${name}: ${typeof value}`));
 }
 
-/** Programs may import the files in dist/client/ by their paths. */
 async function clientExports({ directory }: Build): Promise<Interface> {
-  const cwd = join(directory, "dist/client");
-  const lines = globSync("**/*.js", { cwd }).map(async (file) =>
-    Object.keys(await import(join(cwd, file))).map((name) => `${file} ${name}`),
-  );
-  return offer(...(await Promise.all(lines)).flat());
+  return offer(...Object.keys(await import(join(directory, "dist/client/index.js"))));
 }
 
 /** Releases are built without declarations, but the source has the same lists of exports. */

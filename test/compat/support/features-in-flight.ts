@@ -1,5 +1,5 @@
 /**
- * The features that came after 0.2.0, for work-in-flight.test.ts. Each starts on the release, and
+ * Further features for work-in-flight.test.ts. Each starts on the release, and
  * is checked in four waves: after each node's upgrade, and once more.
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -13,7 +13,7 @@ import { eventually } from "../../support/eventually.ts";
 import { hookSecret, hookTable } from "../../support/hooks.ts";
 import type { TestNode } from "../../support/node.ts";
 import { startOnTerminal, type OnTerminal } from "../../support/terminal.ts";
-import { current, isAtLeast, runCli, runCliJson, withinMs, type Build } from "./builds.ts";
+import { current, release, runCli, runCliJson, withinMs, type Build } from "./builds.ts";
 import type { Gates } from "./gates.ts";
 import { startPreemptible } from "./preemption.ts";
 import { call, callAs, createToken, deliver, script, untilEnded } from "./requests.ts";
@@ -21,7 +21,6 @@ import { storeOutput, storePythonCalls, storeUploads } from "./stored-work.ts";
 import { names } from "./upgrade.ts";
 
 interface Cluster {
-  readonly release: Build;
   readonly nodes: readonly TestNode[];
   readonly gates: Gates;
   readonly directory: string;
@@ -35,15 +34,16 @@ interface Feature {
   finish(): Promise<void>;
 }
 
-const startersByVersion = {
-  "0.3.0": [startPacks, startOwners, startHook, startServices, startShells],
-  "0.4.0": [startStoredWork, startPreemption],
-};
-
-export async function startLaterFeatures(cluster: Cluster): Promise<readonly Feature[]> {
-  const starters = Object.entries(startersByVersion).flatMap(([version, added]) =>
-    isAtLeast(cluster.release, version) ? added : [],
-  );
+export function startFeatures(cluster: Cluster): Promise<readonly Feature[]> {
+  const starters = [
+    startPacks,
+    startOwners,
+    startHook,
+    startServices,
+    startShells,
+    startStoredWork,
+    startPreemption,
+  ];
   return Promise.all(starters.map((start) => start(cluster)));
 }
 
@@ -54,7 +54,7 @@ const linesOf = (file: string) => readFileSync(file, "utf8").trimEnd().split("\n
  * Each node runs the items 1 to 9 in three packs, and each wave holds the next even item. So a node
  * is upgraded while its pack has ended items or waiting ones, and later starts a pack itself.
  */
-async function startPacks({ release, nodes, gates, directory }: Cluster): Promise<Feature> {
+async function startPacks({ nodes, gates, directory }: Cluster): Promise<Feature> {
   const [rabbit] = nodes as [TestNode];
   const items = ["1", "2", "3", "4", "5", "6", "7", "8", "9"];
   const runs = join(directory, "packed");
@@ -118,7 +118,7 @@ async function startPacks({ release, nodes, gates, directory }: Cluster): Promis
 }
 
 /** Every node, old or new, must enforce the tokens that the release has created. */
-async function startOwners({ release, nodes, directory }: Cluster): Promise<Feature> {
+async function startOwners({ nodes, directory }: Cluster): Promise<Feature> {
   const [rabbit] = nodes as [TestNode];
   const create = (fields: object) => createToken(rabbit, { scope: "submit", ...fields });
   const ada = await create({ name: "laptop", user: "ada" });
@@ -173,7 +173,7 @@ async function startOwners({ release, nodes, directory }: Cluster): Promise<Feat
 }
 
 /** Each wave delivers a new event, and repeats all events so far to every node. */
-async function startHook({ release, nodes, directory }: Cluster): Promise<Feature> {
+async function startHook({ nodes, directory }: Cluster): Promise<Feature> {
   const [rabbit] = nodes as [TestNode];
   const builds = join(directory, "builds");
   const type = join(directory, "build.toml");
@@ -260,7 +260,7 @@ async function startServices({ nodes, gates }: Cluster): Promise<Feature> {
  * The release's CLI opens a shell on each node through rabbit, and stays attached. In each wave,
  * this version's CLI also attaches to the shell of the upgraded node, through the next node.
  */
-async function startShells({ release, nodes, directory }: Cluster): Promise<Feature> {
+async function startShells({ nodes, directory }: Cluster): Promise<Feature> {
   const [rabbit] = nodes as [TestNode];
   const onTerminal = (build: Build, node: TestNode, ...args: readonly string[]) =>
     startOnTerminal([build.launcher, ...args], { BLANKET_URL: node.url });
@@ -316,12 +316,12 @@ function askPid(terminal: OnTerminal, label: string): Promise<string> {
 }
 
 /** Each upgraded node runs and serves the work that the release has stored through badger. */
-async function startStoredWork({ release, nodes }: Cluster): Promise<Feature> {
+async function startStoredWork({ nodes }: Cluster): Promise<Feature> {
   const [rabbit, , badger] = nodes as [TestNode, TestNode, TestNode];
   const uploads = await Promise.all(
     names.map((name) => storeUploads(release, badger, `for-${name}`)),
   );
-  const output = await storeOutput(release, badger, ["node:badger"]);
+  const output = await storeOutput(badger, ["node:badger"]);
   const calls = await storePythonCalls(release, badger);
 
   return {
