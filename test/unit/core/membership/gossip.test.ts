@@ -46,7 +46,7 @@ describe("news", () => {
 });
 
 describe("pings", () => {
-  it("tell of every member in turn, though nothing is new", () => {
+  it("carry only the digest if nothing is new", () => {
     const ada = createLoneMember();
     ada.meet(ben);
     ada.meet(cyd);
@@ -55,8 +55,8 @@ describe("pings", () => {
     ada.wait(3_000, ({ to, message }) => {
       if (message.kind === "ping") ada.hear(to, { ...message, kind: "pong", rumours: [] });
     });
-    const told = ada.sent("ping").flatMap(({ message }) => message.rumours);
-    expect(told.map(({ member }) => member.id).toSorted()).toEqual(["ada", "ben", "cyd"]);
+    const bare = { message: { rumours: [], digest: ada.state().digest } };
+    expect(ada.sent("ping")).toMatchObject([bare, bare, bare]);
   });
 });
 

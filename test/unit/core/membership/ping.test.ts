@@ -57,7 +57,7 @@ describe("pings", () => {
     expect(nextTickAt(ada.state())).toBe(ada.now() + 1_000);
   });
 
-  it("tell a peer of each member until it has answered, and again where something is new", () => {
+  it("describe a member only while there is news of it", () => {
     const ada = inMesh(2);
     const toldBen = (): readonly string[] => {
       ada.clear();
@@ -65,20 +65,11 @@ describe("pings", () => {
       const pings = ada.sent("ping").filter(({ to }) => to === "ben");
       return pings.flatMap(({ message }) => message.rumours.map(({ member }) => member.id));
     };
-    expect(new Set(toldBen())).toEqual(new Set(["ada", "ben", "cyd"]));
+    expect(new Set(toldBen())).toEqual(new Set(["ben", "cyd"]));
     expect(toldBen()).toEqual([]);
     const member = { ...memberOf("cyd"), incarnation: 7 };
     ada.hear("cyd", { kind: "rumours", rumours: [{ status: "alive", member }] });
     expect(new Set(toldBen())).toEqual(new Set(["cyd"]));
-  });
-
-  it("tell all again on a new stream, whose other end may have forgotten", () => {
-    const ada = inMesh(1);
-    waitWithout(ada, [], 60_000);
-    ada.meet(memberOf("ben"));
-    ada.clear();
-    waitWithout(ada, [], 60_000);
-    expect(ada.sent("ping").flatMap(({ message }) => message.rumours)).not.toEqual([]);
   });
 
   it("measure how long an answer takes", () => {
