@@ -1,4 +1,4 @@
-/** A real disk: the node leaves out and names the same as a client does for an older node. */
+/** A real disk: the node leaves out and names the same as a client's own filter does. */
 import { symlinkSync } from "node:fs";
 import { Readable } from "node:stream";
 

@@ -87,12 +87,6 @@ it("names the drain while the task stops, and in events", async () => {
   expect(event).not.toHaveProperty("preemptedBy");
 });
 
-it("warns if an older node only cordons", async () => {
-  const { at, news } = await start();
-  const node = await at((control) => control.cordon("otter", true));
-  expect(await news(node)).toEqual([expect.stringContaining("older version")]);
-});
-
 it.each([
   [{}, 600_000, true],
   [{}, 1_000, false],

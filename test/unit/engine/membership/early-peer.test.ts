@@ -4,6 +4,7 @@
  */
 import { expect, it, onTestFinished } from "vitest";
 
+import { supportedFeatures } from "../../../../src/core/features.ts";
 import type { NodeId } from "../../../../src/core/ids.ts";
 import type { Store } from "../../../../src/ports/store.ts";
 import type { ManualClock } from "../../../doubles/manual-clock.ts";
@@ -12,7 +13,7 @@ import { createEngineWorld } from "../../../support/engine-world.ts";
 import { memberOf, someVitals } from "../../../support/lone-member.ts";
 
 it("a peer that dials while the address book is read is met", async () => {
-  const otter = memberOf("otter");
+  const otter = memberOf("otter", { features: supportedFeatures });
   const { engine, clock, dispose } = await createEngineWorld({}, (ports) => {
     const networks = createMemoryNetworks(ports);
     const peer = networks.join(otter.id);

@@ -4,12 +4,10 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { explainOldFields } from "../../../../src/client/submit.ts";
 import { loadType } from "../../../../src/config/task-type/load-type.ts";
 import { parseUserFields } from "../../../../src/contract/rest/user-fields.ts";
 import { optionKeys } from "../../../../src/contract/task-type/spellings.ts";
 import { rootRefusal } from "../../../../src/core/driver/accounts.ts";
-import { BlanketError } from "../../../../src/core/errors.ts";
 import { runLine } from "../../../../src/core/stream/run-line.ts";
 import { assertOthersMayEdit } from "../../../../src/core/task/sealed-environment.ts";
 import { userFieldViewNames } from "../../../../src/core/task/user-fields.ts";
@@ -125,14 +123,6 @@ describe("every option", () => {
     const ofStep = without(ofType, "notify");
     const steps = `[steps.a]\n${command}\n${asToml(ofStep, "type")}\n[steps.b]\ntype = "typed"`;
     expect(await launched(await workflow(steps))).toMatchObject([ofStep, ofStep]);
-  });
-
-  it("is explained if an older node does not know it", () => {
-    const codeOf = (field: string) =>
-      explainOldFields(new BlanketError("FIELD_INVALID", `unknown field "${field}".`, { field }))
-        .code;
-    for (const field of userFieldViewNames) expect(codeOf(field)).toBe("FEATURE_UNSUPPORTED");
-    expect(codeOf("colour")).toBe("FIELD_INVALID");
   });
 });
 

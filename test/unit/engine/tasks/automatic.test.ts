@@ -3,23 +3,20 @@ import { expect, test } from "vitest";
 
 import { resolveId } from "../../../../src/cli/actions/task-ids.ts";
 import type { Client } from "../../../../src/client/client.ts";
-import { BlanketError } from "../../../../src/core/errors.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 
-async function start(isOldNode = false) {
+async function start() {
   const channels = { ops: { kind: "task", type: "plain" } } as const;
   const cluster = await startGroupCluster(["rabbit"], { channels });
   async function tasks({ limit, reverseSort, ...filter }) {
-    if (isOldNode && "automatic" in filter)
-      throw new BlanketError("QUERY_INVALID", "unknown.", { field: "automatic" });
     const page = { limit, offset: 0, newestFirst: reverseSort };
     return cluster.at((control) => control.list(filter, page));
   }
   return { ...cluster, last: () => resolveId({ tasks } as unknown as Client, "last") };
 }
 
-test.each([false, true])("not a cleanup or a channel's task (old node: %s)", async (isOldNode) => {
-  const cluster = await start(isOldNode);
+test("not a cleanup or a channel's task", async () => {
+  const cluster = await start();
   await cluster.apply("mig", 'command = "migrate"\n[cleanup]\ncommand = "undo"');
   cluster.script["migrate"] = { exits: [1] };
   const task = await cluster.submit({ type: "mig", notify: { on: ["failure"], to: ["ops"] } });
