@@ -186,7 +186,7 @@ function localCaller({ local, control }: Door, request: FastifyRequest): Caller 
   const account = local.mode === "owner" ? accountOf(local, request) : undefined;
   if (!isTrusted(local, request)) return account === undefined ? undefined : loginOf(account);
   if (account !== undefined) return { kind: "local", account };
-  // This limits the tasks that have no credential or do not send it: containers and old clients.
+  // This limits the tasks that have no credential or do not send it, such as containers.
   const task = request.headers["blanket-task"];
   return (task ? control.bearerOfTask(String(task)) : undefined) ?? { kind: "local" };
 }

@@ -36,7 +36,7 @@ const header = Type.Object(
   {
     title: "BackupHeader",
     description: "The first line of the backup.",
-    examples: [{ format: 1, version: "0.3.0", at: 1_795_514_400_000, nodes: ["12D3KooWotter"] }],
+    examples: [{ format: 1, version: "0.6.0", at: 1_795_514_400_000, nodes: ["12D3KooWotter"] }],
   },
 );
 

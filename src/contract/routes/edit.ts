@@ -147,7 +147,6 @@ const Retried = Type.Object(
   { title: "Retried" },
 );
 
-/** An older node would ignore a body on `retryTask`, and retry without the changes. */
 export const retryWithChanges = {
   ...retryTask,
   method: "POST",

@@ -68,7 +68,7 @@ const Build = Type.Object(
     arch: Type.String({ examples: ["x64"] }),
     hash: Type.Optional(Type.String({ description: "Of its release archive, if it has one." })),
   },
-  { description: "The program that it runs. Older nodes omit it." },
+  { description: "The program that it runs." },
 );
 
 const Installation = Type.Object(
@@ -200,13 +200,13 @@ export const Node = Type.Object(
         },
         {
           description:
-            "Its capacity, and how much of that its tasks have reserved. `memory` is in bytes. Older nodes omit it.",
+            "Its capacity, and how much of that its tasks have reserved. `memory` is in bytes.",
         },
       ),
     ),
     enforcement: Type.Optional(Enforcement),
     addresses: Type.Array(Type.String({ examples: ["/ip4/192.168.1.20/tcp/8774"] })),
-    version: Type.String({ examples: ["0.1.0"] }),
+    version: Type.String({ examples: ["0.6.0"] }),
     build: Type.Optional(Build),
     installation: Type.Optional(Installation),
     features: Type.Array(Type.String(), {

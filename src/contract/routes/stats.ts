@@ -196,7 +196,7 @@ export const listGpus = {
         gpus: Type.Array(gpuSchema),
         nodes: Type.Array(gpuNodeSchema, { description: "The nodes that have reported." }),
         missingNodes: Type.Array(Type.String(), {
-          description: "The nodes with GPUs that are unreachable, or too old to report them.",
+          description: "The nodes with GPUs that are unreachable.",
           examples: [[]],
         }),
       },
@@ -272,8 +272,7 @@ export const showUsage = {
           }),
         ),
         missingNodes: Type.Array(Type.String(), {
-          description:
-            "The nodes that run some of the tasks, and are unreachable or too old to report usage.",
+          description: "The nodes that run some of the tasks, and are unreachable.",
           examples: [[]],
         }),
       },

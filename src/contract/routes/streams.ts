@@ -63,7 +63,7 @@ const OpenCommands = Type.Object(
   {
     commands: Type.Array(OpenCommand, { description: "Oldest first." }),
     missingNodes: Type.Array(Type.String(), {
-      description: "The live nodes that may have more, and are too old to say or did not respond.",
+      description: "The live nodes that may have more, and did not respond.",
       examples: [[]],
     }),
   },

@@ -142,7 +142,6 @@ const StepPreview = Type.Object({
   problem: textOrNull("Why its items cannot be read, so that it would fail."),
 });
 
-/** Not a parameter of `submitTask`, which an older node could ignore. */
 export const previewSubmission = {
   method: "POST",
   path: "/submission/preview",

@@ -56,7 +56,7 @@ const checkContext = Type.Object({
   retry: Type.Optional(retryPolicy),
 });
 
-const workerKind = Type.Union([Type.Literal("added"), Type.Literal("attached")]);
+const workerKind = Type.Literal("added");
 
 /** RPC requests. Kinds and field names are wire format: do not rename them. */
 export const question = Type.Union([

@@ -86,7 +86,7 @@ export interface RestoreCounts {
   readonly rerun: number;
   /** The cluster was resumed before, so nothing is paused, and only secrets were added. */
   readonly isResumed: boolean;
-  /** Set in the last batch, unless the node is too old to restore the owners' hours. */
+  /** Set in the last batch. Without it, the CLI of 0.5.0 says that the hours were not restored. */
   readonly readsHours?: boolean;
   readonly leftOut: readonly LeftOut[];
 }

@@ -18,7 +18,6 @@ export interface Installation {
 
 interface Built {
   readonly version: string;
-  /** Older nodes omit it. */
   readonly build?: Build | undefined;
 }
 
@@ -31,7 +30,7 @@ export function isSameBuild(a: Built, b: Built): boolean {
   return !hasHashes || a.build.arch !== b.build.arch || a.build.hash === b.build.hash;
 }
 
-/** `0.4.0-HASH`, as an installation names its directory, or else `0.4.0+COMMIT`. */
+/** `0.6.0-HASH`, as an installation names its directory, or else `0.6.0+COMMIT`. */
 export function buildName({ version, build }: Built): string {
   if (build?.hash !== undefined) return `${version}-${build.hash}`;
   return build?.commit ? `${version}+${build.commit}` : version;

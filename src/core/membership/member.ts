@@ -13,7 +13,6 @@ export interface MemberGroup {
   readonly tags: readonly string[];
   /** The number of workers that accept tasks, idle or busy. */
   readonly slots: number;
-  /** Older nodes omit it. */
   readonly isExternal?: boolean;
 }
 
@@ -58,6 +57,7 @@ export interface Unapplied {
 /**
  * A node's description of itself, gossiped to all members. Of two descriptions of one node, the one
  * with the greater (boot, incarnation) wins. Only the node itself increments either.
+ * A description from the address book may be of any release, and lack any optional field.
  * @see Das, Gupta, Motivala, "SWIM", 2002
  */
 export interface Member {
@@ -72,11 +72,11 @@ export interface Member {
   /** Its machine's name, looked up if `addresses` fail. Absent if it has fixed addresses. */
   readonly hostName?: string;
   readonly groups: readonly MemberGroup[];
-  /** Only GPU tasks take these. In `groups`, older nodes would count them for every task. */
+  /** Only GPU tasks take these. */
   readonly gpuSlots?: MemberGroup;
   /** Maps the name of each task type to its digest. Types that fail to load are omitted. */
   readonly types: Readonly<Record<string, string>>;
-  /** The same for the types that fail to load. Version 0.1.0 omits it. */
+  /** The same for the types that fail to load. */
   readonly invalidTypes?: Readonly<Record<string, string>>;
   /** An operator has told the node to accept no new tasks. */
   readonly cordoned: boolean;
@@ -101,17 +101,15 @@ export interface Member {
   readonly syncing: boolean;
   /** The Blanket version. */
   readonly version: string;
-  /** Older nodes omit it. */
   readonly build?: Build;
   /** Set if `blanket add` manages it. */
   readonly installation?: Installation;
-  /** Absolute path of the directory in which its tasks run. Older nodes omit it. */
+  /** Absolute path of the directory in which its tasks run. */
   readonly results?: string;
-  /** The node's store is unavailable, so it cannot even record outcomes. Older nodes omit it. */
+  /** The node's store is unavailable, so it cannot even record outcomes. */
   readonly storeless?: boolean;
   /** Why it cannot start commands. Empty or absent if it can. */
   readonly keeperProblem?: string;
-  /** Older nodes omit it. */
   readonly unapplied?: Unapplied;
   /** Its tasks can call it only with a token. */
   readonly confinesTasks?: boolean;
@@ -131,15 +129,15 @@ export interface Member {
   readonly awaitsIsolation?: boolean;
   /** Set if its slots follow the machine's load. `groups` then counts the maximum. */
   readonly autoSlots?: AutoSlots;
-  /** The features that it supports. Version 0.1.0 announces none. */
+  /** The features that it supports. */
   readonly features?: readonly string[];
-  /** The resources that it offers to tasks. Older nodes omit it. */
+  /** The resources that it offers to tasks. */
   readonly capacity?: Resources;
-  /** Absent for a node without GPUs, and for older nodes. */
+  /** Absent for a node without GPUs. */
   readonly gpus?: GpuCards;
   readonly gpusPerOwner?: number;
   readonly timeoutMsMax?: number;
-  /** Absent until its keeper has started, and for older nodes. */
+  /** Absent until its keeper has started. */
   readonly enforcement?: AnnouncedEnforcement;
   /** Its drivers besides the keeper. Absent if it has none. */
   readonly drivers?: readonly DriverOffer[];
@@ -178,7 +176,7 @@ export interface Vitals {
   readonly isolation?: number;
   /** A client waits on the node, so no change may be held back from it for a batch. */
   readonly follows?: boolean;
-  /** Position of the last task event that it published. Older nodes omit it. */
+  /** Position of the last task event that it published. */
   readonly told?: { readonly boot: number; readonly number: number };
 }
 

@@ -27,9 +27,7 @@ export function valueIn<K extends NamedKind>(
 
 /**
  * The value is in the field that the kind names, and is absent if the record was deleted. An
- * `@always` schedule is in the field `always`, so that an older node, which would fail on its
- * expression, takes it for deleted. Likewise, a person's schedule is in `personal`, because an
- * older node would start its runs without the person.
+ * `@always` schedule is in the field `always`, and a person's schedule is in `personal`.
  */
 export function valueOf(named: NamedHeader, kind: string = named.kind): unknown {
   const fields: Readonly<Record<string, unknown>> = named;

@@ -161,7 +161,7 @@ function ruleNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] 
 
 /**
  * A group is retried under its own id, so it can fail more than once. Those failures share a second
- * receipt: an older node would send a pending `failure` of a later round without end.
+ * receipt.
  */
 function retryNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
   const { spec, value } = record.decided;

@@ -41,7 +41,7 @@ export interface Manifest {
   readonly killGraceMs: number;
   readonly retry: RetryPolicy;
   readonly failuresMax: number;
-  /** For each attempt of an item. Absent if an older node, which trims the log itself, wrote it. */
+  /** For each attempt of an item. Absent in stored reports of packs whose whole log was limited. */
   readonly logBytesMax?: number;
   readonly outputs: readonly string[];
   readonly optionalOutputs: readonly string[];

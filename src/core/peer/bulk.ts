@@ -21,9 +21,9 @@ export type BulkRequest =
       /** Offset of the first byte. */
       readonly start: number;
     }
-  /** The task's directory, as a tar.gz. A node without the feature `transfers` sends all of it. */
+  /** The task's directory, as a tar.gz. */
   | ({ readonly kind: "archive"; readonly id: TaskId; readonly attempt?: number } & ArchivePart)
-  /** The findings, as lines of JSON. Needs the feature `log-search`. */
+  /** The findings, as lines of JSON. */
   | ({ readonly kind: "search" } & LogSearch)
   /** An uploaded file, by the SHA-256 of its content. */
   | { readonly kind: "blob"; readonly sha256: string }
@@ -34,7 +34,7 @@ export type BulkRequest =
       readonly start: number;
       readonly end: number;
     }
-  /** Frames in both directions. Needs the feature `streams`. */
+  /** Frames in both directions. */
   | ({ readonly kind: "stream" } & StreamRequest)
   /** Attached workers, which exist for as long as the stream stays open. */
   | { readonly kind: "workers"; readonly tags: readonly string[]; readonly count: number };

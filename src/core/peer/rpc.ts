@@ -32,7 +32,6 @@ export interface LeasedRun {
 /** An RPC over the control stream. Each request gets one response. */
 export type RpcRequest = TaskRequest | NodeRequest | HoursRequest;
 
-/** These need the feature `hours`. */
 export type HoursRequest =
   /** Like `compare`, for the trie of sheets. */
   | { readonly kind: "compare-sheets"; readonly prefixes: readonly string[] }
@@ -62,7 +61,7 @@ export type TaskRequest =
   | { readonly kind: "fetch"; readonly ids: readonly TaskId[] }
   /** Reads a voter's record of a task that may be uncommitted. Responds with `records`. */
   | { readonly kind: "draft"; readonly id: TaskId }
-  /** Finds a few tasks by id prefix or by name, which 0.1.0 ignores. Responds with `records`. */
+  /** Finds a few tasks by id prefix or by name. Responds with `records`. */
   | { readonly kind: "find"; readonly prefix: string; readonly name?: string }
   /** Anti-entropy: reads the Merkle trie at these id prefixes. Responds with `branches`. */
   | { readonly kind: "compare"; readonly prefixes: readonly string[] }
@@ -93,26 +92,26 @@ export type NodeRequest =
       readonly id: TaskId;
       readonly path: string;
       readonly attempt?: number;
-      /** Requests only `tarBytes`. An older node ignores this and describes the path. */
+      /** Requests only `tarBytes`. */
       readonly isMeasured?: true;
-      /** What to measure. Needs the feature `transfers`. */
+      /** What to measure. */
       readonly part?: Omit<ArchivePart, "withHistory">;
     }
   /** Responds with `done` if the timeout of this running task can change. Needs `amend`. */
   | { readonly kind: "retimable"; readonly id: TaskId }
   /** Asks the node to wake a machine on its subnet. */
   | { readonly kind: "wake"; readonly id: NodeId }
-  /** How much of these blobs the node has. Needs the feature `transfers`. */
+  /** How much of these blobs the node has. */
   | { readonly kind: "holding"; readonly hashes: readonly string[] }
-  /** Whether the node has this account, and lists it. Requires the feature `accounts`. */
+  /** Whether the node has this account, and lists it. */
   | { readonly kind: "account"; readonly name: string }
-  /** Which directory this account finds at a path. Requires the feature `local-directories`. */
+  /** Which directory this account finds at a path. */
   | { readonly kind: "directory"; readonly path: string; readonly account?: string }
   /** Replicates the caller's uploads to the called node's disk. Responds with `done`. */
   | { readonly kind: "hold"; readonly files: readonly FileReference[] }
   /**
-   * Has the called node fetch an ended attempt's directory from the caller. This and the next need
-   * the feature `copies`, and respond with `records` once the copy is on disk.
+   * Has the called node fetch an ended attempt's directory from the caller. This and the next
+   * respond with `records` once the copy is on disk.
    */
   | {
       readonly kind: "keep-copy";
@@ -129,7 +128,7 @@ export type NodeRequest =
       readonly createdAt: number;
       readonly tail: LogTail;
     }
-  /** Reads a kept log tail. Needs the feature `copies`. Responds with `tail`. */
+  /** Reads a kept log tail. Responds with `tail`. */
   | { readonly kind: "tail"; readonly id: TaskId }
   /** Validates a submission against a task type that the caller lacks. Responds with `spec`. */
   | {
@@ -138,11 +137,11 @@ export type NodeRequest =
       readonly submittedBy: string;
       readonly context?: CheckContext;
     }
-  /** Measures the running tasks among these. Needs the feature `usage`. Responds with `usage`. */
+  /** Measures the running tasks among these. Responds with `usage`. */
   | { readonly kind: "usage"; readonly ids: readonly TaskId[] }
-  /** Reads the node's cards. Needs the feature `gpu-cards`. */
+  /** Reads the node's cards. */
   | { readonly kind: "gpus" }
-  /** Lists the open commands, in one task or in all. Needs the feature `commands`. */
+  /** Lists the open commands, in one task or in all. */
   | { readonly kind: "commands"; readonly id?: TaskId }
   /** Responds with `type`. */
   | { readonly kind: "type"; readonly name: string }
@@ -152,8 +151,8 @@ export type NodeRequest =
       readonly kind: "add-workers";
       readonly tags: readonly string[];
       readonly count: number;
-      /** Older nodes also request `attached` workers this way. */
-      readonly workerKind: "added" | "attached";
+      /** Nodes of 0.5.0 require it. Attached workers come through a bulk stream. */
+      readonly workerKind: "added";
     }
   | {
       readonly kind: "change-worker";
@@ -165,26 +164,23 @@ export type NodeRequest =
       readonly kind: "checkpoint";
       readonly id: TaskId;
       readonly attempt: number;
-      /** Absent only together with `files`, which needs the feature `checkpoint-files`. */
+      /** Absent only together with `files`. */
       readonly text?: string;
       readonly files?: readonly string[];
     }
   /** Merges the caller's cluster secrets. Responds with `keyring` once they are on disk. */
   | { readonly kind: "keyring"; readonly keyring: Keyring }
-  /** Marks the node as leaving. Responds with `done`. Needs the feature `evacuate`. */
+  /** Marks the node as leaving. Responds with `done`. */
   | { readonly kind: "leave" }
-  /** Responds with `evacuation`. Needs the feature `evacuate`. */
+  /** Responds with `evacuation`. */
   | { readonly kind: "evacuation" }
-  /**
-   * Takes over some of the stranded tasks, or else the ended group `id`. Responds with `done`.
-   * Needs the feature `takeover`.
-   */
+  /** Takes over some of the stranded tasks, or else the ended group `id`. Responds with `done`. */
   | { readonly kind: "take-over"; readonly id?: TaskId }
   /** Sends a test message to a channel that the node announces. Responds with `channel-test`. */
   | { readonly kind: "test-channel"; readonly name: string; readonly account?: string }
-  /** Responds with `deliveries`. Needs the feature `hooks`. */
+  /** Responds with `deliveries`. */
   | { readonly kind: "deliveries" }
-  /** Cordons or uncordons the node. Responds with `done`. Older nodes ignore `isDraining`. */
+  /** Cordons or uncordons the node. Responds with `done`. */
   | { readonly kind: "cordon"; readonly isCordoned: boolean; readonly isDraining?: boolean };
 
 /** The response to an {@link RpcRequest}. */

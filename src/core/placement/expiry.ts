@@ -8,7 +8,7 @@ export function expiryOf({ decided, createdAt = 0 }: Expiring): number | undefin
   if (!canExpire(decided)) return undefined;
   const { expires, startBy = 0, schedule, member } = decided.spec;
   const { n, rev } = decided.value;
-  // A user who pauses or edits a run decides its time. An older node copies the field into a retry.
+  // A user who pauses or edits a run decides its time. A stored retry may have the field too.
   const isDue = schedule && !member && n === 0 && rev === 0 && startBy > createdAt;
   return expires ?? (isDue ? startBy : undefined);
 }

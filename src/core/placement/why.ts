@@ -130,10 +130,7 @@ export function whyNotStarted(needs: Needs, idle: readonly WorkerGroup[]): strin
   return isReading ? "nvidia-smi has not yet said which GPUs are free" : "";
 }
 
-/**
- * A hold without `keptFor` is that of an older node, or no particular task is in question. If it
- * has the same needs, it may be for this very task.
- */
+/** For a hold without `keptFor`. If it has the same needs, it may be for this very task. */
 function isFreeFor(needs: Needs, room: Room | undefined): boolean {
   const fit = fitOf(needs, room);
   if (fit !== "held") return fit === "now" && !room?.isSlotHeld;

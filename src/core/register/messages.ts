@@ -45,7 +45,7 @@ export interface AcceptRequest {
   readonly value: Value;
   /** The spec that `value` refers to. A voter that stores a value must also store its spec. */
   readonly content: Content;
-  /** Requests a promise for this higher ballot, without time checks. Older voters ignore it. */
+  /** Requests a promise for this higher ballot, without time checks. */
   readonly next?: Ballot;
 }
 

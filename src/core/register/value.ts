@@ -46,7 +46,7 @@ export interface Outcome {
   readonly reason?: string;
   /**
    * Read it with `outcomeCause`. An outcome that several nodes compute must not have one, because
-   * an older node would compute it without.
+   * nodes of 0.5.0 compute it without.
    */
   readonly cause?: TaskCause;
   /** The `NAME=value` lines that the command wrote to `$BLANKET_OUTPUT`. */

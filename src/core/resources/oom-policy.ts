@@ -13,8 +13,8 @@ interface Options {
 }
 
 /**
- * The default is not stored, so that `run -i` needs no feature that an older node lacks. Without a
- * terminal, `here` stands in for a batch command, whose killed child must not become a success.
+ * The default is not stored. Without a terminal, `here` stands in for a batch command, whose killed
+ * child must not become a success.
  */
 export function oomPolicyOf({ oomPolicy, interactive, here, tty }: Options): OomPolicy {
   const isSession = interactive === true && (here !== true || tty === true);

@@ -15,7 +15,7 @@ export const builtInResources: readonly string[] = ["cpus", "memory", "gpus", "p
 export const millicoresPerCpu = 1_000;
 
 /**
- * A quarter of a GPU is `{ gpus: 1, "gpus:share": 250 }`, because older nodes decode only whole
+ * A quarter of a GPU is `{ gpus: 1, "gpus:share": 250 }`, because specs hold only whole
  * numbers. Users cannot write this name.
  */
 export const gpuShareKey = "gpus:share";

@@ -53,11 +53,10 @@ export interface Keeping {
 export interface Occupancy {
   /** The sum of what its attempts have reserved. */
   readonly used: Resources;
-  /** Set while an attempt has a GPU; by older nodes, only for a share. It overrides `used`. */
+  /** Set while an attempt has a GPU. It overrides `used`. */
   readonly gpusFree?: GpusFree;
   /** What it keeps for a waiting task. Tasks behind that one get only the rest. */
   readonly held?: Resources;
-  /** Older nodes omit it. */
   readonly heldFor?: Keeping;
   /** The cards that this task accepts. */
   readonly heldGpus?: GpuOptions;
@@ -68,7 +67,7 @@ export interface Occupancy {
 /** The resources that a group of workers draws on. */
 export interface Room extends Occupancy {
   readonly capacity: Resources;
-  /** In the order of `gpusFree`. Older nodes omit it. */
+  /** In the order of `gpusFree`. */
   readonly gpus?: GpuCards;
   /** Another scheduler finds the resources, so every task fits. */
   readonly isUnbounded?: true;
@@ -232,7 +231,7 @@ export function countThatFit(demand: Demand, room: Room | undefined): number {
   );
 }
 
-/** The room as it is gossiped. Older nodes read only `used`, where a shared GPU counts once. */
+/** The room as it is gossiped. In `used`, a shared GPU counts once. */
 export function toOccupancy({ capacity: _capacity, gpus: _gpus, ...occupancy }: Room): Occupancy {
   const { used, gpusFree } = occupancy;
   if (gpusFree === undefined || !(gpuShareKey in used)) return occupancy;

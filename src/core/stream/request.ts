@@ -12,7 +12,7 @@ export interface StreamRequest {
   readonly isAdmin: boolean;
   /** Set if the caller has any. */
   readonly limits?: CallerLimits | undefined;
-  /** The person who calls, as the owner of their tasks. An older node does not send it. */
+  /** The person who calls, as the owner of their tasks. */
   readonly owner?: string;
 }
 

@@ -4,10 +4,7 @@
 
 import type { Environment } from "../task-type/environment.ts";
 
-/**
- * Clients add this to the caller's environment, as in `uid=1000 umask=027 stack=unlimited`. An
- * older node drops it, like every `BLANKET_` variable of a caller, and still runs the task.
- */
+/** Clients add this to the caller's environment, as in `uid=1000 umask=027 stack=unlimited`. */
 export const callerVariable = "BLANKET_CALLER";
 
 interface Limit {

@@ -72,7 +72,7 @@ export function shortened(chain: Chain, kept: number): Chain {
 }
 
 /**
- * For exports and backups, which older releases must be able to read. It renumbers the epochs, so
+ * For exports and backups, whose formats have no summary. It renumbers the epochs, so
  * nobody may vote on the result: an imported task has ended, and a restored one gets a new chain.
  */
 export function withoutSummary<T extends HasChain>(record: T): T {

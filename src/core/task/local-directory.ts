@@ -14,7 +14,7 @@ import { type LocalDirectory, sealedEnvironmentOf } from "./file-reference.ts";
 import { requiredDirectory } from "./sealed-environment.ts";
 import type { TaskSpec } from "./spec.ts";
 
-/** The id of the caller's directory. It is a sealed variable, because older nodes ignore those. */
+/** The id of the caller's directory. It travels as a sealed variable. */
 export const directoryIdVariable = "BLANKET_CWD_ID";
 
 export interface DirectoryNeed {

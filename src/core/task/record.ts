@@ -131,7 +131,7 @@ export function withSpec(record: TaskRecord, spec: TaskSpec): TaskRecord {
 /** The last attempt that its owner chose to stop. */
 export interface Preemption {
   readonly attempt: number;
-  /** The waiting task. Older nodes require an id, so in a drain it is the victim's own. */
+  /** The waiting task. The field is required, so in a drain it is the victim's own. */
   readonly by: TaskId;
   /** The name of the node, if it is being drained. */
   readonly drain?: string;

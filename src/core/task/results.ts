@@ -39,7 +39,7 @@ export interface ArchivePart extends ArchiveFilter {
   readonly offset?: number;
   /** The directory and the logs of this item, instead of the pack's. */
   readonly item?: ItemPart;
-  /** Adds the usage history, for a copy or a backup. An older node has none, and ignores this. */
+  /** Adds the usage history, for a copy or a backup. */
   readonly withHistory?: boolean;
 }
 

@@ -124,7 +124,7 @@ export interface TaskSpec extends UserFields, Requirements, Person {
   readonly isManualRun?: true;
   /** For a run: identifies the schedule's task that it was made from. A retry keeps it. */
   readonly templateHash?: string;
-  /** A schedule's run expires at this time if it has never started. Older nodes start it late. */
+  /** A schedule's run expires at this time if it has never started. */
   readonly startBy?: number;
   /** An anacron job starts only in these hours of the day. `to` is exclusive. */
   readonly hours?: { readonly from: number; readonly to: number; readonly timezone: string };

@@ -142,7 +142,7 @@ function clearable<Properties extends Type.TProperties>(properties: Properties) 
   };
 }
 
-/** An export has these, so that an import keeps the person. An older node refuses them. */
+/** An export has these, so that an import keeps the person. */
 export const SchedulePerson = Type.Object({
   account: Type.Optional(
     Type.String({
