@@ -133,7 +133,8 @@ const submissions: readonly (Refusal & {
     body: '{"type": "bash_task", "environment": {"BYTES": "a\0b"}}',
     status: 400,
     code: "BODY_MALFORMED",
-    says: "is not JSON",
+    // A JSON body fails in the decoder, and a form's field in the parser.
+    says: /has NUL bytes|Bad control character/,
   },
   {
     name: "a NUL in the key",
