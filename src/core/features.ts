@@ -20,9 +20,6 @@ export const checkpointFilesFeature = "checkpoint-files";
 /** The option `checkpointPaths`, and the key `checkpoint_paths`. */
 export const checkpointPathsFeature = "checkpoint-paths";
 
-/** The node preempts its preemptible tasks when it is drained. */
-export const drainPreemptsFeature = "drain-preempts";
-
 /** Uploads with their modification times. */
 export const fileTimesFeature = "file-times";
 
