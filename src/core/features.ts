@@ -2,8 +2,8 @@
 // know, but would run the task without them. So a spec lists the features that it requires, and
 // nodes announce the features that they support.
 //
-// The constants below are the baseline's names that specs contain. They are part of the stored form:
-// each node computes the first records of members and cleanups by itself, and all must agree.
+// The constants below are the baseline's names that specs contain. They are part of the stored
+// form: each node computes the first records of members and cleanups, and all must agree.
 
 /** Tasks, schedules and access tokens that belong to a Unix account. */
 export const accountsFeature = "accounts";

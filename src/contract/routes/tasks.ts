@@ -3,7 +3,7 @@ import { Type } from "typebox";
 import { limits } from "../../core/limits.ts";
 import type { Route } from "../rest/route.ts";
 import { KeptForOthers, KeptRoom } from "./kept-room.ts";
-import { Node } from "./nodes.ts";
+import { Node } from "./node-schema.ts";
 import { PoolTask } from "./pools.ts";
 import {
   CommaList,

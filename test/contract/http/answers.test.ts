@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, expectTypeOf, it } from "vitest"
 
 import type { AssignmentAnswer } from "../../../src/contract/routes/external.ts";
 import type { Members, Step } from "../../../src/contract/routes/group.ts";
-import type { Node } from "../../../src/contract/routes/nodes.ts";
+import type { Node } from "../../../src/contract/routes/node-schema.ts";
 import type { Task } from "../../../src/contract/routes/task.ts";
 import type { WhyAnswer } from "../../../src/contract/routes/tasks.ts";
 import type { Worker } from "../../../src/contract/routes/workers.ts";
