@@ -1,5 +1,5 @@
 /**
- * Goal: the archives and pack logs of every release are read whole.
+ * Goal: the archives, pack logs and files of items of every release are read whole.
  * Method: the disk adapter reads the files that write-fixtures.ts took from each release.
  */
 import { execFileSync } from "node:child_process";
@@ -12,6 +12,7 @@ import { expect, test } from "vitest";
 import { createKeptTasks } from "../../../../src/adapters/files-disk/kept-tasks.ts";
 import { readHole } from "../../../../src/adapters/files-disk/log-holes.ts";
 import { Task } from "../../../../src/contract/routes/task.ts";
+import { readStoredItems } from "../../../../src/core/group/item-file.ts";
 import { parseReport, reportName } from "../../../../src/core/pack/report.ts";
 import { itemFiles } from "../../../../src/engine/items/item-files.ts";
 import { archivedTasks } from "../../../../src/engine/query/archived-tasks.ts";
@@ -55,4 +56,11 @@ test("each item of a pack of 0.3.0 lacks its part of the hole in the pack's log"
     { from: 0, to: 2 * mebibyte },
     undefined,
   ]);
+});
+
+test("the items that 0.5.0 stored as UTF-16 without a byte order mark stay the same", () => {
+  const bytes = readFileSync(fixture("items-0.5.0.bin"));
+  expect([...bytes.subarray(0, 2)]).toEqual([0x6f, 0]);
+  const items = readStoredItems(bytes, "lines", "items");
+  expect([items.count, items.at(0).text, items.at(1).text]).toEqual([2, "otter", "badger"]);
 });

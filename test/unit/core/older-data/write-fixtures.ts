@@ -95,6 +95,14 @@ const scenarios: Record<string, (start: Start, path: string) => Promise<void>> =
     await saveStore(node, path);
   },
 
+  async "items-0.5.0"(start, path) {
+    const node = await start({ items: Buffer.from("otter\nbadger\n", "utf16le").toString() });
+    const id = await node.blanket("run", "--each", "items", "--quiet", "--", "true");
+    await node.reaches(id, "SUCCESS");
+    const [blob = ""] = fs.globSync(join(node.dataDirectory, `**/${"[0-9a-f]".repeat(64)}`));
+    fs.copyFileSync(blob, `${path}.bin`);
+  },
+
   "archive-0.1.0": (start, path) => archive(start, path, "echo_task"),
   "archive-0.2.0": (start, path) => archive(start, path, "greet"),
   "archive-0.3.0": (start, path) => archive(start, path, "greet"),
