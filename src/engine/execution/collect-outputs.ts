@@ -1,6 +1,5 @@
 import { bytesText, joinChunks } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { supports } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { staysOn } from "../../core/membership/sleep.ts";
@@ -187,11 +186,9 @@ async function candidates(
   const { members, ports, options } = deps;
   const isLarge = !members.isAlone() && largeBlobs([blob], options.largeBytes).length > 0;
   const readers = isLarge ? await deps.nodesOfReaders(record) : [];
-  // A node without the feature would prune the blob, and a leaving one may count as empty.
-  const canKeep = (node: NodeId): boolean =>
-    !members.isLeaving(node) &&
-    supports({ requires: ["outputs"] }, members.find(node)?.member.features);
-  const nodes = rendezvousOrder(ports.hash, blob.sha256, members.others().filter(canKeep));
+  // A leaving node may count as empty.
+  const staying = members.others().filter((node) => !members.isLeaving(node));
+  const nodes = rendezvousOrder(ports.hash, blob.sha256, staying);
   return secondCopyOrder(options.nodeId, nodes, readers, (node) => {
     const member = members.find(node)?.member;
     return member !== undefined && staysOn(member);

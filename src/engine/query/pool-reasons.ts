@@ -6,17 +6,15 @@ import { describeShortage } from "../../core/pool/view.ts";
 import type { Reason } from "../../core/task/causes.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
-import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import type { EnginePorts } from "../base/ports.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
 import { whyNoQuorum } from "../consensus/take-over.ts";
-import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 
 export interface PoolReasonDeps {
   readonly ports: EnginePorts;
-  readonly options: EngineOptions;
   readonly replica: Pick<Replica, "live">;
   readonly named: NamedIndex;
   readonly members: Members;
@@ -49,9 +47,6 @@ export function whyPoolHeld(deps: PoolReasonDeps, name: string): Reason | undefi
   const { ports, replica, members, keySpace } = deps;
   const record = replica.live(namedId(ports.hash, "pool", name))?.published;
   if (record !== undefined) return whyNoQuorum(members, votersOf(record));
-  if (featuresSomeNodeLacks(deps, { requires: ["pool"] }).length > 0) {
-    return { cause: "pool", text: "a live node does not support pools; upgrade it" };
-  }
   const voters = keySpace.voters()?.voters;
   return voters && whyNoQuorum(members, voters);
 }

@@ -5,7 +5,7 @@ import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
-import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
+import { hasTags, needsOf } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { runId, templateHash, uncheckedSpec } from "../../core/schedule/runs.ts";
 import {
@@ -170,7 +170,7 @@ function pinningFailure(deps: RunPlannerDeps, spec: TaskSpec, count = 1): string
     return `could not start: ${count} nodes are eligible, and a tick can run on at most ${limits.fanOutMax}; select fewer with tags`;
   }
   if (count > 0) return undefined;
-  return `could not start: ${whyUnrunnable(deps, runNeeds(spec)) ?? "no live node accepts it"}`;
+  return `could not start: ${whyUnrunnable(deps, needsOf(spec)) ?? "no live node accepts it"}`;
 }
 
 function nodesFor(
@@ -181,7 +181,7 @@ function nodesFor(
 ): readonly string[] | undefined {
   const { nodes } = schedule.definition;
   if (nodes === undefined) return undefined;
-  const needs = runNeeds(withPerson(spec, schedule));
+  const needs = needsOf(withPerson(spec, schedule));
   const ready = members.eligible(needs);
   // A node that is starting takes its run in a moment.
   const isEnough = nodes !== "all" && ready.length >= nodes;
@@ -193,10 +193,6 @@ function nodesFor(
   // A run that is pinned to a sleeping machine wakes it.
   for (const { seen } of wakeableFor({ ports, members }, needs)) names.add(seen.member.name);
   return [...names].slice(0, nodes === "all" ? undefined : nodes).toSorted();
-}
-
-function runNeeds(spec: TaskSpec): Needs {
-  return { ...needsOf(spec), requires: [...(spec.requires ?? []), "schedule"] };
 }
 
 function planRun(
@@ -223,7 +219,7 @@ function runnerFor(
   run: PlannedRun,
 ): NodeId | undefined {
   if (outbox.voters.length === 1) return undefined;
-  const nodes = members.preferred(runNeeds(outbox.spec));
+  const nodes = members.preferred(needsOf(outbox.spec));
   const ranked = rendezvousOrder(ports.hash, runId(ports.hash, outbox, run), nodes);
   return members.sleepersLast(ranked)[0];
 }
