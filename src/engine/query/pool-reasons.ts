@@ -6,7 +6,7 @@ import { describeShortage } from "../../core/pool/view.ts";
 import type { Reason } from "../../core/task/causes.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
-import type { EnginePorts } from "../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
 import { whyNoQuorum } from "../consensus/take-over.ts";
 import type { Members } from "../membership/members.ts";
@@ -15,6 +15,7 @@ import type { Replica } from "../replica/replica.ts";
 
 export interface PoolReasonDeps {
   readonly ports: EnginePorts;
+  readonly options: EngineOptions;
   readonly replica: Pick<Replica, "live">;
   readonly named: NamedIndex;
   readonly members: Members;
