@@ -2,7 +2,6 @@ import type { Client } from "../../client/client.ts";
 import { hasCode } from "../../client/failures.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { StepCondition } from "../../core/group/dependency.ts";
-import { statusOf } from "../../core/group/status.ts";
 import type { DependencyView } from "../../core/group/view.ts";
 import type { Why } from "../../core/placement/explanation.ts";
 import { stepNamesOf, writtenGates, writtenNeeds } from "../../core/task-type/type-view.ts";
@@ -173,7 +172,7 @@ async function explainMembers(
       : renderWhy(why, screen, outer);
     return `${member.step === null ? "Member" : "Step"} ${await waitingLabel(client, member)}: ${text}`;
   }
-  const obstacle = task.group?.running === 0 && statusOf(task.group, task.reason)?.obstacle;
+  const obstacle = task.group?.running === 0 && task.group.status?.obstacle;
   if (obstacle) return `  ${harmless(obstacle)}\n`;
   const { maxParallel = null, waiting = 0 } = task.group ?? {};
   return maxParallel === null || waiting === 0

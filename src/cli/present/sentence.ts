@@ -1,6 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import { withoutCounts } from "../../core/group/counts.ts";
-import { describeStatus, statusOf } from "../../core/group/status.ts";
+import { describeStatus } from "../../core/group/status.ts";
 import type { GroupView } from "../../core/group/view.ts";
 import { causeOf } from "../../core/task/causes.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
@@ -40,8 +40,8 @@ export function cancelledSentence(task: TaskView, now: number): string {
 }
 
 function whyNotCancelled(task: TaskView, now: number): string {
-  const { group, reason } = task;
-  const status = group && statusOf(group, reason);
+  const { group } = task;
+  const status = group?.status;
   if (!group || status?.stopping !== "cancelled") return taskDetail(task, now);
   return describeStatus(group, { ...status, stopping: null });
 }
@@ -102,7 +102,7 @@ function groupSentence(task: TaskView, group: GroupView, now: number): string {
 
 /** Such as a full `max_runs`. A member's obstacle is left to `why`, except in a gang. */
 function whyWaiting({ reason }: TaskView, group: GroupView): string {
-  const status = statusOf(group, reason);
+  const { status = null } = group;
   if (status === null || status.stopping !== null) return reason ?? "";
   return group.gang ? (status.obstacle ?? "") : "";
 }

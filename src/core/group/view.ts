@@ -18,7 +18,7 @@ export interface GroupCounts {
 }
 
 export interface GroupView extends GroupCounts {
-  /** Null if the task has ended, or its reason has no counts. Read it with `statusOf`. */
+  /** Null if the task has ended, or its reason has no counts. */
   readonly status?: GroupStatus | null;
   readonly kind: "array" | "workflow";
   readonly maxParallel: number | null;
