@@ -1,5 +1,6 @@
 /** The release's command line and TypeScript client against a node of this version. */
 import { readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { userInfo } from "node:os";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -9,7 +10,7 @@ import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { TestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 import { current, importFrom, release, runCli, runCliJson, startNode } from "./support/builds.ts";
-import { outputOf, script } from "./support/requests.ts";
+import { call, outputOf, script } from "./support/requests.ts";
 import { storeUploads } from "./support/stored-work.ts";
 
 const containing = (fields: object) => expect.arrayContaining([expect.objectContaining(fields)]);
@@ -147,4 +148,18 @@ test("this version's client repeats a key that the release's client has used", a
 
   const { id } = (await before.submit(fields, files)).task;
   expect(await client.submit(fields, files)).toMatchObject({ created: false, task: { id } });
+});
+
+test("a repeated import of a crontab keeps a job's input and user", async () => {
+  const { username } = userInfo();
+  const crontab = join(await tempDirectory(), "jobs");
+  writeFileSync(crontab, `@yearly ${username} cat%one%two\n`);
+  const importIt = () => json("schedule", "import", crontab, "--system", "--paused");
+  await importIt();
+  const [{ name }] = await call(node, "GET", "/schedule/");
+  await call(node, "PATCH", `/schedule/${name}`, { task: { priority: 1 } });
+  await importIt();
+  expect(await call(node, "GET", "/schedule/")).toMatchObject([
+    { task: { cronInput: "one\ntwo", cronUser: username, priority: 1 } },
+  ]);
 });
