@@ -183,7 +183,7 @@ function linked(text: string): string {
 function markUp(text: string): string {
   return text
     .replaceAll(
-      /\bdocs\/([a-z-]+)\.md(#[a-z-]+)?/g,
+      /\bdocs\/([a-z-]+)\.md(#[a-z\d-]+)?/g,
       (_all, page: string, place = "") => `[${page}.md](${page}.md${place})`,
     )
     .replaceAll(

@@ -6,27 +6,29 @@ import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { orUndefined } from "../core/errors.ts";
-import { sleepsFeature, wakeOnLanFeature } from "../core/features.ts";
 
 /** The version that runs this code. */
 export const ownDirectory = resolve(fileURLToPath(new URL("../..", import.meta.url)));
 
-/** `release.json`, which an archive has and a checkout does not. */
+/**
+ * `release.json`, which an archive has and a checkout does not. The file of an installed version
+ * may lack the optional fields.
+ */
 export interface Release {
   readonly version: string;
   readonly commit: string | null;
   readonly arch: string;
   /** A hash of its files. */
   readonly build: string;
-  /** The time of its commit, in seconds since 1970. Older releases omit it. */
+  /** The time of its commit, in seconds since 1970. */
   readonly time?: number;
-  /** The store schema that it writes. Older releases omit it, and write 1. */
+  /** The store schema that it writes. The default is 1. */
   readonly schema?: number;
-  /** The features that its node announces. Older releases omit them. */
+  /** The features that its node announces. */
   readonly features?: readonly string[];
 }
 
-/** `installation.json`, which is beside the versions. Version 0.3.0 writes none. */
+/** `installation.json`, beside the versions. An installation without it has the default paths. */
 export interface InstallationRecord {
   readonly format: 1;
   /** The name of its systemd unit, without `.service`. */
@@ -39,22 +41,10 @@ export interface InstallationRecord {
   readonly variables: Readonly<Record<string, string>>;
   /** How ssh reaches it, as it was given to `add` or `upgrade`. */
   readonly destination?: string;
-  /** The version that `upgrade --rollback` returns to, such as `0.3.0-3fa94c01b2d7`. */
+  /** The version that `upgrade --rollback` returns to, such as `0.5.0-3fa94c01b2d7`. */
   readonly previous?: string;
   /** Lingering was off before, so `uninstall` turns it off again. */
   readonly hasEnabledLingering?: boolean;
-}
-
-/** Older releases know only the default paths, and cannot try an `add` or go to another version. */
-export function knowsRecords(release: Release | undefined): boolean {
-  return release?.time !== undefined;
-}
-
-const featureOfKey = { sleeps: sleepsFeature, wake_on_lan: wakeOnLanFeature };
-
-/** Older releases refuse a config file with such a key, even if it is false. */
-export function knowsKey(release: Release | undefined, key: keyof typeof featureOfKey): boolean {
-  return release?.features?.includes(featureOfKey[key]) === true;
 }
 
 /** Of two builds of one version, the one with the earlier commit is older. */

@@ -64,9 +64,6 @@ export const sealedFeature = "sealed-environment";
 /** Workflows and schedules with a sealed environment. */
 export const sealedRunsFeature = "sealed-runs";
 
-/** The node chooses no voter that has the setting `sleeps`. */
-export const sleepsFeature = "sleeps";
-
 /** The options `tty`, `interactive`, `here` and `ports`. */
 export const streamsFeature = "streams";
 
@@ -75,9 +72,6 @@ export const submittedFilesFeature = "submitted-files";
 
 /** Tasks that keep the limit of `timeout_max`, and pass it to their members and cleanups. */
 export const timeoutMaxFeature = "timeout-max";
-
-/** The node knows the setting `wake_on_lan`, and wakes the machines that have it. */
-export const wakeOnLanFeature = "wake-on-lan";
 
 /** The oldest release whose nodes may run beside this one. */
 export const baselineRelease = { version: "0.5.0", commit: "703436e2" } as const;

@@ -44,7 +44,6 @@ describe("a server with two desktops", () => {
   const nodeOf = async (name: string) =>
     (await json("ls nodes")).find((node) => node.name === name);
   const linesIn = async (file: string) => Number(await output(`wc -l <${file}`));
-  const configOfOtter = () => desktops()[0].ada.output("cat .config/blanket/blanket.toml");
   let archive: string;
 
   function untilDesktopsAre(...states: readonly string[]) {
@@ -187,18 +186,5 @@ describe("a server with two desktops", () => {
     expect(back).toMatchObject({ ...skipped, out: saying(/rabbit runs \S+-first/) });
     await otter.boot();
     await untilOtterIs("alive");
-  });
-
-  test("a release without the setting never gets a config file with it", async () => {
-    const older = site().archiveWith("older", "", { time: 1, features: undefined });
-    const goBack = `blanket upgrade otter --watch 0s --archive ${older}`;
-    expect(await run(goBack)).toMatchObject({ code: 1, err: saying(/add --no-sleeps otter/) });
-    await output(`blanket add --no-sleeps otter ${archive}`);
-    expect(await run(goBack)).toMatchObject({ code: 0, err: saying(/choose badger to vote/) });
-    expect(await run(`blanket add --sleeps otter ${archive}`)).toMatchObject({
-      code: 1,
-      err: saying(/does not know --sleeps.*blanket upgrade/),
-    });
-    expect(await configOfOtter()).not.toContain("sleeps");
   });
 });

@@ -1,6 +1,7 @@
-import { isOlder, knowsRecords } from "../../config/installed.ts";
+import { isOlder } from "../../config/installed.ts";
 import { machineKey, shortName, thisMachine } from "../../config/machine.ts";
 import { buildName } from "../../core/membership/build.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { Command } from "../command.ts";
@@ -21,7 +22,19 @@ import {
   readHosts,
   refuse,
 } from "../install/hosts.ts";
-import { absence, failure, type Note, type Outcome } from "../install/request.ts";
+import {
+  absence,
+  failure,
+  type Note,
+  type Outcome,
+  type Upgrade as UpgradeRequest,
+} from "../install/request.ts";
+import {
+  isReleaseTooOld,
+  tooOldText,
+  whyClusterTooOld,
+  whyTooOldToReturn,
+} from "../install/too-old.ts";
 import { type Planned, planUpgrade } from "../install/upgrade-plan.ts";
 import { renderTable } from "../present/table.ts";
 import { readScreen } from "../terminal/screen.ts";
@@ -32,6 +45,7 @@ const aboutLeases =
 const aboutUnmanaged = "`blanket add --self` on its machine makes a node a managed service";
 
 const upgradeFlags = {
+  self: { kind: "switch", summary: "Upgrade this machine without ssh, after the named hosts." },
   rollback: { kind: "switch", summary: "Return to the version before the last upgrade." },
   watch: {
     kind: "text",
@@ -56,9 +70,10 @@ export class Upgrade extends Command {
   static override description = [
     "Restarts the node of each host with this version, while its tasks keep running. It goes on to the next host when the node is in sync, has run a test task and has stayed up for a while, so a cluster of three or more keeps working. The hosts must have been set up with `blanket add`.",
     "Without hosts, it shows a plan for the whole cluster of the node that you call, and asks. It exits with code 1 if a node remains on another build, except for a machine that sleeps and is off, which it skips.",
+    "It refuses a cluster in which a node older than 0.5.0 is running; see docs/install.md#from-a-release-before-050.",
     "If the new version fails, the old one is put back and the command stops with exit code 1. See docs/install.md#upgrade.",
   ].join("\n\n");
-  static override usage = "upgrade [[USER@]HOST…]";
+  static override usage = "upgrade [--self] [[USER@]HOST…]";
   static override examples = [
     "blanket upgrade",
     "blanket upgrade otter --dry-run",
@@ -77,7 +92,8 @@ export class Upgrade extends Command {
     if (flags.rollback) refuseFlags(flags, ["archive"], "does not go together with --rollback");
     const watchMs =
       flags.watch === undefined ? undefined : readDurationFlag("--watch", flags.watch);
-    const [named, archives] = [readHosts(args.host), await openArchives(flags.archive)];
+    const named = [...readHosts(args.host), ...(flags.self ? [{ host: undefined }] : [])];
+    const archives = await openArchives(flags.archive);
     const hosts = named.length > 0 ? named : await agreeOnPlan(archives, flags);
     const outcomes = await upgradeAll(hosts, archives, flags, watchMs);
     refuse(
@@ -99,15 +115,9 @@ export class Upgrade extends Command {
 async function agreeOnPlan(archives: Archives, flags: Flags): Promise<readonly Planned[]> {
   const machine = thisMachine();
   const here = { key: machineKey(machine), name: shortName(machine.name) };
-  const { visits, unmanaged } = planUpgrade(
-    await connect(flags).nodes(),
-    here,
-    flags.rollback === true,
-  );
-  const none = flags.rollback
-    ? "no node has a previous version to return to."
-    : `no node was installed by \`blanket add\`; ${aboutUnmanaged}.`;
-  refuse(visits.length === 0 && none);
+  const nodes = await connect(flags).nodes();
+  const { visits, unmanaged } = planUpgrade(nodes, here, flags.rollback === true);
+  refuse(flags.rollback ? whyNoRollbackPlan(visits) : whyNoUpgradePlan(visits, nodes));
   const rows: string[][] = [];
   for (const each of visits.filter(({ isAsleep }) => !isAsleep)) {
     const { name, build, installation } = each.node;
@@ -126,6 +136,16 @@ async function agreeOnPlan(archives: Archives, flags: Flags): Promise<readonly P
   if (count > 0 && !flags.yes && !flags["dry-run"])
     await confirm(`${verb} ${counted(count, "host")}?`);
   return visits;
+}
+
+function whyNoUpgradePlan(visits: readonly Planned[], nodes: readonly NodeView[]) {
+  const none = `no node was installed by \`blanket add\`; ${aboutUnmanaged}.`;
+  return whyClusterTooOld(nodes) ?? (visits.length === 0 && none);
+}
+
+function whyNoRollbackPlan(visits: readonly Planned[]): string | undefined {
+  if (visits.length === 0) return "no node has a previous version to return to.";
+  return visits.map(({ node }) => whyTooOldToReturn(node.installation?.previous)).find(Boolean);
 }
 
 async function upgradeAll(
@@ -154,16 +174,26 @@ async function upgradeAll(
     if (outcomes.length === 0) say(aboutLeases);
     const earlier = outcomes.flatMap(({ upgraded }) => upgraded ?? []);
     const request = { isForced, isDryRun, isRollback, watchMs, earlier, nodeId: node?.id };
-    const outcome = await session.run({ action: "upgrade", ...request }, facts, archive);
+    const obstacle = isReleaseTooOld(facts.release) ? await findObstacle(flags) : undefined;
+    const outcome = await session.run({ action: "upgrade", ...request, obstacle }, facts, archive);
     outcomes.push(outcome);
     return outcome;
   });
   return outcomes;
 }
 
-function whyNoRollback({ current, release }: HostFacts): string | undefined {
-  if (knowsRecords(release)) return undefined;
-  return `${current} has kept no previous version; pass an older release with --archive instead.`;
+function whyNoRollback({ current, release, previous }: HostFacts): string | undefined {
+  if (!isReleaseTooOld(release)) return whyTooOldToReturn(previous);
+  return `it has ${current}, which is ${tooOldText}, and cannot go back any further.`;
+}
+
+/** The node that we call may be stopped too, or belong to another cluster than the named hosts. */
+async function findObstacle(flags: Flags): Promise<UpgradeRequest["obstacle"]> {
+  const nodes = await connect(flags)
+    .nodes()
+    .catch(() => []);
+  const text = whyClusterTooOld(nodes);
+  return text === undefined ? undefined : { nodeIds: nodes.map(({ id }) => id), text };
 }
 
 function noteIfOlder(archive: Archive, { current, release }: HostFacts, note: Note): boolean {

@@ -2,16 +2,17 @@
 
 import type { Client } from "../../client/client.ts";
 import { until } from "../../client/retry.ts";
-import { knowsRecords, knowsKey, type Release } from "../../config/installed.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { harmless } from "../../present/harmless.ts";
+import { upgradeRemedy } from "../../present/older-nodes.ts";
 import { isSleepIgnored, quorumText, sleepIgnoredText } from "../../present/sleep.ts";
 import { say } from "../terminal/terminal.ts";
 import type { Archives } from "./archive.ts";
-import { type HostFacts, whyClockWrong, whyUnfit } from "./host-facts.ts";
+import { whyClockWrong, whyUnfit } from "./host-facts.ts";
 import { type Host, refuse, type Work } from "./hosts.ts";
 import { unreachable } from "./reach.ts";
-import type { Addition, Note, Outcome, Settings } from "./request.ts";
+import type { Addition, Note, Outcome } from "./request.ts";
+import { isReleaseTooOld, tooOldText, whyClusterTooOld } from "./too-old.ts";
 
 export type Wish = Pick<Addition, "settings" | "called" | "isPrefixChosen" | "isDryRun">;
 
@@ -23,7 +24,10 @@ export async function addWork(
   client: Client | undefined,
   wish: Wish,
 ): Promise<Work<Host>> {
-  const [join, nodes = []] = [await client?.joinToken(), await client?.nodes()];
+  const nodes = (await client?.nodes()) ?? [];
+  // The cluster already works without the nodes that it refuses.
+  refuse(whyClusterTooOld(nodes.filter(({ isRefused }) => !isRefused)));
+  const join = await client?.joinToken();
   const request = {
     action: "add",
     ...wish,
@@ -32,40 +36,21 @@ export async function addWork(
     members: nodes.map(({ id, name, state, evidence }) => ({ id, name, state, evidence })),
   } as const;
   return async (session, facts, note) => {
-    refuse(whyUnfit(facts), whyClockWrong(facts));
+    refuse(
+      whyUnfit(facts),
+      whyClockWrong(facts),
+      isReleaseTooOld(facts.release) &&
+        `it has ${facts.current}, which is ${tooOldText}; ${upgradeRemedy}.`,
+    );
     const archive = await archives.find(facts.arch)();
     const keepsVersion = facts.current !== "" && facts.current !== archive.version;
     if (keepsVersion)
       note(`it keeps ${facts.current}; \`blanket upgrade\` installs ${archive.version}.`);
-    const release = keepsVersion ? facts.release : archive.release;
-    const settings = settingsFor(release, wish.settings);
-    if (!knowsRecords(release)) {
-      if (wish.isDryRun) return unchecked(facts);
-      refuse(!join && "that version cannot found a cluster; use a newer one.");
-    }
-    const outcome = await session.run(
-      { ...request, settings },
-      facts,
-      keepsVersion ? undefined : archive,
-    );
+    const outcome = await session.run(request, facts, keepsVersion ? undefined : archive);
     if (client && !wish.isDryRun) await untilCounted(client, outcome.node);
     await noteIfBlocked(outcome, note);
     return outcome;
   };
-}
-
-/** @throws INSTALL_FAILED if that release cannot do what the settings ask for */
-export function settingsFor(release: Release | undefined, settings: Settings): Settings {
-  const known = { ...settings };
-  for (const key of ["sleeps", "wake_on_lan"] as const) {
-    if (knowsKey(release, key)) continue;
-    refuse(
-      known[key] === true &&
-        `that version does not know --${key.replaceAll("_", "-")}; use a newer one, which \`blanket upgrade\` installs on a member, and try again.`,
-    );
-    delete known[key];
-  }
-  return known;
 }
 
 /** Says how `add` has changed which machines must be on, also if one of its hosts has failed. */
@@ -95,12 +80,6 @@ export function voterAdvice(
     ...lines,
     `Now ${quorum}, or schedules and tasks stop. If one is often off, run \`blanket add --sleeps HOST\`.`,
   ];
-}
-
-/** An older version would take a dry run for a real one. */
-function unchecked({ current, prefix }: HostFacts): Outcome {
-  const plan = current ? `check and repair ${current}` : "install a service";
-  return { result: "planned", text: `would ${plan} in ${prefix}; that version has no more checks` };
 }
 
 /** The node that we call lets a new one vote only when it has heard that it is in sync. */

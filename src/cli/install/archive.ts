@@ -21,12 +21,13 @@ import { readTarball } from "../../archive/read-tar.ts";
 import { ownDirectory as root, type Release } from "../../config/installed.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { failure } from "./request.ts";
+import { isReleaseTooOld, tooOldText } from "./too-old.ts";
 
 export interface Archive {
   readonly path: string;
   readonly sizeBytes: number;
   readonly release: Release;
-  /** The name of its directory on a host, such as `0.3.0-3fa94c01b2d7`. */
+  /** The name of its directory on a host, such as `0.5.0-3fa94c01b2d7`. */
   readonly version: string;
 }
 
@@ -60,13 +61,15 @@ export async function openArchives(paths: readonly string[] = []): Promise<Archi
   };
 }
 
-function readGiven(path: string): Promise<Archive> {
-  return readArchive(resolve(path)).catch(() => {
+async function readGiven(path: string): Promise<Archive> {
+  const archive = await readArchive(resolve(path)).catch(() => {
     const problem = existsSync(path)
       ? "it is damaged, or is no release of Blanket"
       : "there is no such file";
     throw invalidFlag("--archive", path, `${problem}; \`npm run release\` builds one`);
   });
+  if (!isReleaseTooOld(archive.release)) return archive;
+  throw invalidFlag("--archive", path, `${archive.version} is ${tooOldText}; use a newer release`);
 }
 
 /** Reads to the end, so that a damaged archive is refused before any host gets it. */

@@ -19,6 +19,8 @@ export interface HostFacts extends Place {
   /** The installed version; empty if there is none. */
   readonly current: string;
   readonly release: Release | undefined;
+  /** The version that a rollback returns to; empty if there is none. */
+  readonly previous: string;
 }
 
 const architectures: Readonly<Record<string, string>> = {
@@ -46,6 +48,7 @@ export function readHostFacts(
     clockOffsetMs: at - Math.min(Math.max(at, askedAt), answeredAt),
     current,
     release: orUndefined(() => JSON.parse(told["release"] ?? "") as Release),
+    previous: told["previous"] ?? "",
     prefix,
     isSystem: scope === "system",
   };

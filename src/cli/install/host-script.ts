@@ -74,6 +74,7 @@ say fact scope "$scope"
 say fact prefix "$prefix"
 say fact current "$(readlink "$prefix/current")"
 say fact release "$(cat "$prefix/current/release.json" 2>/dev/null)"
+say fact previous "$(sed -n 's/^ *"previous": "\(.*\)".*/\1/p' "$prefix/${recordName}" 2>/dev/null)"
 say facts
 read -r version size runner is_dry_run || exit
 `;
@@ -140,8 +141,6 @@ if [ "$size" != 0 ]; then
     fail "cannot unpack into $prefix: $(echo "$said" | grep . | head -n 1)"
   # For root, tar keeps the modes of the archive.
   [ "$scope" != system ] || chmod -R go+rX,go-w ".new.$$"
-  [ "$prefix" = "$first" ] || grep -qs '"time"' ".new.$$/release.json" ||
-    fail "version $version cannot use a shared home or --prefix; install a newer one."
   if ! diff -r ".new.$$" "$version" >/dev/null 2>&1; then
     [ -x ".new.$$/bin/blanket" ] ||
       fail "version $version does not start there, because programs are denied in $prefix (noexec); choose another disk with --prefix."

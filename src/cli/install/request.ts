@@ -38,6 +38,8 @@ export interface Upgrade {
   readonly nodeId?: string | undefined;
   /** These must not have stopped or restarted since. */
   readonly earlier?: readonly Upgraded[];
+  /** Why the cluster of these nodes must not be upgraded. A stopped node cannot find that out. */
+  readonly obstacle?: { readonly nodeIds: readonly string[]; readonly text: string } | undefined;
 }
 
 export type Request =

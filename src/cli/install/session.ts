@@ -5,7 +5,7 @@ import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 
 import { spawnSsh } from "../../client/connect/ssh-process.ts";
-import { isOlder, knowsRecords } from "../../config/installed.ts";
+import { isOlder } from "../../config/installed.ts";
 import type { Archive } from "./archive.ts";
 import { type HostFacts, readHostFacts } from "./host-facts.ts";
 import { hostCommand, hostScript } from "./host-script.ts";
@@ -102,7 +102,7 @@ export function openSession(connection: Connection, note: Note): Session {
 /** What the script unpacks, and which version it then runs. */
 function orderOf(request: Request, { current, release }: HostFacts, archive: Archive | undefined) {
   const version = archive?.version ?? current;
-  const isDown = archive && release && knowsRecords(release) && isOlder(archive.release, release);
+  const isDown = archive && release && isOlder(archive.release, release);
   const isDryRun = request.action !== "uninstall" && request.isDryRun;
   return [version, archive?.sizeBytes ?? 0, isDown ? current : version, isDryRun ? "yes" : ""];
 }

@@ -27,7 +27,7 @@ export function planUpgrade(
   const permanent = withEffectiveSleep(nodes).filter(({ temporary }) => !temporary);
   const planned = permanent.flatMap((node): Planned[] => {
     const { installation, name } = node;
-    // An older node does not say how it was added, so its name is tried.
+    // The stored description of a stopped node may lack both fields. Its name is tried then.
     if (!installation && node.build) return [];
     const isHere = installation ? installation.machine === here.key : name === here.name;
     const host = [installation?.destination, name].find((each) => safeDestination.test(each ?? ""));

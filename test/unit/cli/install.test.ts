@@ -7,10 +7,12 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { assertHasNode } from "../../../src/cli/install/node-support.ts";
 import { openSession } from "../../../src/cli/install/session.ts";
+import { whyClusterTooOld, whyTooOldToReturn } from "../../../src/cli/install/too-old.ts";
 import { planUpgrade } from "../../../src/cli/install/upgrade-plan.ts";
 import { refreshUnit, unitVariables } from "../../../src/cli/service/refresh-unit.ts";
 import { renderUnit } from "../../../src/cli/service/unit-file.ts";
 import { isOlder } from "../../../src/config/installed.ts";
+import { baselineFeatures } from "../../../src/core/features.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
 test.each(["dist/node", "src/node"])("a tree with %s is not the client package", async (path) => {
@@ -69,7 +71,7 @@ describe("planUpgrade", () => {
   const hostsOf = (nodes, isRollback = false) =>
     planUpgrade(nodes, here, isRollback).visits.map(({ host }) => host);
 
-  test("takes stopped nodes first and this machine last, and tries an older node's name", () => {
+  test("takes stopped nodes first and this machine last, and tries the name of a node without a build", () => {
     const nodes = [
       node("rabbit", "a", { machine: "here", destination: "ada@rabbit" }),
       node("otter", "a", { destination: "ada@fd00::2" }),
@@ -109,6 +111,33 @@ describe("planUpgrade", () => {
   test("rolls back only the hosts that the last upgrade has reached", () => {
     const nodes = [node("otter", "c", { previous: "1-b" }), node("mole", "b", { previous: "1-a" })];
     expect(hostsOf([...nodes, node("new", "c", {})], true)).toEqual(["otter"]);
+  });
+});
+
+describe("a release before the baseline", () => {
+  const node = (name: string, state: string, more = {}) => ({ name, state, version: "1", ...more });
+
+  test("holds up an upgrade only while it runs", () => {
+    const harmless = [
+      node("new", "alive", { features: baselineFeatures }),
+      node("stopped", "left", { features: [] }),
+      node("off", "dead", { features: [] }),
+    ];
+    expect(whyClusterTooOld(harmless)).toBeUndefined();
+    const running = [
+      node("first", "alive"),
+      node("slow", "suspect", { features: baselineFeatures.slice(1) }),
+      node("refused", "dead", { features: [], isRefused: true }),
+    ];
+    expect(whyClusterTooOld([...harmless, ...running])).toContain(
+      " on first (1), slow (1), refused (1),",
+    );
+  });
+
+  test("is no target of a rollback", () => {
+    expect(whyTooOldToReturn("0.4.0-a")).toContain("0.4.0-a");
+    for (const version of ["0.5.0-a", "0.10.0-a", "", undefined])
+      expect(whyTooOldToReturn(version)).toBeUndefined();
   });
 });
 

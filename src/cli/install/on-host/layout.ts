@@ -127,7 +127,7 @@ export function otherOwner(site: Installation, request: Addition & Place): strin
   return isAlive && owner.name !== here.name ? owner.name : undefined;
 }
 
-/** Version 0.3.0 records no owner, so the cluster's name for the node decides. */
+/** For a data directory without `machine.json`, the cluster's name for the node decides. */
 function unrecordedOwner(
   { config: { name }, current, isSystem }: Installation,
   { members, settings, token, destination }: Addition & Visit,

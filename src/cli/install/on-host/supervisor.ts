@@ -104,7 +104,7 @@ async function startService(site: Installation): Promise<WhyExited> {
     if (pid !== "0" && (await show("MainPID")) === pid) return undefined;
     const own = orUndefined(() => readFileSync(site.errorFile, "utf8").trim());
     if (own) return own;
-    // An older version writes no such file, nor does a node that is killed.
+    // A node that is killed, or cannot load its code, writes no such file.
     const unit = `${site.isSystem ? "--unit" : "--user-unit"}=${site.unit}`;
     const log = await run("journalctl", [unit, since, "--output=cat", "--quiet"]).catch(() => "");
     const end = `${await show("Result")} ${await show("ExecMainStatus")}`;

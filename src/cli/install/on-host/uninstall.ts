@@ -3,7 +3,6 @@
 import { globSync, readFileSync, readlinkSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
-import { recordName } from "../../../config/installed.ts";
 import { orUndefined } from "../../../core/errors.ts";
 import { counted } from "../../../present/count.ts";
 import { stateDirectory } from "../../service/unit-file.ts";
@@ -45,10 +44,7 @@ export async function uninstall(
   }
   await restoreLogout(site, note);
   if (orUndefined(() => readlinkSync(command)) === service.launcher) passCommandOn(site);
-  // The script of version 0.3.0 does not know the last two.
-  const records = [recordName, "machine-id"].map((name) => join(site.prefix, name));
-  for (const path of [site.cache, site.errorFile, ...records])
-    rmSync(path, { recursive: true, force: true });
+  for (const path of [site.cache, site.errorFile]) rmSync(path, { recursive: true, force: true });
   if (isPurged) purge(site);
   rmSync(site.current);
   const data = isPurged ? "with its data" : `and its data is in ${dataDirectory}`;

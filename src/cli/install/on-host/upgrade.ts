@@ -4,16 +4,18 @@ import { existsSync, readlinkSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import { until } from "../../../client/retry.ts";
-import { knowsRecords, knowsKey, ownDirectory, readRelease } from "../../../config/installed.ts";
+import { ownDirectory, readRelease } from "../../../config/installed.ts";
+import { storedNodeId } from "../../../config/node-id.ts";
 import { formatDuration } from "../../../core/duration.ts";
 import { buildName, isSameBuild } from "../../../core/membership/build.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import { isAsleep } from "../../../present/sleep.ts";
 import { failure, type Note, type Outcome, type Upgrade, type Visit } from "../request.ts";
+import { isReleaseTooOld, tooOldText, whyClusterTooOld } from "../too-old.ts";
 import type { Changes } from "./changes.ts";
-import { configFileOf, configOf, type Installation, writeRecord } from "./installation.ts";
+import { configOf, type Installation, writeRecord } from "./installation.ts";
 import { protectFromLogout } from "./logout.ts";
-import { assertKeepsTasks, peersOf, selfOf, startNode, untilReady } from "./own-node.ts";
+import { assertKeepsTasks, clientOf, peersOf, selfOf, startNode, untilReady } from "./own-node.ts";
 import { daemonOf } from "./processes.ts";
 import { installedSupervisor, type WhyExited, writeUnit } from "./supervisor.ts";
 import { runTestTask } from "./test-task.ts";
@@ -34,12 +36,12 @@ export async function upgrade(
   const target = request.isRollback ? previousOf(site, request) : (request.target ?? ownDirectory);
   const [from, to, daemon] = [readlinkSync(site.current), basename(target), daemonOf(site)];
   const isDone = from === to && daemon?.program.startsWith(`${site.prefix}/${to}/`) === true;
+  if (!request.isRollback) await checkCluster(site, request);
   const peers = daemon ? await checkNode(site, request, isDone) : [];
   // A machine that sleeps holds no votes, and may go off while this node waits for it.
   const voters = peers.filter(({ sleeps }) => !sleeps);
   const alive = voters.filter(({ state }) => state === "alive");
   if (isDone) return leaveRunning(site, request, alive, { changes, note });
-  checkSleepers(site, target, peers, note);
   await checkTarget(site, target, note);
   if (daemon === undefined) note(`${node} is not running, and will be started.`);
   else if (voters.length < 2 && !site.config.sleeps)
@@ -104,6 +106,19 @@ function previousOf(
   throw failure("it has no previous version; pass an older release with --archive instead.");
 }
 
+/** @throws INSTALL_FAILED if a running node is too old, even with `--force` */
+async function checkCluster(site: Installation, { obstacle }: Upgrade): Promise<void> {
+  const id = storedNodeId(site.config.dataDirectory);
+  if (id !== undefined && obstacle?.nodeIds.includes(id)) throw failure(obstacle.text);
+  if (daemonOf(site) === undefined) return;
+  // `checkNode` reports a node that does not answer.
+  const nodes = await clientOf(site)
+    .nodes()
+    .catch(() => []);
+  const problem = whyClusterTooOld(nodes);
+  if (problem !== undefined) throw failure(problem);
+}
+
 /** Returns the peers of the running node. @throws INSTALL_FAILED */
 async function checkNode(site: Installation, request: UpgradeRequest, isDone: boolean) {
   const { isForced, isRollback, nodeId } = request;
@@ -133,30 +148,6 @@ function assertQuorums(peers: readonly NodeView[]): void {
   );
 }
 
-/** Dropping the setting unasked would make the cluster depend on a machine that is often off. */
-function checkSleepers(
-  { config, layout }: Installation,
-  target: string,
-  peers: readonly NodeView[],
-  note: Note,
-): void {
-  const release = readRelease(target);
-  const host = layout.destination ?? "--self";
-  if (knowsKey(release, "sleeps")) {
-    if (!config.wakeOnLan || knowsKey(release, "wake_on_lan")) return;
-    throw failure(
-      `${basename(target)} does not know the setting wake_on_lan; run \`blanket add --no-wake-on-lan ${host}\` first.`,
-    );
-  }
-  const unknown = `${basename(target)} does not know the setting sleeps`;
-  if (config.sleeps)
-    throw failure(
-      `${unknown}; run \`blanket add --no-sleeps ${host}\` first, and keep that machine on.`,
-    );
-  const sleepers = peers.flatMap(({ name, sleeps }) => (sleeps ? name : []));
-  if (sleepers.length > 0) note(`${unknown}, so it will choose ${sleepers.join(", ")} to vote.`);
-}
-
 /** @throws INSTALL_FAILED if that version could not run this node */
 async function checkTarget(site: Installation, target: string, note: Note): Promise<void> {
   const [installed, wanted, to] = [
@@ -164,15 +155,13 @@ async function checkTarget(site: Installation, target: string, note: Note): Prom
     readRelease(target),
     basename(target),
   ];
+  if (isReleaseTooOld(wanted)) throw failure(`${to} is ${tooOldText}; use a newer release.`);
   const [written, readable] = [installed?.schema ?? 1, wanted?.schema ?? 1];
   if (written > readable)
     throw failure(
       `its data has store schema ${written}, and ${to} reads only ${readable}. To go back, restore a backup from before the upgrade.`,
     );
   if (target === ownDirectory) return;
-  // Its `uninstall --purge` would delete what is in the default places.
-  if (!knowsRecords(wanted) && (site.unit !== "blanket" || site.configFile !== configFileOf(site)))
-    throw failure(`${to} cannot use a shared home, --prefix or the config ${site.configFile}.`);
   await configOf(target, site.variables).catch(({ message }: Error) => {
     throw failure(`${to} does not accept its config: ${message}`);
   });
