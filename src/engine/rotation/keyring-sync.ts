@@ -55,7 +55,7 @@ export function createKeyringSync({ ports, members, announce }: KeyringSyncDeps)
   }
 
   async function exchange(peer: NodeId): Promise<string | undefined> {
-    if (!members.others().includes(peer)) return "it does not support rotation";
+    if (!members.others().includes(peer)) return "it is unreachable";
     const request = { kind: "keyring", keyring: keyring.read() } as const;
     const response = await members.rpc.call(peer, request, limits.keyringAnswerMsMax);
     if (response?.kind === "refused") return response.message.replace(/\.$/, "");

@@ -57,7 +57,7 @@ export function createStreamApi(deps: StreamApiDeps): StreamControl {
     };
     const node = nodeOf(record, verb);
     const isHere = node === options.nodeId;
-    if (!isHere) if (!deps.members.isAlive(node)) throw nodeAway(deps, node, true);
+    if (!deps.members.isAlive(node)) throw nodeAway(deps, node, true);
     count(call, node);
     async function* remote(input: AsyncIterable<Frame>): AsyncGenerator<Frame> {
       const head: BulkRequest = { kind: "stream", ...request };
