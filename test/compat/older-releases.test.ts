@@ -48,7 +48,7 @@ async function expectRemedy({ url }, name: string, { version }): Promise<void> {
 
 test("0.4.0 is refused, and comes up node by node through the release", async () => {
   const old = releaseAt("0.4.0");
-  const { nodes, replace } = await startReleaseCluster(old, args);
+  const { nodes, start, replace } = await startReleaseCluster(old, args);
   const gates = createGates(await tempDirectory());
   const running = await Promise.all(
     names.map((name) => nodes[0].submit(script(gates.hold("long"), { tags: [`node:${name}`] }))),
@@ -58,13 +58,13 @@ test("0.4.0 is refused, and comes up node by node through the release", async ()
 
   // An operator skips the release on one node, and then follows the advice.
   await nodes[0].kill("SIGTERM");
-  nodes[0] = await nodes[0].restart(args, [current.launcher]);
+  await start(0, current);
   await expect.poll(async () => (await statusOf(nodes[0])).refusedNodes, poll).toHaveLength(2);
   expect(await statusOf(nodes[0])).toMatchObject({ peers: [] });
   expect(await call(nodes[0], "GET", "/node/otter")).toMatchObject({ isRefused: true });
   await expectRemedy(nodes[0], "otter", old);
   await nodes[0].kill("SIGTERM");
-  nodes[0] = await nodes[0].restart(args, [release.launcher]);
+  await start(0, release);
 
   for (const index of [1, 2]) await replace(index, release, "SIGTERM");
   for (const index of [0, 1, 2]) await replace(index, current, "SIGTERM");
@@ -76,7 +76,7 @@ test("0.4.0 is refused, and comes up node by node through the release", async ()
 
 test("a stopped cluster of 0.2.0 starts on this version with all its data", async () => {
   const old = releaseAt("0.2.0");
-  const { nodes } = await startReleaseCluster(old, args);
+  const { nodes, start } = await startReleaseCluster(old, args);
   await call(nodes[0], "PUT", "/secret/PASSWORD", { value: "hunter2" });
   const { workflow, array, repair } = await fill(old, nodes[0]);
   const made = await Promise.all(
@@ -85,15 +85,14 @@ test("a stopped cluster of 0.2.0 starts on this version with all its data", asyn
     ),
   );
   for (const node of nodes) for (const { id } of made) await succeeds(node, id);
-  const later = script("cat data", { tags: ["later"] });
-  const waiting = await submitWithFiles(nodes[1], later, { data: "uploaded\n" });
+  const later = script("cat sent", { tags: ["later"] });
+  const waiting = await submitWithFiles(nodes[1], later, { sent: "uploaded\n" });
   await nodes[0].reaches(waiting.id, "WAITING");
   const read = async (node) => [await readDefinitions(node), await totalOf(node, workflow)];
   const [before, tasks] = [await read(nodes[0]), await listAll(nodes[0])];
 
   for (const node of nodes) await node.kill("SIGTERM");
-  for (const index of nodes.keys())
-    nodes[index] = await nodes[index].restart(args, [current.launcher]);
+  for (const index of nodes.keys()) await start(index, current);
   await untilAllAlive(nodes);
 
   // The type files ship with the node, and a copy may have been made since.
@@ -117,9 +116,9 @@ test("a stopped cluster of 0.2.0 starts on this version with all its data", asyn
 });
 
 test("a member of 0.4.0 that is off reads shortened records after its own upgrade", async () => {
-  const { nodes } = await startReleaseCluster(releaseAt("0.4.0"), args);
+  const { nodes, start } = await startReleaseCluster(releaseAt("0.4.0"), args);
   for (const node of nodes) await node.kill("SIGTERM");
-  for (const index of [0, 1]) nodes[index] = await nodes[index].restart(args, [current.launcher]);
+  for (const index of [0, 1]) await start(index, current);
   const { id } = await nodes[0].submit(script("false", { array: { range: "1-1" } }));
   for (let retries = 0; retries <= limits.chainEpochsMax; retries += 1) {
     await nodes[0].reaches(id, "ERROR");
@@ -129,11 +128,9 @@ test("a member of 0.4.0 that is off reads shortened records after its own upgrad
   // Only a store with a shortened record has a schema that 0.4.0 refuses.
   await nodes[1].reaches(id, "ERROR");
   await nodes[1].kill("SIGTERM");
-  await expect(nodes[1].restart(args, [releaseAt("0.4.0").launcher])).rejects.toThrow(
-    /newer version of Blanket/,
-  );
+  await expect(start(1, releaseAt("0.4.0"))).rejects.toThrow(/newer version of Blanket/);
 
-  for (const index of [1, 2]) nodes[index] = await nodes[index].restart(args, [current.launcher]);
+  for (const index of [1, 2]) await start(index, current);
   await untilAllAlive(nodes);
   await expect.poll(() => nodes[2].task(id), poll).toMatchObject(sameTask(ended));
   await expectNoRejectedData(nodes[2]);

@@ -20,6 +20,7 @@ import { witnessed } from "../support/schedule-witness.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 import { current, release, runCliJson, withinMs, type Build } from "./support/builds.ts";
 import { readDefinitions } from "./support/definitions.ts";
+import { startFeatures } from "./support/features-in-flight.ts";
 import { createGates, type Gates } from "./support/gates.ts";
 import { withLicense } from "./support/preemption.ts";
 import { usePython } from "./support/python.ts";

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { changeVoter } from "../support/change-voter.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
+import { freePort } from "../support/node.ts";
 import { setWitnessed, witnessed } from "../support/schedule-witness.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 import { current, releaseAt, runCli, withinMs } from "./support/builds.ts";
@@ -15,13 +16,21 @@ const isLong = process.env["BLANKET_SUITES"] === "all";
 
 async function wearOutAndUpgrade() {
   const names = ["rabbit", "otter", "badger", "heron"];
-  const members = names.map((name) => ({ name, program: [release.launcher] }));
+  // After a full stop, nodes find each other only at their former ports.
+  const argsOf = await Promise.all(
+    names.map(async () => ["--listen", `127.0.0.1:${await freePort()}`]),
+  );
+  const members = names.map((name, index) => ({
+    name,
+    args: argsOf[index],
+    program: [release.launcher],
+  }));
   const nodes = [...(await startTestCluster(members))];
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
   const blanket = (...args: string[]) => runCli(current, args, { BLANKET_URL: nodes[0].url });
   async function restart(index: number, { launcher }) {
     await nodes[index].kill("SIGTERM");
-    nodes[index] = await nodes[index].restart([], [launcher]);
+    nodes[index] = await nodes[index].restart(argsOf[index], [launcher]);
   }
 
   const file = join(await tempDirectory(), "ticks");

@@ -3,7 +3,7 @@ import { expect, onTestFinished } from "vitest";
 import type { NodeView } from "../../../src/core/membership/node-view.ts";
 import { startTestCluster } from "../../support/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
-import type { TestNode } from "../../support/node.ts";
+import { freePort, type TestNode } from "../../support/node.ts";
 import { withinMs, type Build } from "./builds.ts";
 import { call, getText } from "./requests.ts";
 
@@ -15,9 +15,22 @@ export async function startReleaseCluster(
   args: readonly string[],
   programOf = (build: Build): readonly string[] => [build.launcher],
 ) {
-  const members = names.map((name) => ({ name, args, program: programOf(release) }));
+  // After a full stop, nodes find each other only at their former ports.
+  const argsOf = await Promise.all(
+    names.map(async () => [...args, "--listen", `127.0.0.1:${await freePort()}`]),
+  );
+  const members = names.map((name, index) => ({
+    name,
+    args: argsOf[index],
+    program: programOf(release),
+  }));
   const nodes = [...(await startTestCluster(members))];
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+
+  /** Starts a node that has been stopped. */
+  async function start(index: number, build: Build): Promise<void> {
+    nodes[index] = await (nodes[index] as TestNode).restart(argsOf[index], programOf(build));
+  }
 
   /** Restarts one node with another build, and waits until all nodes see that. */
   async function replace(index: number, build: Build, signal: NodeJS.Signals): Promise<void> {
@@ -25,11 +38,11 @@ export async function startReleaseCluster(
     // A restart resets the counters.
     await expectNoRejectedData(node);
     await node.kill(signal);
-    nodes[index] = await node.restart(args, programOf(build));
+    await start(index, build);
     await untilSeenRunning(nodes, names[index] as string, build);
   }
 
-  return { nodes, replace };
+  return { nodes, start, replace };
 }
 
 async function untilSeenRunning(nodes: readonly TestNode[], name: string, { version }: Build) {
